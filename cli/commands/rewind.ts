@@ -7,7 +7,7 @@ import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { isConsentTyped } from '../consent.ts';
 import { type Moment, parseMoment } from '../moment.ts';
-import { type Change, changesBetween, shrinkingFirst } from '../rewind/changes.ts';
+import { type Change, changesBetween, ofDeletedKeys, shrinkingFirst } from '../rewind/changes.ts';
 import { connectRunner } from '../rewind/connect-runner.ts';
 import { LeaseCache } from '../rewind/lease-cache.ts';
 import { revisionOf } from '../rewind/revision-of.ts';
@@ -16,7 +16,7 @@ import { type Step, stepsOf } from '../rewind/steps.ts';
 import { Progress, printJson, printLines } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 
-type Options = ConnectionOptions & { prefix?: true; to: Moment; yes?: true };
+type Options = ConnectionOptions & { prefix?: true; to: Moment; onlyDeleted?: true; yes?: true };
 
 export function define(command: Command): void {
   addConnectionOptions(
@@ -28,6 +28,7 @@ export function define(command: Command): void {
         'revision or time to return to: 14:05 (today), or 2026-12-18T14:05:00Z',
         parseMoment,
       )
+      .option('--only-deleted', 'only recreate deleted keys, and leave all existing keys unchanged')
       .option('--yes', 'skip the confirmation prompt')
       .addHelpText(
         'after',
@@ -47,6 +48,7 @@ Examples:
   quorate watch orders/ --prefix --start-revision 400   find the revision of the mistake
   quorate rewind orders/ --prefix --to 412
   quorate rewind orders/ --prefix --to 14:05
+  quorate rewind orders/ --prefix --to 412 --only-deleted
   quorate rewind greeting --to 41 --yes`,
       )
       .action(rewind),
@@ -66,8 +68,9 @@ async function rewind(key: string | undefined, options: Options): Promise<void> 
   const shownRevision = await newestRevision(client, range);
   // Do not hold the changes in memory. Both revisions stay readable, so the changes can be computed again when they are
   // applied.
-  const changes = () =>
+  const allChanges = () =>
     changesBetween(client.range({ ...range, revision }), client.range({ ...range, revision: shownRevision }), leases);
+  const changes = options.onlyDeleted ? () => ofDeletedKeys(allChanges()) : allChanges;
   const preview = await show(stepsOf(printed(changes(), options.json), writeRate), revision, options);
   if (preview.stepCount === 0) return;
   if (!(await isWanted(options))) throw new UserError('nothing was changed');

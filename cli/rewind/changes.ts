@@ -35,6 +35,11 @@ export async function* changesBetween(
   }
 }
 
+/** Yields the changes to keys that do not exist now. */
+export async function* ofDeletedKeys(changes: AsyncIterable<Change>): AsyncGenerator<Change, void, void> {
+  for await (const change of changes) if (change.modRevision === 0) yield change;
+}
+
 /**
  * Yields the changes that free space before those that need space. Usage then first falls and afterward rises to its
  * final value, so a quota that allows the final state also allows every step.

@@ -63,6 +63,19 @@ describe('quorate rewind', () => {
     assert.equal(await rewind('mixed/', '--prefix', `--to=${revision}`, '--yes'), '');
   });
 
+  test('--only-deleted keeps the writes that followed the delete', async () => {
+    const { client } = cluster;
+    await client.put('only/deleted', 'old');
+    const { revision } = await client.put('only/recreated', 'old');
+    await client.deletePrefix('only/');
+    for (const key of ['only/new', 'only/recreated']) await client.put(key, 'new');
+    const done = await rewind('only/', '--prefix', `--to=${revision}`, '--only-deleted', '--yes');
+    assert.match(done, /^restore\tonly\/deleted\nchanged 1 key /);
+    const values = [];
+    for await (const { value } of client.range({ prefix: 'only/' })) values.push(value);
+    assert.deepEqual(values, ['old', 'new', 'new']);
+  });
+
   test('suggests likely mistakes when nothing differs', async () => {
     const { client } = cluster;
     await client.put('forgotten/a', '1');
