@@ -19,7 +19,7 @@ export const commandAdvice: ReadonlyMap<string, string> = table([
   ['rmdir', 'use quorate del --prefix'],
   ['options', 'use quorate COMMAND --help'],
   ['downgrade', 'see the upgrade guide for rollbacks'],
-  ['lock, elect, alarm, defrag, check, endpoint hashkv, member update', USE_ETCDCTL],
+  ['lock, elect, defrag, check, endpoint hashkv, member update', USE_ETCDCTL],
 ]);
 
 /** A flag that follows the name of a command applies only to that command. */

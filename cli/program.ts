@@ -122,6 +122,7 @@ const definitions: readonly Definition[] = [
     group: CLUSTER,
     load: () => import('./commands/transfer-leader.ts'),
   },
+  { name: 'alarm', summary: 'list and disarm alarms', group: CLUSTER, load: () => import('./commands/alarm.ts') },
   {
     name: 'drill',
     summary: 'verify that no data is lost while you inject faults',

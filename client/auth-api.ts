@@ -1,17 +1,15 @@
 /** The user and role calls of etcd's JSON gateway (`/v3/auth/`), for the CLI and the operator. */
 import type { Caller, Request } from './caller.ts';
-import { createCaller } from './create-caller.ts';
+import { createGatewayCaller } from './gateway.ts';
 import { REQUIRE_LEADER } from './login.ts';
 import type { ClientOptions } from './options.ts';
-import type { ApiErrorBody, ApiErrorCode } from './types.ts';
 
 export class AuthApi {
   readonly #caller: Caller;
   readonly #changeTimeoutMs: number | undefined;
 
   constructor(options: ClientOptions) {
-    const { fetch = globalThis.fetch } = options;
-    this.#caller = createCaller({ ...options, fetch: async (url, init) => toHttpApiError(await fetch(url, init)) });
+    this.#caller = createGatewayCaller(options);
     this.#changeTimeoutMs = options.attemptTimeoutMs ?? options.timeoutMs;
   }
 
@@ -37,42 +35,4 @@ export class AuthApi {
   #post<Reply>(call: string, request: Omit<Request, 'method' | 'path'>): Promise<Reply> {
     return this.#caller.json({ method: 'POST', path: `/v3/auth/${call}`, headers: REQUIRE_LEADER, ...request }, {});
   }
-}
-
-/** Maps the gateway's errors to the codes of the HTTP API, which determine what the client retries. */
-const codes: readonly (readonly [refusal: RegExp, code: ApiErrorCode])[] = [
-  [/user name is empty|authentication failed/, 'unauthenticated'],
-  [/revision of auth store is old/, 'auth_outdated'],
-  [/no leader|unhealthy cluster/, 'no_leader'],
-  [/too many requests/, 'overloaded'],
-  [/server stopped/, 'stopping'],
-];
-
-/** Clearer replacements for etcd's error messages that do not explain the cause. */
-const EXPLANATIONS: ReadonlyMap<string, string> = new Map([
-  [
-    'invalid auth management',
-    'the root user and the root role are required while authentication is enabled; run quorate auth disable first',
-  ],
-  ['no leader', 'no leader is known: a quorum of members is unreachable, or an election is in progress'],
-  ['permission denied', 'permission denied: this call requires the root role'],
-]);
-
-async function toHttpApiError(response: Response): Promise<Response> {
-  if (response.ok) return response;
-  const body = (await response.json().catch(() => null)) as { message?: string } | null;
-  const refusal = body?.message?.replace(/^etcdserver: /, '');
-  if (refusal === undefined) return new Response(null, response);
-  const message = EXPLANATIONS.get(refusal) ?? refusal;
-  const error: ApiErrorBody['error'] = { code: codeOf(response.status, refusal), message };
-  return Response.json({ error }, response);
-}
-
-function codeOf(status: number, message: string): ApiErrorCode {
-  const known = codes.find(([refusal]) => refusal.test(message));
-  if (known !== undefined) return known[1];
-  if (status === 401) return 'unauthenticated';
-  if (status === 403) return 'permission_denied';
-  if (status === 500) return 'internal';
-  return status > 500 ? 'outcome_unknown' : 'auth_refused';
 }

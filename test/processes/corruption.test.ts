@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { openRocksDbEngine } from '../../node/data-directory/rocksdb-engine.ts';
 import { currentKey, historyKey } from '../../node/store/layout/row-keys.ts';
+import { run } from '../cli/testing/program.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 
@@ -56,6 +57,11 @@ test('a value modified on disk is detected at the next compaction, and writes ar
     await until('the alarm once more, as nothing was mended', async () =>
       (await alarms(leader, {})).length > 0 ? true : null,
     );
+    const alarm = async (...args: string[]) => (await run(['alarm', ...args, `--endpoints=${leader.url}`])).stdout;
+    assert.equal(await alarm('disarm', 'NOSPACE'), '');
+    assert.match(await alarm('disarm'), new RegExp(`^DISARMED .*\\nCORRUPT +${victimId} +${victim.name}\\n$`));
+    await client.compact((await client.put('key/8', 'y')).revision);
+    await until('the third alarm', async () => (await alarms(leader, {})).length > 0);
     await client.removeMember(victimId);
     assert.deepEqual(await alarms(leader, {}), [], 'it goes with the member');
     await client.put('key/7', 'x');
