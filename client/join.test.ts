@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createClient } from './client.ts';
 import { joinCluster, nextJoinStep } from './join.ts';
+import { checkLoss } from './lost-member.ts';
 import { FakeMember, failure, json } from './testing/fake-member.ts';
 import type { ApiCluster, ApiMember, ApiStatus } from './types.ts';
 
@@ -60,11 +61,11 @@ test('a name or address held by another data directory is rejected unless replac
   });
 });
 
-test('replace first removes a member that has another name and address', () => {
+test('replace removes a member with another name and address only if it is lost', () => {
   const decide = (...others: ApiMember[]) =>
     nextJoinStep(newMember, clusterOf(member(1), ...others), 9, { replace: 2 });
-  assert.deepEqual(decide(member(2)), { kind: 'Remove', id: 2 });
-  assert.deepEqual(decide(member(2), member(3, 'Learner', '')), { kind: 'Remove', id: 2 });
+  assert.deepEqual(decide(member(2)), { kind: 'RemoveIfLost', member: member(2) });
+  assert.deepEqual(decide(member(2), member(3, 'Learner', '')), { kind: 'RemoveIfLost', member: member(2) });
   assert.deepEqual(decide(), { kind: 'Add' });
 });
 
@@ -146,4 +147,25 @@ test('joinCluster reports once that it is waiting for an unreachable cluster', a
   });
   await assert.rejects(joining, { name: 'AbortError' });
   assert.deepEqual(waits, ['waiting to join: no member answered: http://a: connection refused']);
+});
+
+test('a member is lost only if the leader has neither a connection nor recent contact', () => {
+  const leader = (last_contact_ms: number | null, round_trip_ms: number | null, uptime_seconds = 60): ApiStatus => ({
+    ...joined,
+    member_id: 1,
+    uptime_seconds,
+    peers: [{ id: 2, match: 0, state: 'Probe', last_contact_ms, round_trip_ms }],
+  });
+  for (const [situation, status, waitedMs, kind] of [
+    ['long gone', leader(60_000, null), 0, 'Lost'],
+    ['never heard', leader(null, null), 0, 'Lost'],
+    ['just stopped', leader(3_000, null), 3_000, 'Wait'],
+    ['the leader has just started', leader(null, null, 1), 0, 'Wait'],
+    ['the leader was just elected', leader(60_000, 1), 0, 'Wait'],
+    ['healthy', leader(50, 1), 3_000, 'Refuse'],
+    ['it leads', { ...joined, member_id: 2 }, 3_000, 'Refuse'],
+    ['no leader responds', null, 3_000, 'Wait'],
+    ['no leader ever responds', null, 30_000, 'Refuse'],
+  ] as const)
+    assert.equal(checkLoss(member(2), status, waitedMs).kind, kind, situation);
 });

@@ -8,12 +8,16 @@ import { abortSignal, callback, checkOptions, duration, flag, type Kinds, wholeN
 import { isBetweenRuns } from './bootstrap.ts';
 import type { Client } from './client.ts';
 import { QuorateError } from './errors.ts';
+import { checkLoss, readLeaderStatus } from './lost-member.ts';
 import { isTransientError } from './retry.ts';
 import type { ApiCluster, ApiMember, ApiStatus } from './types.ts';
 import { waitMs } from './wait.ts';
 
 export type JoinOptions = {
-  /** The ID of a member that has lost its data. It is removed first, so its name and address can be reused. */
+  /**
+   * The ID of a member that has lost its data. It is removed first, so its name and address can be reused. If the new
+   * member reuses neither, the join fails while that member is running.
+   */
   readonly replace?: number | undefined;
   /** Whether the member stays a learner, which serves reads but does not vote. */
   readonly asLearner?: boolean | undefined;
@@ -21,8 +25,10 @@ export type JoinOptions = {
   /** How long the cluster or the new member may be continuously unavailable. Default: no limit. */
   readonly patienceMs?: number | undefined;
   readonly onProgress?: ((progress: JoinProgress) => void) | undefined;
-  /** Called with the reason why the cluster or the new member is unavailable, each time it changes. */
+  /** Called with the reason why the join is waiting, each time it changes. */
   readonly onWait?: ((message: string) => void) | undefined;
+  /** Called if `replace` names no member. The join continues, because an interrupted one may have removed it. */
+  readonly onWarning?: ((message: string) => void) | undefined;
 };
 
 const joinOptions: Kinds<JoinOptions> = {
@@ -32,6 +38,7 @@ const joinOptions: Kinds<JoinOptions> = {
   patienceMs: duration,
   onProgress: callback,
   onWait: callback,
+  onWarning: callback,
 };
 
 export type JoinProgress =
@@ -43,11 +50,15 @@ export type JoinProgress =
 export type JoinStep =
   | { readonly kind: 'Refuse'; readonly message: string }
   | { readonly kind: 'Remove'; readonly id: number }
+  | { readonly kind: 'RemoveIfLost'; readonly member: ApiMember }
   | { readonly kind: 'Add' }
   | { readonly kind: 'Tell'; readonly id: number }
   | { readonly kind: 'CatchUp'; readonly id: number }
   | { readonly kind: 'Promote'; readonly id: number }
   | { readonly kind: 'Joined'; readonly id: number };
+
+/** `status` is the new member's, and `asked` is that of the cluster's member that responded. */
+type View = { readonly status: ApiStatus; readonly membership: ApiCluster; readonly asked: ApiStatus };
 
 const POLL_MS = 200;
 /** The maximum lag at which promotion is attempted. The leader makes the final decision. */
@@ -63,29 +74,31 @@ const NEARLY_CAUGHT_UP_ENTRIES = 1_000;
  */
 export async function joinCluster(cluster: Client, newMember: Client, options: JoinOptions = {}): Promise<number> {
   checkOptions(options, joinOptions);
-  const { signal, patienceMs = Number.POSITIVE_INFINITY, onProgress } = options;
-  let lastProblem = '';
-  for (let lastSeenMs = performance.now(); ; ) {
-    const view = await look(cluster, newMember, signal);
-    if (view instanceof QuorateError) {
-      if (performance.now() - lastSeenMs > patienceMs) throw view;
-      if (view.message !== lastProblem) options.onWait?.(`waiting to join: ${view.message}`);
-      lastProblem = view.message;
-      continue;
-    }
-    lastSeenMs = performance.now();
-    lastProblem = '';
-    const { status, membership, commit } = view;
+  const { signal, replace, onProgress } = options;
+  for (let isFirst = true; ; isFirst = false) {
+    const { status, membership, asked } = await waitForView(cluster, newMember, options);
+    const commit = asked.commit ?? 0;
     const step = nextJoinStep(status, membership, commit, options);
+    if (isFirst && step.kind === 'Add' && replace !== undefined && !membership.members.some(({ id }) => id === replace))
+      options.onWarning?.(
+        `member ${replace} does not exist, so none is replaced; check quorate member list for a lost member`,
+      );
     const expected = { expected_config_index: membership.config_index };
+    const remove = (id: number): Promise<void> => {
+      onProgress?.({ step: 'Removing', id });
+      return attempt(() => cluster.removeMember(id, expected, { signal }), signal);
+    };
     switch (step.kind) {
       case 'Joined':
         return step.id;
       case 'Refuse':
         throw new QuorateError('member_exists', step.message);
       case 'Remove':
-        onProgress?.({ step: 'Removing', id: step.id });
-        await attempt(() => cluster.removeMember(step.id, expected, { signal }), signal);
+        await remove(step.id);
+        break;
+      case 'RemoveIfLost':
+        await confirmLoss(step.member, cluster, newMember, options);
+        await remove(step.member.id);
         break;
       case 'Add':
         onProgress?.({ step: 'Adding' });
@@ -105,20 +118,45 @@ export async function joinCluster(cluster: Client, newMember: Client, options: J
   }
 }
 
+/** @throws {QuorateError} `member_exists` unless the leader has lost contact with the member */
+async function confirmLoss(member: ApiMember, cluster: Client, newMember: Client, options: JoinOptions): Promise<void> {
+  const { signal, onWait } = options;
+  const startMs = performance.now();
+  for (let lastMessage = ''; ; await waitMs(POLL_MS, signal)) {
+    // Taken before the requests, so that a slow response does not make the last contact look more recent.
+    const waitedMs = performance.now() - startMs;
+    const { membership, asked } = await waitForView(cluster, newMember, options);
+    if (!membership.members.some(({ id }) => id === member.id)) return;
+    const verdict = checkLoss(member, await readLeaderStatus(cluster, membership, asked, signal), waitedMs);
+    if (verdict.kind === 'Lost') return;
+    if (verdict.kind === 'Refuse') throw new QuorateError('member_exists', verdict.message);
+    if (verdict.message !== lastMessage) onWait?.(verdict.message);
+    lastMessage = verdict.message;
+  }
+}
+
+async function waitForView(cluster: Client, newMember: Client, options: JoinOptions): Promise<View> {
+  const { signal, patienceMs = Number.POSITIVE_INFINITY, onWait } = options;
+  const startMs = performance.now();
+  for (let lastProblem = ''; ; ) {
+    const view = await look(cluster, newMember, signal);
+    if (!(view instanceof QuorateError)) return view;
+    if (performance.now() - startMs > patienceMs) throw view;
+    if (view.message !== lastProblem) onWait?.(`waiting to join: ${view.message}`);
+    lastProblem = view.message;
+  }
+}
+
 /**
  * Reads the state of the cluster and the new member. Returns the error if either is unavailable, so the caller can
  * wait.
  */
-async function look(
-  cluster: Client,
-  newMember: Client,
-  signal: AbortSignal | undefined,
-): Promise<{ status: ApiStatus; membership: ApiCluster; commit: number } | QuorateError> {
+async function look(cluster: Client, newMember: Client, signal: AbortSignal | undefined): Promise<View | QuorateError> {
   try {
     const status = await newMember.status({ signal });
     if (isBetweenRuns(status)) throw new QuorateError('unreachable', `'${status.name}' is starting or stopping`);
     const membership = await cluster.cluster({ signal });
-    return { status, membership, commit: (await cluster.status({ signal })).commit ?? 0 };
+    return { status, membership, asked: await cluster.status({ signal }) };
   } catch (error) {
     if (!(error instanceof QuorateError) || !isTransientError(error)) throw error;
     await waitMs(POLL_MS, signal);
@@ -152,7 +190,7 @@ export function nextJoinStep(
   // (etcd's MemberAdd) and has not started yet. The `Add` step then gives that member's ID to the new process.
   if (holder === undefined || holder.incarnation === '') {
     const lost = cluster.members.find((member) => member.id === options.replace && member !== holder);
-    return lost === undefined ? { kind: 'Add' } : { kind: 'Remove', id: lost.id };
+    return lost === undefined ? { kind: 'Add' } : { kind: 'RemoveIfLost', member: lost };
   }
   if (holder.id === options.replace) return { kind: 'Remove', id: holder.id };
   const held = holder.name === name ? `name '${name}'` : `address ${peer_address}`;

@@ -5,7 +5,7 @@ import type { JoinProgress } from '../../client/join.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { memberId, nameOf } from '../terminal/members.ts';
-import { Progress, printJson, printLines } from '../terminal/output.ts';
+import { Progress, printJson, printLines, printWarning } from '../terminal/output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { parsePositive } from '../terminal/values.ts';
 
@@ -85,6 +85,8 @@ async function add(url: string, options: AddOptions): Promise<void> {
     asLearner: options.learner,
     patienceMs: options.timeout,
     onProgress: (step) => progress.show(describe(name, step)),
+    onWait: (message) => progress.show(message),
+    onWarning: printWarning,
   });
   progress.done(`${name} has joined as member ${id}`);
   if (options.json) printJson({ id });

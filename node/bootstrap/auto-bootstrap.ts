@@ -1,6 +1,6 @@
 /**
- * Bootstraps or joins a cluster according to the member's own settings when its data directory is empty. It makes the
- * same API calls as the CLI and the operator, through the member's own client port.
+ * Bootstraps or joins a cluster according to the member's own settings. It makes the same API calls as the CLI and the
+ * operator, through the member's own client port.
  */
 
 import { formCluster } from '../../client/bootstrap.ts';
@@ -69,6 +69,7 @@ export async function bootstrapOrJoin(options: AutoBootstrapOptions): Promise<vo
         signal,
         onProgress: options.onProgress,
         onWait,
+        onWarning: (message) => log('warn', 'join_replaces_no_member', { message }),
         ...replace,
       }).catch((error: unknown) => {
         if (!(error instanceof QuorateError) || error.code !== 'unauthenticated') throw error;

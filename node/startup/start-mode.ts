@@ -1,6 +1,7 @@
 /** The two ways to start a member, `quorate node` and `quorate etcd`, and what differs between them. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { hasJoinMarker, removeJoinMarker, writeJoinMarker } from '../bootstrap/join-marker.ts';
 import { openDirectory } from '../bootstrap/open-data-directory.ts';
 import { publishMember } from '../bootstrap/publish-member.ts';
 import type { Config } from '../config/config.ts';
@@ -75,14 +76,48 @@ async function peerBootstrap(flags: PeerBootstrap, directory: string, context: S
 }
 
 async function clientBootstrap(context: StartContext): Promise<Bootstrap> {
-  const run: Bootstrap['run'] = async (member) => {
-    if (hasNoData(member) && context.addresses.bootstrapMode.kind !== 'Wait') await autoBootstrap(context);
-  };
+  const run: Bootstrap['run'] = (member) =>
+    hasNoData(member) ? enterCluster(member, context) : resumeJoin(member, context);
   return { port: 'Client', inquiries: undefined, run };
 }
 
-/** @throws ConfigError if the bootstrap settings are invalid, so that the process supervisor notices */
-async function autoBootstrap({ config, addresses, tls: { clientTls }, log, signal }: StartContext): Promise<void> {
+async function enterCluster(member: LocalMember, context: StartContext): Promise<void> {
+  const { dataDir } = context.config;
+  const { kind } = context.addresses.bootstrapMode;
+  if (kind === 'Join') {
+    await writeJoinMarker(dataDir);
+    return join(member, context);
+  }
+  await removeJoinMarker(dataDir);
+  if (kind !== 'Wait') await autoBootstrap(context);
+}
+
+async function resumeJoin(member: LocalMember, context: StartContext): Promise<void> {
+  const { config, addresses, log } = context;
+  if (!(await hasJoinMarker(config.dataDir))) return;
+  const status = await member.status();
+  if (status.state === 'Parked') return;
+  if (status.state === 'Joining' || status.role === 'Learner') {
+    if (addresses.bootstrapMode.kind === 'Join') return join(member, context);
+    log('warn', 'join_abandoned', {
+      message: `--join is no longer set; to make this member a voter, run quorate member promote ${status.name}`,
+    });
+  }
+  await removeJoinMarker(config.dataDir);
+}
+
+async function join(member: LocalMember, context: StartContext): Promise<void> {
+  const hasJoined = await autoBootstrap(context);
+  // After a refusal, an administrator may add this member, and intend it as a learner.
+  const wasRefused = !context.signal.aborted && hasNoData(member);
+  if (hasJoined || wasRefused) await removeJoinMarker(context.config.dataDir);
+}
+
+/**
+ * Returns whether it succeeded.
+ * @throws ConfigError if the bootstrap settings are invalid, so that the process supervisor notices
+ */
+async function autoBootstrap({ config, addresses, tls: { clientTls }, log, signal }: StartContext): Promise<boolean> {
   try {
     // Load the module lazily, because the client and its fetch account for a fifth of an idle member's memory.
     const { bootstrapOrJoin } = await import('../bootstrap/auto-bootstrap.ts');
@@ -102,9 +137,11 @@ async function autoBootstrap({ config, addresses, tls: { clientTls }, log, signa
       signal,
       onProgress: (progress) => log('info', 'joining', progress),
     });
+    return true;
   } catch (error) {
-    if (signal.aborted) return;
+    if (signal.aborted) return false;
     if (error instanceof ConfigError) throw error;
     log('error', 'bootstrap_failed', { message: error instanceof Error ? error.message : String(error) });
+    return false;
   }
 }

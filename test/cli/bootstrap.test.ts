@@ -5,6 +5,8 @@ import { rm } from 'node:fs/promises';
 import { test } from 'node:test';
 import { formCluster, foundingRecord } from '../../client/bootstrap.ts';
 import { type Client, createClient } from '../../client/client.ts';
+import { joinCluster } from '../../client/join.ts';
+import { FakeMember, failure, json } from '../../client/testing/fake-member.ts';
 import type { ApiStatus } from '../../client/types.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
@@ -136,6 +138,54 @@ test('members join a one-member cluster with --join, and leave with member remov
   assert.match(stdout, /^removed m2 \(\d\); /);
   assert.equal((await one.client.cluster()).members.length, 2);
   assert.equal((await two.status(({ state }) => state === 'Parked')).reason, 'Removed');
+});
+
+test('--join finishes after a restart, and leaves a deliberate learner alone', async () => {
+  await using directory = await temporaryDirectory();
+  const [one, two, three] = (await machines(3, directory.path)) as [Machine, Machine, Machine];
+  await using _first = one.start('--bootstrap-expect=1');
+  await one.status(isMember);
+  const roles = async () => (await one.client.cluster()).members.map(({ name, role }) => `${name} ${role}`).sort();
+  await using refusing = await FakeMember.start(failure(401, 'unauthenticated'));
+  await using neverPromoting = await FakeMember.start(async (response, asked) => {
+    const { method, path, body } = asked;
+    if (path.endsWith('/promote')) return failure(409, 'learner_not_in_sync')(response, asked);
+    const relayed = await fetch(one.endpoint + path, { method, body: body || null });
+    json(relayed.status, (await relayed.json()) as object)(response, asked);
+  });
+  {
+    await using _interrupted = two.start(`--join=${neverPromoting.url}`);
+    await using _refused = three.start(`--join=${refusing.url}`);
+    await until('the refusal', async () => refusing.asked.length > 0);
+    await joinCluster(one.client, three.client, { asLearner: true });
+    await two.status(isMember);
+  }
+  assert.deepEqual(await roles(), ['m1 Voter', 'm2 Learner', 'm3 Learner']);
+  await using _learner = three.start(`--join=${one.endpoint}`);
+  await three.status(isMember);
+  await using _resumed = two.start(`--join=${one.endpoint}`);
+  await until('the promotion', async () => (await roles()).includes('m2 Voter'));
+  assert.deepEqual(await roles(), ['m1 Voter', 'm2 Voter', 'm3 Learner']);
+});
+
+test('--replace removes a member with another name only after it has stopped, and warns about an unknown ID', async () => {
+  await using directory = await temporaryDirectory();
+  const [one, two, three] = (await machines(3, directory.path)) as [Machine, Machine, Machine];
+  await using _first = one.start('--bootstrap-expect=1');
+  await using _third = three.start();
+  const add = (added: Machine, id: number, through: Machine) =>
+    run(['member', 'add', added.endpoint, '--learner', `--replace=${id}`, `--endpoints=${through.endpoint}`]);
+  {
+    await using _second = two.start();
+    await Promise.all([one.status(isMember), two.status(hasNoData), three.status(hasNoData)]);
+    assert.match((await add(two, 33, one)).stderr, /^warning: member 33 does not exist.*\nm2 has joined/);
+    assert.match((await add(three, 2, two)).stderr, /cannot replace member 2 \('m2'\): it is still running/);
+  }
+  assert.equal((await add(three, 2, one)).stderr, 'm3 has joined as member 3\n');
+  assert.deepEqual(
+    (await one.client.cluster()).members.map(({ name }) => name),
+    ['m1', 'm3'],
+  );
 });
 
 test('members with only IPv6 addresses bootstrap a cluster, and serve IPv4 too when they listen on [::]', {}, async () => {

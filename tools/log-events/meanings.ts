@@ -46,6 +46,8 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   forming_waits: 'The bootstrap of the cluster is waiting. The message gives the reason.',
   frame_too_large: 'A message to a peer exceeded the size limit, and was not sent.',
   hash_request_failed: 'A member did not return its hash or checksum for a comparison.',
+  join_abandoned: 'The member restarted without `--join` before its promotion, so it stays a learner.',
+  join_replaces_no_member: '`--replace` names no member. The ID is mistyped, or that member was already removed.',
   joining: 'Progress of joining an existing cluster.',
   leader_handover_started: 'The leader is slow or marked corrupt, and is transferring leadership to another voter.',
   leader_transferred_before_removal: 'The leader transferred leadership, because it is being removed.',
