@@ -4,6 +4,8 @@ listen-client: "{{private}}:2379"
 listen-peer: "{{private}}:2380"
 # Health checks and metrics, over plain HTTP.
 listen-health: "{{private}}:2381"
+# Anyone who knows this key can mark the member unready through that port. Generate your own: openssl rand -hex 16
+prestop-key: replace-with-a-random-key
 initial-cluster: m1=https://10.0.0.1:2379,m2=https://10.0.0.2:2379,m3=https://10.0.0.3:2379
 
 peer-tls-cert: /etc/quorate/peer.crt

@@ -22,14 +22,16 @@ test('the three commands form a cluster', async () => {
   await using directory = await temporaryDirectory();
   const loopback = await Loopback.reserve();
   const shell = shellIn(directory.path);
+  const dataDirectory: string = parse(example('member.yaml'))['data-dir'];
   await using members = new AsyncDisposableStack();
   for (const line of linesOf(PAGE, 'Bootstrap a cluster')) {
     const text = loopback.exchange(line.text);
     const [, name] = /^quorate node --name (\w+) /.exec(text) ?? [];
+    assert.ok(name === undefined || text.includes(`--data-dir ${dataDirectory} `), 'enabling TLS must keep the data');
     // A follower may have to catch up before all are healthy.
     if (text === 'quorate status') await until('all members to be healthy', () => shell.run(text).catch(() => null));
     else if (name === undefined) assertPrints(line, await shell.run(text));
-    else members.use(start(text.split(/ +/).slice(1), { env: { QUORATE_DATA_DIR: `${directory.path}/${name}` } }));
+    else members.use(start(text.replace(dataDirectory, `${directory.path}/${name}`).split(/ +/).slice(1)));
   }
 });
 
