@@ -16,7 +16,7 @@ export class LeaderMonitor {
 
   /** @throws GrpcError, RequestError when there is no leader */
   assertLeader(): void {
-    if (this.#member.position().leader === 0) throw etcdError('noLeader');
+    if (this.#member.position().leader === 0 || this.#member.outage() !== null) throw etcdError('noLeader');
   }
 
   /** Monitors a streaming call until it ends. */
@@ -30,7 +30,9 @@ export class LeaderMonitor {
     try {
       this.#member.assertHasLeader();
     } catch {
-      for (const call of [...this.#calls]) call.cancel(etcdError('noLeader'));
+      // A removal is planned, and `no leader` would make clientv3 close the stream for good.
+      const error = etcdError(this.#member.outage() === 'Removed' ? 'stopped' : 'noLeader');
+      for (const call of [...this.#calls]) call.cancel(error);
     }
   }
 

@@ -29,6 +29,7 @@ import { KnownLeader } from './peers/known-leader.ts';
 import { Peers } from './peers/peers.ts';
 import { ReplicationTimings } from './peers/replication-timings.ts';
 import { membershipAfter } from './pending-membership.ts';
+import { ProgressMonitor } from './progress-monitor.ts';
 import { CommittedLog } from './reads/committed-log.ts';
 import { ReadPath } from './reads/read-path.ts';
 import { StateHashes } from './reads/state-hashes.ts';
@@ -86,6 +87,7 @@ type ConsensusParts = {
   readonly calls: Calls;
   readonly backpressure: LagBackpressure;
   readonly leader: KnownLeader;
+  readonly progress: ProgressMonitor;
   readonly snapshots: SnapshotExchange;
   readonly forks: ForkGuard;
   readonly connections: Connections;
@@ -199,6 +201,7 @@ function consensusParts(
     compactionChecksum: ({ revision }) => loop.hashes().ownChecksum(revision),
     health: async ({ attempts }) => loop.handover().reportHealth(attempts),
     revisionAfter: (position) => state.revisionAfter(position),
+    appliedIndex: async () => progress.report(),
     scrubFinished: async () => {
       scrubber.finished('hashes');
       return null;
@@ -213,6 +216,14 @@ function consensusParts(
     },
   });
   const leader = new KnownLeader({ self: id, raft, peers, calls, clock, electionTimeoutMs });
+  const progress = new ProgressMonitor({
+    leader,
+    peers,
+    clock,
+    electionTimeoutMs,
+    isStorageStalled: () => log.stall.stalledMs !== null || state.isStalled,
+    appliedIndex: () => state.appliedIndex,
+  });
   const snapshots = new SnapshotExchange({
     self: id,
     raft,
@@ -259,7 +270,7 @@ function consensusParts(
     },
     schedule,
   });
-  return { raft, truncator, timings, peers, calls, backpressure, leader, snapshots, forks, connections };
+  return { raft, truncator, timings, peers, calls, backpressure, leader, progress, snapshots, forks, connections };
 }
 
 function requestParts(

@@ -61,6 +61,7 @@ import type {
   Member,
   MemberEvent,
   MemberPosition,
+  Outage,
   ProposalOptions,
   Proposed,
   ReadOptions,
@@ -222,8 +223,14 @@ export class LocalMember implements Member {
     };
   }
 
+  outage(): Outage | null {
+    const { phase } = this;
+    if (phase.state === 'Parked') return phase.reason === 'Removed' ? 'Removed' : 'Parked';
+    return phase.replica.wasRemoved ? 'Removed' : phase.replica.progress.outage;
+  }
+
   assertHasLeader(): void {
-    this.#serving().leader.assertNotLost();
+    this.#serving().progress.assertProgress();
   }
 
   auth(): AuthState {

@@ -246,6 +246,7 @@ export class RaftLoop implements ComponentEvents {
     this.components.scrubber.tick();
     this.components.forks.tick();
     peers.tick(nowMs);
+    this.components.progress.tick(nowMs);
     // These create files, and their failure would end the process that has the last copy of the data.
     if (space.isDirectoryDeleted) return;
     truncator.tick();

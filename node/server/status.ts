@@ -138,9 +138,7 @@ export function buildReadiness(phase: Phase): ApiReadiness {
     replica.wasRemoved
       ? { name: 'member', ok: false, message: 'it was removed from its cluster' }
       : { name: 'member', ok: true },
-    replica.leader.isLost
-      ? { name: 'leader', ok: false, message: `no leader known for ${Math.round(replica.leader.missingMs)} ms` }
-      : { name: 'leader', ok: true },
+    leaderCheck(replica),
     differs
       ? { name: 'same_keys', ok: false, message: 'its keys differ from those of a quorum (alarm CORRUPT)' }
       : { name: 'same_keys', ok: true },
@@ -149,6 +147,13 @@ export function buildReadiness(phase: Phase): ApiReadiness {
     ...standbyChecks(replica.state.store?.replication ?? PRIMARY),
   ];
   return { ready: checks.every(({ ok }) => ok), checks };
+}
+
+function leaderCheck({ progress, leader }: Replica): ApiReadiness['checks'][number] {
+  const { outage, withoutLeaderMs } = progress;
+  if (outage !== 'NoLeader' && outage !== 'LeaderUnreachable') return { name: 'leader', ok: true };
+  const what = outage === 'NoLeader' ? 'no leader known' : `no connection to the leader, member ${leader.id},`;
+  return { name: 'leader', ok: false, message: `${what} for ${Math.round(withoutLeaderMs)} ms` };
 }
 
 /** While its storage is stalled, a member can serve neither writes nor linearizable reads. */

@@ -115,6 +115,14 @@ export type InitialSnapshot = {
   release(): Promise<void>;
 };
 
+/**
+ * Why a member cannot serve current data:
+ * - `NoLeader`: it has known no leader for three election timeouts. The whole cluster may lack a quorum.
+ * - `LeaderUnreachable`: it hears a leader, but has been unable to send to one for as long.
+ * - `StorageStalled`: its storage has stayed stalled for as long, while the leader has applied more.
+ */
+export type Outage = 'NoLeader' | 'LeaderUnreachable' | 'StorageStalled' | 'Removed' | 'Parked';
+
 /** The member's own condition. It needs no permission, and includes no keys. */
 export interface MemberInfo {
   readonly admission: Admission;
@@ -122,9 +130,9 @@ export interface MemberInfo {
   readiness(): ApiReadiness;
   /** @throws RequestError while this member is joining or not participating in a cluster */
   position(): MemberPosition;
+  outage(): Outage | null;
   /**
-   * Throws if no leader has been known for three election timeouts. A client would otherwise mistake the lack of
-   * updates from this member for an idle cluster.
+   * Throws during an outage. A client would otherwise mistake the lack of updates from this member for an idle cluster.
    * @throws RequestError
    */
   assertHasLeader(): void;

@@ -148,6 +148,7 @@ function overridesOf(real: Member, faults: Faults): Partial<Member> {
     cluster: async (options) => ({ ...(await real.cluster(options)), ...shown() }),
     readiness: () => faults.readinessResponse ?? real.readiness(),
     position: () => ({ ...real.position(), isLearner: faults.isLearner, ...(faults.isLeaderLost && { leader: 0 }) }),
+    outage: () => (faults.isLeaderLost ? 'NoLeader' : real.outage()),
     assertHasLeader: () => {
       if (faults.isLeaderLost) throw new RequestError('no_leader', 'no leader for 3 s');
       real.assertHasLeader();

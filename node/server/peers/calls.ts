@@ -15,7 +15,14 @@ export type CallHandlers = {
 /** The handlers in leader/leader-calls.ts. The replica's components handle the other calls (components.ts). */
 export type LeaderCallHandlers = Omit<
   CallHandlers,
-  'reportSpace' | 'reportLag' | 'health' | 'hash' | 'compactionChecksum' | 'revisionAfter' | 'scrubFinished'
+  | 'reportSpace'
+  | 'reportLag'
+  | 'health'
+  | 'hash'
+  | 'compactionChecksum'
+  | 'revisionAfter'
+  | 'scrubFinished'
+  | 'appliedIndex'
 >;
 
 /** The called member runs an older version that does not know the call, so the call had no effect. */

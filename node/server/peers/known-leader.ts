@@ -14,7 +14,7 @@ import type { Peers } from './peers.ts';
  * The leader counts as lost after this many election timeouts, so that requests are not rejected during a single
  * election.
  */
-const LOST_AFTER_ELECTION_TIMEOUTS = 3;
+export const LOST_AFTER_ELECTION_TIMEOUTS = 3;
 
 export type KnownLeaderDependencies = {
   readonly self: MemberId;
@@ -62,16 +62,6 @@ export class KnownLeader {
    */
   get isLost(): boolean {
     return this.missingMs >= LOST_AFTER_ELECTION_TIMEOUTS * this.#deps.electionTimeoutMs;
-  }
-
-  /** @throws RequestError once the leader is lost */
-  assertNotLost(): void {
-    if (!this.isLost) return;
-    const seconds = Math.round(this.missingMs / 1000);
-    throw new RequestError(
-      'no_leader',
-      `this member has had no leader for ${seconds} s, so its data may be stale: use another member`,
-    );
   }
 
   /** Records when a leader was last known. Call on every tick and role change. */

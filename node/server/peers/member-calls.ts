@@ -55,6 +55,8 @@ export type MemberCalls = {
   readonly scrubFinished: Call<null, null>;
   /** Reports that the calling voter cannot keep up with the writes. */
   readonly reportLag: Call<null, null>;
+  /** Returns the member's applied index, or null while its storage is stalled. */
+  readonly appliedIndex: Call<null, number | null>;
   /** A slow leader asks how fast a voter is, and passes on the number of recent handovers. */
   readonly health: Call<{ readonly attempts: number }, HealthReport | null>;
 };
@@ -110,6 +112,7 @@ export const callSchemas: {
   revisionAfter: { body: z.object({ index: integer, term: integer }), response: integer.nullable() },
   scrubFinished: { body: z.null(), response: z.null() },
   reportLag: { body: z.null(), response: z.null() },
+  appliedIndex: { body: z.null(), response: integer.nullable() },
   health: {
     body: z.object({ attempts: integer }),
     response: z

@@ -95,11 +95,15 @@ export class Peers {
     this.#connectedAt.set(id, this.#clock.nowMs());
   }
 
+  /** Whether the stream to this peer is open. The stream from the peer is independent of it. */
+  isConnected(id: MemberId): boolean {
+    return this.states().some((peer) => peer.id === id && peer.isConnected);
+  }
+
   /** How long the stream to this peer has been connected, or null if it is not. */
   connectedMs(id: MemberId): number | null {
     const atMs = this.#connectedAt.get(id);
-    const isConnected = this.states().some((peer) => peer.id === id && peer.isConnected);
-    return isConnected && atMs !== undefined ? this.#clock.nowMs() - atMs : null;
+    return this.isConnected(id) && atMs !== undefined ? this.#clock.nowMs() - atMs : null;
   }
 
   heardFrom(id: MemberId): void {
