@@ -52,6 +52,7 @@ const calls: { readonly [Call in Name]: readonly unknown[] } = {
   transferLeader: [{}],
   recover: [{ cluster_id: clusterId, nonce: 'n' }],
   stopTogether: [],
+  quorumElsewhere: [],
   snapshot: [],
   log: [1],
   keysHash: [2],

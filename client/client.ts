@@ -518,6 +518,15 @@ export class Client {
     await this.#caller.json({ method: 'POST', path: '/v1/stop-together', isRepeatable: true }, options);
   }
 
+  /**
+   * Notifies the member at this client's only endpoint that a quorum serves without it. If that member has no leader,
+   * it moves its clients to other members for the next ten seconds.
+   */
+  async quorumElsewhere(options: CallOptions = {}): Promise<void> {
+    onlyEndpoint(this.#caller, 'quorumElsewhere');
+    await this.#caller.json({ method: 'POST', path: '/v1/quorum-elsewhere', isRepeatable: true }, options);
+  }
+
   // Compaction, backups and quotas
 
   /**

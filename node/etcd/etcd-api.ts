@@ -6,6 +6,7 @@
  *     await startHttpServer({ …, http2: new Http2Server({ service: grpc, … }) });
  */
 import type { IncomingHttpHeaders } from 'node:http';
+import type { ClientMover } from '../http2/client-mover.ts';
 import { EtcdContext, type EtcdOptions } from './context.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { Gateway } from './gateway/gateway.ts';
@@ -16,6 +17,7 @@ import { type Code, codeName } from './grpc/status.ts';
 import { holdCalls } from './hold-calls.ts';
 import { LeaderMonitor } from './leader-monitor.ts';
 import { allMethods } from './methods.ts';
+import { trackIfMovable } from './movable-calls.ts';
 
 /** How far a gRPC message may exceed the request size limit. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
@@ -23,8 +25,11 @@ const GRPC_OVERHEAD_BYTES = 512 * 1024;
 export type EtcdApi = { readonly grpc: GrpcServer; readonly gateway: Gateway };
 
 /** @param assertSameOrigin the HTTP API's cross-origin check, reused by the gateway */
-export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: IncomingHttpHeaders) => void): EtcdApi {
-  const { limits, member, meter, observe: onCall } = options;
+export function createEtcdApi(
+  options: EtcdOptions & { readonly mover: ClientMover },
+  assertSameOrigin: (headers: IncomingHttpHeaders) => void,
+): EtcdApi {
+  const { limits, member, mover, meter, observe: onCall } = options;
   const etcd = new EtcdContext(options);
   const served = options.started === undefined ? allMethods(etcd) : holdCalls(allMethods(etcd), options.started);
   const methods = meter?.attach(served) ?? served;
@@ -37,6 +42,7 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
   const leader = new LeaderMonitor(member, limits.electionTimeoutMs);
   const before = (call: Call, kind: Method['kind']): void => {
     if (kind === 'Bidi' || kind === 'Pipelined') member.admission.clients.admitStream(call.request.client);
+    if (kind !== 'Unary') trackIfMovable(call, mover);
     if (call.metadata('hasleader') !== 'true') return;
     leader.assertLeader();
     if (kind !== 'Unary') leader.watch(call);
@@ -57,5 +63,5 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
     tooMany: etcdError('tooManyRequests'),
     overloaded: etcdError('overloaded'),
   });
-  return { grpc, gateway: new Gateway({ etcd, methods, assertSameOrigin, before, onStart, observe, log }) };
+  return { grpc, gateway: new Gateway({ etcd, methods, mover, assertSameOrigin, before, onStart, observe, log }) };
 }

@@ -5,7 +5,6 @@ import { readFileSync } from 'node:fs';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, type OutgoingHttpHeaders } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import test, { type TestContext } from 'node:test';
-import { Drain } from '../http-api/server/drain.ts';
 import { encodeHeaders } from '../http2/hpack/encode.ts';
 import { Flag, FrameType, PREFACE } from '../http2/protocol.ts';
 import { frameOf, RawClient } from '../http2/testing/raw-client.ts';
@@ -132,19 +131,6 @@ test('a rejection that would close an HTTP/1.1 connection closes only the stream
   assert.equal((await ask(session, '/livez', { ':method': 'BREW' })).status, 400);
   assert.equal((await ask(session, '/livez')).status, 200);
   assert.deepEqual([farewells, watch.closed], [0, false]);
-});
-
-test('a draining member sends its clients elsewhere and finishes their requests', async (t) => {
-  const drain = new Drain();
-  const { client } = await startTestEtcd(t, {}, { drain });
-  const { session } = client;
-  const watch = session.request({ ':path': '/v1/watch?prefix=' });
-  await once(watch, 'response');
-  drain.begin();
-  const farewell = once(session, 'goaway');
-  assert.equal((await ask(session, '/v1/kv/a')).status, 404);
-  assert.equal((await farewell)[0], 0);
-  assert.equal(watch.closed, false);
 });
 
 test('one connection supports thousands of concurrent requests', async (t) => {

@@ -5,6 +5,7 @@ import {
   cluster,
   join,
   promoteMember,
+  quorumElsewhere,
   recover,
   removeMember,
   replaceVoters,
@@ -76,6 +77,7 @@ export const routes: readonly Route[] = [
   { path: '/v1/join', methods: { POST: join }, access: 'Administrator' },
   { path: '/v1/recover', methods: { POST: recover }, access: 'Administrator' },
   { path: '/v1/stop-together', methods: { POST: stopTogether }, access: 'Administrator' },
+  { path: '/v1/quorum-elsewhere', methods: { POST: quorumElsewhere }, access: 'Administrator', isDiagnostic: true },
   { path: '/v1/top', methods: { GET: top, DELETE: disconnectClient }, access: 'Administrator', isDiagnostic: true },
   { path: '/v1/profile', methods: { POST: profile }, access: 'Administrator', isDiagnostic: true },
 

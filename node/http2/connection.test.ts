@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { until } from '../../test/harness/until.ts';
 import { encodeHeaders } from './hpack/encode.ts';
-import { ErrorCode, Flag, FrameType, Setting } from './protocol.ts';
+import { ErrorCode, Flag, FrameType, MAX_STREAM_ID, Setting } from './protocol.ts';
 import { encodeSettings } from './settings.ts';
 import type { Receiver, Stream } from './stream.ts';
 import { echo, frameOf, OK, RawClient, REQUEST, serve, TRAILERS, uint32 } from './testing/raw-client.ts';
@@ -155,6 +155,35 @@ test('close refuses new streams, waits for open ones, and then ends the connecti
   assert.equal(streams.length, 1);
   streams[0]!.finish(OK);
   await client.nextOf(Headers, 1);
+  await client.closed();
+});
+
+test('a connection that goes away serves the requests that precede the acknowledgement of its ping', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const server = await serve(t);
+  const client = await RawClient.connect(t, server);
+  await client.settled();
+  server.connections[0]!.ping();
+  server.connections[0]!.goAway();
+  const earlierPing = await client.nextOf(Ping);
+  assert.equal((await client.nextOf(GoAway)).payload.readUInt32BE(), MAX_STREAM_ID);
+  const ping = await client.nextOf(Ping);
+  client.send(Ping, Flag.Ack, 0, earlierPing.payload);
+  client.request(1, { isEnd: false });
+  client.send(Ping, Flag.Ack, 0, ping.payload);
+  assert.equal((await client.nextOf(GoAway)).payload.readUInt32BE(), 1);
+  client.send(Data, EndStream, 1, Buffer.from('late'));
+  await client.closed();
+  assert.equal(client.dataBytes(1), 4);
+});
+
+test('a connection that goes away closes even if the client ignores the ping', async (t) => {
+  const server = await serve(t);
+  const client = await RawClient.connect(t, server);
+  await client.settled();
+  server.connections[0]!.goAway();
+  await client.nextOf(Ping);
+  assert.equal((await client.nextOf(GoAway)).payload.readUInt32BE(), 0);
   await client.closed();
 });
 

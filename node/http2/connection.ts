@@ -16,7 +16,7 @@ import { ConnectionError } from './errors.ts';
 import { FrameHandler, type FrameHandlerOptions, type FrameTarget } from './frame-handler.ts';
 import { HpackError } from './hpack/hpack-error.ts';
 import { type InputOwner, PacedInput } from './paced-input.ts';
-import { ErrorCode, Flag, FrameType } from './protocol.ts';
+import { ErrorCode, Flag, FrameType, MAX_STREAM_ID } from './protocol.ts';
 import { type FlushScheduler, Sender } from './sender.ts';
 import type { Stream } from './stream.ts';
 import { StreamTable } from './stream-table.ts';
@@ -35,8 +35,11 @@ const SETTINGS_TIMEOUT_MS = 10_000;
  */
 const LAST_WRITE_MS = 30_000;
 const LINGER_MS = 1000;
+/** How long a client has to acknowledge the ping that follows the first GOAWAY. */
+const GO_AWAY_MS = 1000;
 
 const PING = Buffer.from('quorate?');
+const GO_AWAY_PING = Buffer.from('go away?');
 
 export class Connection implements FrameTarget, InputOwner {
   readonly socket: Socket;
@@ -50,6 +53,7 @@ export class Connection implements FrameTarget, InputOwner {
   /** Whether this side has ended the connection. Further input is discarded. */
   #isOver = false;
   #timer: NodeJS.Timeout;
+  #goAwayTimer: NodeJS.Timeout | undefined;
 
   /** Takes over a socket. Any bytes already read from it must have been unshifted. */
   constructor(socket: Socket, options: ConnectionOptions) {
@@ -78,9 +82,27 @@ export class Connection implements FrameTarget, InputOwner {
     return this.#isOver;
   }
 
-  /** Closes gracefully: accepts no new streams, and ends the connection after the last open one. */
+  /** New streams are still accepted while `GoingAway`, but not while `Closing`. */
+  get phase(): 'Open' | 'GoingAway' | 'Closing' {
+    if (this.#isOver || this.#streams.isLeaving) return 'Closing';
+    return this.#goAwayTimer === undefined ? 'Open' : 'GoingAway';
+  }
+
+  /**
+   * Closes without refusing the requests that are already in flight (section 6.8). The first GOAWAY only stops the
+   * client from opening streams. Its acknowledgement of the ping proves that all earlier ones have arrived.
+   */
+  goAway(): void {
+    if (this.phase !== 'Open') return;
+    this.#goAwayTimer = setTimeout(() => this.#goAwayTimeout(), GO_AWAY_MS).unref();
+    this.#sender.output.goAway(MAX_STREAM_ID, ErrorCode.NoError, '');
+    this.#sender.output.frame(FrameType.Ping, Flag.None, 0, GO_AWAY_PING);
+    this.#sender.schedule();
+  }
+
+  /** Accepts no new streams, and ends the connection after the last open one. */
   close(): void {
-    if (this.#isOver || this.#streams.isLeaving) return;
+    if (this.phase === 'Closing') return;
     this.#streams.leave();
     this.#sender.output.goAway(this.#streams.lastId, ErrorCode.NoError, '');
     this.#sender.schedule();
@@ -155,8 +177,9 @@ export class Connection implements FrameTarget, InputOwner {
     clearTimeout(this.#timer);
   }
 
-  onPingAck(): void {
+  onPingAck(payload: Buffer): void {
     this.#isAwaitingPing = false;
+    if (payload.equals(GO_AWAY_PING)) this.close();
   }
 
   fail(error: unknown): void {
@@ -198,6 +221,11 @@ export class Connection implements FrameTarget, InputOwner {
     this.#input.resumeAfterDrain();
   }
 
+  #goAwayTimeout(): void {
+    if (this.#input.isDeferred) this.#goAwayTimer?.refresh();
+    else this.close();
+  }
+
   #settingsTimeout(): void {
     // The acknowledgement may be among the frames that wait for their turn.
     if (this.#input.isDeferred) return void this.#timer.refresh();
@@ -229,6 +257,7 @@ export class Connection implements FrameTarget, InputOwner {
   #onSocketClose(): void {
     this.#isOver = true;
     clearTimeout(this.#timer);
+    clearTimeout(this.#goAwayTimer);
     this.#closeAll();
     this.#options.onClose(this);
   }

@@ -25,7 +25,8 @@ export type FrameTarget = StreamOwner & {
   closeStream(stream: Stream): void;
   noteRefusal(message: string): void;
   onSettingsAck(): void;
-  onPingAck(): void;
+  onPingAck(payload: Buffer): void;
+  close(): void;
 };
 
 const MAX_STREAMS = 20_000;
@@ -268,9 +269,10 @@ export class FrameHandler {
 
   /** Section 6.7. */
   #onPing(frame: Frame): void {
-    if ((frame.flags & Flag.Ack) !== 0) return this.#connection.onPingAck();
+    const payload = frame.bytes.subarray(frame.start, frame.end);
+    if ((frame.flags & Flag.Ack) !== 0) return this.#connection.onPingAck(payload);
     this.#abuse.spendControl();
-    this.#sender.output.frame(FrameType.Ping, Flag.Ack, 0, frame.bytes.subarray(frame.start, frame.end));
+    this.#sender.output.frame(FrameType.Ping, Flag.Ack, 0, payload);
     this.#sender.schedule();
   }
 

@@ -9,13 +9,14 @@ import test, { type TestContext } from 'node:test';
 import { until } from '../../test/harness/until.ts';
 import { testAdmission } from '../admission/testing/test-admission.ts';
 import { Http2Server, http2Limits } from './server.ts';
+import { testMover } from './testing/test-mover.ts';
 
 async function start(t: TestContext, listener: RequestListener) {
   const http1 = createHttpServer(listener);
   const http2 = new Http2Server({
     service: { takes: () => false, serve: () => null, close: () => {} },
     admission: testAdmission({ budgetBytes: 3 << 20 }),
-    isDraining: () => false,
+    mover: testMover(),
     limits: http2Limits,
   });
   const bridges: Duplex[] = [];

@@ -22,20 +22,17 @@ const MALFORMED = encodeHeaders([[':status', '400']]);
 export class Http1Bridge implements Receiver {
   readonly #stream: Stream;
   readonly #serve: Http1Server;
-  readonly #isDraining: () => boolean;
   readonly #onClose: () => void;
   readonly #limit: SharedLimit;
   #http1: 'NotStarted' | { readonly request: ClientRequest; readonly connection: Duplex } | 'Over' = 'NotStarted';
 
-  /** @param isDraining whether the member is shutting down, so that clients should move to another member */
-  constructor(stream: Stream, serve: Http1Server, limit: SharedLimit, isDraining: () => boolean, onClose: () => void) {
+  constructor(stream: Stream, serve: Http1Server, limit: SharedLimit, onClose: () => void) {
     // Do not disconnect this client for a missed ping. Programs such as curl ignore pings while their stdout is
     // blocked.
     stream.session.mustAcknowledgePings = false;
     this.#stream = stream;
     this.#serve = serve;
     this.#limit = limit;
-    this.#isDraining = isDraining;
     this.#onClose = onClose;
     if (stream.head.headers['expect'] !== undefined) this.#begin(true)?.flushHeaders();
   }
@@ -109,9 +106,6 @@ export class Http1Bridge implements Receiver {
       if (!CONNECTION_SPECIFIC.has(name)) fields.push([name, rawHeaders[at + 1]!]);
     }
     stream.sendHeaders(encodeHeaders(fields));
-    // Close the HTTP/2 connection only at shutdown. A `Connection: close` header is no reason to, because it may only
-    // mean that one request's body was rejected.
-    if (this.#isDraining()) stream.session.close();
     response.on('data', (chunk: Buffer) => {
       const drained = stream.send(chunk);
       if (drained === undefined) return;

@@ -11,6 +11,7 @@ export const DEFAULT_MAX_FRAME_BYTES: number = 1 << 14;
 /** The initial flow control window of a stream and of a connection (section 6.9.2). */
 export const DEFAULT_WINDOW_BYTES: number = (1 << 16) - 1;
 export const MAX_WINDOW_BYTES = 0x7fffffff;
+export const MAX_STREAM_ID = 0x7fffffff;
 export const DEFAULT_HEADER_TABLE_BYTES = 4096;
 
 /** Section 6. */

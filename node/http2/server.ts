@@ -2,12 +2,13 @@
  * Serves HTTP/2 on connections accepted by port-sharing.ts. A service such as gRPC handles its own requests, and all
  * others go to the HTTP/1.1 server (http1-bridge.ts).
  *
- *     const server = new Http2Server({ service, admission, isDraining, limits: http2Limits });
+ *     const server = new Http2Server({ service, admission, mover, limits: http2Limits });
  *     server.accept(socket, http1);
  */
 import type { Socket } from 'node:net';
 import type { Admission } from '../admission/admission.ts';
 import { SharedLimit } from '../admission/shared-limit.ts';
+import type { ClientMover } from './client-mover.ts';
 import { Connection } from './connection.ts';
 import { StreamError } from './errors.ts';
 import { encodeHeaders } from './hpack/encode.ts';
@@ -45,11 +46,7 @@ export type Http2Service = {
 export type Http2ServerOptions = {
   readonly service: Http2Service;
   readonly admission: Admission;
-  /**
-   * Whether the member is shutting down. Responses from the HTTP/1.1 server then close their connection, so that
-   * clients move to another member.
-   */
-  readonly isDraining: () => boolean;
+  readonly mover: ClientMover;
   readonly limits: Http2Limits;
 };
 
@@ -74,7 +71,7 @@ export class Http2Server implements Http2Acceptor {
   }
 
   accept(socket: Socket, http1: Http1Server): void {
-    const { service, admission, limits } = this.#options;
+    const { service, admission, mover, limits } = this.#options;
     const connection = new Connection(socket, {
       onStream: (stream) => (service.takes(stream.head) ? service.serve(stream) : this.#serveAsHttp1(stream, http1)),
       onClose: () => this.#connections.delete(connection),
@@ -83,14 +80,16 @@ export class Http2Server implements Http2Acceptor {
       maxStreams: limits.maxStreams,
     });
     this.#connections.add(connection);
-    if (this.#isClosing) connection.close();
+    mover.addConnection(socket, connection);
+    if (this.#isClosing) connection.goAway();
   }
 
   close(): void {
     this.#isClosing = true;
     clearInterval(this.#pings);
+    // GOAWAY comes first, so that clients reopen their streams on another connection.
+    for (const connection of this.#connections) connection.goAway();
     this.#options.service.close();
-    for (const connection of this.#connections) connection.close();
   }
 
   #ping(): void {
@@ -104,12 +103,11 @@ export class Http2Server implements Http2Acceptor {
       stream.finish(NO_TUNNELS);
       return null;
     }
-    const { limits, isDraining } = this.#options;
-    if (this.#http1Requests >= limits.maxHttp1Requests) {
+    if (this.#http1Requests >= this.#options.limits.maxHttp1Requests) {
       throw new StreamError(ErrorCode.RefusedStream, 'too many requests');
     }
     this.#http1Requests += 1;
-    return new Http1Bridge(stream, http1, this.#bridges, isDraining, this.#http1RequestClosed);
+    return new Http1Bridge(stream, http1, this.#bridges, this.#http1RequestClosed);
   }
 
   readonly #http1RequestClosed = (): void => {

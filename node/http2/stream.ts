@@ -29,8 +29,6 @@ export type StreamOwner = {
   reset(stream: Stream): void;
   refuse(stream: Stream, limitReason?: string): void;
   raiseWindow(stream: Stream, bytes: number): void;
-  /** Accepts no new streams, and ends the connection after the last open one. */
-  close(): void;
 };
 
 /** A stream's receive window starts small, so that a request can wait for memory, and grows as it is consumed. */

@@ -19,12 +19,15 @@ import type { HttpServer } from '../http-api/server/http-server.ts';
 import { type ApiLimits, fixedApiLimits } from '../http-api/server/limits.ts';
 import { assertSameOrigin } from '../http-api/server/same-origin.ts';
 import { statusOverHttp } from '../http-api/server/status-over-http.ts';
+import { ClientMover } from '../http2/client-mover.ts';
+import type { MoveCause } from '../http2/move-policies.ts';
 import { Http2Server, type Http2Service, http2Limits } from '../http2/server.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { grpcMetrics, httpMetrics } from '../metrics/request-metrics.ts';
 import { etcdSnapshotOf } from '../migration/snapshot-file/to-etcd.ts';
 import { diskSizeOf, freshUnlessHung, lastMeasured } from '../process/disk-size.ts';
 import { VERSION } from '../process/version.ts';
+import { systemClock } from '../runtime/clock.ts';
 import type { Log } from '../runtime/log.ts';
 import { logAuthFailures } from '../server/auth/failure-log.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
@@ -71,6 +74,12 @@ export async function startClientPort({
   const rules = etcdAccess && (await import('./etcd-access.ts')).etcdRules(etcdAccess, member, config.requestTimeoutMs);
   const caFile = config.clientTls?.caFile ?? null;
   const readiness = (): ApiReadiness => drain.readiness(member.readiness());
+  const cause = (): MoveCause | null => {
+    if (drain.isOn) return 'Draining';
+    // etcd keeps the clients of a member that is cut off.
+    return mode.etcdFlags === null ? member.outage() : null;
+  };
+  const mover = new ClientMover({ cause, clock: systemClock, log });
   const disk = () => diskSizeOf(resolve(config.dataDir));
   const shownMetrics = httpMetrics(metrics, {
     status: () => member.status(),
@@ -101,6 +110,7 @@ export async function startClientPort({
       member,
       metrics: shownMetrics,
       drain,
+      mover,
       adminAuth,
       requiresAuth: config.requireAuth,
       tokens,
@@ -117,6 +127,7 @@ export async function startClientPort({
   const { grpc, gateway } = createEtcdApi(
     {
       member,
+      mover,
       readiness,
       version: VERSION.etcdserver,
       peerScheme: config.peerScheme,
@@ -156,7 +167,7 @@ export async function startClientPort({
       new Http2Server({
         service,
         admission: member.admission,
-        isDraining: () => drain.isOn,
+        mover,
         limits: { ...http2Limits, maxStreams: config.maxConcurrentStreams },
       }),
     tls: clientTls && {

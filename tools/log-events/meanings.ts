@@ -58,6 +58,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   member_not_renamed: "The membership could not be updated with this member's name.",
   members_differ: "The leader found that these members' data differs from the others'.",
   membership_changed: 'The member applied a new membership.',
+  moving_clients: 'The member asks its clients to reconnect to other members.',
   new_cluster_forced: '`--force-new-cluster` made this member the only voter.',
   own_address_differs: 'The membership lists another peer address than this member advertises.',
   parking_not_saved: 'The member stopped participating, but could not record that on disk.',

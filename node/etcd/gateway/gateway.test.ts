@@ -6,6 +6,7 @@ import { until } from '../../../test/harness/until.ts';
 import { testClient } from '../../admission/testing/test-admission.ts';
 import { Drain } from '../../http-api/server/drain.ts';
 import { startTestMember } from '../../http-api/testing/test-member.ts';
+import { testMover } from '../../http2/testing/test-mover.ts';
 import { etcdSnapshotOf } from '../../migration/snapshot-file/to-etcd.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
@@ -25,6 +26,7 @@ async function start(t: TestContext, limits: Partial<typeof testLimits & typeof 
   const log = (_level: string, _event: string, fields: object) => void faults.push(fields);
   const options = {
     member,
+    mover: testMover(),
     readiness: () => drain.readiness(member.readiness()),
     limits: { ...testLimits, ...limits },
     policies: { ...testPolicies, ...limits },

@@ -5,6 +5,7 @@ import test, { type TestContext } from 'node:test';
 import { testAdmission } from '../../admission/testing/test-admission.ts';
 import { startTestApi, type TestApiOptions } from '../../http-api/testing/start-test-api.ts';
 import { Http2Server, http2Limits } from '../../http2/server.ts';
+import { testMover } from '../../http2/testing/test-mover.ts';
 import { issue, makeCa, makeTlsPaths } from '../../transport/testing/certificates.ts';
 import { ReloadingTls } from '../../transport/tls.ts';
 import { GrpcClient } from '../testing/grpc-client.ts';
@@ -35,8 +36,7 @@ async function startLooking(t: TestContext, look: (call: Call) => Promise<void>,
     tooMany: new GrpcError(Code.ResourceExhausted, 'too many'),
     overloaded: new GrpcError(Code.Unavailable, 'too many'),
   });
-  const http2 = (): Http2Server =>
-    new Http2Server({ service, admission, isDraining: () => false, limits: http2Limits });
+  const http2 = (): Http2Server => new Http2Server({ service, admission, mover: testMover(), limits: http2Limits });
   const { url } = await startTestApi(t, { ...options, http2 });
   return {
     url,

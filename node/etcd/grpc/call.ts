@@ -137,6 +137,11 @@ export class Call {
     this.#timer = systemClock.after(leftMs, () => this.#abort(deadlineExceeded()));
   }
 
+  /** Calls the listener when the response has been sent or the client has disconnected. */
+  onClose(listener: () => void): void {
+    this.#stream.once('close', listener);
+  }
+
   /** The equivalent of `onAbort` as an `AbortSignal`. `onAbort` is cheaper. */
   get signal(): AbortSignal {
     if (this.#controller === null) {

@@ -128,6 +128,7 @@ export const calls: Record<string, readonly [who: Who, path?: string, body?: obj
   'POST /v1/bootstrap': ['anyone'],
   'POST /v1/join': ['anyone'],
   'POST /v1/recover': ['root', '/v1/recover', recovery],
+  'POST /v1/quorum-elsewhere': ['root'],
   'POST /v1/stop-together': ['root'],
   'GET /v1/top': ['root', '/v1/top?seconds=1'],
   'DELETE /v1/top': ['root', '/v1/top?client=none'],

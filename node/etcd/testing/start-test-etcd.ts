@@ -6,6 +6,7 @@ import { Drain } from '../../http-api/server/drain.ts';
 import { startTestApi, type TestApi, type TestApiOptions } from '../../http-api/testing/start-test-api.ts';
 import type { TestMember } from '../../http-api/testing/test-member.ts';
 import { type Http2Limits, Http2Server, http2Limits } from '../../http2/server.ts';
+import { testMover } from '../../http2/testing/test-mover.ts';
 import { etcdSnapshotOf } from '../../migration/snapshot-file/to-etcd.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
 import { EtcdContext, type EtcdLimits, type EtcdOptions, type EtcdPolicies, fixedLimits } from '../context.ts';
@@ -45,14 +46,17 @@ export async function startTestEtcd(
   const faults: { fields: object; event: string }[] = [];
   const calls: string[] = [];
   const drain = options.drain ?? new Drain();
+  const mover = options.mover ?? testMover();
   let gateway: Gateway | null = null;
   const api = await startTestApi(t, {
     ...options,
     drain,
+    mover,
     http2: (member) => {
       const etcd = createEtcdApi(
         {
           member,
+          mover,
           readiness: () => drain.readiness(member.readiness()),
           limits: { ...testLimits, ...limits },
           policies: { ...testPolicies, ...limits },
@@ -72,7 +76,7 @@ export async function startTestEtcd(
       return new Http2Server({
         service: etcd.grpc,
         admission: member.admission,
-        isDraining: () => drain.isOn,
+        mover,
         limits: { ...http2Limits, ...limits },
       });
     },

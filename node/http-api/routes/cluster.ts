@@ -147,6 +147,15 @@ export async function stopTogether(exchange: Exchange): Promise<void> {
   exchange.json(200, ok);
 }
 
+/** Reports that a quorum serves without this member, which a member without peers cannot find out. */
+export async function quorumElsewhere(exchange: Exchange): Promise<void> {
+  exchange.query(noParameters);
+  await readBodyAs(exchange, bodies.nothing, {});
+  exchange.member.require('administer');
+  exchange.api.mover.noteQuorumElsewhere();
+  exchange.json(200, ok);
+}
+
 export async function addMember(exchange: Exchange): Promise<void> {
   const body = await readBodyAs(exchange, bodies.addMember);
   const change = {

@@ -1,6 +1,7 @@
 /** `GET /v1/watch`: changes as Server-Sent Events. A browser's EventSource can resume without gaps or duplicates. */
 
 import { apiHeaders } from '../../../client/types.ts';
+import { clientConnectionOf } from '../../http2/port-sharing.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import type { WatchBatch } from '../../server/types.ts';
 import { DeliveryLoop } from '../../store/watch/delivery-loop.ts';
@@ -61,6 +62,8 @@ export async function watch(exchange: Exchange): Promise<void> {
     source.close();
     throw error;
   }
+  const movable = { expectsInterruption: true, end: () => stream.end() };
+  exchange.response.once('close', exchange.api.mover.addStream(clientConnectionOf(exchange.request), movable));
   // Send the revision immediately, so that a client can resume even if it reconnects before the first event.
   const delivered = startRevision === 0 ? source.revision : startRevision - 1;
   await stream.send(eventFrame('progress', { revision: delivered }, delivered));

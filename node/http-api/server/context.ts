@@ -3,6 +3,7 @@
 import type { ApiStatus, ApiVersion } from '../../../client/types.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
 import type { LoadSampler } from '../../diagnostics/load-sampler.ts';
+import type { ClientMover } from '../../http2/client-mover.ts';
 import type { Log } from '../../runtime/log.ts';
 import type { AuthorizedMember, Credentials } from '../../server/auth/authorized-member.ts';
 import type { Tokens } from '../../server/auth/user-tokens.ts';
@@ -37,6 +38,7 @@ export type HttpApiOptions = {
   readonly audit: (event: string, fields: Readonly<Record<string, unknown>>) => void;
   readonly version: ApiVersion;
   readonly drain: Drain;
+  readonly mover: ClientMover;
   /** Size and free space of the file system that holds the data directory, or null if unavailable. */
   readonly disk: () => { readonly freeBytes: number; readonly sizeBytes: number } | null;
   /** Fetches another member's status from its client port, for the console. */

@@ -1,6 +1,6 @@
 /**
- * Drains a member before it stops. The member reports not ready, so that Services send it no new clients. Every
- * response closes its connection, so that existing clients switch members between requests and no request is lost.
+ * Drains a member before it stops. The member reports not ready, so that Services send it no new clients, and
+ * moves its existing clients (node/http2/client-mover.ts).
  */
 import type { ApiReadiness } from '../../../client/types.ts';
 

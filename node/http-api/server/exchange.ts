@@ -228,8 +228,8 @@ export class Exchange {
   }
 
   protected writeHead(status: number, headers: string[]): void {
-    const { streams, drain } = this.api;
-    if (streams.isClosing || drain.isOn || this.#cannotDrain()) headers.push('Connection', 'close');
+    const { streams, mover } = this.api;
+    if (streams.isClosing || mover.isMoving || this.#cannotDrain()) headers.push('Connection', 'close');
     // A cached response would make a linearizable read stale.
     if (!headers.includes('Cache-Control')) headers.push('Cache-Control', 'no-store');
     if (!this.request.complete && this.request.readableFlowing === null) this.receiveBodyInTurns();

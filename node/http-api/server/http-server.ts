@@ -213,8 +213,8 @@ async function closeServer(
     api.endStreams();
     servers.forEach(closeIdleConnections);
   };
-  closeIdle();
   http2?.close();
+  closeIdle();
   undecided?.destroyAll();
   // Repeat, because a request that arrived before the shutdown may still start a stream or leave its connection open.
   const idle = setInterval(closeIdle, idleCheckIntervalMs);

@@ -1,7 +1,9 @@
 /** Starts the full API on its own port, backed by a `TestMember`, and exposes its state to tests. */
+
 import type { TestContext } from 'node:test';
 import type { ApiErrorBody } from '../../../client/types.ts';
 import type { Http2Acceptor } from '../../http2/port-sharing.ts';
+import { testMover } from '../../http2/testing/test-mover.ts';
 import { etcdSnapshotOf } from '../../migration/snapshot-file/to-etcd.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
 import type { Thresholds } from '../../store/thresholds.ts';
@@ -75,6 +77,7 @@ export async function startTestApi(t: TestContext, options: TestApiOptions = {})
       log: (_level, event, fields) => void logged.push({ fields, event }),
       audit: (event, fields) => void logged.push({ fields, event }),
       drain: new Drain(),
+      mover: testMover(),
       disk: () => ({ freeBytes: 3, sizeBytes: 4 }),
       version: { etcdserver: '3.6.0', etcdcluster: '3.6.0', quorate: '0.1.0' },
       statusOf: () => Promise.reject(new Error('nobody is there')),

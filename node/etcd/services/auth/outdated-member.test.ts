@@ -60,7 +60,7 @@ const LOCAL_CALLS: ReadonlySet<string> = new Set([
     (name) => `etcdserverpb.Maintenance/${name}`,
   ),
   ...['GET /v1/watch', 'GET /v1/log', 'GET /v1/hash', 'GET /v1/top', 'DELETE /v1/top'],
-  ...['POST /v1/profile', 'POST /v1/recover', 'POST /v1/stop-together'],
+  ...['POST /v1/profile', 'POST /v1/quorum-elsewhere', 'POST /v1/recover', 'POST /v1/stop-together'],
 ]);
 
 type Outcome = { readonly isRefused: boolean; readonly isUnavailable: boolean; readonly received: string };
