@@ -263,6 +263,7 @@ function consensusParts(
       receiving: (from) => loop.receiving(from),
       connected: (peer) => {
         peers.connected(peer);
+        progress.checkLeader();
         loop.connected(peer);
       },
       snapshotOffered: (from, offer) => snapshots.offered(from, offer),

@@ -19,28 +19,27 @@ export type ProgressMonitorDependencies = {
 
 export class ProgressMonitor {
   readonly #deps: ProgressMonitorDependencies;
-  #reachedLeaderMs: number;
+  /** Null while this member has a leader that it can send to. */
+  #withoutLeaderSinceMs: number | null;
   #nextComparisonMs = 0;
   /** How many consecutive comparisons during this storage stall found a working leader ahead of this member. */
   #timesBehind = 0;
 
   constructor(dependencies: ProgressMonitorDependencies) {
     this.#deps = dependencies;
-    this.#reachedLeaderMs = dependencies.clock.nowMs();
+    this.#withoutLeaderSinceMs = dependencies.clock.nowMs();
   }
 
   /** Null while this member makes progress, or has been interrupted only briefly. */
   get outage(): Exclude<Outage, 'Removed' | 'Parked'> | null {
     const { leader, electionTimeoutMs } = this.#deps;
     const isOverdue = this.withoutLeaderMs >= LOST_AFTER_ELECTION_TIMEOUTS * electionTimeoutMs;
-    // After a pause of the process, the time is overdue only because no tick has run yet.
-    if (isOverdue && !this.#reachesLeader()) return leader.isKnown ? 'LeaderUnreachable' : 'NoLeader';
+    if (isOverdue || leader.isLost) return leader.isKnown ? 'LeaderUnreachable' : 'NoLeader';
     return this.#timesBehind > LOST_AFTER_ELECTION_TIMEOUTS ? 'StorageStalled' : null;
   }
 
-  /** The time since this member last had a leader that it could send to. */
   get withoutLeaderMs(): number {
-    return this.#deps.clock.nowMs() - this.#reachedLeaderMs;
+    return this.#withoutLeaderSinceMs === null ? 0 : this.#deps.clock.nowMs() - this.#withoutLeaderSinceMs;
   }
 
   /** @throws RequestError during an outage */
@@ -62,15 +61,17 @@ export class ProgressMonitor {
   }
 
   tick(nowMs: number): void {
-    if (this.#reachesLeader()) this.#reachedLeaderMs = nowMs;
+    this.checkLeader();
     if (!this.#deps.isStorageStalled()) this.#timesBehind = 0;
     else if (nowMs >= this.#nextComparisonMs) void this.#compareWithLeader(nowMs);
   }
 
-  /** The transport closes an outgoing stream when the peer stops responding on it. */
-  #reachesLeader(): boolean {
-    const { leader, peers } = this.#deps;
-    return leader.isSelf || (leader.isKnown && peers.isConnected(leader.id));
+  /** Call on every role change and new connection. */
+  checkLeader(): void {
+    const { leader, peers, clock } = this.#deps;
+    // The transport closes an outgoing stream when the peer stops responding on it.
+    if (leader.isSelf || (leader.isKnown && peers.isConnected(leader.id))) this.#withoutLeaderSinceMs = null;
+    else this.#withoutLeaderSinceMs ??= clock.nowMs();
   }
 
   /**

@@ -148,6 +148,7 @@ export class RaftLoop implements ComponentEvents {
       leadership.roleChanged();
       timings.reset();
       knownLeader.notice();
+      this.components.progress.checkLeader();
     }
     this.#events.raft(event);
     this.#events.changed();
