@@ -2,7 +2,8 @@
  * Retains log segments after log truncation, so that a backup can still archive their entries. They are renamed and
  * kept up to a size limit. The oldest are deleted first. Reads committed entries from both retained and live segments.
  *
- * Neither startup nor writes depend on retained segments. If one is damaged, a reader only misses entries.
+ * Neither startup nor writes depend on retained segments. If one is damaged, a reader only misses entries. An I/O
+ * error fails the reader instead, so that a backup retries rather than recording a gap.
  */
 import { join } from 'node:path';
 import type { Entry } from '../../raft/types.ts';
@@ -23,7 +24,8 @@ export class LogArchive {
   readonly #options: LogOptions;
   readonly #inventory: Inventory;
   /** Oldest first. */
-  readonly #kept: KeptSegment[] = [];
+  #kept: KeptSegment[] = [];
+  #isListed = false;
   #hasFailed = false;
   /** The last queued operation. Operations are serialized, so that a file is never renamed while it is being opened. */
   #last: Promise<unknown>;
@@ -32,7 +34,7 @@ export class LogArchive {
   constructor(options: LogOptions, inventory: Inventory) {
     this.#options = options;
     this.#inventory = inventory;
-    this.#last = this.#find();
+    this.#last = this.#tryToList();
   }
 
   get sizeBytes(): number {
@@ -47,6 +49,7 @@ export class LogArchive {
     return this.#serialized(async () => {
       if (this.#hasFailed) return;
       this.#hasFailed = true;
+      await this.#tryToList();
       for (const segment of this.#inventory.takeDeletable(base)) {
         await this.#take(segment);
         await this.#options.disk.syncDirectory(this.#options.directory);
@@ -58,6 +61,7 @@ export class LogArchive {
   /** Deletes retained segments, oldest first, until `bytes` are freed. Resolves with the number of bytes freed. */
   free(bytes: number): Promise<number> {
     return this.#serialized(async () => {
+      await this.#tryToList();
       const before = this.sizeBytes;
       await this.#shrinkTo(before - bytes);
       return before - this.sizeBytes;
@@ -66,7 +70,10 @@ export class LogArchive {
 
   /** See `RaftLog.read`. */
   async *read(from: number, through: number): AsyncGenerator<readonly Entry[]> {
-    const segments = await this.#serialized(async () => [...this.#kept, ...this.#inventory.segments]);
+    const segments = await this.#serialized(async () => {
+      await this.#list();
+      return [...this.#kept, ...this.#inventory.segments];
+    });
     const first = segments.findLast(({ after }) => after < from) ?? segments[0];
     if (first !== undefined) yield* readCommitted((number) => this.#open(number), first.number, from, through);
   }
@@ -77,16 +84,24 @@ export class LogArchive {
   }
 
   /** Finds the segments that earlier processes retained. */
-  async #find(): Promise<void> {
+  async #list(): Promise<void> {
+    if (this.#isListed) return;
     const { disk, directory, maxArchiveBytes } = this.#options;
-    const names = await disk.list(directory).catch(() => []);
-    for (const name of names) {
+    const found: KeptSegment[] = [];
+    for (const name of await disk.list(directory)) {
       const [, number, after] = NAME.exec(name) ?? [];
       if (number === undefined) continue;
       const path = join(directory, name);
-      this.#kept.push({ number: Number(number), after: Number(after), path, sizeBytes: await this.#sizeOf(path) });
+      found.push({ number: Number(number), after: Number(after), path, sizeBytes: await this.#sizeOf(path) });
     }
+    this.#kept = found;
+    this.#isListed = true;
     await this.#shrinkTo(maxArchiveBytes);
+  }
+
+  /** A failed listing must not stop writes. The next operation repeats it, and a reader gets its error. */
+  #tryToList(): Promise<void> {
+    return this.#list().catch(() => undefined);
   }
 
   async #take(segment: SegmentPlace): Promise<void> {
@@ -107,12 +122,12 @@ export class LogArchive {
     }
   }
 
-  /** The size of a file. An unreadable file counts as larger than any limit. */
+  /** The size of a file. An unreadable file counts as a full segment, because the error may be temporary. */
   async #sizeOf(path: string): Promise<number> {
     const file = await this.#options.disk.open(path, 'read').catch(() => null);
     const sizeBytes = await file?.size().catch(() => null);
     await file?.close();
-    return sizeBytes ?? Number.MAX_SAFE_INTEGER;
+    return sizeBytes ?? this.#options.maxSegmentBytes;
   }
 
   /** Opens a retained or live segment for reading; null if it no longer exists. */
@@ -120,7 +135,10 @@ export class LogArchive {
     return this.#serialized(() => {
       const { disk, directory } = this.#options;
       const path = this.#kept.find((segment) => segment.number === number)?.path ?? segmentPath(directory, number);
-      return disk.open(path, 'read').catch(() => null);
+      return disk.open(path, 'read').catch((error: NodeJS.ErrnoException) => {
+        if (error.code === 'ENOENT') return null;
+        throw error;
+      });
     });
   }
 

@@ -191,3 +191,34 @@ test('an entry that an unreadable batch may have replaced is not returned', asyn
   disk.setContent(second, disk.content(second).fill(7, 300, 301));
   assert.deepEqual((await groupsOf(log.read(1, 2))).flat(), [entryAt(2, 2, 400)]);
 });
+
+for (const operation of ['list', 'open'] as const) {
+  test(`an I/O error in ${operation} fails a reader, and loses no retained segment`, async () => {
+    const disk = new FaultyDisk();
+    const log = await open(disk.boot().disk, 0, UNBOUNDED);
+    const archive = new Archive();
+    const random = randomFrom(7);
+    while (kept(disk).length < 3) {
+      const step = nextStep(archive, random);
+      if (step.kind === 'Restart') continue;
+      await runStep(log, step);
+      archive.took(step);
+    }
+    await log.close();
+
+    const mounted = disk.boot().disk;
+    const fail = () => Promise.reject(Object.assign(new Error('i/o error'), { code: 'EIO' }));
+    let isFailing = true;
+    let listings = 0;
+    const faults: Pick<Disk, 'list' | 'open'> = {
+      // The first listing is that of the live log.
+      list: (directory) => (isFailing && listings++ > 0 ? fail() : mounted.list(directory)),
+      open: (path, mode) => (isFailing && path.endsWith('.kept') ? fail() : mounted.open(path, mode)),
+    };
+    const reopened = await open({ ...mounted, [operation]: faults[operation] }, 0, UNBOUNDED);
+    await assert.rejects(groupsOf(reopened.read(1, archive.committed)), { code: 'EIO' });
+    assert.equal(await reopened.giveUpArchive(0), 0);
+    isFailing = false;
+    assert.equal(await archive.compare(reopened, 1, operation), 1);
+  });
+}
