@@ -10,6 +10,8 @@ import type { Column, Graph, Panel, State, Table, Tile } from './types.ts';
 export const DATASOURCE = { type: 'prometheus', uid: '$datasource' };
 
 const TEXT_MODES = { legend: common.BigValueTextMode.Name, legendAndValue: common.BigValueTextMode.ValueAndName };
+/** Grafana's automatic sizes have no minimum. A legend that stands alone may wrap, because it includes the cluster. */
+const FONT_PIXELS = { value: 24, name: 12, legend: 15 };
 
 export function buildPanel(panel: Panel): sdk.Panel {
   // The chart turns these paths into links if a base URL is configured, as it does for alerts.
@@ -70,7 +72,13 @@ function stat({ query, shows, thresholds = [], states = [] }: Tile): StatBuilder
     .unit('none')
     .noValue('No data')
     .colorMode(common.BigValueColorMode.BackgroundSolid)
-    .orientation(common.VizOrientation.Horizontal)
+    .orientation(common.VizOrientation.Vertical)
+    .wideLayout(false)
+    .text(
+      new common.VizTextDisplayOptionsBuilder()
+        .titleSize(FONT_PIXELS.name)
+        .valueSize(shows === 'legend' ? FONT_PIXELS.legend : FONT_PIXELS.value),
+    )
     .graphMode(common.BigValueGraphMode.None)
     .textMode(shows === undefined ? common.BigValueTextMode.Auto : TEXT_MODES[shows])
     .reduceOptions(new common.ReduceDataOptionsBuilder().calcs(['lastNotNull']))

@@ -11,7 +11,12 @@ export type Panel = {
   readonly collapsed?: boolean;
   readonly panels?: readonly Panel[];
   readonly targets?: readonly { readonly expr: string; readonly legendFormat?: string }[];
-  readonly options: { readonly textMode?: string };
+  readonly options: {
+    readonly textMode?: string;
+    readonly orientation?: string;
+    readonly wideLayout?: boolean;
+    readonly text?: { readonly titleSize: number; readonly valueSize: number };
+  };
   readonly fieldConfig: {
     readonly defaults: {
       readonly noValue: string;

@@ -11,6 +11,28 @@ const SCREEN_LINES = 17;
 const MAX_ANNOTATION_BYTES = 256 << 10;
 const ALERTS_WITHOUT_A_PANEL = ['QuorateLimitNear', 'QuorateStandbyBehind'];
 
+/** The space for text in a stat panel on a screen that is 1,366 pixels wide, by Grafana's layout constants. */
+function measureTile({ gridPos: { w, h } }: Panel): { widthPixels: number; heightPixels: number } {
+  const [page, row, gap, header, borders, padding] = [1366 - 32, 30, 8, 32, 2, 16];
+  return {
+    widthPixels: (w * (page + gap)) / 24 - gap - borders - padding,
+    heightPixels: h * (row + gap) - gap - header - borders - padding,
+  };
+}
+
+/** A tile's longest texts, each with its font size in pixels. */
+function listTileTexts({ options: { textMode, text }, fieldConfig }: Panel): (readonly [string, number])[] {
+  const cluster = 'payments-production/orders';
+  const { titleSize = 0, valueSize = 0 } = text ?? {};
+  if (textMode === 'name') return [[`${cluster} orders-2`, valueSize]];
+  const { mappings, noValue } = fieldConfig.defaults;
+  const values = [noValue, ...mappings.flatMap(({ options }) => Object.values(options).map((state) => state.text))];
+  return [
+    [textMode === 'auto' ? '' : cluster, titleSize],
+    [values.sort((a, b) => b.length - a.length)[0]!, valueSize],
+  ];
+}
+
 function assertFillsGrid(panels: readonly Panel[], top: number): void {
   const cells = new Set<number>();
   for (const {
@@ -45,6 +67,21 @@ for (const [name, variables, alerts] of [
     test('has one screen of panels above its collapsed rows', () => {
       assert.ok(rows.every(({ collapsed }) => collapsed));
       assert.ok(dashboard.panels.every(({ type, gridPos: { y, h } }) => type === 'row' || y + h <= SCREEN_LINES));
+    });
+
+    test('has tiles whose text is legible and fits', () => {
+      const [lineHeight, characterWidth] = [1.2, 0.6];
+      for (const tile of dashboard.panels.filter(({ type }) => type === 'stat')) {
+        // Otherwise series would share the height, and the name would share a line with the value.
+        assert.deepEqual([tile.options.orientation, tile.options.wideLayout], ['vertical', false]);
+        const { widthPixels, heightPixels } = measureTile(tile);
+        let usedPixels = 0;
+        for (const [shown, fontPixels] of listTileTexts(tile)) {
+          assert.ok(fontPixels >= 12, `${tile.title} has a font of ${fontPixels} pixels`);
+          usedPixels += Math.ceil((shown.length * characterWidth * fontPixels) / widthPixels) * lineHeight * fontPixels;
+        }
+        assert.ok(usedPixels <= heightPixels, `${tile.title} needs ${usedPixels} of ${heightPixels} pixels`);
+      }
     });
 
     test('gives each panel and row its own ID', () => {

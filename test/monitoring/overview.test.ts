@@ -69,6 +69,8 @@ const clusters: Readonly<Record<string, readonly [voters: number, members: reado
   standby: [1, [{ ...leader, read_only: 1 }], `Read-only (blue) | ${ALONE}`],
 };
 
+const healthyClusters = Object.fromEntries(Array.from({ length: 17 }, (_, at) => [`healthy-${at}`, clusters['one']!]));
+
 /** The conditions of RaftClusters, worst first. Each is named after the state that the fleet table must show. */
 const fleet = {
   'Unavailable (red)': ['Ready False NoQuorum', 'Available False NoQuorum', 'Degraded True QuorumLost'],
@@ -90,7 +92,7 @@ const conditions = Object.entries(fleet).flatMap(([name, list]) =>
 
 const targets: readonly { labels: Variables; metrics: Member }[] = [
   { labels: { pod: 'operator' }, metrics: { operator_leader: 1, ...Object.fromEntries(conditions) } },
-  ...Object.entries(clusters).flatMap(([name, [voters, members]]) =>
+  ...Object.entries({ ...clusters, ...healthyClusters }).flatMap(([name, [voters, members]]) =>
     members.map((member, index) => ({
       labels: { quorate_dev_cluster: name, pod: `m${index + 1}` },
       metrics: member && { [VOTERS]: voters, 'queued_requests{queue="memory"}': index, ...member },
@@ -142,13 +144,15 @@ for (const [cluster, [, , expected]] of Object.entries(clusters)) {
   });
 }
 
-test('one sick cluster among many comes first, with its name', async () => {
-  const tiles = await readHealth({ cluster: 'one|five|scaled-in|standby|two-of-five' });
-  assert.deepEqual(
-    tiles.map((tile) => tile.split(', ')[0]),
-    ['No quorum', 'None', '2 of 5', 'Exceeded'].map((text) => `shop/two-of-five ${text} (red)`),
-  );
-});
+for (const count of [3, 20]) {
+  test(`the tiles show only the sick one of ${count} clusters, with its name`, async () => {
+    const cluster = ['two-of-five', 'standby', 'one', ...Object.keys(healthyClusters)].slice(0, count).join('|');
+    assert.deepEqual(
+      await readHealth({ cluster }),
+      ['No quorum', 'None', '2 of 5', 'Exceeded'].map((text) => `shop/two-of-five ${text} (red)`),
+    );
+  });
+}
 
 test('a cluster whose pods are all gone is neither green nor blank', async () => {
   assert.deepEqual(await readHealth({ cluster: 'five' }, inAnHour()), [

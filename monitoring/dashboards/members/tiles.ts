@@ -5,8 +5,6 @@ import type { Query, Tile } from '../types.ts';
 import { byCluster, CLUSTER, clusterSeries, clusters, nameClusters, respondingClusters, targets } from './queries.ts';
 import { leaderTerm, quorum, term, voters, votersUp, votersWithLeader } from './quorum.ts';
 
-/** More would be unreadable. Each tile shows the clusters that are worst by its own measure. */
-const MAX_CLUSTERS = 3;
 const ON_CLUSTER = `on (${CLUSTER_LABELS})`;
 const NO_QUORUM = -1;
 /** The cluster has a leader and therefore a quorum, but Prometheus scrapes fewer voters than that. */
@@ -14,8 +12,9 @@ const UNKNOWN = -0.5;
 /** Ranks a cluster that is too small to tolerate a failure between those that tolerate none and one. */
 const TOO_SMALL = 0.5;
 
-const highest = (expr: string): string => `topk(${MAX_CLUSTERS}, ${expr})`;
-const lowest = (expr: string): string => `bottomk(${MAX_CLUSTERS}, ${expr})`;
+// A tile has space for one cluster, so it shows the one that is worst by its own measure.
+const highest = (expr: string): string => `topk(1, ${expr})`;
+const lowest = (expr: string): string => `bottomk(1, ${expr})`;
 const setText = (expr: string, text: string): string => `label_replace(${expr}, "text", "${text}", "", "")`;
 const valueToLabel = (label: string, expr: string): string =>
   `count_values by (${CLUSTER_LABELS}) ("${label}", ${expr})`;
@@ -54,7 +53,7 @@ export const tiles: readonly Tile[] = [
     description:
       'Whether the cluster accepts writes. "Read-only" is a standby. "No members" is a cluster that was deleted, ' +
       'hibernates, or has lost all its pods. Members before 0.5.0 show "Has quorum", because they report neither ' +
-      `standby mode nor the quota alarm. Each tile shows the worst ${MAX_CLUSTERS} of the selected clusters.`,
+      'standby mode nor the quota alarm. Each tile shows the worst of the selected clusters.',
     alerts: ['QuorateNoLeader', 'QuorateCorrupt', 'QuorateNoSpace'],
     query: query(CLUSTER, highest(writes.expr)),
     shows: 'legendAndValue',
@@ -98,6 +97,7 @@ export const tiles: readonly Tile[] = [
       '"Unknown" means that there is a leader, but Prometheus cannot scrape a quorum.',
     alerts: ['QuorateQuorumAtRisk'],
     query: query(CLUSTER, lowest(`${spareVoters} or ${NO_QUORUM} * ${clusters}`)),
+    shows: 'legendAndValue',
     states: [
       { value: NO_QUORUM, text: 'Exceeded', color: 'red' },
       { value: UNKNOWN, text: 'Unknown', color: 'orange' },
@@ -113,6 +113,7 @@ export const tiles: readonly Tile[] = [
     title: 'Term',
     description: 'The highest Raft term. It increases with every election.',
     query: query(CLUSTER, highest(term)),
+    shows: 'legendAndValue',
     thresholds: [{ from: 0, color: 'blue' }],
   },
   {
@@ -123,6 +124,7 @@ export const tiles: readonly Tile[] = [
     alerts: ['QuorateLeaderChurn'],
     // Unlike the members' counters, the term survives restarts.
     query: query(CLUSTER, highest(`clamp_min(${term} - min_over_time(${term}[$__range:$__interval]), 0)`)),
+    shows: 'legendAndValue',
     thresholds: [{ from: 0, color: 'blue' }],
   },
 ];
