@@ -4,10 +4,11 @@
  * benefit. V8's parallel GC threads stay enabled, because otherwise their work moves to the main thread.
  */
 
-import { heapMiB } from '../node/process/heap-size.ts';
+import { heapMiB, OVERRIDDEN_HEAP_VARIABLE } from '../node/process/heap-size.ts';
 import { memoryLimit } from '../node/process/memory-limit.ts';
 import { readSize } from '../node/text/size.ts';
 import { compileCacheDirectory } from './compile-cache.ts';
+import { combineFlags } from './node-flags.ts';
 
 const limitMiB = memoryLimit(givenLimitBytes(process.argv, process.env)).bytes / 2 ** 20;
 
@@ -84,66 +85,25 @@ export function givenLimitBytes(args: readonly string[], env: NodeJS.ProcessEnv)
  */
 export function applyMemoryFlags(command: string | undefined): void {
   const isMember = command === 'node' || command === 'etcd';
-  const flags = isMember ? memberNodeFlags : command === 'operator' ? operatorNodeFlags(limitMiB) : [];
-  const missing = readMissingFlags(flags, process.execArgv);
-  if (missing.length === 0 || process.execve === undefined) return;
-  const args = [process.execPath, ...process.execArgv, ...missing, ...process.argv.slice(1)];
-  process.execve(process.execPath, args, { ...process.env, ...memberEnvironment });
-}
-
-/** The flags that a process lacks if it has this process's NODE_OPTIONS and `execArgv`. */
-export function readMissingFlags(flags: readonly string[], execArgv: readonly string[]): readonly string[] {
-  return missingFlags(flags, [...(process.env['NODE_OPTIONS'] ?? '').split(' '), ...execArgv], limitMiB);
-}
-
-/** The largest share of the container's memory that the heap may use. */
-const MAX_HEAP_SHARE = 0.75;
-const TOTAL_SIZE = '--max-heap-size';
-const OLD_SIZE = '--max-old-space-size';
-const SEMI_SIZE = '--max-semi-space-size';
-
-/**
- * Returns the flags that the process lacks. If the given heap sizes are too large for the container, they count as
- * missing, so that they are overridden. Otherwise the kernel would kill the member before V8 collects garbage. This can
- * happen after a vertical autoscaler lowers the pod's memory limit.
- * @param given in the order in which V8 reads them. The last value of a flag applies.
- */
-export function missingFlags(flags: readonly string[], given: readonly string[], limitMiB: number): readonly string[] {
-  const isTooLarge = estimateHeapMiB(flags, given) > MAX_HEAP_SHARE * limitMiB;
-  const hasTotal = sizeMiB(given, TOTAL_SIZE) > 0;
-  const missing = flags.filter((flag) => {
-    const name = nameOf(flag);
-    if (name !== OLD_SIZE && name !== SEMI_SIZE) return !given.some((one) => nameOf(one) === name);
-    if (isTooLarge) return sizeMiB(given, name) !== sizeMiB(flags, name);
-    // V8 aborts if it gets the sizes of both generations in addition to the total.
-    return !hasTotal && sizeMiB(given, name) === 0;
-  });
-  return isTooLarge && hasTotal ? [`${TOTAL_SIZE}=0`, ...missing] : missing;
-}
-
-/** An upper bound for the heap that the given sizes allow, not counting a young generation of the default size. */
-function estimateHeapMiB(defaults: readonly string[], given: readonly string[]): number {
-  const [totalMiB, oldMiB] = [sizeMiB(given, TOTAL_SIZE), sizeMiB(given, OLD_SIZE)];
-  // The young generation gets the rest of the total, which V8's rounding can double.
-  if (totalMiB > 0) return oldMiB === 0 ? totalMiB : oldMiB + 2 * Math.max(0, totalMiB - oldMiB);
-  const extraYoungMiB = 3 * Math.max(0, sizeMiB(given, SEMI_SIZE) - sizeMiB(defaults, SEMI_SIZE));
-  return (oldMiB || sizeMiB(defaults, OLD_SIZE)) + extraYoungMiB;
-}
-
-/** The last value of a size flag. As in V8, 0 means that it is not set. */
-function sizeMiB(flags: readonly string[], name: string): number {
-  const last = flags.findLast((flag) => nameOf(flag) === name);
-  return Number(last?.replaceAll('"', '').split('=')[1]) || 0;
+  if ((!isMember && command !== 'operator') || process.execve === undefined) return;
+  const { execArgv, env } = prepareStart(isMember ? memberNodeFlags : operatorNodeFlags(limitMiB), process.execArgv);
+  if (String(execArgv) === String(process.execArgv) && env['NODE_OPTIONS'] === process.env['NODE_OPTIONS']) return;
+  process.execve(process.execPath, [process.execPath, ...execArgv, ...process.argv.slice(1)], env);
 }
 
 /**
- * NODE_OPTIONS may contain quotes. V8 accepts one leading dash and underscores for dashes, and `--no-NAME` sets the same
- * option as `--NAME`.
+ * With a larger heap, the kernel would kill the process before V8 collects garbage. This can happen after a vertical
+ * autoscaler lowers a pod's memory limit. V8's limit includes the young generation, which is three semi-spaces.
  */
-function nameOf(flag: string): string {
-  return flag
-    .replace(/=.*/, '')
-    .replaceAll('"', '')
-    .replaceAll('_', '-')
-    .replace(/^--?(?:no-)?/, '--');
+const maxHeapMiB = 0.75 * limitMiB + 3 * semiSpaceMiB();
+
+/** The flags and the environment for a member or operator that inherits this process's environment. */
+export function prepareStart(
+  defaults: readonly string[],
+  givenExecArgv: readonly string[],
+): { readonly execArgv: readonly string[]; readonly env: NodeJS.ProcessEnv } {
+  const given = { nodeOptions: process.env['NODE_OPTIONS'] ?? '', execArgv: givenExecArgv };
+  const { nodeOptions, execArgv, overridden } = combineFlags(defaults, given, maxHeapMiB);
+  const override = { NODE_OPTIONS: nodeOptions, [OVERRIDDEN_HEAP_VARIABLE]: overridden.join(' ') };
+  return { execArgv, env: { ...process.env, ...memberEnvironment, ...(overridden.length > 0 && override) } };
 }

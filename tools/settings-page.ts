@@ -50,13 +50,13 @@ RocksDB's buffers and cache add about 65 MiB to [an idle member's memory](perfor
 | Garbage that awaits collection | About as much as the live JavaScript heap and its buffers |
 
 A member limits its JavaScript heap to about half of its memory limit. To change that, set \`--max-old-space-size\`, \`--max-semi-space-size\` or \`--max-heap-size\` in \`NODE_OPTIONS\`.
-If your sizes add up to more than three quarters of the memory limit, the member replaces all of them with its defaults. Otherwise, the kernel could kill it before V8 collects garbage.
+If your sizes add up to more than three quarters of the memory limit, the member replaces all of them with its defaults, and logs \`heap_size_overridden\`. A larger heap would let the kernel kill the member before V8 collects garbage.
 The \`memory_limit\` log event reports the resulting limit as \`heap_bytes\`. A RaftCluster does not accept \`NODE_OPTIONS\`, so change its memory limit instead.
 `;
 
 function section(group: string, rows: readonly About[]): string {
   const lines = rows.map(({ flag, placeholder, fallback, help }) => {
-    const usage = placeholder === null ? `--${flag}` : `--${flag} ${placeholder}`;
+    const usage = placeholder === null ? `--${flag}` : `--${flag} ${placeholder.replaceAll('|', '\\|')}`;
     return `| \`${usage}\` | \`${variableOf(flag)}\` | ${fallback === null ? '' : `\`${fallback}\``} | ${help} |`;
   });
   return `## ${group}\n\n| Flag | Environment variable | Default | Description |\n|---|---|---|---|\n${lines.join('\n')}\n`;

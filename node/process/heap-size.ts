@@ -1,3 +1,6 @@
+/** Passes the heap flags that were too large to the re-executed process, which can log them. */
+export const OVERRIDDEN_HEAP_VARIABLE = 'OVERRIDDEN_HEAP_FLAGS';
+
 /** The smallest heap with which a member starts. */
 const MIN_HEAP_MIB = 64;
 
