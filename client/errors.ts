@@ -71,6 +71,9 @@ export class HistoryChangedError extends CompactedError {
   }
 }
 
+/** A write was denied to a user whose roles allow no write on any key. */
+export class ReadOnlyUserError extends QuorateError {}
+
 /** Users or roles kept changing until a call's deadline. The client can log in again, so a later call can succeed. */
 export class AuthChangingError extends QuorateError {
   constructor({ message, status }: QuorateError) {
@@ -96,6 +99,7 @@ export function errorFromResponse(status: number, body: unknown, url: string): Q
   if (leader_url !== undefined) detail.leaderUrl = leader_url;
   if (revision !== undefined) detail.revision = revision;
   if (code === 'compacted') return new CompactedError(message, compacted_revision ?? 0, detail);
+  if (body.error.is_user_read_only) return new ReadOnlyUserError(code, message, detail);
   return new QuorateError(code, message, detail);
 }
 

@@ -441,7 +441,14 @@ export type ApiMemberEvent = { time_ms: number } & (
   | { kind: 'StateChanged'; state: ApiMemberState; reason?: ParkedReason }
   | { kind: 'RoleChanged'; role: string; term: number; leader: number }
   | { kind: 'ElectionStarted'; term: number; reason: string }
-  | { kind: 'MembershipChanged'; config_index: number; voters: number[]; members: number[] }
+  | {
+      kind: 'MembershipChanged';
+      config_index: number;
+      voters: number[];
+      members: number[];
+      /** The names of `members`, in the same order. */
+      names?: string[];
+    }
 );
 
 export type ApiReadiness = { ready: boolean; checks: { name: string; ok: boolean; message?: string }[] };
@@ -457,6 +464,8 @@ export type ApiErrorBody = {
     compacted_revision?: number;
     /** With `entries_gone`: the first log index that the member still has. */
     first_index?: number;
+    /** With `permission_denied` for a write: the user's roles allow no write on any key. */
+    is_user_read_only?: true;
   };
 };
 

@@ -8,7 +8,8 @@ import { batchesOf, EntryFailure, readExisting } from '../import/batches.ts';
 import type { Entry, Warn } from '../import/entry.ts';
 import { FORMATS, type Format, openEntries } from '../import/formats.ts';
 import { decideOutcome, isWrite, type Outcome, type Policy } from '../import/outcome.ts';
-import { preflight } from '../import/preflight.ts';
+import { Preflight } from '../import/preflight.ts';
+import { formatProblems } from '../import/problems.ts';
 import { type Renaming, renameEntries } from '../import/renaming.ts';
 import { chunksOf, openSource } from '../import/source.ts';
 import { forecastSpace } from '../import/space-forecast.ts';
@@ -40,7 +41,7 @@ export function define(command: Command): void {
         'after',
         `
 Reads these formats:
-  - a JSON or YAML object; nested names are joined with /, and values stay as typed
+  - a JSON or YAML object; nested names are joined with /, a list becomes one JSON value, and null an empty value
   - a .env file
   - lines such as {"key":"config/color","value":"green"}
   - the output of quorate export, quorate get --json, etcdctl get -w json or consul kv export
@@ -93,30 +94,45 @@ async function importEntries(
     }
     progress.show(`${options.dryRun ? 'compared' : 'imported'} ${++doneCount} of ${survey.total} keys`);
   };
+  const preflight = new Preflight(client, options, printWarning);
+  let stop: EntryFailure | null = null;
   try {
-    const predictions = preflight(client, read(), survey, options);
+    const predictions = preflight.predict(read(), survey);
     if (options.dryRun) {
       const countWrite = await forecastSpace(client, printWarning);
       for await (const prediction of predictions) {
-        if (isWrite(prediction.outcome)) countWrite(prediction);
+        if (isWrite(prediction.outcome)) stop ??= countWrite(prediction);
         report(prediction.entry, prediction.outcome);
       }
     } else {
       let checkedCount = 0;
       for await (const _ of predictions) progress.show(`checked ${++checkedCount} of ${survey.total} keys`);
-      for await (const batch of batchesOf(read())) await writeBatch(client, runner, batch, options, report);
+      if (preflight.failures.length === 0)
+        for await (const batch of batchesOf(read())) await writeBatch(client, runner, batch, options, report);
     }
   } catch (error) {
     if (!(error instanceof EntryFailure)) throw error;
-    const where = `at key '${printable(error.entry.key)}' (${error.entry.position})`;
+    stop = error;
+  }
+  const [first, ...others] = preflight.failures.concat(stop ?? []);
+  if (first !== undefined) {
+    const where = `at ${locate(first)}`;
     progress.done(
       options.dryRun ? `the import would stop ${where}` : `stopped ${where} after writing ${runner.appliedCount} keys`,
     );
-    throw error.cause;
+    throw others.length === 0 ? first.cause : combineFailures([first, ...others]);
   }
   progress.clear();
   printOutcome(options, { ...counts, dry_run: options.dryRun === true }, summaryOf(counts, options));
   if (counts.kept > 0) process.exitCode = 1;
+}
+
+function locate({ entry }: EntryFailure): string {
+  return `key '${printable(entry.key)}' (${entry.position})`;
+}
+
+function combineFailures(failures: readonly EntryFailure[]): UserError {
+  return new UserError(formatProblems(failures.map((one) => `${locate(one)}: ${(one.cause as Error).message}`)));
 }
 
 /** Reads the keys again, because they may have changed since the preflight. */

@@ -101,6 +101,7 @@ test('text that only resembles base64 stays text', async () => {
 
 test('input that is valid but probably a mistake causes a warning', async () => {
   assert.match(await readWarnings('{"key":"a","value":"Z3JlZW4="}'), /look like base64/);
+  assert.match(await readWarnings('{"key":"a","flags":0,"value":"Z3JlZW4="}'), /are decoded from base64/);
   assert.match(await readWarnings('{"key":"a","value":"b","port":1}'), /unknown fields.*--format json/);
   assert.match(await readWarnings(ETCD.replace('"count"', '"more":true,"count"')), /partial/);
   assert.match(await readWarnings(EXPORT, { toPrefix: 'b' }), /^'a\/1' becomes 'b1'.*$/);

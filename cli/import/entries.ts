@@ -3,6 +3,7 @@ import { UserError } from '../../node/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
 import { type Appearance, classifyValue, decodeBase64, judgeAppearance, type ValueEncoding } from './base64.ts';
 import { type Entry, FORMAT_ADVICE, type Warn } from './entry.ts';
+import { Problems } from './problems.ts';
 import type { JsonFields, JsonRecord } from './records.ts';
 
 /** The first and the last record of `quorate export`. The number is the version of the format. */
@@ -19,25 +20,32 @@ export function beginsEntries({ place, value }: JsonRecord): boolean {
   return Object.keys(value).some((name) => /^(?:(?:key|value)(?:_base64)?|quorate_export(?:_end)?)$/i.test(name));
 }
 
-/** @throws {UserError} with the position of the first mistake */
+/** @throws {UserError} with the position of each mistake */
 export async function* readEntries(
   chunks: AsyncIterable<readonly JsonRecord[]>,
   name: string,
   warn: Warn,
 ): AsyncGenerator<Entry> {
-  const converter = new RecordConverter(name, warn);
-  for await (const records of chunks) {
-    for (const record of records) {
-      const entry = converter.convert(record);
-      if (entry !== null) yield entry;
+  const problems = new Problems();
+  const converter = new RecordConverter(name, warn, problems);
+  try {
+    for await (const records of chunks) {
+      for (const record of records) {
+        const entry = problems.attempt(() => converter.convert(record));
+        if (entry !== null) yield entry;
+      }
     }
+    converter.finish();
+  } catch (error) {
+    problems.abort(error);
   }
-  converter.finish();
+  problems.throwIfAny();
 }
 
 class RecordConverter {
   readonly #name: string;
   readonly #warn: Warn;
+  readonly #problems: Problems;
   /** One line can look like base64 by chance, so only the appearance of all lines counts. */
   readonly #appearances = new Set<Appearance>();
   /** The filter that took Consul's entries out of their array may also have decoded their values. */
@@ -48,7 +56,8 @@ class RecordConverter {
   #consulNamespace: string | null = null;
   #listingId = 0;
 
-  constructor(name: string, warn: Warn) {
+  constructor(name: string, warn: Warn, problems: Problems) {
+    this.#problems = problems;
     this.#name = name;
     this.#warn = warn;
   }
@@ -62,7 +71,7 @@ class RecordConverter {
       this.#listingId++;
     } else if ('quorate_export' in fields) {
       if (fields['quorate_export'] !== EXPORT_BEGIN.quorate_export)
-        this.#fail(
+        this.#abort(
           `the export's format is not ${EXPORT_BEGIN.quorate_export}: import it with a newer version of quorate`,
         );
       if (this.#exportPrefix !== null)
@@ -92,6 +101,10 @@ class RecordConverter {
           `For base64, wrap the lines with jq -s '.'; for text, filter them with jq 'del(.flags)'`,
       );
     }
+    if (encodings.has('Base64'))
+      this.#warn(
+        "the values of the lines with Consul's 'flags' are decoded from base64: if they are text, filter them with jq 'del(.flags)'",
+      );
     if (this.#appearances.has('Text')) return;
     if (this.#appearances.has('EtcdEntry'))
       this.#fail(`${ETCD_ADVICE}. If they are text, filter them with jq '{key, value, lease}'`);
@@ -109,7 +122,7 @@ class RecordConverter {
   #readConsul(fields: JsonFields, place: JsonRecord['place']): Omit<Entry, 'position'> {
     // Only Consul's field tells that the keys of an array are text and its values are base64.
     if (!('flags' in fields)) {
-      this.#fail(
+      this.#abort(
         `'flags' is missing: if the keys are text and the values base64, as in consul kv export, add "flags": 0. ` +
           `If both are text, filter the file with jq '.[]'`,
       );
@@ -117,7 +130,7 @@ class RecordConverter {
     const namespace = ['partition', 'namespace'].map((field) => (fields[field] as string) || 'default').join('/');
     this.#consulNamespace ??= namespace;
     if (namespace !== this.#consulNamespace) {
-      this.#fail(
+      this.#abort(
         `keys of the Consul namespaces '${this.#consulNamespace}' and '${namespace}' could collide: import each namespace with its own --to-prefix`,
       );
     }
@@ -135,7 +148,7 @@ class RecordConverter {
     const exportPrefix = this.#exportPrefix;
     if (exportPrefix === null && !this.#appearances.has('Text')) {
       const appearance = judgeAppearance(fields);
-      if (appearance === 'EtcdEntry' && !('value' in fields)) this.#fail(ETCD_ADVICE);
+      if (appearance === 'EtcdEntry' && !('value' in fields)) this.#abort(ETCD_ADVICE);
       this.#appearances.add(appearance);
     }
     const entry = { key: this.#readField(fields, 'key', 'Text'), value: this.#readField(fields, 'value', 'Text') };
@@ -167,12 +180,17 @@ class RecordConverter {
     return Buffer.from(text);
   }
 
+  /** Reports a mistake that would repeat in the remaining records. */
+  #abort(why: string): never {
+    return this.#problems.abort(new UserError(`${this.#name}, ${this.#position}: ${why}`));
+  }
+
   #fail(why: string): never {
     throw new UserError(`${this.#name}, ${this.#position}: ${why}`);
   }
 }
 
-function isObject(value: unknown): value is JsonFields {
+export function isObject(value: unknown): value is JsonFields {
   return typeof value === 'object' && value !== null;
 }
 

@@ -37,6 +37,51 @@ test('long numbers, multiline values and single quotes are exact', async () => {
   assert.deepEqual(await read('A="x\r\nB=y"\r\nC=\'$x #\\n\'\r\nD=C:\\new'), ['A=x\nB=y', 'C=$x #\\n', 'D=C:\\new']);
 });
 
+test('a list is one JSON value, whose numbers keep their digits', async () => {
+  const list = '[1.10,12345678901234567890,-0,1E3,"1",true,null,[],{"2":{},"1":"ü\\n"}]';
+  assert.deepEqual(await read(`{"a": ${list.replaceAll(',', ', ')}, "b": []}`), [`a=${list}`, 'b=[]']);
+  const yaml = 'x: &x {p: 80}\na:\n  - [007, 0x1F, .5, no, True, ~, !!str 5]\n  -\n  - <<: *x\n    q:\n';
+  assert.deepEqual(await read(yaml), ['x/p=80', 'a=[["007","0x1F",".5","no",true,null,"5"],null,{"p":80,"q":null}]']);
+  await fc.assert(
+    fc.asyncProperty(fc.array(fc.jsonValue({ maxDepth: 2 }), { maxLength: 3 }), async (a) => {
+      assert.deepEqual(await read(JSON.stringify({ a }, null, 1)), [`a=${JSON.stringify(a)}`]);
+    }),
+  );
+});
+
+test('null is an empty value, also before a line that is commented out', async () => {
+  assert.deepEqual(await read('{"a":null,"b":"null"}'), ['a=', 'b=null']);
+  const yaml = 'a: ~\nb:\n#port: 1\nc:\n  #port: 1\nnull: NULL\nd: # none\n#e: 1';
+  assert.deepEqual(await read(yaml), ['a=', 'b=', 'c=', 'null=', 'd=']);
+});
+
+test('an error response needs --format, but settings with similar names do not', async () => {
+  for (const body of [
+    '{"error":{"code":"key_not_found","message":"no such key"}}',
+    '{"code":16,"message":"invalid auth token"}',
+    '{"errors":["permission denied"]}',
+    '{"title":"Not Found","status":404}',
+  ]) {
+    await assert.rejects(read(body), /an error response.*--format json/);
+    await read(body, { format: 'json' });
+  }
+  for (const settings of ['{"message":"hi"}', '{"error":"red","ok":"green"}', '{"error":{"color":"red"}}'])
+    await read(settings);
+});
+
+test('one run reports all problems, up to 20', async () => {
+  const linesOf = (input: string) =>
+    read(input).then(
+      () => assert.fail('the input was accepted'),
+      ({ message }: Error) => message.split('\n').map((line) => /line (\d+)/.exec(line)?.[1] ?? line),
+    );
+  assert.deepEqual(await linesOf('a: #fff\nb:\n  - !x 1\n  - *y\nb: 2\n---\nc: 1'), ['1', '3', '4', '5', '7']);
+  assert.deepEqual(await linesOf('A=$B\nB=1\nC\nB=2'), ['1', '3', '4']);
+  assert.deepEqual(await linesOf('{"key":"a"}\n{"key":"b","value":1}\n{"key"'), ['1', '2', '3']);
+  for (const line of ['a: #fff\n', 'A=$B\n', '{"key":"a"}\n'])
+    assert.deepEqual((await linesOf(line.repeat(99))).slice(20), ['only the first 20 problems are shown']);
+});
+
 test('aliases and merge keys are resolved', async () => {
   const text = 'a: &a {x: &one 1, y: 2}\nb:\n  y: *one\n  <<: [*a, {x: 3}]\n';
   assert.deepEqual(await read(text), ['a/x=1', 'a/y=2', 'b/x=1', 'b/y=1']);
@@ -52,8 +97,9 @@ test('--format and the file name decide where the content cannot', async () => {
 
 test('ambiguous and unsupported input is rejected with its cause', async () => {
   const mistakes: [string | Buffer, RegExp][] = [
-    ['a: 1\nb: [1]', /line 2: 'b' is a list/],
-    ['{"a":null}', /'a' is null/],
+    ['a:\n  - #fff\n', /line 2: .*'#' starts a comment/],
+    ['a: 1\n[b]: 1', /line 2: the name is an object or a list/],
+    ['{"revision":1,"items":[],"count":0,"more":false}', /use quorate export/],
     ['a: #fff\nb: 1', /'#' starts a comment/],
     ['a: &Xy7\nb: 1', /'&' starts an anchor/],
     ['a: !vault x', /tag/],
@@ -76,7 +122,7 @@ test('ambiguous and unsupported input is rejected with its cause', async () => {
     ['A=1\nA=2', /already set on line 1/],
     ['A=pass#word', /'#'/],
     [`A='it's $5'`, /cannot contain an apostrophe.*JSON/],
-    ['A="$HOME"', /does not expand/],
+    ['A="$HOME"', /does not expand variables: replace the variable with its value/],
     ['A="a\\"b"', /backslash/],
     ['A="open\nB="2"', /no closing quote/],
     [Buffer.from('A=café', 'latin1'), /not UTF-8/],
@@ -93,4 +139,6 @@ test('an object that is too large for memory is rejected', async () => {
   await assert.rejects(read('a: 1\n'.repeat(1_000_000)), /exceeds 4 MiB/);
   const levels = Array.from({ length: 40 }, (_, n) => `n${n + 1}: &n${n + 1} {a: *n${n}, b: *n${n}}\n`);
   await assert.rejects(read(`n0: &n0 {}\n${levels.join('')}`), /too large once its aliases/);
+  const lists = Array.from({ length: 40 }, (_, n) => `- &n${n + 1} [*n${n}, *n${n}]\n`);
+  await assert.rejects(read(`a:\n- &n0 []\n${lists.join('')}`), /too large once its aliases/);
 });

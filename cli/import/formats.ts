@@ -4,7 +4,8 @@ import { beginsEntries, readEntries } from './entries.ts';
 import { type Entry, FORMAT_ADVICE, type Warn } from './entry.ts';
 import { parseEnvFile } from './env-file.ts';
 import { parseObjectFile } from './object-file.ts';
-import { readRecords } from './records.ts';
+import { type JsonFields, type JsonRecord, readRecords } from './records.ts';
+import { describeResponse } from './responses.ts';
 import { decodeText } from './text.ts';
 
 export const FORMATS = ['json', 'yaml', 'env'] as const;
@@ -48,7 +49,7 @@ async function detectFormat(readText: TextReader, name: string): Promise<Format 
   if (/^(?:[{[]|$)/.test(head)) {
     try {
       for await (const [first] of readRecords(readText(), name))
-        if (first !== undefined) return beginsEntries(first) ? 'entries' : 'json';
+        if (first !== undefined) return detectJsonFormat(first, name);
       return 'entries';
     } catch (error) {
       // YAML's flow style also begins with a brace, but does not need to quote names.
@@ -66,6 +67,13 @@ async function detectFormat(readText: TextReader, name: string): Promise<Format 
     if (/^(?:---|%YAML|(?:"[^"]*"|'[^']*'|[^\s,]+) *:)(?:\s|$)/.test(firstLine)) return 'yaml';
   }
   throw new UserError(`${name} has an unknown format: convert it, or specify --format. quorate ${FORMAT_ADVICE}`);
+}
+
+function detectJsonFormat(first: JsonRecord, name: string): 'entries' | 'json' {
+  if (beginsEntries(first)) return 'entries';
+  const response = describeResponse(first.value as JsonFields);
+  if (response === null) return 'json';
+  throw new UserError(`${name} looks like ${response}. To import its fields as keys, use --format json`);
 }
 
 /** Returns the whole text, or a start that is longer than `characters`. */

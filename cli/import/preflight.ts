@@ -1,41 +1,93 @@
 /** Predicts an import without changing a key. The members judge permissions and sizes, so no rule is repeated here. */
 import type { Client } from '../../client/client.ts';
-import { QuorateError } from '../../client/errors.ts';
+import { QuorateError, ReadOnlyUserError } from '../../client/errors.ts';
+import { isTransientError } from '../../client/retry.ts';
 import { compare, operation } from '../../client/transaction.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { countRequestBytes } from '../rewind/run-step.ts';
 import { batchesOf, EntryFailure, queryBatch, readExisting } from './batches.ts';
-import type { Entry } from './entry.ts';
+import type { Entry, Warn } from './entry.ts';
 import { isWrite, OutcomePredictor, type Policy, type Prediction } from './outcome.ts';
+import { MAX_PROBLEMS } from './problems.ts';
 import type { Survey } from './survey.ts';
 
 const KEYS_ONLY =
   'the listing has no values, so --overwrite would erase this one: list the keys without --keys-only. ' +
   'To empty a key on purpose, import {"key":"KEY","value":""}';
 
-/** @throws {EntryFailure} for an entry that must not or cannot be written */
-export async function* preflight(
-  client: Client,
-  entries: AsyncIterable<Entry>,
-  survey: Survey,
-  policy: Policy,
-): AsyncGenerator<Prediction> {
-  const predictor = new OutcomePredictor(policy, survey.mayRepeat);
-  let acceptedBytes = 0;
-  for await (const batch of batchesOf(entries)) {
-    const existing = await readExisting(client, batch);
-    const predictions = batch.map((entry, index) => predictor.predict(entry, existing[index]?.valueBytes ?? null));
-    const erasure = predictions.find(({ entry, outcome }) => outcome === 'overwritten' && survey.looksKeysOnly(entry));
-    if (erasure !== undefined) throw new EntryFailure(erasure.entry, new UserError(KEYS_ONLY));
-    const writes = predictions.filter(({ outcome }) => isWrite(outcome)).map(({ entry }) => entry);
-    if (writes.length > 0) await assertWritable(client, writes);
-    const sizes = writes.map(({ key, value }) => countRequestBytes(key, value));
-    const largestBytes = Math.max(...sizes);
-    if (largestBytes > acceptedBytes) {
-      await assertFits(client, writes[sizes.indexOf(largestBytes)]!, largestBytes);
-      acceptedBytes = largestBytes;
+type Options = Policy & { readonly dryRun?: true };
+
+export class Preflight {
+  /** The entries that must not or cannot be written. The checks end once there are more than can be shown. */
+  readonly failures: EntryFailure[] = [];
+  readonly #client: Client;
+  readonly #options: Options;
+  readonly #warn: Warn;
+  #acceptedBytes = 0;
+  #areAllWritesRefused = false;
+
+  constructor(client: Client, options: Options, warn: Warn) {
+    this.#client = client;
+    this.#options = options;
+    this.#warn = warn;
+  }
+
+  /** A dry run gets all predictions, even after failures. @throws {EntryFailure} if an entry cannot be read */
+  async *predict(entries: AsyncIterable<Entry>, survey: Survey): AsyncGenerator<Prediction> {
+    const predictor = new OutcomePredictor(this.#options, survey.mayRepeat);
+    for await (const batch of batchesOf(entries)) {
+      const existing = await readExisting(this.#client, batch);
+      const predictions = batch.map((entry, index) => predictor.predict(entry, existing[index]?.valueBytes ?? null));
+      for (const { entry, outcome } of predictions) {
+        if (outcome === 'overwritten' && survey.looksKeysOnly(entry) && !this.#isFull)
+          this.failures.push(new EntryFailure(entry, new UserError(KEYS_ONLY)));
+      }
+      const writes = predictions.filter(({ outcome }) => isWrite(outcome)).map(({ entry }) => entry);
+      await this.#checkPermissions(writes);
+      await this.#checkSizes(writes);
+      if ((this.#isFull || this.#areAllWritesRefused) && !this.#options.dryRun) return;
+      yield* predictions;
     }
-    yield* predictions;
+  }
+
+  get #isFull(): boolean {
+    return this.failures.length > MAX_PROBLEMS;
+  }
+
+  async #checkPermissions(writes: readonly Entry[]): Promise<void> {
+    for (let rest = writes; rest.length > 0 && !this.#isFull && !this.#areAllWritesRefused; ) {
+      const failure = await catchRefusal(assertWritable(this.#client, rest));
+      if (failure === null) return;
+      const isUserReadOnly = failure.cause instanceof ReadOnlyUserError;
+      this.#areAllWritesRefused = isUserReadOnly || (failure.cause as QuorateError).code !== 'permission_denied';
+      // Such a user only previews the import for another user.
+      if (isUserReadOnly && this.#options.dryRun)
+        this.#warn('the dry run cannot check write permissions, because this user is read-only');
+      else this.failures.push(failure);
+      rest = rest.slice(rest.indexOf(failure.entry) + 1);
+    }
+  }
+
+  async #checkSizes(writes: readonly Entry[]): Promise<void> {
+    const sized = writes.map((entry) => ({ entry, bytes: countRequestBytes(entry.key, entry.value) }));
+    for (const { entry, bytes } of sized.sort((a, b) => b.bytes - a.bytes)) {
+      if (bytes <= this.#acceptedBytes || this.#isFull) return;
+      const failure = await catchRefusal(assertFits(this.#client, entry, bytes));
+      if (failure === null) this.#acceptedBytes = bytes;
+      else this.failures.push(failure);
+    }
+  }
+}
+
+/** An outage is no refusal, and ends the preflight. */
+async function catchRefusal(check: Promise<void>): Promise<EntryFailure | null> {
+  try {
+    await check;
+    return null;
+  } catch (error) {
+    if (!(error instanceof EntryFailure) || (error.cause instanceof QuorateError && isTransientError(error.cause)))
+      throw error;
+    return error;
   }
 }
 

@@ -8,8 +8,8 @@ import { EntryFailure } from './batches.ts';
 import type { Warn } from './entry.ts';
 import type { Prediction } from './outcome.ts';
 
-/** @returns a function that counts one write, and throws `EntryFailure` if there is no space for it */
-export async function forecastSpace(client: Client, warn: Warn): Promise<(write: Prediction) => void> {
+/** @returns a function that counts one write, and returns a failure if there is no space for it */
+export async function forecastSpace(client: Client, warn: Warn): Promise<(write: Prediction) => EntryFailure | null> {
   const skip = (subject: string) => (error: unknown) => {
     if (!(error instanceof QuorateError) || isTransientError(error)) throw error;
     warn(`the dry run cannot check ${subject}: ${error.message}`);
@@ -23,17 +23,18 @@ export async function forecastSpace(client: Client, warn: Warn): Promise<(write:
   }));
   return ({ entry, outcome, addedBytes }) => {
     const failure = (why: string) => new EntryFailure(entry, new UserError(why));
-    if (status?.no_space) throw failure('the cluster is out of space and rejects writes: see quorate status');
+    if (status?.no_space) return failure('the cluster is out of space and rejects writes: see quorate status');
     const quota = quotas.find(({ prefix }) => entry.key.subarray(0, prefix.length).equals(prefix));
-    if (quota === undefined) return;
+    if (quota === undefined) return null;
     const added = { keys: outcome === 'created' ? 1 : 0, bytes: addedBytes };
     for (const unit of ['keys', 'bytes'] as const) {
       const most = quota.limit[unit];
       quota.used[unit] += added[unit];
       if (most !== undefined && added[unit] > 0 && quota.used[unit] > most)
-        throw failure(
+        return failure(
           `'${printable(quota.prefix)}' would exceed its quota of ${most} ${unit}: delete keys, or raise the quota`,
         );
     }
+    return null;
   };
 }

@@ -266,7 +266,7 @@ test('the zsh script loads in a shell that has not run compinit', async () => {
   assert.equal(stdout + stderr, '_quorate\n');
 });
 
-// This test enables authentication, so it is the last one.
+// This test enables authentication, so only tests that need it follow.
 test('a user exports and imports within its permissions', async () => {
   await using directory = await temporaryDirectory();
   for (const line of [
@@ -295,4 +295,22 @@ test('a user exports and imports within its permissions', async () => {
     stderr,
     /^stopped at key 'other\/app\/1000' \(line 1\) after writing 0 keys\nquorate: .*(?:permission|may not)/,
   );
+});
+
+test('a dry run lists all changes, and fails for a writer without a permission, but not for a reader', async () => {
+  for (const line of [
+    'role add ci',
+    'role grant-permission ci read config/ --prefix',
+    'user add ci:secret',
+    'user grant-role ci ci',
+  ])
+    await ok([...line.split(' '), '--user=root:secret']);
+  const importAs = (user: string, ...flags: string[]) =>
+    cluster.run(['import', '-', `--user=${user}:secret`, ...flags], linesFor('config/new/', 200));
+  const [reader, writer] = [await importAs('ci', '--dry-run'), await importAs('app', '--dry-run')];
+  for (const { stdout } of [reader, writer]) assert.equal(stdout.match(/^created\t/gm)?.length, 200);
+  assert.deepEqual([reader.code, writer.code], [0, 1]);
+  assert.match(reader.stderr, /warning: .*this user is read-only/);
+  assert.equal(writer.stderr.match(/lacks write permission/g)?.length, 20);
+  assert.match((await importAs('ci')).stderr, /after writing 0 keys\nquorate: .*lacks write permission.*\n$/);
 });

@@ -6,7 +6,15 @@
 
 import type { ClientRequest } from '../../admission/client-request.ts';
 import { RequestError } from '../../runtime/request-error.ts';
-import { ANY_USER, isRoot, type Need, type Needs, permits, toAccess } from '../../store/auth/authorization.ts';
+import {
+  ANY_USER,
+  isReadOnly,
+  isRoot,
+  type Need,
+  type Needs,
+  permits,
+  toAccess,
+} from '../../store/auth/authorization.ts';
 import { BY_MEMBER, clientIn } from '../../store/auth/proposer.ts';
 import type { AuthState, User } from '../../store/auth/state.ts';
 import { sourceOf } from '../../store/replication/state.ts';
@@ -268,7 +276,8 @@ class Caller {
     const user = this.#userIn(state, keys.length > 0);
     if (rank === 'Root' && !isRoot(state, user.name) && !exempts?.(user)) throw rootRequired(user.name);
     const missing = keys.find((need) => !permits(state, user.name, need));
-    if (missing !== undefined) throw permissionDenied(user.name, missing.right, describe(missing));
+    if (missing !== undefined)
+      throw permissionDenied(user.name, missing.right, describe(missing), isReadOnly(state, user.name));
   }
 
   /**

@@ -13,10 +13,16 @@ export function rootRequired(user: string): RequestError {
   return new RequestError('permission_denied', `user '${user}' does not have the root role, which this call requires`);
 }
 
-export function permissionDenied(user: string, permission: Need['right'], keys: string): RequestError {
+export function permissionDenied(
+  user: string,
+  permission: Need['right'],
+  keys: string,
+  isUserReadOnly: boolean,
+): RequestError {
   return new RequestError(
     'permission_denied',
     `user '${user}' lacks ${permission.toLowerCase()} permission on ${keys}`,
+    permission === 'Write' && isUserReadOnly ? { is_user_read_only: true } : {},
   );
 }
 

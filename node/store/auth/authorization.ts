@@ -94,6 +94,12 @@ export function permits(state: AuthState, userName: string, need: Need): boolean
   return to !== null && Buffer.compare(covered, to) >= 0;
 }
 
+export function isReadOnly(state: AuthState, userName: string): boolean {
+  const names = rolesOf(state, userName);
+  const roles = state.roles.filter(({ name }) => names.includes(name));
+  return !names.includes(ROOT) && roles.every(({ permissions }) => permissions.every(({ right }) => right === 'Read'));
+}
+
 function rolesOf({ users }: AuthState, userName: string): readonly string[] {
   return users.find(({ name }) => name === userName)?.roles ?? [];
 }
