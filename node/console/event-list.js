@@ -1,6 +1,6 @@
 /** The list of cluster events, newest first, including those from before the page was opened. */
 import { byId, element } from './dom.js';
-import { changesBefore, changesBetween, describeEvent, describeLeader } from './members.js';
+import { changesBefore, changesBetween, describeEvent, describeLeader, describeMembership } from './members.js';
 
 const maxEvents = 200;
 
@@ -17,6 +17,10 @@ export class EventList {
   addView(/** @type {ClusterView | null} */ before, /** @type {ClusterView} */ after) {
     const changes = before === null ? changesBefore(after) : changesBetween(before, after);
     for (const change of changes) this.#add(change.time_ms ?? after.time_ms, change);
+    const memberships = this.#early.filter((event) => event.kind === 'MembershipChanged');
+    for (const [at, event] of memberships.entries())
+      for (const text of describeMembership(memberships[at - 1], event))
+        this.#add(event.time_ms, { kind: 'membership', text });
     for (const event of this.#early.splice(0)) {
       const described = describeLeader(event, after) ?? describeEvent(event, selfOf(after));
       if (described !== null) this.#add(event.time_ms, described);

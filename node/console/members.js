@@ -128,6 +128,26 @@ export function describeLeader(
   return { kind: 'leader', text: `${name} is the leader in term ${event.term}` };
 }
 
+/** @typedef {Extract<import('../../client/types.ts').ApiMemberEvent, { kind: 'MembershipChanged' }>} Membership */
+
+/**
+ * Describes a membership change from before the first view.
+ * @returns {string[]}
+ */
+export function describeMembership(/** @type {Membership | undefined} */ before, /** @type {Membership} */ after) {
+  const nameIn = (/** @type {Membership} */ { members, names }, /** @type {number} */ id) =>
+    names?.[members.indexOf(id)] ?? `member ${id}`;
+  if (before === undefined) return [`the members are ${after.members.map((id) => nameIn(after, id)).join(', ')}`];
+  const added = after.members.filter((id) => !before.members.includes(id));
+  const promoted = after.voters.filter((id) => !before.voters.includes(id));
+  const removed = before.members.filter((id) => !after.members.includes(id));
+  return [
+    ...added.map((id) => `${nameIn(after, id)} joined the cluster`),
+    ...promoted.map((id) => `${nameIn(after, id)} was promoted to voter`),
+    ...removed.map((id) => `${nameIn(before, id)} was removed`),
+  ];
+}
+
 /** Describes an event of the member that serves the console. Returns null if `changesBetween` already reports it. */
 export function describeEvent(
   /** @type {import('../../client/types.ts').ApiMemberEvent} */ event,
@@ -136,16 +156,12 @@ export function describeEvent(
   switch (event.kind) {
     case 'ElectionStarted':
       return { kind: 'election', text: `${self} started an election for term ${event.term}: ${event.reason}` };
-    case 'MembershipChanged':
-      return {
-        kind: 'membership',
-        text: `configuration ${event.config_index}: members ${event.members.join(', ')}, voters ${event.voters.join(', ')}`,
-      };
     case 'StateChanged':
       return {
         kind: 'membership',
         text: `${self} is ${event.state}${event.reason === undefined ? '' : ` (${event.reason})`}`,
       };
+    case 'MembershipChanged':
     case 'RoleChanged':
       return null;
   }

@@ -9,11 +9,12 @@ const directory = path.join(import.meta.dirname, '../../console');
 
 type Sentence = { readonly kind: string; readonly text: string };
 /** The console's scripts: JavaScript with JSDoc types, checked by ui/tsconfig.json. */
-const { changesBetween, describeEvent, entryAt, leaderOf, roleOf, stripWindow } = (await import(
+const { changesBetween, describeEvent, describeMembership, entryAt, leaderOf, roleOf, stripWindow } = (await import(
   path.join(directory, 'members.js')
 )) as {
   changesBetween(before: ApiClusterView | null, after: ApiClusterView): Sentence[];
   describeEvent(event: ApiMemberEvent, self: string): Sentence | null;
+  describeMembership(before: object | undefined, after: object): string[];
   entryAt(status: ApiStatus, index: number): string;
   leaderOf(view: ApiClusterView): ApiMemberView | null;
   roleOf(member: ApiMemberView): string;
@@ -106,6 +107,16 @@ test('elections, leader changes, failures and membership changes are described',
   assert.equal(
     describeEvent({ time_ms: 0, kind: 'ElectionStarted', term: 5, reason: 'silence' }, 'm1')?.text,
     'm1 started an election for term 5: silence',
+  );
+});
+
+test('earlier membership changes name their members', () => {
+  const alone = { members: [1], voters: [1], names: ['m1'] };
+  const joined = { members: [1, 4], voters: [1], names: ['m1', 'm4'] };
+  const history = [alone, joined, { ...joined, voters: [1, 4] }, alone];
+  assert.deepEqual(
+    history.flatMap((after, at) => describeMembership(history[at - 1], after)),
+    ['the members are m1', 'm4 joined the cluster', 'm4 was promoted to voter', 'm4 was removed'],
   );
 });
 

@@ -44,6 +44,7 @@ function memberEventToJson(event: MemberEvent): ApiMemberEvent {
         config_index: event.membership.configIndex,
         voters: [...event.membership.voters],
         members: event.membership.members.map(({ id }) => id),
+        names: event.membership.members.map(({ name }) => name),
       };
   }
 }
