@@ -6,7 +6,7 @@ function table(rows: readonly (readonly [names: string, advice: string])[]): Rea
   return new Map(rows.flatMap(([names, advice]) => names.split(', ').map((name) => [name, advice] as const)));
 }
 
-/** Includes the commands of etcdctl v2. */
+/** Includes the commands of etcdctl v2, Consul and NATS. */
 export const commandAdvice: ReadonlyMap<string, string> = table([
   ['endpoint, cluster-health', 'use quorate status'],
   ['compaction', 'use quorate compact'],
@@ -16,6 +16,8 @@ export const commandAdvice: ReadonlyMap<string, string> = table([
   ['set, update', 'use quorate put'],
   ['mk', 'use quorate put --if-absent'],
   ['rm, delete', 'use quorate del'],
+  ['kv', "omit 'kv', as in quorate get, put, del, ls, export or import"],
+  ['history, kv history', 'use quorate blame KEY'],
   ['rmdir', 'use quorate del --prefix'],
   ['options', 'use quorate COMMAND --help'],
   ['downgrade', 'see the upgrade guide for rollbacks'],
@@ -36,6 +38,8 @@ export const flagAdvice: ReadonlyMap<string, string> = table([
   ['health --cluster', 'use quorate status'],
   ['get --rev, export --rev', 'use --revision'],
   ['watch --rev', 'use --start-revision'],
+  ['put --ttl', 'run quorate lease grant SECONDS, and pass the ID to put --lease'],
+  ['-recurse, --recurse, --recursive', 'use get, del or watch with --prefix'],
   ['--prev-kv', 'use --prev'],
   ['get --print-value-only', 'omit it: get KEY prints only the value. With --prefix, pipe the output to cut -f2'],
   ['get --count-only', 'use --prefix --count'],

@@ -13,6 +13,16 @@ export async function readPassword(file: string): Promise<string> {
   return password;
 }
 
+/** Only warns, because trimming would lock out the users whose password was set from such a file. */
+export async function readNewPassword(file: string, warn: (message: string) => void): Promise<string> {
+  const password = await readPassword(file);
+  if (/^\s|[\r\n]|\s$/.test(password))
+    warn(
+      'the new password includes a line break, or a space at its start or end: if that is unintended, correct the file and run quorate user passwd',
+    );
+  return password;
+}
+
 /**
  * Prompts on the controlling terminal instead of standard input, which in a shell loop may hold unrelated lines.
  * @param otherwise advice on how to pass the password without a terminal, for the error message

@@ -31,6 +31,8 @@ function findAdvice(message: string, { path, rest }: Words): string | undefined 
   }
   if (!message.startsWith('error: too many arguments')) return undefined;
   if (command === 'put') return 'quote a value that contains spaces';
+  if (command === 'watch' && rest.indexOf('--') > 0)
+    return 'to run a command for each change, use quorate watch KEY | while read -r change; do COMMAND; done';
   const takesRange = command === 'get' || command === 'del' || command === 'watch';
   return takesRange ? 'for several keys, use --prefix; for a range, use etcdctl' : undefined;
 }

@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { describeKeys } from '../granted-keys.ts';
-import { askPassword, readPassword } from '../password.ts';
-import { printJson, printLines, printOutcome } from '../terminal/output.ts';
+import { askPassword, readNewPassword } from '../password.ts';
+import { printJson, printLines, printOutcome, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { renderTable } from '../terminal/table.ts';
 import { parseUser, type User } from '../terminal/values.ts';
@@ -124,7 +124,7 @@ async function revokeRole(name: string, role: string, options: ConnectionOptions
 
 async function newPassword({ name, password }: User, { newPasswordFile }: PasswordOptions): Promise<string> {
   if (password !== null) return password;
-  if (newPasswordFile !== undefined) return readPassword(newPasswordFile);
+  if (newPasswordFile !== undefined) return readNewPassword(newPasswordFile, printWarning);
   const otherwise = 'use --new-password-file';
   const typed = await askPassword(`new password for ${name}`, otherwise);
   if ((await askPassword('repeat the password', otherwise)) !== typed)
