@@ -1,0 +1,19 @@
+/** The tests of a release that must fail with this tree's code. Any other change of behavior breaks a working program. */
+
+type Exception = {
+  readonly file: string;
+  readonly test: string;
+  readonly reason: 'CorrectedWrongResult' | 'RefusalNowSucceeds';
+  readonly change: string;
+};
+
+export const exceptionsByVersion: Readonly<Record<string, readonly Exception[]>> = {
+  '0.5.0': [
+    {
+      file: 'cli/import/formats.test.ts',
+      test: 'ambiguous and unsupported input is rejected with its cause',
+      reason: 'RefusalNowSucceeds',
+      change: 'Lists and nulls are imported.',
+    },
+  ],
+};
