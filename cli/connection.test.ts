@@ -44,3 +44,13 @@ test('credentials on the command line override those in the environment', async 
     password: 'hers',
   });
 });
+
+test('only an explicit --timeout ends a transfer that makes progress', async () => {
+  const excludesTransfers = async (...args: string[]) => {
+    const command = addConnectionOptions(new Command('export')).action(() => undefined);
+    await command.parseAsync(args, { from: 'user' });
+    return (await clientOptions(command.opts<ConnectionOptions>())).timeoutExcludesTransfers;
+  };
+  assert.equal(await excludesTransfers(), true);
+  assert.equal(await excludesTransfers('--timeout=5s'), false);
+});

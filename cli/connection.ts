@@ -17,6 +17,8 @@ export const defaultEndpoints: readonly string[] = [2379, 2381, 2383].map((port)
 export type ConnectionOptions = {
   endpoints: string[];
   timeout: number;
+  /** Whether the user set `timeout`. The default does not end a transfer that makes progress. */
+  isTimeoutGiven?: boolean;
   json?: true;
   user?: User;
   passwordFile?: string;
@@ -33,7 +35,7 @@ export function addConnectionOptions(command: Command, timeout = '5s'): Command 
       .env('QUORATE_ENDPOINTS')
       .argParser(parseEndpointsOrAddresses)
       .default([...defaultEndpoints], 'the endpoints of quorate up'),
-    new Option('--timeout <TIME>', 'timeout for the command, including retries')
+    new Option('--timeout <TIME>', 'timeout for the command, including retries; the default excludes data transfers')
       .argParser(parseDurationMs)
       .default(parseDurationMs(timeout), timeout),
     new Option('--user <NAME[:PASSWORD]>', 'authenticate as this user; prompts for the password if none is given')
@@ -54,6 +56,7 @@ export function addConnectionOptions(command: Command, timeout = '5s'): Command 
   return command.hook('preAction', (_, acting) => {
     const isGiven = (option: string) => (acting.getOptionValueSource(option) ?? 'default') !== 'default';
     for (const warning of describeIgnoredVariables(process.env, isGiven)) printWarning(warning);
+    acting.setOptionValue('isTimeoutGiven', isGiven('timeout'));
     preferCommandLine(acting);
     addSchemes(acting);
   });
@@ -94,7 +97,14 @@ export async function clientOptions(options: ConnectionOptions): Promise<ClientO
   const { endpoints, timeout: timeoutMs } = options;
   const readCertificates = await certificatesOf(options);
   const fetch = readCertificates === null ? undefined : (await import('../client/tls.ts')).tlsFetch(readCertificates);
-  return { endpoints, timeoutMs, ...(await credentials(options)), fetch, onRetry: announceRetries(timeoutMs) };
+  return {
+    endpoints,
+    timeoutMs,
+    timeoutExcludesTransfers: options.isTimeoutGiven !== true,
+    ...(await credentials(options)),
+    fetch,
+    onRetry: announceRetries(timeoutMs),
+  };
 }
 
 async function credentials({

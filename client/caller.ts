@@ -1,9 +1,11 @@
 /** Executes calls: selects the endpoint, retries when that is safe, and enforces the deadline. */
 
 import { abortSignal, checkOptions, duration, type Kinds } from './arguments.ts';
+import { AttemptTimer } from './attempt-timer.ts';
 import { type CacheOption, detectCacheOption } from './caching.ts';
 import type { Credentials, Token } from './credentials.ts';
 import { errorFromResponse, type QuorateError } from './errors.ts';
+import { readJson } from './response-body.ts';
 import {
   delayBeforeRetryMs,
   type Failure,
@@ -11,9 +13,11 @@ import {
   failureOfException,
   failureOfResponse,
   isVerdict,
+  LONGEST_WRITE_MS,
   unknownAfter,
 } from './retry.ts';
-import { LONGEST_TIMER_MS, waitMs } from './wait.ts';
+import { LARGE_BODY_BYTES, Uplink } from './uplink.ts';
+import { waitMs } from './wait.ts';
 
 export type CallOptions = {
   /** Cancels the call, which then rejects with the signal's reason. */
@@ -49,6 +53,8 @@ export type Request = {
   readonly mayWait?: boolean;
   /** Overrides the client's timeout for one attempt. */
   readonly attemptTimeoutMs?: number | undefined;
+  /** Whether the call's `timeoutMs` is the method's default, which does not cover transfers. */
+  readonly isTimeoutDefault?: boolean;
   /** The options that the call accepts. Default: `callOptions`. */
   readonly takes?: Kinds;
 };
@@ -59,6 +65,8 @@ export type CallerOptions = {
   /** The source of tokens. Null if the client sends no token, or a fixed one in `headers`. */
   readonly credentials: Credentials | null;
   readonly timeoutMs: number;
+  /** Whether the client's timeout, and a call's own, also cover the time that a transfer takes. */
+  readonly coversTransfers: { readonly client: boolean; readonly call: boolean };
   /** The time after which a call fails if no member has responded at all. */
   readonly silenceTimeoutMs: number;
   readonly attemptTimeoutMs: number;
@@ -66,14 +74,17 @@ export type CallerOptions = {
   readonly onRetry: (error: QuorateError) => void;
 };
 
-/** Extracts the result from a response. */
-type Read<T> = (response: Response, endpoint: string) => Promise<T>;
+/** Extracts the result from a response. `onData` reports progress, which extends the attempt. */
+type Read<T> = (response: Response, endpoint: string, onData: () => void) => Promise<T>;
 type Limits = {
   readonly startMs: number;
   readonly timeoutMs: number;
-  readonly deadlineMs: number;
+  /** No attempt starts after this time. Transfers postpone it, up to `cutoffMs`. */
+  deadlineMs: number;
+  /** The time at which even a transfer that makes progress is aborted. */
+  readonly cutoffMs: number;
   /** The deadline for a call to which no member has responded. */
-  readonly silenceDeadlineMs: number;
+  silenceDeadlineMs: number;
   readonly signal: AbortSignal | undefined;
   readonly onFailure: FailureListener | undefined;
 };
@@ -102,6 +113,7 @@ export class Caller {
    * stopping, it is the next endpoint.
    */
   #preferred = 0;
+  readonly #uplink = new Uplink();
   /** Detected on first use, because the detection makes Node.js load its `fetch`. */
   #cacheOption: CacheOption | undefined;
   /** The time and result of each endpoint's last liveness probe. */
@@ -139,7 +151,7 @@ export class Caller {
   }
 
   json<T>(request: Request, options: CallOptions): Promise<T> {
-    return this.call(request, options, (response) => response.json() as Promise<T>);
+    return this.call(request, options, (response, _, onData) => readJson(response, onData) as Promise<T>);
   }
 
   /** Makes a call. `read` runs inside the attempt, so a truncated response is retried like a missing one. */
@@ -150,7 +162,9 @@ export class Caller {
     const deadlineMs = startMs + timeoutMs;
     const silenceDeadlineMs = startMs + (options.timeoutMs ?? this.#options.silenceTimeoutMs);
     const { signal, [ON_FAILURE]: onFailure } = options;
-    const limits = { startMs, timeoutMs, deadlineMs, silenceDeadlineMs, signal, onFailure };
+    const coversTransfers = this.#options.coversTransfers[options.timeoutMs === undefined ? 'client' : 'call'];
+    const cutoffMs = coversTransfers && request.isTimeoutDefault !== true ? deadlineMs : Number.POSITIVE_INFINITY;
+    const limits = { startMs, timeoutMs, deadlineMs, cutoffMs, silenceDeadlineMs, signal, onFailure };
     const { credentials } = this.#options;
     const findings = { hasResponse: false, mayHaveHappened: false };
     const callWith = (token: Token) => {
@@ -167,7 +181,7 @@ export class Caller {
 
   /** Tries the endpoints in turn until one succeeds or the deadline passes. */
   async #tryEndpoints<T>(request: Request, limits: Limits, findings: Findings, read: Read<T>): Promise<T> {
-    const { timeoutMs, deadlineMs, silenceDeadlineMs, signal } = limits;
+    const { timeoutMs, cutoffMs, signal } = limits;
     const beforeTokenMs = this.#options.credentials === null ? 0 : performance.now() - limits.startMs;
     const isWrite = request.method !== 'GET' && request.isReadOnly !== true;
     // If the request can fail over, divide the timeout among the endpoints, so that one hung member cannot use all of
@@ -179,14 +193,16 @@ export class Caller {
       signal?.throwIfAborted();
       const endpoint = this.endpoints[at]!;
       // Allow at least 1 ms, because a backoff may have overrun and left no time for the last attempt.
-      const budgetMs = Math.max(1, Math.min(longestMs, deadlineMs - performance.now()));
-      const result = await this.#attempt(endpoint, request, signal, budgetMs, read);
+      const budgetMs = Math.max(1, Math.min(longestMs, limits.deadlineMs - performance.now()));
+      const timer = new AttemptTimer({ budgetMs, idleMs: longestMs, cutoffMs });
+      const result = await this.#attempt(endpoint, request, signal, timer, read);
       if (result.isLeaving) this.#preferred = (at + 1) % this.endpoints.length;
       else if ('value' in result) this.#preferred = at;
       if ('value' in result) return result.value;
       // An attempt that the deadline cut short has a less informative error, so keep the previous one.
       if (budgetMs >= longestMs || !reasons.has(endpoint)) reasons.set(endpoint, result.error.message);
-      findings.hasResponse ||= result.error.code !== 'unreachable';
+      postponeDeadlines(limits, timer.transferMs);
+      findings.hasResponse ||= timer.wasCutOff || result.error.code !== 'unreachable';
       if (isVerdict(result.error)) findings.mayHaveHappened = false;
       else if (result.certainty === 'Unknown' && isWrite) findings.mayHaveHappened = true;
       const mayRetry = result.certainty === 'Refused' || (result.certainty === 'Unknown' && request.isRepeatable);
@@ -195,7 +211,7 @@ export class Caller {
       if (!mayRetry) throw result.error;
       const delayMs = delayBeforeRetryMs(result, attempts, this.endpoints.length, Math.random());
       const mayBeReachable = findings.hasResponse || attempts < this.endpoints.length;
-      if (performance.now() + delayMs >= (mayBeReachable ? deadlineMs : silenceDeadlineMs)) {
+      if (performance.now() + delayMs >= (mayBeReachable ? limits.deadlineMs : limits.silenceDeadlineMs)) {
         if (result.error.code === 'unreachable')
           result.error.message = whyUnreachable([...reasons.values()], findings, beforeTokenMs, timeoutMs);
         throw result.error;
@@ -209,7 +225,8 @@ export class Caller {
   async #sendProbe(endpoint: string): Promise<boolean> {
     const request = { method: 'GET', path: '/livez', isRepeatable: true } as const;
     const budgetMs = Math.min(ALIVE_MS, this.#options.attemptTimeoutMs);
-    const result = await this.#attempt(endpoint, request, undefined, budgetMs, (response) => response.text());
+    const timer = new AttemptTimer({ budgetMs, idleMs: budgetMs, cutoffMs: Number.POSITIVE_INFINITY });
+    const result = await this.#attempt(endpoint, request, undefined, timer, (response) => response.text());
     return 'value' in result || result.error.code !== 'unreachable';
   }
 
@@ -217,27 +234,18 @@ export class Caller {
     endpoint: string,
     request: Request,
     signal: AbortSignal | undefined,
-    budgetMs: number,
+    timer: AttemptTimer,
     read: Read<T>,
   ): Promise<Attempt<T>> {
-    const controller = new AbortController();
+    const { controller } = timer;
     const abort = () => controller.abort(signal?.reason);
     signal?.addEventListener('abort', abort, { once: true });
-    const expire = () => controller.abort(new Error(`no response within ${Math.round(budgetMs)} ms`));
-    const timer = setTimeout(expire, Math.min(LONGEST_TIMER_MS, budgetMs));
-    this.#cacheOption ??= detectCacheOption();
     try {
-      const response = await this.#options.fetch(this.#url(endpoint, request, budgetMs), {
-        method: request.method,
-        headers: this.#headers(request),
-        body: bodyOf(request),
-        ...this.#cacheOption,
-        signal: controller.signal,
-      });
+      const response = await this.#send(endpoint, request, timer);
       this.hasConnected = true;
       // A stopping member sends this header while it still serves, so that clients can switch members without errors.
       const isLeaving = response.headers.get('connection') === 'close';
-      if (response.ok) return { value: await read(response, endpoint), isLeaving };
+      if (response.ok) return { value: await read(response, endpoint, () => timer.noteData()), isLeaving };
       const body: unknown = await response.json().catch(() => null);
       const error = errorFromResponse(response.status, body, endpoint);
       return { ...failureOfResponse(error, response.headers.get('retry-after')), isLeaving };
@@ -247,9 +255,28 @@ export class Caller {
       if ((exception as { digest?: unknown } | null)?.digest === 'DYNAMIC_SERVER_USAGE') throw exception;
       return { ...failureOfException(controller.signal.reason ?? exception, endpoint), isLeaving: false };
     } finally {
-      clearTimeout(timer);
+      timer.stop();
       signal?.removeEventListener('abort', abort);
     }
+  }
+
+  #send(endpoint: string, request: Request, timer: AttemptTimer): Promise<Response> {
+    this.#cacheOption ??= detectCacheOption();
+    const body = bodyOf(request);
+    const sending = this.#options.fetch(this.#url(endpoint, request, timer.times.budgetMs), {
+      method: request.method,
+      headers: this.#headers(request),
+      body,
+      ...this.#cacheOption,
+      signal: timer.controller.signal,
+    });
+    if (body === null || body.length < LARGE_BODY_BYTES) return sending;
+    const isMemberAlive = () => this.isAlive(endpoint);
+    return this.#uplink.supervise(sending, timer, {
+      sizeBytes: body.length,
+      isRepeatable: request.isRepeatable,
+      isMemberAlive,
+    });
   }
 
   #url(endpoint: string, request: Request, budgetMs: number): string {
@@ -267,6 +294,13 @@ export class Caller {
         : { 'content-type': isRaw(request.body) ? 'application/octet-stream' : 'application/json' };
     return { ...this.#options.headers, ...type, ...request.headers };
   }
+}
+
+function postponeDeadlines(limits: Limits, transferMs: number): void {
+  const latestMs = Math.min(limits.cutoffMs, limits.startMs + LONGEST_WRITE_MS);
+  const extraMs = Math.max(0, Math.min(transferMs, latestMs - limits.deadlineMs));
+  limits.deadlineMs += extraMs;
+  limits.silenceDeadlineMs += extraMs;
 }
 
 function whyUnreachable(

@@ -168,7 +168,9 @@ export class Client {
     const { path, query } = keyPath(key);
     setReadOptions(query, options);
     try {
-      return await this.#caller.call(readRequest(path, query), options, (response) => readKeyValue(key, response));
+      return await this.#caller.call(readRequest(path, query), options, (response, _, onData) =>
+        readKeyValue(key, response, onData),
+      );
     } catch (error) {
       if (error instanceof QuorateError && error.code === 'key_not_found') return null;
       throw error;

@@ -19,11 +19,13 @@ export function createCaller(options: ClientOptions): Caller {
   if (!(timeoutMs > 0 && timeoutMs <= LONGEST_TIMEOUT_MS)) {
     throw new QuorateError('invalid_request', `timeoutMs: ${timeoutMs} is not between 1 and ${LONGEST_TIMEOUT_MS}`);
   }
+  const isStrict = options.timeoutExcludesTransfers !== true;
   const anonymous: CallerOptions = {
     endpoints,
     headers: {},
     credentials: null,
     timeoutMs,
+    coversTransfers: { client: isStrict && options.timeoutMs !== undefined, call: isStrict },
     silenceTimeoutMs: options.timeoutMs ?? SILENCE_TIMEOUT_MS,
     attemptTimeoutMs,
     fetch: options.fetch ?? globalThis.fetch.bind(globalThis),

@@ -1,5 +1,6 @@
 /** A key and its value at one revision. */
 import { type Bytes, fromJsonField, jsonField, toBytes, toText } from './bytes.ts';
+import { readBytes } from './response-body.ts';
 import { type ApiKeyValue, apiHeaders } from './types.ts';
 
 export class KeyValue {
@@ -73,9 +74,9 @@ Object.defineProperty(KeyValue.prototype, Symbol.for('nodejs.util.inspect.custom
   },
 });
 
-export async function readKeyValue(key: Bytes, response: Response): Promise<KeyValue> {
+export async function readKeyValue(key: Bytes, response: Response, onData: () => void): Promise<KeyValue> {
   const { headers } = response;
-  return new KeyValue(key, new Uint8Array(await response.arrayBuffer()), {
+  return new KeyValue(key, await readBytes(response, onData), {
     createRevision: Number(headers.get(apiHeaders.createRevision)),
     modRevision: parseEtag(headers.get('etag')),
     version: Number(headers.get(apiHeaders.version)),

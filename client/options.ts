@@ -28,8 +28,13 @@ export type ClientOptions = {
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * The timeout of one attempt at one member. Default: 5,000 ms. For a retryable request, an attempt also gets at most
-   * `timeoutMs` divided by the number of endpoints, so that one hung member cannot use up the call's timeout.
+   * Makes a `timeoutMs` that you set, here or on a call, behave like the default: it does not end a transfer that makes
+   * progress. Use this to fail quickly during an outage, but not on a slow link.
+   */
+  readonly timeoutExcludesTransfers?: boolean | undefined;
+  /**
+   * How long one attempt at one member may go without progress. Default: 5,000 ms. For a retryable request, this is at
+   * most `timeoutMs` divided by the number of endpoints, so that one hung member cannot use up the call's timeout.
    */
   readonly attemptTimeoutMs?: number | undefined;
   /** How long this client's lock calls tolerate failing requests. See `LockOptions`. Default: no limit. */
@@ -51,6 +56,7 @@ export const clientOptions: Kinds<ClientOptions> = {
   user: text,
   password: text,
   timeoutMs: duration,
+  timeoutExcludesTransfers: flag,
   attemptTimeoutMs: duration,
   lockOutageTimeoutMs: duration,
   fetch: callback,

@@ -13,14 +13,10 @@ import {
   type WriteOptions,
   writeOptions,
 } from './options.ts';
+import { LONGEST_WRITE_MS } from './retry.ts';
 import { type RangePage, rangePage } from './transaction.ts';
 import type { ApiRangeResponse } from './types.ts';
 
-/**
- * The maximum timeout of a write. Members forget an idempotency key after ten minutes, so a later retry could apply the
- * write again and overwrite newer data.
- */
-const LONGEST_WRITE_MS = 540_000;
 /** The time that an overloaded member gets to respond, in addition to a measurement. */
 const RESPONSE_TIMEOUT_MS = 15_000;
 
@@ -84,7 +80,7 @@ export function measure<T>(
 ): Promise<T> {
   const { timeoutMs = seconds * 1000 + RESPONSE_TIMEOUT_MS } = options;
   const request = { ...target, isRepeatable: false, isReadOnly: true, attemptTimeoutMs: timeoutMs };
-  return caller.json(request, { ...options, timeoutMs });
+  return caller.json({ ...request, isTimeoutDefault: options.timeoutMs === undefined }, { ...options, timeoutMs });
 }
 
 export function readRequest(path: string, query: URLSearchParams): Request {

@@ -21,6 +21,11 @@ export type Failure = {
 
 export type FailureListener = (error: QuorateError) => void;
 
+/**
+ * The maximum timeout of a write. Members forget an idempotency key after ten minutes, so a later retry could apply the
+ * write again and overwrite newer data.
+ */
+export const LONGEST_WRITE_MS = 540_000;
 const FIRST_BACKOFF_MS = 50;
 const LONGEST_BACKOFF_MS = 2_000;
 
