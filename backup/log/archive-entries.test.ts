@@ -19,7 +19,6 @@ for (const stepMs of [10, 3999, PIECE_INTERVAL_MS]) {
     const delaysMs: number[] = [];
     await archiveEntries(pieces(), {
       add: async (entries) => void delaysMs.push(...entries.map(({ index }) => nowMs - arrivalsMs[index - 1]!)),
-      onSilence: () => assert.fail('the member is not silent'),
       onProgress: () => {},
     });
     assert.equal(delaysMs.length, arrivalsMs.length);

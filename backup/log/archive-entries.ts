@@ -7,14 +7,10 @@ import type { Entry } from '../../node/raft/types.ts';
  */
 const GATHER_MS = 4000;
 const GATHER_BYTES = 16 * 1024 * 1024;
-/** A member that sends nothing for this long is considered unavailable, even if the connection is open. */
-const SILENCE_MS = 20_000;
 
 export type Archiving = {
   /** Archives one or more consecutive entries. Reading pauses until it resolves. */
   readonly add: (entries: readonly Entry[]) => Promise<void>;
-  /** Called when the member has sent nothing for too long. It must end the stream of batches. */
-  readonly onSilence: (silentMs: number) => void;
   /** Called every few seconds while batches arrive, once everything received is archived. */
   readonly onProgress: () => void;
 };
@@ -22,7 +18,7 @@ export type Archiving = {
 /** @throws errors of `pieces` and `add`. The stream is always closed. */
 export async function archiveEntries(
   pieces: AsyncIterator<readonly Entry[]>,
-  { add, onSilence, onProgress }: Archiving,
+  { add, onProgress }: Archiving,
 ): Promise<void> {
   let gathered: Entry[] = [];
   let bytes = 0;
@@ -36,8 +32,7 @@ export async function archiveEntries(
   };
   try {
     for (;;) {
-      const timer = setTimeout(onSilence, SILENCE_MS, SILENCE_MS);
-      const next = await pieces.next().finally(() => clearTimeout(timer));
+      const next = await pieces.next();
       if (next.done) break;
       if (gathered.length === 0) sinceMs = performance.now();
       for (const entry of next.value) {

@@ -1,5 +1,4 @@
 /** A session archives one member's log to the timeline that the member continues, until the stream ends. */
-import { QuorateError } from '../../client/errors.ts';
 import type { Entry } from '../../node/raft/types.ts';
 import { lastWriter } from '../../node/store/lineage.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
@@ -147,8 +146,6 @@ export class ArchiveSessions {
         }
         writer = writerAfter(entries, writer);
       },
-      onSilence: (silentMs) =>
-        log.close(new QuorateError('unreachable', `the member has sent no data for ${silentMs / 1000} s`)),
       onProgress: () => {
         retrier.succeeded();
         onProgress?.();

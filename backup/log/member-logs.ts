@@ -1,6 +1,7 @@
 /** Opens the Raft log of a cluster's members. */
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
+import type { LogStream } from '../../client/streams.ts';
 import { readLogChunks } from '../../node/data-directory/log/chunk-codec.ts';
 import type { Entry } from '../../node/raft/types.ts';
 import { decodeLineage } from '../../node/store/codec/lineage-codec.ts';
@@ -12,8 +13,8 @@ import type { ClusterState } from '../timelines/assign.ts';
  * meantime.
  */
 const ASK_MS = 5000;
-/** The timeout for reading one entry, which can be large. */
-const ENTRY_MS = 30_000;
+/** A member that sends nothing for this long is considered unavailable, even if the connection is open. */
+const SILENCE_MS = 20_000;
 
 type ArchivedMember = Pick<Client, 'log' | 'status'>;
 export type ArchivedCluster = Pick<Client, 'endpoints' | 'cluster'> & { at(endpoint: string): ArchivedMember };
@@ -23,7 +24,6 @@ export type MemberLog = ClusterState & {
   /** The index before the first entry of `batches`. */
   readonly after: number;
   readonly batches: AsyncGenerator<readonly Entry[]>;
-  readonly close: (reason?: Error) => void;
 };
 
 /**
@@ -43,7 +43,7 @@ export async function* memberLogs(
       const ending = new AbortController();
       try {
         const log = await open(client.at(endpoint), position, AbortSignal.any([signal, ending.signal]));
-        yield { ...log, close: (reason) => ending.abort(reason) };
+        yield log;
         failure = new QuorateError('unreachable', `${endpoint} is behind the archive, at entry ${log.lineage.index}`);
       } catch (error) {
         if (isTruncated(error)) continue;
@@ -61,14 +61,10 @@ export async function* memberLogs(
   );
 }
 
-async function open(
-  member: ArchivedMember,
-  position: number | null,
-  signal: AbortSignal,
-): Promise<Omit<MemberLog, 'close'>> {
+async function open(member: ArchivedMember, position: number | null, signal: AbortSignal): Promise<MemberLog> {
   const options = { signal, timeoutMs: ASK_MS };
   const applied = async (): Promise<number> => (await member.status(options)).applied ?? 0;
-  const stream = await member.log((position ?? (await applied())) + 1, options);
+  const stream = await streamLog(member, (position ?? (await applied())) + 1, signal);
   const lineage = stream.lineage === undefined ? unknownLineage(await applied()) : decodeLineage(stream.lineage);
   // After a gap, start exactly at the lineage, which identifies the entry before the first archived one.
   const after = position ?? lineage.index;
@@ -85,13 +81,33 @@ async function open(
 }
 
 async function entryAt(member: ArchivedMember, index: number, signal: AbortSignal): Promise<Entry | null> {
-  const options = { signal: AbortSignal.any([signal, AbortSignal.timeout(ENTRY_MS)]), timeoutMs: ASK_MS };
   try {
-    for await (const [entry = null] of readLogChunks((await member.log(index, options)).chunks)) return entry;
+    for await (const [entry = null] of readLogChunks((await streamLog(member, index, signal)).chunks)) return entry;
   } catch (error) {
     if (!isTruncated(error)) throw error;
   }
   return null;
+}
+
+/** The stream fails when the member goes silent. It counts bytes, because one batch can take long on a narrow link. */
+async function streamLog(member: ArchivedMember, from: number, signal: AbortSignal): Promise<LogStream> {
+  const silence = new AbortController();
+  const stream = await member.log(from, { signal: AbortSignal.any([signal, silence.signal]), timeoutMs: ASK_MS });
+  const giveUp = (): void =>
+    silence.abort(new QuorateError('unreachable', `the member has sent no data for ${SILENCE_MS / 1000} s`));
+  const chunks = async function* (): AsyncGenerator<Uint8Array, void> {
+    let timer = setTimeout(giveUp, SILENCE_MS);
+    try {
+      for await (const chunk of stream.chunks) {
+        clearTimeout(timer);
+        yield chunk;
+        timer = setTimeout(giveUp, SILENCE_MS);
+      }
+    } finally {
+      clearTimeout(timer);
+    }
+  };
+  return { ...stream, chunks: chunks() };
 }
 
 function isTruncated(error: unknown): boolean {
