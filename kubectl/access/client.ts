@@ -32,6 +32,7 @@ export async function withClient<T>(
       endpoints: names.map(access.clientUrl),
       token: access.token ?? undefined,
       timeoutMs: Math.min(TIMEOUT_MS, 2 * kubernetes.deadlineMs),
+      timeoutExcludesTransfers: !kubernetes.isDeadlineFixed,
       attemptTimeoutMs: Math.min(ATTEMPT_TIMEOUT_MS, kubernetes.deadlineMs),
       fetch: access.fetch,
     });

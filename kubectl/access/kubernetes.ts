@@ -24,6 +24,8 @@ export type Kubernetes = {
   readonly namespace: string;
   /** Timeout for one response, from the API server or from a member behind it. */
   readonly deadlineMs: number;
+  /** Whether the user set the deadline. The default does not end a transfer that makes progress. */
+  readonly isDeadlineFixed: boolean;
   readonly close: () => Promise<void>;
 };
 
@@ -48,9 +50,10 @@ export async function openKubernetes(options: KubernetesOptions): Promise<Kubern
   const server = await findApiServer(options);
   const userAgent = `kubectl-quorate/${VERSION.quorate}`;
   const deadlineMs = options.requestTimeout ?? DEADLINE_MS;
-  const api = new HttpKubeApi({ server, clock, userAgent, deadlineMs });
+  const isDeadlineFixed = options.requestTimeout !== undefined;
+  const api = new HttpKubeApi({ server, clock, userAgent, deadlineMs, isDeadlineFixed });
   const namespace = options.namespace ?? server.namespace;
-  return { server, api, requests: api.requests, namespace, deadlineMs, close: () => api.close() };
+  return { server, api, requests: api.requests, namespace, deadlineMs, isDeadlineFixed, close: () => api.close() };
 }
 
 async function findApiServer({ kubeconfig, context }: KubernetesOptions): Promise<ApiServer> {

@@ -2,6 +2,7 @@
  * Collects the files for `kubectl quorate report`. A file that cannot be collected is recorded as missing and does not
  * affect the others.
  */
+import { readBytes } from '../../client/response-body.ts';
 import { labels, memberContainer } from '../../operator/api/names.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import {
@@ -45,7 +46,7 @@ export type Collecting = {
 };
 
 const OPERATOR_PORT = 8080;
-const RESPONSE_DEADLINE_MS = 15_000;
+const IDLE_TIMEOUT_MS = 15_000;
 
 export async function collect(collecting: Collecting): Promise<Collected> {
   const { kubernetes, cluster, access } = collecting;
@@ -213,9 +214,15 @@ function logParts(
 }
 
 async function get(fetch: MemberAccess['fetch'], url: string): Promise<string> {
-  const response = await fetch(url, { signal: AbortSignal.timeout(RESPONSE_DEADLINE_MS) });
-  if (!response.ok) throw new Error(`HTTP ${response.status}`);
-  return response.text();
+  const idle = new AbortController();
+  const timer = setTimeout(() => idle.abort(new Error(`no data for ${IDLE_TIMEOUT_MS / 1000} s`)), IDLE_TIMEOUT_MS);
+  try {
+    const response = await fetch(url, { signal: idle.signal });
+    if (!response.ok) throw new Error(`HTTP ${response.status}`);
+    return new TextDecoder().decode(await readBytes(response, () => timer.refresh()));
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 function json(value: unknown): string {

@@ -188,6 +188,27 @@ test('server throttling delays all requests and becomes an error at the deadline
   await storm;
 });
 
+test('a response that keeps arriving outlasts the default deadline, but a stalled one does not', async () => {
+  const trickle = async () => {
+    const request = await server.next();
+    for (let parts = 0; parts < 3; parts++) {
+      clock.advance(9000);
+      request.write(' ');
+      await until('the deadline restarts', () => clock.delaysMs.includes(10_000));
+    }
+    return request;
+  };
+  const got = api.get(podKind, name);
+  const request = await trickle();
+  request.write(JSON.stringify(stored));
+  request.end();
+  assert.deepEqual(await got, stored);
+  const stalled = fails(api.get(podKind, name), 'Timeout', /stalled for 10 s/);
+  await trickle();
+  clock.advance(10_000);
+  await stalled;
+});
+
 test('the client-side rate limit is enforced', async () => {
   await api.close();
   api = new HttpKubeApi({ server: server.apiServer, clock, userAgent: 'test', rate: { perSecond: 2, burst: 1 } });

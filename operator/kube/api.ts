@@ -42,6 +42,8 @@ export interface HttpKubeApiOptions {
   readonly rate?: Rate;
   /** The deadline of requests that set none; default: 10 s. */
   readonly deadlineMs?: number;
+  /** Whether that deadline also ends a response that keeps arriving; default: false. */
+  readonly isDeadlineFixed?: boolean;
   readonly observer?: RequestObserver;
 }
 
@@ -54,13 +56,14 @@ export class HttpKubeApi implements KubeApi {
   /** For operations that KubeApi lacks, such as logs and dry runs. */
   readonly requests: Requests;
 
-  constructor({ server, clock, userAgent, rate, deadlineMs, observer }: HttpKubeApiOptions) {
+  constructor({ server, clock, userAgent, rate, deadlineMs, isDeadlineFixed = false, observer }: HttpKubeApiOptions) {
     this.#transport = new Transport(server, userAgent);
     this.requests = new Requests({
       transport: this.#transport,
       clock,
       throttle: new TokenBucket(rate ?? { perSecond: 50, burst: 100 }),
       deadlineMs: deadlineMs ?? 10_000,
+      isDeadlineFixed,
       observer,
     });
   }

@@ -31,6 +31,7 @@ export interface Environment {
   readonly clock: Clock;
   readonly throttle: TokenBucket;
   readonly deadlineMs: number;
+  readonly isDeadlineFixed: boolean;
   readonly observer: RequestObserver | undefined;
 }
 
@@ -56,7 +57,7 @@ export class Requests {
    * @param isFinal whether a 429 must not be retried, as for an eviction that a PodDisruptionBudget refuses
    */
   async json(ask: Ask, options: RequestOptions, isFinal?: (refusal: KubeError) => boolean): Promise<unknown> {
-    const { clock, throttle, deadlineMs } = this.#environment;
+    const { clock, throttle, deadlineMs, isDeadlineFixed } = this.#environment;
     const { notAfterMs = Number.POSITIVE_INFINITY } = options;
     // Set the deadline no later than notAfterMs, so that a request that is waiting for a connection is not sent after
     // that time. A request that is already in flight then fails with Timeout, although its write may take effect.
@@ -65,13 +66,21 @@ export class Requests {
     const call: Call = { ...ask, signal: ending.signal, endMs: clock.nowMs() + durationMs, notAfterMs };
     refuseLate(call, clock);
     using _canceling = options.signal && addAbortListener(options.signal, () => ending.abort());
-    const timer = clock.after(durationMs, () => {
-      ending.abort(new KubeError('Timeout', `${describe(ask)}: no response within ${durationMs / 1000} s`));
-    });
+    const abortAfter = (delayMs: number, why: string) =>
+      clock.after(delayMs, () =>
+        ending.abort(new KubeError('Timeout', `${describe(ask)}: ${why} ${delayMs / 1000} s`)),
+      );
+    let timer = abortAfter(durationMs, 'no response within');
+    // A page of a list has no size limit, so each part of the response restarts a default deadline.
+    const onData = (): void => {
+      if (isDeadlineFixed || options.deadlineMs !== undefined) return;
+      timer.cancel();
+      timer = abortAfter(Math.max(0, Math.min(deadlineMs, notAfterMs - clock.nowMs())), 'the response stalled for');
+    };
     try {
       for (;;) {
         const response = await this.#send(call);
-        if (response.httpStatusCode < 300) return parse(ask, await response.body.text());
+        if (response.httpStatusCode < 300) return parse(ask, await readText(response, onData));
         const refusal = await readRefusal(ask, response);
         if (refusal.code !== 'TooManyRequests' || isFinal?.(refusal)) throw refusal;
         const retryAtMs = clock.nowMs() + (refusal.retryAfterMs ?? defaultRetryAfterMs);
@@ -155,6 +164,15 @@ function describe({ verb, kind, object }: Ask): string {
 function refuseLate(call: Call, clock: Clock): void {
   if (clock.nowMs() < call.notAfterMs) return;
   throw new KubeError('TooLate', `${describe(call)}: not sent, because the operator's leader lease may have expired`);
+}
+
+async function readText({ body }: ResponseContext, onData: () => void): Promise<string> {
+  const parts: Uint8Array[] = [];
+  for await (const part of body.stream() ?? []) {
+    parts.push(part);
+    onData();
+  }
+  return Buffer.concat(parts).toString();
 }
 
 async function readRefusal(

@@ -99,7 +99,7 @@ export interface KubeErrorCause {
 }
 
 export interface RequestOptions {
-  /** The timeout of the whole request, including waits and retries; default: the client's timeout (10 s). */
+  /** The timeout of the whole request, including waits and retries; default: 10 s without response data. */
   readonly deadlineMs?: number;
   /**
    * The monotonic time (Clock.nowMs) after which the client neither sends the request (`TooLate`) nor waits for its
