@@ -8,6 +8,7 @@ import { type Client, createClient } from '../../client/client.ts';
 import { joinCluster } from '../../client/join.ts';
 import { FakeMember, failure, json } from '../../client/testing/fake-member.ts';
 import type { ApiStatus } from '../../client/types.ts';
+import { hasJoinMarker } from '../../node/bootstrap/join-marker.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
@@ -156,7 +157,7 @@ test('--join finishes after a restart, and leaves a deliberate learner alone', a
   {
     await using _interrupted = two.start(`--join=${neverPromoting.url}`);
     await using _refused = three.start(`--join=${refusing.url}`);
-    await until('the refusal', async () => refusing.asked.length > 0);
+    await until('the refusal', async () => refusing.asked.length > 0 && !(await hasJoinMarker(three.directory)));
     await joinCluster(one.client, three.client, { asLearner: true });
     await two.status(isMember);
   }
