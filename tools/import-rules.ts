@@ -150,7 +150,15 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   },
   'operator/members/': { allowed: ['operator/api/', 'operator/kube/kinds.ts', 'client/'] },
   'operator/observe/': {
-    allowed: ['node/runtime/clock.ts', 'operator/api/', 'operator/kube/', 'operator/members/types.ts', 'client/'],
+    allowed: [
+      'node/config/config.ts',
+      'node/config/settings.ts',
+      'node/runtime/clock.ts',
+      'operator/api/',
+      'operator/kube/',
+      'operator/members/types.ts',
+      'client/',
+    ],
   },
   'operator/decide/': {
     allowed: ['operator/decide/view/', 'operator/api/', 'operator/observe/types.ts', 'client/types.ts'],

@@ -78,8 +78,9 @@ export async function observeNow(
 function hashesLikeOperators(own: TemplateHashes, current: RaftCluster | null, { sets }: Observed): TemplateHashes {
   if (current === null || current.status.observedGeneration !== current.metadata.generation) return own;
   // During a rollout, the StatefulSets may hold the proven template instead of the spec's.
-  const { rollout, conditions = [] } = current.status;
-  const isRollingOut = rollout !== undefined || conditions.some(({ reason }) => reason === 'Outdated');
+  const { rollout, failedTemplate, conditions = [] } = current.status;
+  const isRollingOut =
+    (rollout ?? failedTemplate) !== undefined || conditions.some(({ reason }) => reason === 'Outdated');
   if (isRollingOut && sets.Voters?.proven !== undefined) return own;
   const before = own(current);
   const hashOf = (set: 'Voters' | 'Readers', hash: string): string =>

@@ -98,6 +98,8 @@ export const argoCdProtection = {
 
 /** The name of the member's container in its pod. */
 export const memberContainer = 'member';
+/** The init container of a test Job that runs before the stand-ins for the user's init containers. */
+export const imageTestContainer = 'quorate-image-test';
 /** The name of the container in a non-member pod. */
 export const commandContainer = 'command';
 

@@ -22,6 +22,7 @@ import { isDetachedFrom, orphansDetachedObjects } from './ownership.ts';
 import { nodeView, podView } from './pod-view.ts';
 import { queryMembers, readConfiguration } from './query-members.ts';
 import { restorerPod, restorerView } from './restorer-view.ts';
+import { findSettingsError } from './settings-error.ts';
 import { slotsOf } from './slots.ts';
 import type { Source } from './source.ts';
 import type {
@@ -109,6 +110,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
       ? { importBlockers: await importBlockers(cluster, source) }
       : {}),
     templateHashes: parts.templateHashes(cluster),
+    settingsError: findSettingsError(cluster.spec),
     sets,
     slots,
     ...reading,

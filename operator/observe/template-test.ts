@@ -5,6 +5,7 @@ import { controllerOf } from '../kube/controller-of.ts';
 import { type Job, type Pod, podKind } from '../kube/kinds.ts';
 import type { Cache, KubeApi, Stored } from '../kube/types.ts';
 import { podView } from './pod-view.ts';
+import { checkStandIns } from './stand-ins.ts';
 import type { TemplateTest } from './types.ts';
 import type { WarningsOf } from './warning-events.ts';
 
@@ -51,13 +52,16 @@ function judgeTest(job: string, pod: Stored<Pod> | undefined, warnings: readonly
   // An injected sidecar may keep the Job from completing.
   const container = pod.status?.containerStatuses?.find(({ name }) => name === memberContainer);
   if (container?.state?.terminated?.exitCode === 0) return { kind: 'Passed' };
-  const { unschedulable, waitingReason, exitMessage, image } = podView(pod, 'NotKnown');
+  const standIns = checkStandIns(pod);
+  if (standIns !== null) return standIns;
+  const { unschedulable, waitingReason, exitMessage, containerProblem, image } = podView(pod, 'NotKnown');
   if (unschedulable !== null)
     return /Insufficient|Too many pods|anti-affinity|were unschedulable/.test(unschedulable)
       ? { kind: 'NoCapacity' }
       : fail('Unschedulable', `cannot be scheduled: ${unschedulable}`);
   const detail = waitingReason?.startsWith('Create') ? container?.state?.waiting?.message : exitMessage;
-  if (waitingReason !== null) return fail(waitingReason, `cannot run image ${image}: ${detail ?? waitingReason}`);
+  if (waitingReason !== null)
+    return fail(waitingReason, `cannot run image ${image}: ${detail ?? containerProblem ?? waitingReason}`);
   const failure = warnings.find((warning) =>
     /MountVolume.*(?:not found|non-existent)|no runtime for|runtime handler/.test(warning),
   );

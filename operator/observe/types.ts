@@ -32,6 +32,8 @@ export type Observed = {
    * The hashes of the desired pod templates, built with the image in the status. A pod with another hash is outdated.
    */
   readonly templateHashes: Readonly<Record<SetName, string>>;
+  /** Why a member of the operator's version would reject `spec.config.settings`. */
+  readonly settingsError?: string | undefined;
   readonly sets: Readonly<Record<SetName, SetView | null>>;
   /** All slots that have a pod or a volume or are in a StatefulSet's range, sorted by set and ordinal. */
   readonly slots: readonly Slot[];
@@ -137,7 +139,7 @@ export type RestorerView =
   | { readonly kind: 'Serving'; readonly url: string };
 
 export type TemplateTest =
-  | { readonly kind: 'NoPod' | 'NoCapacity' | 'Running' | 'Passed' }
+  | { readonly kind: 'NoPod' | 'NoCapacity' | 'Running' | 'StandInRunning' | 'Passed' }
   | { readonly kind: 'Failing'; readonly reason: string; readonly message: string };
 
 export type ProvenTemplate = {

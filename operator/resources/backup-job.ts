@@ -59,7 +59,6 @@ export function backupJob(
         }),
         spec: {
           restartPolicy: 'Never',
-          ...besideArchiver(cluster, backup),
           ...backupPod(
             cluster,
             backup,
@@ -73,6 +72,7 @@ export function backupJob(
             ],
             cluster.status.leader,
           ),
+          ...besideArchiver(cluster, backup),
         },
       },
     },
@@ -81,7 +81,8 @@ export function backupJob(
 
 /**
  * Colocates a pod with the log archiver. The destination volume may be attachable to only one node, and the archiver
- * already has it mounted.
+ * already has it mounted. This replaces the pod's preference for the members' nodes: the archiver has that preference
+ * too, and if it runs elsewhere anyway, the two would cancel out.
  */
 export function besideArchiver(cluster: RaftCluster, backup: BackupSpec): Pick<NonNullable<Pod['spec']>, 'affinity'> {
   if (!backup.continuous || backup.destination.volume === undefined) return {};

@@ -40,3 +40,22 @@ for (const task of Object.keys(workloads)) {
     assert.equal(hashOf(spec), hashOf({ resources }), 'the members do not restart');
   });
 }
+
+test("command pods prefer the members' nodes, but require none", () => {
+  const term = (key: string) => ({ matchExpressions: [{ key, operator: 'Exists' }] });
+  const preferred = { weight: 5, preference: term('fast') };
+  const nodeAffinity = {
+    requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [term('pool')] },
+    preferredDuringSchedulingIgnoredDuringExecution: [preferred],
+  };
+  const expected = [{ weight: 100, preference: term('pool') }, preferred];
+  for (const workload of Object.values(workloads)) {
+    const render = (nodeAffinity = {}) =>
+      workload({ scheduling: { affinity: { nodeAffinity } } })!.spec!.template.spec!.affinity;
+    assert.deepEqual(render(nodeAffinity), {
+      nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: expected },
+    });
+    assert.equal(render(), undefined);
+    assert.equal(render({ preferredDuringSchedulingIgnoredDuringExecution: preferred }), undefined, 'not a list');
+  }
+});

@@ -9,7 +9,7 @@ import type { RaftCluster } from '../api/types.ts';
 import type { Container, Pod, PodSpec } from '../kube/kinds.ts';
 import { podVariables } from './member-arguments.ts';
 import { heapVariable, quorateContainer, type Variables } from './quorate-container.ts';
-import { podClasses } from './scheduling.ts';
+import { podClasses, preferMemberNodes } from './scheduling.ts';
 import { podSecurityContext } from './security-context.ts';
 
 export type QuorateCommand = {
@@ -58,6 +58,7 @@ export function commandPod(cluster: RaftCluster, image: string, command: Quorate
     ...(spec.imagePullSecrets.length > 0 ? { imagePullSecrets: spec.imagePullSecrets } : {}),
     securityContext: podSecurityContext(spec),
     ...(nodeSelector === undefined ? {} : { nodeSelector }),
+    ...preferMemberNodes(cluster),
     tolerations: [...((tolerations ?? []) as NonNullable<PodSpec['tolerations']>), ...soonElsewhere],
     ...podClasses(cluster),
     containers: [

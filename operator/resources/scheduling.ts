@@ -32,6 +32,26 @@ export function podClasses({ spec }: RaftCluster): Partial<PodSpec> {
   };
 }
 
+/**
+ * The members' node affinity as a preference, for command pods. Their claims may be bound to a node or a zone that the
+ * members avoid, so a requirement could leave them unschedulable.
+ */
+export function preferMemberNodes({ spec }: RaftCluster): Pick<PodSpec, 'affinity'> {
+  const { nodeAffinity } = (spec.scheduling.affinity ?? {}) as Affinity;
+  const required = nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
+  const preferred = [
+    ...listOrNone(required).map((preference) => ({ weight: 100, preference })),
+    ...listOrNone(nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution),
+  ];
+  if (preferred.length === 0) return {};
+  return { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: preferred } } };
+}
+
+/** The CRD does not validate the affinity. A missing `-` in the user's YAML must not fail the reconciliation. */
+function listOrNone<T>(list: readonly T[] | undefined): readonly T[] {
+  return Array.isArray(list) ? list : [];
+}
+
 /** Keeps members on different nodes, so that one node failure cannot take down two voters. */
 function defaultAffinity(cluster: RaftCluster, set: SetName): Affinity {
   const term = { labelSelector: { matchLabels: podsOf(cluster, set) }, topologyKey: 'kubernetes.io/hostname' };

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { RaftClusterSpecInput } from '../api/types.ts';
 import { templateTestJob } from './template-test-job.ts';
 import { clusterOf, desired } from './testing/specs.ts';
 
-test("the test pod has the template's image, placement and Secrets, but no member labels, claims, affinity or sidecars", () => {
+test("the test pod has the template's image, placement and Secrets, but no member labels, claims, pod affinity or sidecars", () => {
   const cluster = clusterOf({
     scheduling: { defaults: 'Required', priorityClassName: 'high', nodeSelector: { pool: 'a' } },
     podTemplate: {
@@ -20,4 +21,52 @@ test("the test pod has the template's image, placement and Secrets, but no membe
     volumes: [{ name: 'quorate-peer-tls' }],
   });
   assert.doesNotMatch(JSON.stringify(template), /quorate\.dev\/(cluster|set)|shared|"data"|affinity|proxy/);
+});
+
+const renderPod = (spec: RaftClusterSpecInput) => templateTestJob(clusterOf(spec), desired, 'r').spec!.template.spec!;
+
+test("the test pod has the members' node affinity", () => {
+  const nodeSelectorTerms = [{ matchExpressions: [{ key: 'pool', operator: 'Exists' }] }];
+  const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } };
+  assert.deepEqual(renderPod({ scheduling: { affinity } }).affinity, affinity);
+});
+
+test('a stand-in has exactly the security context and resources of its init container, and follows a copy of the member', () => {
+  const checked = { securityContext: { runAsUser: 0 }, resources: { limits: { memory: '16Mi' } } };
+  const initContainers = [
+    { name: 'bare', image: 'wait' },
+    { name: 'agent', image: 'agent', command: ['serve'], restartPolicy: 'Always', ...checked },
+  ];
+  const pod = renderPod({ podTemplate: { initContainers } });
+  const { readinessProbe: _, ...member } = pod.containers[0]!;
+  const program = { image: desired.image, imagePullPolicy: 'IfNotPresent', args: ['--version'] };
+  assert.deepEqual(pod.initContainers, [
+    { ...member, name: 'quorate-image-test' },
+    { name: 'bare', ...program },
+    { name: 'agent', ...program, ...checked },
+  ]);
+  assert.equal(renderPod({}).initContainers, undefined);
+});
+
+test('the test pod does not depend on the files that an init container writes', () => {
+  const volumeMounts = ['written', 'secret'].map((name) => ({ name, mountPath: `/${name}` }));
+  const { containers } = renderPod({
+    podTemplate: {
+      initContainers: [{ name: 'prepare', volumeMounts }],
+      volumes: [
+        { name: 'written', emptyDir: {} },
+        { name: 'secret', secret: { secretName: 'ca' } },
+      ],
+      volumeMounts,
+      env: [
+        { name: 'NODE_OPTIONS', value: '--require /written/agent.js' },
+        { name: 'ZONE', valueFrom: { fileKeyRef: { volumeName: 'written', path: 'env', key: 'ZONE' } } },
+        { name: 'NODE_EXTRA_CA_CERTS', value: '/secret/ca.crt' },
+      ],
+    },
+  });
+  assert.doesNotMatch(JSON.stringify(containers), /written/);
+  assert.partialDeepStrictEqual(containers, [
+    { volumeMounts: [{ name: 'secret' }], env: [{ value: '/secret/ca.crt' }] },
+  ]);
 });

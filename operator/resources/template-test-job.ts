@@ -1,36 +1,23 @@
 /**
  * The Job that tests a pod template before it interrupts a cluster of one or two voters. It covers admission, node
  * selection, the image, and the Secrets and ConfigMaps. It omits whatever would interfere with the running members or
- * never finish: their labels, claims, affinity and other containers.
+ * never finish: their labels, claims and pod affinity, and the user's own programs.
  */
-import { labels, templateTest, templateTestLabels } from '../api/names.ts';
+import { imageTestContainer, labels, templateTest, templateTestLabels } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { DesiredState } from '../decide/types.ts';
-import type { Job } from '../kube/kinds.ts';
+import type { Container, Job, PodSpec } from '../kube/kinds.ts';
 import { childMeta } from './child-meta.ts';
 import { commandPodMeta } from './command-pod.ts';
 import { podTemplate } from './pod-template.ts';
+
+type Volume = NonNullable<PodSpec['volumes']>[number];
 
 /** The test repeats until the operator deletes it, so that it passes once the user has fixed the cause. */
 const UNLIMITED_RETRIES = 2 ** 31 - 1;
 
 export function templateTestJob(cluster: RaftCluster, desired: DesiredState, revision: string): Job {
   const { name } = cluster.metadata;
-  const {
-    affinity: _affinity,
-    topologySpreadConstraints: _spread,
-    initContainers: _init,
-    ...pod
-  } = podTemplate(cluster, desired, 'Voters').spec!;
-  const {
-    ports: _ports,
-    lifecycle: _hooks,
-    startupProbe: _startup,
-    livenessProbe: _liveness,
-    ...member
-  } = pod.containers[0]!;
-  const volumes = pod.volumes!.filter((one) => one.persistentVolumeClaim === undefined && one.ephemeral === undefined);
-  const volumeMounts = member.volumeMounts!.filter((mount) => volumes.some((volume) => volume.name === mount.name));
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
@@ -39,15 +26,66 @@ export function templateTestJob(cluster: RaftCluster, desired: DesiredState, rev
       backoffLimit: UNLIMITED_RETRIES,
       template: {
         metadata: commandPodMeta(cluster, { [labels.name]: 'quorate-template-test', ...templateTestLabels(name) }),
-        spec: {
-          ...pod,
-          restartPolicy: 'OnFailure',
-          terminationGracePeriodSeconds: 1,
-          // The readiness probe never passes, which keeps the pod out of the user's own Services.
-          containers: [{ ...member, args: ['--version'], volumeMounts }],
-          volumes,
-        },
+        spec: renderPod(cluster, desired),
       },
     },
   };
+}
+
+function renderPod(cluster: RaftCluster, desired: DesiredState): PodSpec {
+  const {
+    affinity,
+    topologySpreadConstraints: _spread,
+    initContainers: _init,
+    ...pod
+  } = podTemplate(cluster, desired, 'Voters').spec!;
+  const { initContainers = [], sidecars } = cluster.spec.podTemplate;
+  const volumes = pod.volumes!.filter((volume) => (volume.persistentVolumeClaim ?? volume.ephemeral) === undefined);
+  const mountable = volumes.filter((volume) => !isFilledBy([...initContainers, ...sidecars], volume));
+  const member = renderMember(pod.containers[0]!, mountable);
+  const { readinessProbe: _readiness, ...imageTest } = { ...member, name: imageTestContainer };
+  const standIns = initContainers.map((container) => renderStandIn(container, member));
+  return {
+    ...pod,
+    ...(affinity?.nodeAffinity !== undefined && { affinity: { nodeAffinity: affinity.nodeAffinity } }),
+    restartPolicy: 'OnFailure',
+    terminationGracePeriodSeconds: 1,
+    // A stand-in may have too little memory for `quorate`, and then never finishes. A copy of the member goes first, so
+    // that the image and its variables have been tested by then.
+    ...(standIns.length > 0 && { initContainers: [imageTest, ...standIns] }),
+    containers: [member],
+    volumes,
+  };
+}
+
+/** The readiness probe stays. It never passes, which keeps the pod out of the user's own Services. */
+function renderMember(real: Container, mountable: readonly Volume[]): Container {
+  const { ports: _ports, lifecycle: _hooks, startupProbe: _startup, livenessProbe: _liveness, ...member } = real;
+  const volumeMounts = real.volumeMounts!.filter((mount) => mountable.some(({ name }) => name === mount.name));
+  const omitted = real.volumeMounts!.filter((mount) => !volumeMounts.includes(mount));
+  // An init container may provide a module that NODE_OPTIONS preloads, or the file of a `fileKeyRef`.
+  const env = real.env!.filter(
+    ({ value, valueFrom }) =>
+      valueFrom?.fileKeyRef === undefined && !omitted.some(({ mountPath }) => String(value).includes(mountPath)),
+  );
+  return { ...member, args: ['--version'], env, volumeMounts };
+}
+
+/** Has the fields of an init container that Pod Security, a quota or the scheduler checks, but none of its effects. */
+function renderStandIn({ name, securityContext, resources }: Container, member: Container): Container {
+  return {
+    name,
+    image: member.image!,
+    imagePullPolicy: member.imagePullPolicy!,
+    args: ['--version'],
+    ...(securityContext !== undefined && { securityContext }),
+    ...(resources !== undefined && { resources }),
+  };
+}
+
+/** An init container writes a CA bundle that the member mounts with `subPath`. Without the file, that mount fails. */
+function isFilledBy(containers: readonly Container[], volume: Volume): boolean {
+  const isFilledByKubelet = (volume.secret ?? volume.configMap ?? volume.projected ?? volume.downwardAPI) !== undefined;
+  const mounts = containers.flatMap(({ volumeMounts }) => volumeMounts ?? []);
+  return !isFilledByKubelet && mounts.some((mount) => mount.name === volume.name && mount.readOnly !== true);
 }

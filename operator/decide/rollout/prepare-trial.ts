@@ -5,8 +5,8 @@ import { toleratesRestart } from '../view/connectivity.ts';
 import { type BetweenAttempts, type History, isDelayed } from '../view/rollout-state.ts';
 import { startTest, startTrial } from './transitions.ts';
 
-/** How long the test may lack capacity, or a pod, before the rollout continues without it. */
-const skipTestAfterMs = { NoCapacity: 30_000, NoPod: 120_000 } as const;
+/** How long the test may take in each of these states before the rollout continues without it. */
+const skipTestAfterMs = { NoCapacity: 30_000, NoPod: 120_000, StandInRunning: 120_000 } as const;
 
 /** With one or two voters, every trial is an outage, so only an edit leads to another. */
 export function isRetryDue(view: ClusterView, { backoff }: History): boolean {
@@ -42,6 +42,7 @@ function awaitTest(view: ClusterView, state: BetweenAttempts): Outcome | null {
       return waiting;
     case 'NoCapacity':
     case 'NoPod':
+    case 'StandInRunning':
       return view.nowMs - testingSinceMs >= skipTestAfterMs[test.kind] ? null : waiting;
   }
 }

@@ -16,6 +16,7 @@ import {
 import { isIsolated } from '../view/connectivity.ts';
 import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
 import { canBeUpdated, isInRollout, RECOVERY_TIMEOUT_MS } from '../view/held-template.ts';
+import { findInvalidSettings, invalidSettingsAdvice } from '../view/invalid-settings.ts';
 import { lacksCapacity, problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
 import { findProvenTemplate, needsTrials, remainingReadyMs } from '../view/proven-template.ts';
 import { type BetweenAttempts, readRollout, type StateOf } from '../view/rollout-state.ts';
@@ -36,9 +37,17 @@ export const rollingUpdate: Rule<ConfiguredView> = (view) => {
       return skip;
     case 'Trial':
       return restartSubject(view, state);
-    case 'Backoff':
-      return isRetryDue(view, state.history) ? advance(view, state) : awaitRetry(view, state);
-    case 'Idle':
+    case 'Backoff': {
+      const failed = isRetryDue(view, state.history) ? undefined : failedTemplateOf(view);
+      return failed === undefined ? advance(view, state) : withholdTrials(view, failedTemplateAdvice(view, failed));
+    }
+    case 'Invalid':
+      return withholdTrials(view, invalidSettingsAdvice(state.error));
+    case 'Idle': {
+      // The StatefulSets hold the new template, so a restarted member would not return.
+      const error = findInvalidSettings(view);
+      return error === null ? advance(view, state) : note(invalidSettingsAdvice(error));
+    }
     case 'Pending':
     case 'Testing':
       return advance(view, state);
@@ -71,14 +80,12 @@ function advance(view: ClusterView, state: StateOf<'Idle'> | BetweenAttempts): O
 }
 
 /** No trial starts, but a member may still need a restart with the proven template, as for a volume expansion. */
-function awaitRetry(view: ClusterView, state: StateOf<'Backoff'>): Outcome {
-  const failed = failedTemplateOf(view);
-  if (failed === undefined) return advance(view, state);
+function withholdTrials(view: ClusterView, why: string): Outcome {
   const outdated = view.instances
     .filter((instance) => isInRollout(view, instance) && needsRestart(view, instance))
     // The template has failed on a read replica, and the voters' StatefulSet holds it for lack of a proven one.
     .filter(({ set }) => findProvenTemplate(view, set) !== null);
-  if (outdated.length === 0) return note(failedTemplateAdvice(view, failed));
+  if (outdated.length === 0) return note(why);
   return restartNext(view, outdated, (next) => restartWithoutTrial(view, next));
 }
 

@@ -27,6 +27,8 @@ export const superviseRollout: Rule = (view) => {
     }
     case 'Backoff':
       return recoverMembers(view, state);
+    case 'Invalid':
+      return areMembersStopping(view) ? skip : revertMembers(view);
     case 'Trial':
       return checkTrial(view, state);
     case 'Repair':

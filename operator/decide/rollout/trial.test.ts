@@ -160,7 +160,50 @@ test('a single voter restarts only after the test Job, unless that lacks capacit
     status: { failedTemplate },
   });
   assert.equal(testing({ kind: 'Passed' }).step, 'TrialStarted db-0');
+  assert.equal(testing({ kind: 'StandInRunning' }).step, 'TrialStarted db-0');
   assert.equal(testing({ kind: 'NoCapacity' }).step, 'TrialStarted db-0');
+});
+
+const settingsError = "spec.config.settings.scrub-interval: 'often' must be a duration";
+const findCondition = ({ conditions }: RaftClusterStatus, type: string) =>
+  conditions!.find((one) => one.type === type)!;
+
+test('invalid settings start no trial, test or repair, and do not delay healing', () => {
+  const observed = { settingsError, templateTest: { kind: 'NoPod' } } as const;
+  for (const voters of [1, 3]) {
+    const { step, held, status } = reconcile({ voters, observed });
+    assert.deepEqual([step, held, status.failedTemplate?.reason], ['Wait', 'old', 'InvalidSettings']);
+    assert.match(findCondition(status, 'Stalled').message, /'often'.*revert or fix the spec\.$/);
+  }
+  assert.equal(reconcile({ observed, slots: { 2: down(2, 'old', 400, crashing) } }).step, 'ReplacingMember db-2');
+  assert.equal(reconcile({ observed, slots: { 2: down(2, 'now', 400, crashing) } }).step, 'DeletePod db-2');
+});
+
+test('invalid settings also halt a rollout without a proven template', () => {
+  const sets = { Voters: { ...votersSet, ...holdingNew }, Readers: null };
+  assert.equal(reconcile({ observed: { sets } }).step, 'EvictPod db-2');
+  assert.match(reconcile({ observed: { sets, settingsError } }).plan.reason, /'often'/);
+});
+
+test("settings block only the operator's own version, and otherwise cause a warning", () => {
+  const pinned = (status: RaftClusterStatus, spec = {}, slots = {}) => {
+    const result = reconcile({
+      spec: { image: 'mirror', ...spec },
+      status: { image: 'mirror', ...status },
+      slots,
+      observed: { settingsError },
+    });
+    return [result.step, findCondition(result.status, 'Degraded').reason];
+  };
+  const [blocked, warned] = [
+    ['Wait', 'InvalidSettings'],
+    ['TrialStarted db-2', 'InvalidSettings'],
+  ];
+  assert.deepEqual(pinned({ lastGoodImage: 'mirror', currentVersion: '1.0.0' }), blocked);
+  assert.deepEqual(pinned({}, { version: '1.0.0' }), blocked);
+  assert.deepEqual(pinned({ lastGoodImage: 'mirror', currentVersion: '0.9.0' }), warned);
+  assert.deepEqual(pinned({ lastGoodImage: 'earlier', currentVersion: '1.0.0' }), warned);
+  assert.deepEqual(pinned({}, {}, { 2: { pod: pod(2, 'now', 60) } }), ['TrialStarted db-1', 'AsExpected']);
 });
 
 test('a dead member is replaced after both templates, and condemns neither', () => {

@@ -2,6 +2,7 @@
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { type ClusterView, type Instance, instanceNamed, isoTime } from './cluster-view.ts';
 import { hasCertificateError, isolationAdvice, toleratesRestart } from './connectivity.ts';
+import { invalidSettingsAdvice } from './invalid-settings.ts';
 import { awaitsScheduler, whyUnresponsive } from './pod-diagnosis.ts';
 import { findProvenTemplate, runsProvenTemplate } from './proven-template.ts';
 import { readRollout } from './rollout-state.ts';
@@ -14,6 +15,7 @@ export function failedTemplateOf(view: ClusterView): FailedTemplate | undefined 
   const state = readRollout(view);
   if (state.kind === 'Idle') return findDirectFailure(view);
   const { templateTest: test, templateHashes } = view.observed;
+  if (state.kind === 'Invalid') return { hash: templateHashes.Voters, reason: 'InvalidSettings', message: state.error };
   if (state.history.testingSinceMs !== null && test?.kind === 'Failing')
     return { hash: templateHashes.Voters, reason: test.reason, message: test.message };
   // The user sees a trial's error at once, although the trial continues until its timeout.
@@ -26,7 +28,8 @@ export function failedTemplateOf(view: ClusterView): FailedTemplate | undefined 
 export function isTemplateRuledOut(view: ClusterView, instance: Instance): boolean {
   if (!runsProvenTemplate(view, instance)) return false;
   const hasNewTemplate = instance.pod?.templateHash !== view.observed.templateHashes[instance.set];
-  return !hasNewTemplate || readRollout(view).history.failedRepair !== null;
+  const { kind, history } = readRollout(view);
+  return !hasNewTemplate || kind === 'Invalid' || history.failedRepair !== null;
 }
 
 /** The failure of a new template that the StatefulSets got directly, so that every restarted pod would fail too. */
@@ -51,7 +54,9 @@ export function describeFailure({ observed }: ClusterView, instance: Instance): 
 }
 
 export function failedTemplateAdvice(view: ClusterView, { message }: Pick<FailedTemplate, 'message'>): string {
-  const { backoff } = readRollout(view).history;
+  const state = readRollout(view);
+  if (state.kind === 'Invalid') return invalidSettingsAdvice(state.error);
+  const { backoff } = state.history;
   const retry =
     backoff !== null && toleratesRestart(view)
       ? `wait for the retry at ${isoTime(backoff.retryAtMs)}`

@@ -6,6 +6,7 @@
 import type { Rollout } from '../../api/status.ts';
 import { type ClusterView, isoTime, setNames } from './cluster-view.ts';
 import { digest } from './digest.ts';
+import { findInvalidSettings } from './invalid-settings.ts';
 import { needsTrials } from './proven-template.ts';
 
 export type RolloutState = {
@@ -18,6 +19,8 @@ export type RolloutState = {
   | { readonly kind: 'Testing' }
   /** The new template has failed. The next trial waits for a delay or an edit. */
   | { readonly kind: 'Backoff' }
+  /** No member could start with the new template, so none gets it. */
+  | { readonly kind: 'Invalid'; readonly error: string }
   | Attempt
 );
 
@@ -62,10 +65,12 @@ const NO_HISTORY: History = { testingSinceMs: null, failures: 0, backoff: null, 
 
 export function readRollout(view: ClusterView): RolloutState {
   if (isIdle(view)) return { kind: 'Idle', history: NO_HISTORY };
-  const stored = view.status.rollout;
-  if (stored?.revision !== computeRevision(view)) return { kind: 'Pending', history: NO_HISTORY };
+  const revision = computeRevision(view);
+  const stored: Rollout = view.status.rollout?.revision === revision ? view.status.rollout : { revision };
   const history = decodeHistory(stored);
   if (stored.trial !== undefined) return { ...decodeAttempt(stored.trial), history };
+  const error = findInvalidSettings(view);
+  if (error !== null) return { kind: 'Invalid', error, history: NO_HISTORY };
   if (history.backoff !== null) return { kind: 'Backoff', history };
   return { kind: history.testingSinceMs === null ? 'Pending' : 'Testing', history };
 }

@@ -3,6 +3,7 @@ import { refusalWithAdvice } from '../../api/refused-write.ts';
 import { sentence, wholeSentence } from '../../api/sentence.ts';
 import { blockerText } from '../../decide/blocked-actions.ts';
 import { authenticationDelay } from '../../decide/lifecycle/authentication.ts';
+import { findInvalidSettings, findSuspectSettings, invalidSettingsAdvice } from '../../decide/view/invalid-settings.ts';
 import { reportsRefusedPod } from '../../decide/view/pod-diagnosis.ts';
 import type { BlockedAction } from '../../observe/types.ts';
 import type { Facts } from '../facts.ts';
@@ -28,6 +29,7 @@ export function blockedWork(facts: Facts): readonly Finding[] {
     ...refusedTemplate(facts),
     ...failing.map((action) => yes('ActionFailed', withAdvice(action))),
     ...pendingAuthentication(facts),
+    ...invalidSettings(facts),
   ];
 }
 
@@ -71,4 +73,13 @@ function pendingAuthentication({ view }: Facts): readonly Finding[] {
   return delay === null
     ? []
     : [yes('AuthenticationPending', `${sentence(delay)} Anonymous clients still have access.`)];
+}
+
+function invalidSettings({ view, observed }: Facts): readonly Finding[] {
+  const error = findSuspectSettings(view);
+  if (error === null) return [];
+  const warning = `version ${observed.operatorVersion} would reject a setting (${error}); the rollout continues, because the members' image may be another version`;
+  return [
+    yes('InvalidSettings', wholeSentence(findInvalidSettings(view) === null ? warning : invalidSettingsAdvice(error))),
+  ];
 }

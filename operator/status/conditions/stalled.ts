@@ -34,7 +34,7 @@ export const stalled: Finder = (facts) => {
 };
 
 function mayPassOnRetry({ view, rollout }: Facts): boolean {
-  if (rollout.kind === 'Idle') return false;
+  if (rollout.kind === 'Idle' || rollout.kind === 'Invalid') return false;
   const { testingSinceMs, failures } = rollout.history;
   return testingSinceMs !== null || (toleratesRestart(view) && failures < PERSISTENT_FAILURES);
 }

@@ -33,7 +33,10 @@ export const membersUpToDate: Finder = (facts) => {
   }
   const isWanted = failed?.hash === observed.templateHashes.Voters && previous.image === view.status.image;
   // While a pod still has the template, it may yet become ready.
-  const isGivenUp = rollout.history.backoff !== null || wantedSlots.every(({ name }) => outdated.includes(name));
+  const isGivenUp =
+    rollout.kind === 'Invalid' ||
+    rollout.history.backoff !== null ||
+    wantedSlots.every(({ name }) => outdated.includes(name));
   if (isWanted && wantedSlots.length > 0 && isGivenUp)
     return no('TemplateFailed', `${capitalized(failedTemplateAdvice({ ...view, status: previous }, failed))}.`);
   if (outdated.length > 0) {
