@@ -349,7 +349,23 @@ test('a cluster that waits for both its turn and manual restarts is not stuck', 
   assert.equal(conditionIn(status, 'Progressing').reason, 'Waiting');
 });
 
-test('a refused object never makes a cluster with up-to-date members unready', () => {
+test('a cluster is not Ready while the API server rejects an access restriction', () => {
+  const readyReason = (spec: object, kind: string, name: string, task: 'create' | 'change' | 'delete') => {
+    const refused = [{ kind, name, task, errorMessage: 'no', advice: 'Allow it.' }];
+    return conditionIn(statusAfterHealth({ cluster: clusterOf(spec), refused }), 'Ready').reason;
+  };
+  const ranges = { services: { client: { type: 'LoadBalancer', loadBalancerSourceRanges: ['192.0.2.7'] } } };
+  assert.equal(readyReason(ranges, 'Service', 'db', 'change'), 'RestrictionRefused');
+  assert.equal(
+    readyReason({ networkPolicy: { clientsFrom: [] } }, 'NetworkPolicy', 'db', 'create'),
+    'RestrictionRefused',
+  );
+  assert.equal(readyReason(ranges, 'Service', 'db-leader', 'change'), 'Healthy');
+  assert.equal(readyReason({}, 'Service', 'db', 'change'), 'Healthy');
+  assert.equal(readyReason({}, 'NetworkPolicy', 'db', 'delete'), 'Healthy');
+});
+
+test('any other refused object never makes a cluster with up-to-date members unready', () => {
   const refused = [
     { kind: 'PodMonitor', name: 'db', task: 'create', errorMessage: 'no', advice: 'Allow it.' },
   ] as const;

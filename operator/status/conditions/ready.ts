@@ -1,8 +1,9 @@
 /** Ready: the cluster serves and matches its spec. `kubectl get` shows the reason in the column Status. */
 import type { ApiMember } from '../../../client/types.ts';
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
-import { parsePodName } from '../../api/names.ts';
+import { clientService, parsePodName } from '../../api/names.ts';
 import { reasonOf } from '../../api/plan-text.ts';
+import { refusalWithAdvice } from '../../api/refused-write.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import { isAuthenticationPending } from '../../decide/lifecycle/authentication.ts';
 import { endangeredData } from '../../decide/view/last-copy.ts';
@@ -35,6 +36,7 @@ export const ready: Finder = (facts) =>
   notReady(facts) ??
   authenticationPending(facts) ??
   storageNotReady(facts) ??
+  restrictionRefused(facts) ??
   yes(
     isHeldBack(facts.cluster) ? 'DeletionProtected' : 'Healthy',
     `${facts.voters.ready.length} of ${facts.voters.wanted} voters are ready, and the cluster matches its spec.`,
@@ -77,6 +79,19 @@ function authenticationPending({ view }: Facts): Finding | null {
   return isAuthenticationPending(view)
     ? no('EnablingAuthentication', 'spec.authentication is Enabled, but authentication is not on yet.')
     : null;
+}
+
+/** A deployment must not succeed while the cluster is open to clients that its spec excludes. */
+function restrictionRefused({ cluster: { metadata, spec }, observed }: Facts): Finding | null {
+  const hasSourceRanges = (spec.services.client.loadBalancerSourceRanges ?? []).length > 0;
+  const refused = observed.refused
+    .filter(({ task }) => task === 'create' || task === 'change' || task === 'revert')
+    .find(({ kind, name }) =>
+      kind === 'Service' ? hasSourceRanges && name === clientService(metadata.name) : kind === 'NetworkPolicy',
+    );
+  if (refused === undefined) return null;
+  const field = refused.kind === 'Service' ? 'services.client.loadBalancerSourceRanges' : 'networkPolicy';
+  return no('RestrictionRefused', `spec.${field} may not be in effect. ${refusalWithAdvice(refused)}`);
 }
 
 function replacing({ previous }: Facts): Finding | null {
