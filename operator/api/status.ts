@@ -140,6 +140,11 @@ const rollout = z.object({
     .describe(
       'Earliest time of the next trial after a failure (RFC 3339). With one or two voters, healthy members wait for an edit instead.',
     ),
+  nextTrialAt: time
+    .optional()
+    .describe(
+      'Postpones the restart of a healthy member beyond retryAt, after repeated failures (RFC 3339). Repairs wait only for retryAt.',
+    ),
   failedRepair: z
     .object({
       failures: z.int().min(0).describe('Number of repairs that have failed in a row.'),

@@ -2068,6 +2068,9 @@ spec:
                     retryAt:
                       description: Earliest time of the next trial after a failure (RFC 3339). With one or two voters, healthy members wait for an edit instead.
                       type: string
+                    nextTrialAt:
+                      description: Postpones the restart of a healthy member beyond retryAt, after repeated failures (RFC 3339). Repairs wait only for retryAt.
+                      type: string
                     failedRepair:
                       description: Present if the template did not help members that were already down.
                       required:

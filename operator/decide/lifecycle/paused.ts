@@ -1,5 +1,9 @@
 /** While `spec.paused` is true, the operator only observes. */
 import { type Rule, skip, wait } from '../rule.ts';
+import { findPauseWarning } from '../view/paused-rollout.ts';
 
-export const paused: Rule = ({ spec }) =>
-  spec.paused ? wait('spec.paused is true', [], { requeueAfterMs: null, mayApply: false }) : skip;
+export const paused: Rule = (view) => {
+  if (!view.spec.paused) return skip;
+  const warning = findPauseWarning(view);
+  return wait('spec.paused is true', warning === null ? [] : [warning], { requeueAfterMs: null, mayApply: false });
+};

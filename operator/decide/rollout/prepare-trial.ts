@@ -2,7 +2,7 @@
 import { note, type Outcome, SOON_MS } from '../rule.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { toleratesRestart } from '../view/connectivity.ts';
-import { type BetweenAttempts, type History, isDelayed } from '../view/rollout-state.ts';
+import type { BetweenAttempts, History } from '../view/rollout-state.ts';
 import { startTest, startTrial } from './transitions.ts';
 
 /** How long the test may take in each of these states before the rollout continues without it. */
@@ -10,7 +10,7 @@ const skipTestAfterMs = { NoCapacity: 30_000, NoPod: 120_000, StandInRunning: 12
 
 /** With one or two voters, every trial is an outage, so only an edit leads to another. */
 export function isRetryDue(view: ClusterView, { backoff }: History): boolean {
-  return toleratesRestart(view) && !isDelayed(view, backoff);
+  return toleratesRestart(view) && view.nowMs >= (backoff?.nextTrialAtMs ?? 0);
 }
 
 export function prepareTrial(view: ClusterView, state: BetweenAttempts, subject: Instance): Outcome {

@@ -8,7 +8,7 @@ import { hasCertificateError } from '../view/connectivity.ts';
 import { describeFailure } from '../view/failed-template.ts';
 import { isRepairAnOutage } from '../view/held-template.ts';
 import { type BetweenAttempts, encodeRollout, type History, type StateOf } from '../view/rollout-state.ts';
-import { repairDelayMs, retryDelayMs } from './retry-delays.ts';
+import { repairDelayMs, retryDelayMs, trialDelayMs } from './retry-delays.ts';
 
 export function startTest(view: ClusterView, { history }: BetweenAttempts): Outcome {
   const rollout = encodeRollout(view, { ...history, testingSinceMs: view.nowMs }, null);
@@ -48,7 +48,8 @@ export function failTemplate(
   witness: Instance,
 ): Outcome {
   const failedTemplate = describeFailure(view, witness);
-  const rollout = encodeRollout(view, countFailure(view, state.history), null);
+  const delayMs = state.kind === 'Trial' ? trialDelayMs(view, state, witness) : 0;
+  const rollout = encodeRollout(view, countFailure(view, state.history, view.nowMs + delayMs), null);
   const message = `The new pod template has failed on ${witness.name}: ${failedTemplate.message}`;
   return record({ rollout, failedTemplate }, 'Warning', 'TrialFailed', message, witness.name);
 }
@@ -78,7 +79,7 @@ export function failRepair(view: ClusterView, { history, isOutage }: StateOf<'Re
   // A template fails its trials, and then the client certificate expires. The members look down to the operator, but
   // still serve. Each repair now costs as much as a trial, so the delay must keep growing instead of starting over.
   const countsAsTrial = history.backoff !== null && view.instances.some(hasCertificateError);
-  const counted = countsAsTrial ? countFailure(view, history) : history;
+  const counted = countsAsTrial ? countFailure(view, history, history.backoff.nextTrialAtMs) : history;
   const rollout = encodeRollout(view, { ...counted, failedRepair }, null);
   const message = `The new pod template did not repair the members: ${why}`;
   return record({ rollout }, 'Warning', 'RepairFailed', message, view.cluster.metadata.name);
@@ -92,7 +93,8 @@ function recordRepair(view: ClusterView, history: History, members: readonly str
   return record({ rollout }, 'Normal', 'RepairStarted', message, names);
 }
 
-function countFailure({ nowMs }: ClusterView, history: History): History {
-  const backoff = { retryAtMs: nowMs + retryDelayMs(history.failures) };
+function countFailure({ nowMs }: ClusterView, history: History, noTrialBeforeMs: number): History {
+  const retryAtMs = nowMs + retryDelayMs(history.failures);
+  const backoff = { retryAtMs, nextTrialAtMs: Math.max(retryAtMs, noTrialBeforeMs) };
   return { ...history, failures: history.failures + 1, backoff };
 }

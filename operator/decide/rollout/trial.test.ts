@@ -132,6 +132,57 @@ test('a failure is reported at once, and each retry comes later and waits longer
   assert.equal(reconcile(failed(0)).step, 'TrialStarted db-2');
 });
 
+test('from its third failure, a template keeps a member down for at most a tenth of the time', () => {
+  const firstTimeouts = [
+    [30, crashing],
+    [60, {}],
+    [3600, { phase: 'Pending' }],
+  ] as const;
+  for (const [firstSeconds, problem] of firstTimeouts) {
+    for (const failures of [2, 3, 4, 20]) {
+      const seconds = firstSeconds * 2 ** Math.min(failures, 4);
+      const after = (age: number) =>
+        reconcile({
+          rollout: { trial: { ...trial, since: ago(age) }, failures },
+          slots: { 2: down(2, 'now', age, problem) },
+        });
+      assert.equal(after(seconds - 1).step, 'Wait', 'a slow start still gets its time');
+      assert.partialDeepStrictEqual(after(seconds).status.rollout, {
+        retryAt: ago(-60 * 2 ** Math.min(failures, 6)),
+        nextTrialAt: ago(-10 * seconds),
+      });
+      assert.equal(after(100 * seconds).status.rollout!.nextTrialAt, ago(-20 * seconds), 'the operator was down');
+    }
+  }
+  const second = reconcile({ rollout: { trial, failures: 1 }, slots: { 2: down(2, 'now', 60, crashing) } });
+  assert.deepEqual([second.step, second.status.rollout!.nextTrialAt], ['TrialFailed db-2', undefined]);
+});
+
+test('the longer delay applies only to healthy members, and ends with a requested restart', () => {
+  const rollout = { failures: 3, retryAt: ago(1), nextTrialAt: ago(-1) };
+  const delayed = { rollout, status: { failedTemplate } };
+  assert.match(reconcile(delayed).plan.reason, new RegExp(`wait for the retry at ${ago(-1)}`));
+  assert.equal(reconcile({ ...delayed, rollout: { ...rollout, nextTrialAt: ago(0) } }).step, 'TrialStarted db-2');
+  assert.equal(reconcile({ ...delayed, set: { restartedAt: ago(0) } }).step, 'TrialStarted db-2');
+  assert.equal(reconcile({ ...delayed, slots: { 2: down(2, 'old', 90, crashing) } }).step, 'RepairStarted db-2');
+  const slots = { 2: down(2, 'old', 1), 3: { pod: null, volume: null, report: null } };
+  const growing = reconcile({ ...delayed, spec: { replicas: 4 }, set: { replicas: 3 }, slots });
+  assert.partialDeepStrictEqual(growing.action, { kind: 'ScaleSet', replicas: 4 });
+});
+
+test('a pause warns of an unproven template in the StatefulSet, or in the pod of a member that is down', () => {
+  const pause = (situation: Situation) => reconcile({ rollout: { trial }, spec: { paused: true }, ...situation });
+  const reverted = { templateHashes: { Voters: 'old', Readers: 'old' } };
+  for (const observed of [{}, reverted]) {
+    const { plan, status } = pause({ set: holdingNew, observed });
+    assert.match(plan.blockers[0]!, /StatefulSet db holds an unproven pod template/);
+    assert.match(findCondition(status, 'Paused').message, /StatefulSet db holds an unproven pod template/);
+  }
+  assert.match(pause({ slots: { 2: down(2, 'now', 5, crashing) } }).plan.blockers[0]!, /db-2 is down with an unproven/);
+  assert.deepEqual(pause({}).plan.blockers, []);
+  assert.deepEqual(pause({ slots: [0, 1, 2].map((ordinal) => ({ pod: pod(ordinal, 'now', 60) })) }).plan.blockers, []);
+});
+
 test('a slow pull continues, but no trial does once another voter is down', () => {
   const pulling = down(2, 'now', 1800, { phase: 'Pending' });
   assert.equal(reconcile({ rollout: { trial }, slots: { 2: pulling } }).step, 'Wait');

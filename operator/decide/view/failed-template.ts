@@ -59,7 +59,7 @@ export function failedTemplateAdvice(view: ClusterView, { message }: Pick<Failed
   const { backoff } = state.history;
   const retry =
     backoff !== null && toleratesRestart(view)
-      ? `wait for the retry at ${isoTime(backoff.retryAtMs)}`
+      ? `wait for the retry at ${isoTime(backoff.nextTrialAtMs)}`
       : 'change spec.restartedAt to try it again';
   return `the pod template has failed (${message}): revert or fix the spec, or ${retry}`;
 }

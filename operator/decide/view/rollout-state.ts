@@ -52,7 +52,15 @@ export type History = {
   readonly failedRepair: FailedRepair | null;
 };
 
-type Backoff = { readonly retryAtMs: number };
+type Backoff = {
+  /** Ends the delay for repairs, and for additional pods. */
+  readonly retryAtMs: number;
+  /** Ends the delay for healthy members. Never before `retryAtMs`. */
+  readonly nextTrialAtMs: number;
+};
+
+/** Three trials span about seven minutes, in which a late node or image usually arrives. */
+export const PERSISTENT_FAILURES = 3;
 
 type FailedRepair = {
   readonly failures: number;
@@ -102,6 +110,8 @@ export function encodeRollout(view: ClusterView, history: History, attempt: Atte
   if (attempt !== null) stored.trial = encodeAttempt(attempt);
   if (failures > 0) stored.failures = failures;
   if (backoff !== null) stored.retryAt = isoTime(backoff.retryAtMs);
+  if (backoff !== null && backoff.nextTrialAtMs > backoff.retryAtMs)
+    stored.nextTrialAt = isoTime(backoff.nextTrialAtMs);
   if (failedRepair !== null) stored.failedRepair = encodeFailedRepair(failedRepair);
   return stored;
 }
@@ -110,13 +120,19 @@ function isIdle(view: ClusterView): boolean {
   return !setNames.some((set) => needsTrials(view, set));
 }
 
-function decodeHistory({ testingSince, failures = 0, retryAt, failedRepair }: Rollout): History {
+function decodeHistory({ testingSince, failures = 0, retryAt, nextTrialAt, failedRepair }: Rollout): History {
   return {
     testingSinceMs: testingSince === undefined ? null : Date.parse(testingSince),
     failures,
-    backoff: retryAt === undefined ? null : { retryAtMs: Date.parse(retryAt) },
+    backoff: retryAt === undefined ? null : decodeBackoff(retryAt, nextTrialAt),
     failedRepair: failedRepair === undefined ? null : decodeFailedRepair(failedRepair),
   };
+}
+
+function decodeBackoff(retryAt: string, nextTrialAt = retryAt): Backoff {
+  const retryAtMs = Date.parse(retryAt);
+  // Operator 0.5.0 advances `retryAt`, but leaves `nextTrialAt` behind.
+  return { retryAtMs, nextTrialAtMs: Math.max(retryAtMs, Date.parse(nextTrialAt)) };
 }
 
 type StoredAttempt = NonNullable<Rollout['trial']>;

@@ -59,11 +59,19 @@ function classifyWait(view: ClusterView, instance: Instance): StartDelay['kind']
   return (status.leader ?? 0) === 0 ? 'Silent' : 'Busy';
 }
 
-/** @param failures each earlier failure doubles the timeout, up to 16 times, so that a slow start succeeds eventually */
 export function isOverdue(view: ClusterView, instance: Instance, failures = 0): boolean {
   const delay = diagnoseStart(view, instance);
-  if (delay === null) return false;
-  const awaitsNode = instance.pod?.unschedulable != null && !toleratesRestart(view);
-  const timeoutMs = awaitsNode ? ONLY_SCHEDULING_ATTEMPT_MS : timeoutsMs[delay.kind];
-  return delay.elapsedMs >= timeoutMs * 2 ** Math.min(failures, 4);
+  return delay !== null && delay.elapsedMs >= startTimeoutMs(view, instance, delay.kind, failures);
+}
+
+/** @param failures each earlier failure doubles the timeout, up to 16 times, so that a slow start succeeds eventually */
+export function startTimeoutMs(
+  view: ClusterView,
+  { pod }: Instance,
+  kind: StartDelay['kind'],
+  failures: number,
+): number {
+  const awaitsNode = pod?.unschedulable != null && !toleratesRestart(view);
+  const timeoutMs = awaitsNode ? ONLY_SCHEDULING_ATTEMPT_MS : timeoutsMs[kind];
+  return timeoutMs * 2 ** Math.min(failures, 4);
 }

@@ -1,10 +1,15 @@
 /** Conditions that repeat what the spec says, for users and tools that read only conditions. */
+
+import { wholeSentence } from '../../api/sentence.ts';
+import { findPauseWarning } from '../../decide/view/paused-rollout.ts';
 import { type Finder, no, yes } from './finding.ts';
 
-export const paused: Finder = ({ cluster }) =>
-  cluster.spec.paused
-    ? yes('Paused', 'Reconciliation is paused until spec.paused is false.')
-    : no('Active', 'Reconciliation is active.');
+export const paused: Finder = ({ view }) => {
+  if (!view.spec.paused) return no('Active', 'Reconciliation is active.');
+  const message = 'Reconciliation is paused until spec.paused is false.';
+  const warning = findPauseWarning(view);
+  return yes('Paused', warning === null ? message : `${message} ${wholeSentence(warning)}`);
+};
 
 export const evenVoters: Finder = ({ cluster }) => {
   const { replicas } = cluster.spec;

@@ -4,6 +4,7 @@
  */
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
 import { toleratesRestart } from '../../decide/view/connectivity.ts';
+import { PERSISTENT_FAILURES } from '../../decide/view/rollout-state.ts';
 import type { Facts } from '../facts.ts';
 import { clusterIdConsistent } from './cluster-id.ts';
 import { dataConsistent } from './data-consistent.ts';
@@ -13,9 +14,6 @@ import { progressing } from './progressing.ts';
 import { restoreFailed } from './restore.ts';
 import { storageReady } from './storage-ready.ts';
 import { membersUpToDate, versionReasons } from './up-to-date.ts';
-
-/** Three trials span about seven minutes, in which a late node or image usually arrives. */
-const PERSISTENT_FAILURES = 3;
 
 export const stalled: Finder = (facts) => {
   const { cluster, previous } = facts;

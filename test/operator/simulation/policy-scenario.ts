@@ -13,7 +13,7 @@ import type { Fields } from './object-store.ts';
 import { memberPods } from './pods.ts';
 import { MIRROR, memberContainerOf, memoryLimitOf } from './policies.ts';
 import { type Situation, wasTemplateRejected } from './progress/obstacles.ts';
-import { LONGEST_RETRY_MS } from './retry-checker.ts';
+import { extraTrialDelayMs, LONGEST_RETRY_MS } from './retry-checker.ts';
 import { NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts';
 
 export type Stage = Situation & {
@@ -77,7 +77,7 @@ async function checkInvariants(stage: Stage, afterMs: number): Promise<void> {
   await settle(afterMs);
   if (wasTemplateRejected(stage) && members.votersOf(members.clusterId()).length > 2) {
     policies.rejectedTemplates.clear();
-    await settle(LONGEST_RETRY_MS);
+    await settle(LONGEST_RETRY_MS + extraTrialDelayMs(stage.cluster));
   }
   // Only requests that are rejected again in the steady state count as blocked.
   policies.refusals.clear();

@@ -7,10 +7,18 @@ import type { Outlook } from '../../../operator/decide/testing/consequences.ts';
 import { raftClusterKind, readCluster } from '../../../operator/observe/cluster-kind.ts';
 import { templateHash } from '../../../operator/resources/pod-template.ts';
 import type { Live, ObjectStore } from './object-store.ts';
-import { NAME, NAMESPACE } from './stored-cluster.ts';
+import { NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts';
 
 const FIRST_RETRY_MS = 60_000;
 export const LONGEST_RETRY_MS = 64 * FIRST_RETRY_MS;
+
+/** How far the status postpones the next trial beyond `retryAt`. This excuses no wait while a member is down. */
+export function extraTrialDelayMs(cluster: StoredCluster): number {
+  const { rollout, members = [] } = cluster.status();
+  const isMemberDown = members.some(({ memberID, ready }) => memberID !== undefined && !ready);
+  if (rollout?.nextTrialAt === undefined || isMemberDown) return 0;
+  return Date.parse(rollout.nextTrialAt) - Date.parse(rollout.retryAt!);
+}
 
 type Failure = { readonly set: SetName; readonly hash: string; readonly atMs: number };
 

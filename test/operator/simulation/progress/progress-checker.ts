@@ -10,6 +10,7 @@ import { hasExpiredCertificate } from '../certificates.ts';
 import { isTooLarge, nodeOf } from '../nodes.ts';
 import type { Live } from '../object-store.ts';
 import { findClaim, memberPods, podImage, requestedMillicores } from '../pods.ts';
+import { extraTrialDelayMs } from '../retry-checker.ts';
 import { NAME, NAMESPACE } from '../stored-cluster.ts';
 import { followAdvice } from './advice.ts';
 import { findObstacles, type Obstacle } from './obstacles.ts';
@@ -32,7 +33,7 @@ export async function mustReachSpec(stage: AdminStage): Promise<void> {
 async function awaitOperator(stage: AdminStage): Promise<'Done' | 'Helped'> {
   let problem: string | null = null;
   for (const pauseMs of PAUSES_MS) {
-    await stage.settleUnattended(pauseMs);
+    await stage.settleUnattended(pauseMs < HOUR_MS ? pauseMs : pauseMs + extraTrialDelayMs(stage.cluster));
     problem = differenceFromSpec(stage) ?? (await laterChange(stage));
     if (problem === null) return 'Done';
     const found = findObstacles(stage);
