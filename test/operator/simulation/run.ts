@@ -13,7 +13,7 @@ import { raftClusterKind, readCluster } from '../../../operator/observe/cluster-
 import type { Observed } from '../../../operator/observe/types.ts';
 import { ClusterMemories } from '../../../operator/reconcile/cluster-memory.ts';
 import { MemberAccess } from '../../../operator/reconcile/member-access.ts';
-import { Reconciler } from '../../../operator/reconcile/reconciler.ts';
+import { Reconciler, type ReconcilerParts } from '../../../operator/reconcile/reconciler.ts';
 import { podTemplate, templateHash } from '../../../operator/resources/pod-template.ts';
 import { statusOf as realStatusOf } from '../../../operator/status/status-of.ts';
 import type { Log } from '../../../operator/telemetry/logging.ts';
@@ -154,15 +154,21 @@ export async function simulate(
 }
 
 /** A RaftCluster that the operator has not seen yet, for scripted tests. Nothing in its world is random. */
-export function createStage(): AdminStage {
+export function createStage(createReconciler?: CreateReconciler): AdminStage {
   const mutated: Admission['mutated'] = (_, written) => written;
-  return new Run(() => 0.5, { decide: realDecide, statusOf: realStatusOf, mutated, trace: [] }).stage();
+  return new Run(
+    () => 0.5,
+    { decide: realDecide, statusOf: realStatusOf, mutated, trace: [] },
+    createReconciler,
+  ).stage();
 }
+
+type CreateReconciler = (parts: ReconcilerParts) => Pick<Reconciler, 'reconcile'>;
 
 type Process = {
   readonly operatorName: string;
   readonly injector: FaultInjector;
-  readonly reconciler: Reconciler;
+  readonly reconciler: ReturnType<CreateReconciler>;
   readonly caches: readonly StaleCache<KubeObject>[];
   readonly leadership: { isLeader: boolean; validUntilMs: number };
   readonly audit: EventAudit;
@@ -172,6 +178,7 @@ class Run {
   readonly #trace: string[];
   readonly #random: () => number;
   readonly #decide: Decide;
+  readonly #createReconciler: CreateReconciler;
   readonly #statusOf: typeof realStatusOf;
   #nowMs = 0;
   /** When the next requeued reconciliation is due. */
@@ -209,7 +216,9 @@ class Run {
   constructor(
     random: () => number,
     { decide, statusOf, mutated, trace }: Required<Omit<Options, 'withPolicies' | 'task'>>,
+    createReconciler: CreateReconciler = (parts) => new Reconciler(parts),
   ) {
+    this.#createReconciler = createReconciler;
     this.#statusOf = statusOf;
     this.#trace = trace;
     this.#random = random;
@@ -698,7 +707,7 @@ class Run {
     const memories = new ClusterMemories(this.#random);
     const access = new MemberAccess(api, caches, clock, memories);
     const world = { store: this.#store, members: this.#members };
-    const reconciler = new Reconciler({
+    const reconciler = this.#createReconciler({
       api,
       caches,
       leadership,

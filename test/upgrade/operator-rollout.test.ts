@@ -1,0 +1,122 @@
+// @test {"alwaysRunsInCi": true}
+
+/** Runs the last release's reconciler in the operator simulation, and replaces it with the current one. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import type { RaftCluster, RaftClusterStatus } from '../../operator/api/types.ts';
+import { KubeError } from '../../operator/kube/errors.ts';
+import { Reconciler, type ReconcilerParts } from '../../operator/reconcile/reconciler.ts';
+import { lastRelease } from '../../tools/release/releases.ts';
+import { LONG_MS, readyReason } from '../operator/simulation/administrator/stage.ts';
+import { CRASHING } from '../operator/simulation/images.ts';
+import type { Fields } from '../operator/simulation/object-store.ts';
+import { memberPods, podImage } from '../operator/simulation/pods.ts';
+import { createStage } from '../operator/simulation/run.ts';
+import { releasedTree } from './released-tree.ts';
+
+const tree = await releasedTree(lastRelease);
+const load = (file: string) => import(pathToFileURL(join(tree, 'operator', file)).href);
+const released = {
+  ...(await load('decide/decide.ts')),
+  ...(await load('kube/errors.ts')),
+  ...(await load('reconcile/cluster-memory.ts')),
+  ...(await load('reconcile/reconciler.ts')),
+  ...(await load('resources/pod-template.ts')),
+  ...(await load('status/status-of.ts')),
+};
+// The simulated API server throws this tree's errors.
+Object.setPrototypeOf(KubeError.prototype, released.KubeError.prototype);
+
+function createReleasedReconciler(parts: ReconcilerParts): Reconciler {
+  const templateHashes = (cluster: RaftCluster) => {
+    const desired = { image: cluster.status.image ?? cluster.spec.image };
+    return Object.fromEntries(['Voters', 'Readers'].map((set) => [set, released.templateHash(cluster, desired, set)]));
+  };
+  return new released.Reconciler({
+    ...parts,
+    decide: released.decide,
+    statusOf: released.statusOf,
+    memories: new released.ClusterMemories(parts.random),
+    observer: { ...parts.observer, operatorImage: 'operator:released', templateHashes },
+  });
+}
+
+/** Creates a cluster with a pinned image. The release reconciles it until `isUpgradeDue` returns true. */
+async function startCluster(spec: Fields, isUpgradeDue: (status: RaftClusterStatus) => boolean) {
+  const seen = { isUpgraded: false, podUids: new Set<string>() };
+  const stage = createStage((parts) => {
+    const [before, after] = [createReleasedReconciler(parts), new Reconciler(parts)];
+    return {
+      reconcile: (key) => {
+        seen.isUpgraded ||= isUpgradeDue(stage.cluster.status());
+        for (const { metadata } of memberPods(stage.store)) seen.podUids.add(metadata.uid);
+        return (seen.isUpgraded ? after : before).reconcile(key);
+      },
+    };
+  });
+  stage.editSpec(spec);
+  await stage.settle();
+  assert.deepEqual([readyReason(stage), seen.isUpgraded], ['Healthy', false]);
+  return { stage, seen };
+}
+
+for (const replicas of [1, 3]) {
+  test(`a rollout of ${replicas} finishes with one restart per member, at whichever step the operator is upgraded`, async () => {
+    let upgradesInTrial = 0;
+    for (let upgradeStep = 0; ; upgradeStep++) {
+      let step = 0;
+      const { stage, seen } = await startCluster({ replicas }, ({ rollout }) => {
+        const isDue = rollout !== undefined && step++ === upgradeStep;
+        if (isDue && rollout.trial !== undefined) upgradesInTrial++;
+        return isDue;
+      });
+      stage.editSpec({ image: 'b' });
+      await stage.settle();
+      if (!seen.isUpgraded) break;
+      assert.deepEqual(
+        [readyReason(stage), memberPods(stage.store).map(podImage), seen.podUids.size, stage.store.list('Job')],
+        ['Healthy', Array(replicas).fill('b'), 2 * replicas, []],
+        `upgraded at step ${upgradeStep}`,
+      );
+    }
+    assert.ok(upgradesInTrial >= replicas);
+  });
+}
+
+test("a failing trial of the release ends with the release's proven template", async () => {
+  const { stage, seen } = await startCluster({}, ({ failedTemplate }) => failedTemplate !== undefined);
+  stage.editSpec({ image: CRASHING });
+  await stage.settle();
+  // The simulation also settles while a retry waits for its timeout.
+  if (stage.cluster.status().rollout?.trial !== undefined) await stage.settle(LONG_MS);
+  assert.ok(seen.isUpgraded);
+  assert.deepEqual([readyReason(stage), memberPods(stage.store).map(podImage)], ['TemplateFailed', ['a', 'a', 'a']]);
+});
+
+const nodeSelectorTerms = [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' }] }];
+
+// An older image may ignore a setting, so a running cluster can have any value.
+for (const size of ['512MiB', '512Mi', 'lots']) {
+  test(`the upgrade restarts no member of a cluster that pins its image, with the setting ${size}`, async () => {
+    const spec = {
+      readReplicas: 1,
+      config: { settings: { 'memory-limit': size } },
+      podTemplate: { initContainers: [{ name: 'prepare', image: 'prepare' }] },
+      scheduling: {
+        affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+      },
+    };
+    const { stage, seen } = await startCluster(spec, () => false);
+    const readSets = () => JSON.stringify(stage.store.list('StatefulSet').map((set) => set['spec']));
+    const before = readSets();
+    seen.isUpgraded = true;
+    await stage.settle();
+    assert.deepEqual(
+      [readyReason(stage), stage.cluster.status().plan?.action, seen.podUids.size],
+      ['Healthy', 'Steady', 4],
+    );
+    assert.deepEqual(JSON.parse(readSets()), JSON.parse(before.replaceAll('"value":"512Mi"', '"value":"512MiB"')));
+  });
+}
