@@ -1,9 +1,10 @@
 /** A watch client that is sometimes slow, and resumes on another member when its member is gone. */
 
-import type { Watch, WatchBatch } from '../../../node/server/types.ts';
+import type { MemberInfo, Watch, WatchBatch } from '../../../node/server/types.ts';
 import { batchesOf } from '../../../node/store/testing/watch-batches.ts';
 import type { WatchSelector } from '../checkers/watch-violation.ts';
 import type { Cluster } from '../cluster.ts';
+import type { Life } from '../machine/life.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
 import { call, sleep } from './calls.ts';
@@ -17,6 +18,8 @@ export type WatcherHabits = {
   readonly relapseChance: number;
   /** The probability of requesting a progress notification. The watched keys may rarely change. */
   readonly progressChance: number;
+  /** How long the client waits for a batch before it tries another member. */
+  readonly maxSilenceMs: number;
 };
 
 export class Watcher {
@@ -37,6 +40,7 @@ export class Watcher {
       nextMachine: () => cluster.someMachine(this.#random),
       relapseChance: 0,
       progressChance: 0,
+      maxSilenceMs: MAX_WAIT_MS,
       ...habits,
     };
   }
@@ -50,12 +54,13 @@ export class Watcher {
 
   async #watchOne(): Promise<void> {
     const { world, observers } = this.#cluster;
-    const { watched, nextMachine, relapseChance, progressChance } = this.#habits;
+    const { watched, nextMachine, relapseChance, progressChance, maxSilenceMs } = this.#habits;
     const machine = nextMachine();
     if (relapseChance > 0 && !this.isEager && this.#random.chance(relapseChance))
       this.seenRevision = this.#random.integer(observers.oracle.history.firstRevision, observers.oracle.floor());
     const startRevision = this.seenRevision === 0 ? 0 : this.seenRevision + 1;
-    const opened = await call(world, machine, MAX_WAIT_MS, (member) => {
+    const opened = await call(world, machine, MAX_WAIT_MS, async (member) => {
+      member.assertHasLeader();
       const { watches, clients } = member.admission;
       return member.watch({ ...watched, startRevision, account: watches.newAccount(clients.internal) });
     });
@@ -71,7 +76,9 @@ export class Watcher {
     while (!this.isStopped) {
       if (machine.process !== process) return this.#ended(watch, 'connection lost', startRevision);
       if (progressChance > 0 && (this.isEager || this.#random.chance(progressChance))) watch.requestProgress();
-      const next = await call(world, machine, MAX_WAIT_MS, () => iterator.next());
+      const next = await call(world, machine, maxSilenceMs, (member) =>
+        this.#whileLed(member, process!.life, iterator.next()),
+      );
       if (next.kind !== 'Answered') return this.#ended(watch, next.code, startRevision);
       if (next.value.done) return;
       const { revision, events, isContinued } = next.value.value;
@@ -94,6 +101,17 @@ export class Watcher {
       if (!this.isEager && this.#random.chance(0.02)) return watch.close();
     }
     watch.close();
+  }
+
+  /** Fails a wait when the member has lost its leader, as both APIs do for the streams that require one. */
+  async #whileLed<T>(member: MemberInfo, life: Life, waiting: Promise<T>): Promise<T> {
+    for (;;) {
+      const interval = Promise.withResolvers<null>();
+      const timer = life.after(this.#cluster.plan.electionTimeoutMs, () => interval.resolve(null));
+      const result = await Promise.race([waiting, interval.promise]).finally(() => timer.cancel());
+      member.assertHasLeader();
+      if (result !== null) return result;
+    }
   }
 
   #ended(watch: Watch, code: string, startRevision: number): void {

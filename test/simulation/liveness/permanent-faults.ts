@@ -5,7 +5,7 @@ import type { Machine } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
 
 /** Longer than any run. */
-const FOREVER_MS = 1e9;
+export const FOREVER_MS = 1e9;
 
 type Fault = (cluster: Cluster, machine: Machine, random: Random) => unknown;
 

@@ -8,6 +8,7 @@ import { Watcher } from '../actors/watcher.ts';
 import { putOf } from '../actors/writer.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';
+import { FOREVER_MS } from './permanent-faults.ts';
 
 const LEASE = 1n << 60n;
 /** The ratio of the default request timeout to the default election timeout. */
@@ -32,7 +33,9 @@ export class QuorumClient {
     this.#timeoutMs = REQUEST_ELECTION_TIMEOUTS * electionTimeoutMs;
     this.ttlSeconds = Math.max(2, Math.ceil((LEASE_ELECTION_TIMEOUTS * electionTimeoutMs) / 1000));
     let watches = 0;
-    this.watcher = new Watcher(cluster, 'quorum', { nextMachine: () => quorum[watches++ % quorum.length]! });
+    const nextMachine = (): Machine => quorum[watches++ % quorum.length]!;
+    // A real client takes silence for an idle cluster, so it leaves a member only when that member ends the watch.
+    this.watcher = new Watcher(cluster, 'quorum', { nextMachine, maxSilenceMs: FOREVER_MS });
     this.watcher.isEager = true;
   }
 

@@ -1,0 +1,104 @@
+/** Tests which faults make a member report an outage, and thereby end the streams that require a leader. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { UnknownCall } from '../../node/server/peers/calls.ts';
+import type { Outage } from '../../node/server/types.ts';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { Watcher } from './actors/watcher.ts';
+import { putOf } from './actors/writer.ts';
+import { FOREVER_MS } from './liveness/permanent-faults.ts';
+import type { Machine } from './machine/machine.ts';
+import { slowDownEntry } from './machine/slow-entry.ts';
+import { ELECTION_TIMEOUT_MS, type Scenario, scenario } from './scenario.ts';
+
+const SIZE = { founders: 3, machines: 3, diskBytes: 1 << 26, slowLeaderHandover: 'off' } as const;
+const OBSERVED_MS = 25 * ELECTION_TIMEOUT_MS;
+const STALL_MS = OBSERVED_MS + 2 * ELECTION_TIMEOUT_MS;
+
+function write(scene: Scenario, value: string): void {
+  const options = { timeoutMs: 500, proposer: BY_MEMBER };
+  void scene.ask(scene.leader() ?? scene.followers()[0]!, (member) => member.propose(putOf('k', value, 0n), options));
+}
+
+/** Keeps writing, and returns the outages that occurred, as `name outage`. */
+async function observeOutages(scene: Scenario): Promise<string[]> {
+  const { world, machines } = scene.cluster;
+  const seen = new Set<string>();
+  for (const untilMs = world.nowMs + OBSERVED_MS; world.nowMs < untilMs; await scene.sleep(100)) {
+    write(scene, `${world.nowMs}`);
+    for (const { name, member } of machines) if (member?.outage()) seen.add(`${name} ${member.outage()}`);
+  }
+  return [...seen];
+}
+
+function blockOutput({ address }: Machine, scene: Scenario): void {
+  scene.cluster.network.block(address, scene.leader()!.address);
+}
+
+/** A stalled engine blocks its member only once the write buffer is full. */
+async function stallEngines(scene: Scenario, machines: readonly Machine[]): Promise<void> {
+  for (const { disk } of machines) disk.stallEngine(2 * STALL_MS);
+  for (let n = 0; machines[0]!.member!.replica!.state.batchAgeMs < 20; n++) {
+    write(scene, `${n}`.padEnd(20_000));
+    await scene.sleep(10);
+  }
+}
+
+type Fault = (machine: Machine, scene: Scenario) => unknown;
+
+const OUTAGES: readonly (readonly ['leader' | 'follower', string, Outage, Fault])[] = [
+  ['follower', 'that only hears its leader', 'LeaderUnreachable', blockOutput],
+  ['follower', 'whose disk hangs', 'StorageStalled', ({ disk }) => disk.stall(STALL_MS)],
+  ['leader', 'whose disk hangs', 'StorageStalled', ({ disk }) => disk.stall(STALL_MS)],
+  ['follower', 'whose engine stalls', 'StorageStalled', (machine, scene) => stallEngines(scene, [machine])],
+];
+for (const [role, fault, outage, inject] of OUTAGES) {
+  test(`a ${role} ${fault} is unready and ends its watches, until it recovers`, () =>
+    scenario(SIZE, async (scene) => {
+      const faulty = role === 'leader' ? scene.leader()! : scene.followers()[0]!;
+      const healthy = scene.followers()[1]!;
+      const endpoints = [faulty];
+      const nextMachine = (): Machine => endpoints.pop() ?? healthy;
+      const watcher = new Watcher(scene.cluster, 'patient', { nextMachine, maxSilenceMs: FOREVER_MS });
+      watcher.isEager = true;
+      void watcher.run();
+      await scene.until('the watch is open', () => watcher.seenRevision > 0);
+
+      await inject(faulty, scene);
+      assert.deepEqual(await observeOutages(scene), [`${faulty.name} ${outage}`]);
+      assert.equal(watcher.seenRevision, healthy.member!.position().revision);
+      assert.equal(faulty.member!.readiness().ready, false);
+      scene.heal();
+      await scene.until('it has recovered', () => faulty.member!.outage() === null && faulty.member!.readiness().ready);
+    }));
+}
+
+const HARMLESS: Record<string, (scene: Scenario, machines: readonly Machine[]) => unknown> = {
+  'an election': (scene) => scene.leader()!.kill(),
+  'a slow entry': (scene) => slowDownEntry(scene.followers()[0]!, ({ kind }) => kind === 'Put', STALL_MS),
+  'a short disk stall': (scene) => scene.followers()[0]!.disk.stall(4 * ELECTION_TIMEOUT_MS),
+  'a slow disk on every member': (_, machines) => {
+    for (const { disk } of machines) disk.extraSyncMs = 0.8 * ELECTION_TIMEOUT_MS;
+  },
+  'a disk stall that stops all commits': (scene) => scene.followers().map(({ disk }) => disk.stall(STALL_MS)),
+  'a disk stall under a leader of an earlier release': (scene) => {
+    const { member, disk } = scene.followers()[0]!;
+    member!.replica!.calls.ask = (to, name) => Promise.reject(new UnknownCall(to, name));
+    disk.stall(STALL_MS);
+  },
+};
+for (const [fault, inject] of Object.entries(HARMLESS)) {
+  test(`${fault} is no outage`, () =>
+    scenario(SIZE, async (scene) => {
+      await scene.sleep(200);
+      inject(scene, scene.cluster.machines);
+      assert.deepEqual(await observeOutages(scene), []);
+    }));
+}
+
+test('if all engines stall, no member concludes that the others serve', () =>
+  scenario(SIZE, async (scene) => {
+    await stallEngines(scene, scene.cluster.machines);
+    for (const outage of await observeOutages(scene)) assert.match(outage, /NoLeader/);
+    assert.ok(scene.cluster.machines.every(({ member }) => member!.replica!.state.isStalled));
+  }));
