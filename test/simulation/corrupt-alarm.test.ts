@@ -46,6 +46,15 @@ test('a marked leader hands over, and its successor sends the snapshot', () =>
     assert.notEqual(scene.leader()?.name, marked.name);
   }));
 
+test('a marked leader that has no successor sends no snapshot', () =>
+  scenario(SIZE, async (scene) => {
+    const behind = await leaveBehind(scene);
+    await raiseAlarm(scene, [scene.leader()!.memberId!, scene.followers()[0]!.memberId!]);
+    behind.start();
+    await scene.sleep(3_000);
+    assert.equal(countSnapshots(scene), 0);
+  }));
+
 test('marked members do not pass leadership among themselves', () =>
   scenario(SIZE, async (scene) => {
     await scene.sleep(200);

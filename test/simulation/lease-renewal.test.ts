@@ -119,3 +119,14 @@ test('a retried grant does not restart the timer', () =>
     await scene.sleep(1_000);
     assert.equal(hasLease(scene), false);
   }));
+
+test('a leader without a quorum renews no lease, because its successor would not know of the renewal', () =>
+  scenario(SIZE, async (scene) => {
+    await scene.propose(GRANT);
+    const leader = scene.leader()!;
+    const options = { timeoutMs: 1_000, mayForward: false, proposer: BY_MEMBER };
+    const renew = () => scene.ask(leader, (member) => member.keepAlive(7n, options));
+    assert.deepEqual(await renew(), RENEWED);
+    for (const follower of scene.followers()) scene.cut(leader, follower);
+    assert.deepEqual(await renew(), { code: 'no_leader' });
+  }));

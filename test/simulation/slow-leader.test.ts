@@ -70,6 +70,17 @@ for (const [obstacle, arrange] of Object.entries(OBSTACLES)) {
     }));
 }
 
+test('short bursts of slowness do not add up', () =>
+  scenario(SIZE, async (scene) => {
+    const leader = scene.leader()!;
+    for (let burst = 0; burst < 6; burst++) {
+      slowDownDisk(leader);
+      await observeLeaders(scene, 3);
+      leader.disk.extraSyncMs = 0;
+      assert.deepEqual(await observeLeaders(scene, 5), [leader.name]);
+    }
+  }));
+
 test('a slow leader stays if the handover is off', () =>
   scenario({ ...SIZE, slowLeaderHandover: 'off' }, async (scene) => {
     slowDownDisk(scene.leader()!);

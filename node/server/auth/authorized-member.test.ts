@@ -8,6 +8,7 @@ import { RequestError } from '../../runtime/request-error.ts';
 import { ANONYMOUS, clientIn } from '../../store/auth/proposer.ts';
 import { rangeOf } from '../../store/reads/range-of.ts';
 import { put } from '../../store/testing/store-under-test.ts';
+import { nextBatch } from '../../store/watch/next-batch.ts';
 import { PATIENT, startWithFollower } from '../testing/test-cluster.ts';
 import { changeAuth, ENABLE, proposeAsRoot, rootUser } from '../testing/test-users.ts';
 import type { Member } from '../types.ts';
@@ -248,3 +249,19 @@ for (const kind of ['watch', 'keep-alive']) {
     await assert.doesNotReject(use);
   });
 }
+
+test('a watch that a lagging member opened with an outdated token delivers nothing newer', async (t) => {
+  const { leader, follower, lag, heal } = await startWithUsers(t);
+  await changeAuth(leader, ENABLE);
+  await lag();
+  const tokens = new SimpleTokens();
+  const token = tokens.issue(leader.auth(), leader.auth().users.find(({ name }) => name === 'ann')!, 0);
+  await changeAuth(leader, NEW_PASSWORD);
+  const credentials = { token: () => token, certificateName: () => null, nowMs: () => 0, tokens };
+  const caller = new AuthorizedMember(follower.member, credentials, requestTo(follower.member));
+  const watch = await caller.watch({ key: KEY.key, rangeEnd: null, startRevision: 0, returnPrevious: false });
+  heal();
+  await follower.member.readBarrier(PATIENT);
+  await proposeAsRoot(leader, put('k', 'secret'));
+  await assert.rejects(async () => nextBatch(watch), { code: 'unauthenticated' });
+});

@@ -37,3 +37,13 @@ test('a member without its directory stops although it cannot flush', async (t) 
   t.mock.method(MemoryEngine.prototype, 'flush', () => Promise.reject(new Error('No such file or directory')));
   await assert.doesNotReject(member.replica!.halt());
 });
+
+test('a member without its directory runs no housekeeping that would create files', async (t) => {
+  const { member, deleteDirectory } = await setUp(t);
+  const { space, state, truncator } = member.replica!;
+  deleteDirectory();
+  const rounds = t.mock.method(space, 'tick');
+  const [truncation, housekeeping] = [t.mock.method(truncator, 'tick'), t.mock.method(state, 'runHousekeeping')];
+  await until(() => rounds.mock.callCount() > 0);
+  assert.deepEqual([truncation.mock.callCount(), housekeeping.mock.callCount()], [0, 0]);
+});
