@@ -9,6 +9,7 @@ export type Finding = {
     | 'WrongResponse'
     | 'Refused'
     | 'LeaderHandedOver'
+    | 'ClientsMoved'
     | 'KeepsGrowing';
   readonly detail: string;
 };

@@ -66,6 +66,12 @@ export class Members {
     return findings;
   }
 
+  readLog(name: string): string[] {
+    return readFileSync(join(this.#cluster.directory, `${name}.log`), 'utf8')
+      .trim()
+      .split('\n');
+  }
+
   killAll(): Promise<void> {
     return this.#cluster.shutDown();
   }
@@ -113,10 +119,7 @@ export class Members {
   }
 
   #describeExit({ name, process }: Member): string {
-    const lines = readFileSync(join(this.#cluster.directory, `${name}.log`), 'utf8')
-      .trim()
-      .split('\n')
-      .slice(-60);
+    const lines = this.readLog(name).slice(-60);
     const cause = lines.findLast((line) => /fatal|^\w*Error/i.test(line)) ?? lines.at(-1);
     return `${name} exited with ${process.signalCode ?? `code ${process.exitCode}`}: ${cause}`;
   }

@@ -46,7 +46,7 @@ export async function runWorkload(
       children.push(client);
     });
     const peaksMiB = members.peaksMiB();
-    findings.push(...(await members.check()));
+    findings.push(...(await members.check()), ...findMoves(members));
     if (members.areRunning) findings.push(...(await checkMetrics(members)));
     return { summary, peaksMiB, findings };
   } finally {
@@ -68,6 +68,14 @@ async function startProxy(member: string, directory: string, children: ChildProc
     return (await fetch(`http://${address}/health`).catch(() => null))?.ok;
   });
   return address;
+}
+
+/** clientv3 hides a move from the workload. */
+function findMoves(members: Members): Finding[] {
+  return members.all
+    .flatMap(({ name }) => members.readLog(name))
+    .filter((line) => line.includes('"moving_clients"'))
+    .map((detail) => ({ kind: 'ClientsMoved', detail }));
 }
 
 async function checkMetrics(members: Members): Promise<Finding[]> {
