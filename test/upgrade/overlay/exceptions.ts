@@ -15,5 +15,17 @@ export const exceptionsByVersion: Readonly<Record<string, readonly Exception[]>>
       reason: 'RefusalNowSucceeds',
       change: 'Lists and nulls are imported.',
     },
+    {
+      file: 'client/arguments.test.ts',
+      test: 'the argument table covers every client method',
+      reason: 'RefusalNowSucceeds',
+      change: 'The client has the new method `quorumElsewhere`.',
+    },
+    {
+      file: 'client/join.test.ts',
+      test: 'replace first removes a member that has another name and address',
+      reason: 'CorrectedWrongResult',
+      change: 'A mistyped ID removed a healthy voter. The member is now removed only if it is lost.',
+    },
   ],
 };
