@@ -1,7 +1,9 @@
 /** The part of a Quorate cluster's HTTP API that replication uses. */
+
 import type { Client } from '../client/client.ts';
 import { QuorateError } from '../client/errors.ts';
 import type { ApiFollowed, ApiReplication, ApiReplicationChange } from '../client/types.ts';
+import { classifyRefusal } from './refusal-cause.ts';
 
 /** The calls that read a cluster's replication state and fence the cluster (stop its writes). */
 export type ClusterAdmin = Pick<Client, 'cluster' | 'followed' | 'followCluster' | 'changeReplication' | 'limits'>;
@@ -25,8 +27,7 @@ export async function changeIfSupported(
     return await cluster.changeReplication(change);
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
-    if (error.code === 'not_found' || (error.code === 'invalid_request' && /\bformat\b/.test(error.message)))
-      return null;
+    if (error.code === 'not_found' || classifyRefusal(error) === 'FormatTooOld') return null;
     throw error;
   }
 }

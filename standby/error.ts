@@ -1,11 +1,13 @@
 /** The errors of `quorate follow`, and which of them a retry can fix. */
+
 import { QuorateError } from '../client/errors.ts';
 import { isInDoubt, isTransientError } from '../client/retry.ts';
+import { classifyRefusal } from './refusal-cause.ts';
 
 /** A permanent error. Its message is meant for the user. */
 export class FollowError extends Error {
-  constructor(message: string) {
-    super(message);
+  constructor(message: string, options?: ErrorOptions) {
+    super(message, options);
     this.name = 'FollowError';
   }
 }
@@ -87,13 +89,9 @@ export function isTransient(error: unknown): boolean {
  * Returns other errors unchanged.
  */
 export function explainLockout(error: unknown): unknown {
-  const isLockout =
-    error instanceof QuorateError &&
-    error.code === 'permission_denied' &&
-    error.message.includes('--admin-certificates');
-  if (!isLockout) return error;
+  if (classifyRefusal(error) !== 'CertificateLacksRoot') return error;
   return new FollowError(
-    `the standby rejected this command: ${error.message}. A standby has the users of its source. ` +
+    `the standby rejected this command: ${(error as Error).message}. A standby has the users of its source. ` +
       "Pass the standby's admin token with --token-file, use the certificate of a source user with the root role, or start the standby's members with --admin-certificates=any",
   );
 }

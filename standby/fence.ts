@@ -2,8 +2,10 @@
  * A fence stops writes to the source cluster, so that its standby can take over. Reads and watches continue. Each fence
  * carries the number of its switchover attempt, so that an aborted attempt cannot lift the fence of a later one.
  */
+
 import { type ClusterAdmin, changeIfSupported, clusterIdOf, replicationOf } from './cluster.ts';
 import { FenceOutdated, FollowError, isRefusal } from './error.ts';
+import { classifyRefusal } from './refusal-cause.ts';
 import type { Source, SourceConnection } from './source.ts';
 
 export type Fence = {
@@ -59,8 +61,7 @@ export function quorateFence(admin: ClusterAdmin, { sourceId, successor, attempt
         if (!isRefusal(error)) throw error;
         raised = 'No';
         const message = `the source refused to stop writes: ${(error as Error).message}`;
-        // All refusals of a fence have the same error code.
-        throw message.includes('has already been lifted') ? new FenceOutdated(message) : new FollowError(message);
+        throw classifyRefusal(error) === 'FenceLifted' ? new FenceOutdated(message) : new FollowError(message);
       }
     },
     async lift() {

@@ -1,4 +1,5 @@
 /** Reads the source through the etcd v3 gRPC API, which etcd and Quorate both serve. */
+
 import { randomUUID } from 'node:crypto';
 import { open, rm } from 'node:fs/promises';
 import type { SecureClientSessionOptions } from 'node:http2';
@@ -8,6 +9,7 @@ import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
 import type { KeyEvent, KeyValue, LeaseId } from '../node/store/types.ts';
 import { FollowError, SourceCompacted, SourceIncomplete, SourceUnavailable } from './error.ts';
 import { etcdMethod, GrpcConnection, type Method, type Stream } from './grpc-connection.ts';
+import { classifyRefusal } from './refusal-cause.ts';
 import { withSnapshotFile } from './snapshot-file.ts';
 import type { AuthStatus, RangeRequest, Source, SourceBatch, SourceConnection, SourceSnapshot } from './source.ts';
 import { startTimeAt } from './start-time.ts';
@@ -187,7 +189,7 @@ class MemberConnection implements SourceConnection {
       keys_only: keysOnly,
     };
     const { kvs, more } = await this.#call<RangeReply>(RANGE, request).catch((error: Error) => {
-      throw /has been compacted/.test(error.message) ? new SourceCompacted(revision) : error;
+      throw classifyRefusal(error.cause) === 'Compacted' ? new SourceCompacted(revision) : error;
     });
     return { items: kvs.map(itemOf), hasMore: more };
   }
@@ -287,28 +289,30 @@ class MemberConnection implements SourceConnection {
       return { token };
     } catch (error) {
       // Continue without a token, as etcd's own client does.
-      if (error instanceof GrpcError && /authentication is not enabled/.test(error.message)) return {};
+      if (classifyRefusal(error) === 'AuthDisabled') return {};
       throw translated(error);
     }
   }
 }
 
 function needsLogin(error: unknown): error is GrpcError {
-  return error instanceof GrpcError && /auth token|auth store is old|user name is empty/.test(error.message);
+  const cause = classifyRefusal(error);
+  return cause === 'TokenOutdated' || cause === 'TokenMissing';
 }
 
 /** Turns a gRPC error into a transient error or into a message for the user. */
 function translated(error: unknown): unknown {
   if (!(error instanceof GrpcError)) return error;
   const { code, message } = error;
-  if (/this standby has no complete copy/.test(message)) return new SourceIncomplete();
+  const cause = classifyRefusal(error);
+  if (cause === 'IncompleteCopy') return new SourceIncomplete();
   if (TRANSIENT.has(code)) return new SourceUnavailable(message);
-  if (code === Code.Unimplemented && /AuthStatus/.test(message)) {
+  if (cause === 'NoAuthStatusMethod') {
     return new FollowError(
       'the source is an etcd older than 3.5, which cannot be followed: restore a snapshot of it instead',
     );
   }
-  if (/authentication failed/.test(message)) {
+  if (cause === 'WrongPassword') {
     return new FollowError(
       'the source rejected the user name or password: check --source-user and --source-password-file, or username and password in --source-credentials',
     );
@@ -316,13 +320,14 @@ function translated(error: unknown): unknown {
   if (
     code === Code.Unauthenticated ||
     code === Code.PermissionDenied ||
-    /user name is empty|permission denied/.test(message)
+    cause === 'TokenMissing' ||
+    cause === 'PermissionDenied'
   ) {
     return new FollowError(
       `the source denied access (${message}): name a user with the root role in --source-user, and pass a Quorate source's admin token in --source-token-file`,
     );
   }
-  return new FollowError(`the source returned an error: ${message}`);
+  return new FollowError(`the source returned an error: ${message}`, { cause: error });
 }
 
 const TRANSIENT: ReadonlySet<Code> = new Set([

@@ -1,7 +1,9 @@
 /** Opens the snapshots that clients request. Snapshots between members do not pass through here. */
+
 import type { SnapshotSource } from '../data-directory/types.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import { readReplication } from '../store/layout/replication-rows.ts';
+import { REFUSAL_PHRASES } from '../store/replication/refusal-phrases.ts';
 import { isIncomplete } from '../store/replication/state.ts';
 import type { Member } from './types.ts';
 
@@ -18,7 +20,7 @@ export async function openBackupSnapshot(member: Pick<Member, 'openSnapshot'>): 
     if (!isIncomplete(await readReplication(source.rows))) return source;
     throw new RequestError(
       'follower',
-      'cannot take a snapshot: this standby has no complete copy of its source. Wait until quorate status reports that it is in sync, or back up the source',
+      `cannot take a snapshot: ${REFUSAL_PHRASES.IncompleteCopy} of its source. Wait until quorate status reports that it is in sync, or back up the source`,
     );
   } catch (error) {
     await source.close();

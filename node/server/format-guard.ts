@@ -6,6 +6,7 @@
 import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import { firstFormatOf } from '../store/commands.ts';
+import { REFUSAL_PHRASES } from '../store/replication/refusal-phrases.ts';
 import type { Command } from '../store/types.ts';
 
 /**
@@ -42,7 +43,7 @@ export function assertFormatSupports(command: Command, format: number): void {
 export function formatTooOld(format: number, since: number): RequestError {
   return new RequestError(
     'invalid_request',
-    `this request requires data format ${since}, but the cluster uses format ${format}: upgrade all members to ` +
-      'this version first',
+    `this request requires data ${REFUSAL_PHRASES.FormatTooOld} ${since}, but the cluster uses format ${format}: ` +
+      'upgrade all members to this version first',
   );
 }

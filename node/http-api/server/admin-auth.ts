@@ -13,6 +13,7 @@ import type { AdminCredentials } from '../../server/auth/authorized-member.ts';
 import { isRoot } from '../../store/auth/authorization.ts';
 import type { AuthState } from '../../store/auth/state.ts';
 import { certificatesNeedRoot } from '../../store/auth/token-key.ts';
+import { REFUSAL_PHRASES } from '../../store/replication/refusal-phrases.ts';
 import { documentText } from '../../text/utf8.ts';
 import { commonNames, isOfUser, shownCertificate } from './client-certificate.ts';
 
@@ -70,7 +71,7 @@ function checkWithoutToken(auth: AdminAuth, users: AuthState, request: AdminRequ
   }
   if (certificate !== null && auth.certificateNames !== null) {
     const advice = isAccepted
-      ? ': authentication is enabled, so its common name must be a user with the root role (see --admin-certificates)'
+      ? `: authentication is enabled, so its common name must be a user with the root role (see ${REFUSAL_PHRASES.CertificateLacksRoot})`
       : '';
     throw new RequestError(
       'permission_denied',

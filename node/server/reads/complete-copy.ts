@@ -5,6 +5,7 @@
  */
 
 import { RequestError } from '../../runtime/request-error.ts';
+import { REFUSAL_PHRASES } from '../../store/replication/refusal-phrases.ts';
 import { acceptsWrites, isIncomplete } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
 
@@ -19,6 +20,6 @@ export function readCompleteCopy<T>(store: Pick<Store, 'replication'>, read: () 
 function incomplete(): RequestError {
   return new RequestError(
     'follower',
-    'cannot read keys: this standby has no complete copy of its source. Wait until quorate status reports that it is in sync, or read from the source',
+    `cannot read keys: ${REFUSAL_PHRASES.IncompleteCopy} of its source. Wait until quorate status reports that it is in sync, or read from the source`,
   );
 }

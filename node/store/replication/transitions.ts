@@ -2,8 +2,10 @@
  * Pure functions that define which changes are valid in each state of replication between clusters. Here, "follower"
  * means the `quorate follow` process, and a "fenced" cluster is a former primary that refuses writes. See state.ts.
  */
+
 import { failed } from '../errors.ts';
 import type { Failed } from '../types.ts';
+import { REFUSAL_PHRASES } from './refusal-phrases.ts';
 import {
   acceptsWrites,
   type FollowerStatus,
@@ -168,7 +170,7 @@ function fence(current: Replication, change: Change<'Fence'>, { clusterId }: Sto
   if (acceptsWrites(current)) {
     // A standby of data format 5 has no epochs, and always sends attempt 0.
     if (attempt > 0 && attempt <= lastAttemptOf(current, source)) {
-      return failed('follower', `the fence of attempt ${attempt} has already been lifted`);
+      return failed('follower', `the fence of attempt ${attempt} ${REFUSAL_PHRASES.FenceLifted}`);
     }
     const promotion = role.state === 'Promoted' ? role.promotion : null;
     // Start a new epoch, so that delayed requests from this cluster's earlier time as a standby have no effect.

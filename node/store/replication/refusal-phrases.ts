@@ -1,0 +1,11 @@
+/**
+ * The phrases by which `quorate follow` distinguishes refusals that share an error code. They are part of the protocol:
+ * released members send them, and released commands look for them. Never reword them.
+ */
+export const REFUSAL_PHRASES = {
+  FenceLifted: 'has already been lifted',
+  IncompleteCopy: 'this standby has no complete copy',
+  /** Releases word this refusal differently, and share only this word. */
+  FormatTooOld: 'format',
+  CertificateLacksRoot: '--admin-certificates',
+} as const;
