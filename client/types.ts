@@ -266,6 +266,8 @@ export type ApiStatus = {
   disk_size_bytes?: number;
   /** True while free space is below the low-water mark and writes that grow the store are rejected. */
   no_space?: boolean;
+  /** Present if the member has a backend quota (`--quota-backend-bytes`). */
+  backend_quota?: { limit_bytes: number; used_bytes: number };
   /** Present if the data directory was deleted. The member still runs, but loses its data when it stops. */
   data_directory_deleted?: true;
   /**
@@ -354,6 +356,8 @@ export type ApiFollowed = {
   revision: number;
   compacted_revision: number;
   auth_revision: number;
+  /** A hash of the users and roles. Absent if the cluster has never had any, and before release 0.6.0. */
+  auth_hash?: string;
   /** Present while authentication is enabled. */
   auth_enabled?: true;
   replication?: ApiReplication;
@@ -369,7 +373,7 @@ export type ApiReplication = {
   active_at?: string;
   /** The last error of the `quorate follow` process. It is cleared when replication makes progress again. */
   problem?: string;
-  /** Identifies the source's server process whose history `quorate follow` last verified. */
+  /** Identifies the source's server process whose history `quorate follow` last verified, or an approved failback. */
   source_process?: string;
   /** Set by `quorate follow --allow-recopy`, and cleared when the standby is in sync again. */
   may_recopy?: true;

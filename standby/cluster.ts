@@ -8,10 +8,11 @@ import { classifyRefusal } from './refusal-cause.ts';
 /** The calls that read a cluster's replication state and fence the cluster (stop its writes). */
 export type ClusterAdmin = Pick<Client, 'cluster' | 'followed' | 'followCluster' | 'changeReplication' | 'limits'>;
 
-export type Standby = ClusterAdmin & Pick<Client, 'replay' | 'leases' | 'pages' | 'get' | 'keysHash'>;
+export type Standby = ClusterAdmin &
+  Pick<Client, 'replay' | 'leases' | 'pages' | 'get' | 'keysHash' | 'status' | 'compact'>;
 
 /** Returns the replication state. If the cluster reports only its source, the state is inferred from that. */
-export function replicationOf({ source, replication }: ApiFollowed): ApiReplication {
+export function replicationOf({ source, replication }: Pick<ApiFollowed, 'source' | 'replication'>): ApiReplication {
   return replication ?? { state: source === null ? 'Primary' : 'Unverified', complete: true, epoch: 0 };
 }
 

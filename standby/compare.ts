@@ -2,11 +2,14 @@
  * Verifies that a standby cluster and its source cluster hold the same keys, with the same values, revisions, versions
  * and leases.
  */
+
 import { KeysDigest } from '../node/store/history/state-hash.ts';
 import type { KeyValue } from '../node/store/types.ts';
+import type { Standby } from './cluster.ts';
 import { FollowError, HistoriesDiffer, SourceCompacted } from './error.ts';
 import { type KeyPair, keyPairs, quoted } from './key-pairs.ts';
 import type { Session } from './session.ts';
+import type { SourceConnection } from './source.ts';
 
 /** Kubernetes compacts every five minutes, which can interrupt the comparison of a large store. */
 const ATTEMPTS = 3;
@@ -32,16 +35,31 @@ export async function compareLatest(session: Session, catchUp: () => Promise<num
 }
 
 /** @throws HistoriesDiffer, SourceCompacted */
-export async function compareAt(session: Session, revision: number): Promise<void> {
-  const { standby } = session.context;
+export function compareAt({ context, connection, signal }: Session, revision: number): Promise<void> {
+  return compareKeys({ standby: context.standby, connection, signal }, revision, revision);
+}
+
+export type Clusters = {
+  readonly standby: Standby;
+  readonly connection: SourceConnection;
+  readonly signal: AbortSignal;
+};
+
+/**
+ * The two revisions differ if a failover has raised one of them.
+ * @throws HistoriesDiffer, SourceCompacted
+ */
+export async function compareKeys(clusters: Clusters, revision: number, sourceRevision: number): Promise<void> {
+  const { standby, connection, signal } = clusters;
   const digest = new KeysDigest();
-  const options = { standbyRevision: revision, sourceRevision: revision, withSourceValues: true };
+  const options = { standbyRevision: revision, sourceRevision, withSourceValues: true };
   const read = async (): Promise<void> => {
-    for await (const pairs of keyPairs(standby, session.connection, options)) {
-      session.signal.throwIfAborted();
+    for await (const pairs of keyPairs(standby, connection, options)) {
+      signal.throwIfAborted();
       for (const pair of pairs) {
         const item = matching(pair, revision);
-        const isLeaseDropped = item.lease !== 0n && pair.standby!.lease === null && (await mayLackLease(session, item));
+        const isLeaseDropped =
+          item.lease !== 0n && pair.standby!.lease === null && (await mayLackLease(connection, item));
         digest.add(isLeaseDropped ? { ...item, lease: 0n } : item, item.value);
       }
     }
@@ -61,6 +79,6 @@ function matching({ key, standby, source }: KeyPair, revision: number): KeyValue
  * Whether it is acceptable that the standby's copy of this key has no lease. There are two such cases: negative lease
  * IDs are not replicated, and earlier releases dropped leases that had already ended.
  */
-async function mayLackLease({ connection }: Session, { lease }: KeyValue): Promise<boolean> {
+async function mayLackLease(connection: SourceConnection, { lease }: KeyValue): Promise<boolean> {
   return lease < 0n || (await connection.ttlSecondsOf(lease)) === null;
 }

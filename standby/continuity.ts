@@ -44,6 +44,10 @@ export class NewestWrite {
   /** A key that both clusters last wrote at `#revision`. */
   #sharedKey: Buffer | null = null;
 
+  get revision(): number {
+    return this.#revision;
+  }
+
   add({ key, standby, source }: KeyPair): void {
     if (standby === null || standby.modRevision < this.#revision) return;
     if (standby.modRevision > this.#revision) this.#sharedKey = null;

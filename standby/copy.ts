@@ -35,10 +35,18 @@ export function copy(session: Session, mayOverwrite: boolean): Promise<void> {
         await writer.add(keys.map((key) => deletionOf(key, revision + 1)));
       }
       // It is still safe to stop here: the deletes take effect only when the writer completes their revision.
-      if (!mayOverwrite && !(await newest.isOnSource(session, compactedRevision))) throw new ConsentRequired(revision);
+      if (!mayOverwrite && !(await newest.isOnSource(session, compactedRevision))) throw mayBeRestored(revision);
     }
     await session.trustProcess();
     for await (const events of snapshot.events()) await writer.add(events);
     await writer.flush();
   }, session.signal);
+}
+
+function mayBeRestored(revision: number): ConsentRequired {
+  return new ConsentRequired(
+    revision,
+    `the source has compacted revision ${revision}, and the standby cannot verify that the source was not restored from a backup. ` +
+      'If it was, the standby may hold the only copy of later writes: save them, or fail over',
+  );
 }

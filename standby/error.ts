@@ -31,18 +31,14 @@ export class SourceCompacted extends Error {
 /** The standby has data that is not part of the source's history. The message describes the difference. */
 export class HistoriesDiffer extends Error {}
 
-/**
- * A new copy needs the user's consent: the source has compacted the standby's revision, and may have been restored from
- * a backup since then.
- */
+/** Replication waits for `quorate follow --allow-recopy`, because it could erase the only copy of a write. */
 export class ConsentRequired extends FollowError {
+  /** The standby's revision. */
   readonly revision: number;
 
-  constructor(revision: number) {
+  constructor(revision: number, risk: string) {
     super(
-      `the source has compacted revision ${revision}, and the standby cannot verify that the source was not restored from a backup. ` +
-        'If it was, the standby may hold the only copy of later writes: save them, or fail over. ' +
-        "To overwrite the standby's keys with the source's, run quorate follow --allow-recopy against the standby",
+      `${risk}. To overwrite the standby's keys with the source's, run quorate follow --allow-recopy against the standby`,
     );
     this.revision = revision;
   }

@@ -2,16 +2,20 @@
  * Promotes a standby cluster whose source cluster is lost. A source that comes back does not know that it was replaced,
  * and would accept writes. The command therefore keeps trying to fence the source, which stops its writes.
  */
+
 import type { ApiFollowed } from '../client/types.ts';
 import { REVISION_GAP } from '../node/store/initial-state.ts';
 import type { Clock } from './clock.ts';
-import { type ClusterAdmin, changeIfSupported, clusterIdOf, replicationOf } from './cluster.ts';
+import { changeIfSupported, clusterIdOf, replicationOf, type Standby } from './cluster.ts';
 import { FenceOutdated, FollowError, isTransient } from './error.ts';
+import { approveIfReplicated } from './failback-approval.ts';
+import { describeLoss, measureLoss, type Takeover } from './failover-loss.ts';
 import { etcdFence, quorateFence } from './fence.ts';
+import { readFreshness } from './freshness.ts';
 import type { Source, SourceConnection } from './source.ts';
 
 export type FailoverOptions = {
-  readonly standby: ClusterAdmin;
+  readonly standby: Standby;
   /** The source to fence; null if the user gave no address. */
   readonly source: Source | null;
   /** Whether a standby without a complete copy may be promoted. */
@@ -23,14 +27,15 @@ export type FailoverOptions = {
   readonly signal: AbortSignal;
 };
 
-type Promoted = {
+type Promoted = Takeover & {
   /** The source's cluster ID; null if the standby has no record of its source. */
   readonly sourceId: string | null;
-  readonly lastRevision: number | null;
   readonly attempt: number;
 };
 
 const RETRY_MS = 1000;
+/** The data format that supports a failover, but does not record it. */
+const UNRECORDED_FORMAT = 5;
 
 /**
  * Runs the failover, and is safe to run again after an interruption. Resolves when the source is fenced or the signal
@@ -40,8 +45,7 @@ export async function failOver(options: FailoverOptions): Promise<void> {
   const { standby, source, onMessage } = options;
   const before = await standby.followed();
   const isStandby = before.source !== null || replicationOf(before).state === 'AwaitingSource';
-  const promoted = isStandby ? await promote(options, before) : promotedEarlier(before);
-  if (!isStandby) onMessage('the cluster has already been promoted');
+  const promoted = isStandby ? await promote(options, before) : await findPromotion(options, before);
   if (source === null) return;
   if (promoted.sourceId === null) {
     throw new FollowError(
@@ -52,14 +56,19 @@ export async function failOver(options: FailoverOptions): Promise<void> {
   await fenceWhenBack(options, source, { ...promoted, sourceId: promoted.sourceId });
 }
 
-function promotedEarlier(followed: ApiFollowed): Promoted {
+async function findPromotion({ standby, onMessage }: FailoverOptions, followed: ApiFollowed): Promise<Promoted> {
   const { promotion } = replicationOf(followed);
-  if (promotion !== undefined)
-    return { sourceId: promotion.source, lastRevision: promotion.last_revision, attempt: promotion.epoch };
-  // A cluster with the older data format 5 does not record a failover. The only evidence is the revision, which a
-  // failover raises by `REVISION_GAP`.
-  if (followed.revision > REVISION_GAP) return { sourceId: null, lastRevision: null, attempt: 0 };
-  throw new FollowError('the cluster is not a standby: it already accepts writes');
+  if (promotion !== undefined) {
+    onMessage('the cluster has already been promoted');
+    const { source, last_revision, forced, epoch } = promotion;
+    return { sourceId: source, lastRevision: last_revision, isForced: forced, attempt: epoch };
+  }
+  // An unrecorded failover leaves a gap in the revisions, but so do a restore and a quorum recovery.
+  const { cluster_format: format, founding } = await standby.status();
+  if (followed.revision <= REVISION_GAP || format !== UNRECORDED_FORMAT || founding?.snapshot_path !== undefined)
+    throw new FollowError('the cluster is not a standby: it already accepts writes');
+  onMessage('the cluster already accepts writes; its data format does not record whether it was a standby');
+  return { sourceId: null, lastRevision: null, isForced: true, attempt: 0 };
 }
 
 async function promote(options: FailoverOptions, before: ApiFollowed): Promise<Promoted> {
@@ -70,8 +79,12 @@ async function promote(options: FailoverOptions, before: ApiFollowed): Promise<P
       'the standby has no complete copy of its source: any key may be missing or outdated. Restore a backup instead, or add --accept-incomplete to promote it anyway',
     );
   }
-  if (source !== null && sourceId !== null) await checkAddressIfReachable(source, sourceId);
-  await options.confirm(`${riskOf(before)} Promote the standby?`);
+  const notice = source === null || sourceId === null ? null : await inspectIfReachable(options, source, before);
+  // This is not part of the question, which --yes suppresses.
+  if (notice !== null) onMessage(notice);
+  const { problem } = replicationOf(before);
+  const reported = problem === undefined ? '' : ` The follower reports: ${problem}.`;
+  await options.confirm(`${riskOf(before)}${reported} Promote the standby?`);
   const after = await changeIfSupported(standby, { kind: 'FailOver', source: sourceId, incomplete });
   const { revision } =
     after ?? (await standby.followCluster({ source: null, revision: before.revision, may_lack: true }));
@@ -79,7 +92,7 @@ async function promote(options: FailoverOptions, before: ApiFollowed): Promise<P
   const lastRevision = promotion === undefined ? before.revision : promotion.last_revision;
   const from = sourceId === null || lastRevision === null ? 'without a verified copy' : `with revision ${lastRevision}`;
   onMessage(`the standby was promoted ${from} of the source, and continues after revision ${revision}`);
-  return { sourceId, lastRevision, attempt: promotion?.epoch ?? 0 };
+  return { sourceId, lastRevision, isForced: promotion?.forced ?? true, attempt: promotion?.epoch ?? 0 };
 }
 
 function riskOf(followed: ApiFollowed): string {
@@ -88,22 +101,41 @@ function riskOf(followed: ApiFollowed): string {
   if (state === 'Diverged') return `The standby has diverged from its source (${reason}), and keeps its own history.`;
   if (state === 'Fenced')
     return `This cluster was fenced in favor of cluster ${followed.source}, whose writes will be lost.`;
+  if (synced === undefined && state === 'Following')
+    return 'It is unknown when the standby was last in sync. Writes that it lacks will be lost.';
   if (synced === undefined)
     return 'It is unknown whether the standby has a complete copy. Writes that it lacks will be lost.';
   return `The standby was last in sync at ${synced.time}. Later writes to the source may be lost.`;
 }
 
-/** Catches a wrong address before anything is changed. */
-async function checkAddressIfReachable(source: Source, sourceId: string): Promise<void> {
-  let found = sourceId;
+/** Catches a wrong address before anything is changed. Returns a notice for the user if the source responds. */
+async function inspectIfReachable(options: FailoverOptions, source: Source, own: ApiFollowed): Promise<string | null> {
+  // Ignore errors, because the failover must not depend on the source. If a problem persists, fencing reports it.
+  const connection = await source.connect().catch(() => null);
+  if (connection === null) return null;
   try {
-    const connection = await source.connect();
-    found = (await connection.position().finally(() => connection.close())).clusterId;
-  } catch {
-    // Ignore the error, because the failover must not depend on the source. If the problem persists, fencing reports
-    // it.
+    const position = await connection.position().catch(() => null);
+    if (position === null) return null;
+    if (position.clusterId !== own.source) throw wrongCluster(position.clusterId, own.source!, 'Nothing was changed');
+    const advice = await advise(options, connection, own, position.revision).catch(() => '');
+    return `the source still responds: it is at revision ${position.revision}, and the standby is at ${own.revision}${advice}`;
+  } finally {
+    connection.close();
   }
-  if (found !== sourceId) throw wrongCluster(found, sourceId, 'Nothing was changed');
+}
+
+/** Recommends a switchover, unless it is known to fail. */
+async function advise(
+  { standby, clock }: FailoverOptions,
+  connection: SourceConnection,
+  own: ApiFollowed,
+  sourceRevision: number,
+): Promise<string> {
+  const role = (await connection.isQuorate()) ? await connection.role() : null;
+  const freshness = await readFreshness(connection, role, await clusterIdOf(standby), clock.wallMs());
+  if (freshness.kind !== 'Current') return `. However, ${freshness.problem ?? 'the source is itself a standby'}`;
+  if (sourceRevision < own.revision || replicationOf(own).state === 'Diverged') return '';
+  return '. A failover loses the writes that the standby lacks. To lose none, use --switchover instead';
 }
 
 async function fenceWhenBack(
@@ -111,23 +143,17 @@ async function fenceWhenBack(
   source: Source,
   promoted: Promoted & { sourceId: string },
 ): Promise<void> {
-  const { standby, clock, signal, onMessage } = options;
+  const { clock, signal, onMessage } = options;
   let hasReported = false;
   while (!signal.aborted) {
     try {
       const connection = await source.connect();
       try {
-        return onMessage(await fence(standby, source, connection, promoted));
+        return await fenceAndReport(options, source, connection, promoted);
       } finally {
         connection.close();
       }
     } catch (error) {
-      // A retry cannot succeed, because the promotion has fixed the attempt number.
-      if (error instanceof FenceOutdated) {
-        throw new FollowError(
-          `${error.message}. The standby was probably rolled back to a time before an aborted switchover. Both clusters now accept writes: stop the former source yourself`,
-        );
-      }
       if (!isTransient(error)) throw error;
       // A mistyped address looks like a lost source, and would leave the real one accepting writes.
       if (!hasReported) onMessage(`the source is not fenced yet; check its address: ${(error as Error).message}`);
@@ -137,26 +163,56 @@ async function fenceWhenBack(
   }
 }
 
-/** Fences the source, and returns a message for the user. */
-async function fence(
-  standby: ClusterAdmin,
+async function fenceAndReport(
+  { standby, signal, onMessage }: FailoverOptions,
   source: Source,
   connection: SourceConnection,
   promoted: Promoted & { sourceId: string },
-): Promise<string> {
-  const { sourceId, lastRevision, attempt } = promoted;
+): Promise<void> {
+  const { sourceId } = promoted;
   const { clusterId } = await connection.position();
   if (clusterId !== sourceId) throw wrongCluster(clusterId, sourceId, 'It was not fenced');
-  if ((await standby.followed()).source === sourceId)
-    throw new FollowError('the cluster follows its former source again, which was therefore not fenced');
-  const target = { sourceId, successor: await clusterIdOf(standby), attempt };
   const isQuorate = await connection.isQuorate();
-  await (isQuorate ? quorateFence(source.admin, target) : etcdFence(source, connection, target, false)).raise();
+  const successor = await clusterIdOf(standby);
+  // A rollback of the standby resets its attempt numbers, so the source may have seen and lifted higher ones.
+  for (let { attempt } = promoted; ; attempt += 1) {
+    if ((await standby.followed()).source === sourceId)
+      throw new FollowError('the cluster follows its former source again, which was therefore not fenced');
+    const target = { sourceId, successor, attempt };
+    try {
+      await (isQuorate ? quorateFence(source.admin, target) : etcdFence(source, connection, target, false)).raise();
+      break;
+    } catch (error) {
+      if (!(error instanceof FenceOutdated)) throw error;
+    }
+    if (signal.aborted) return;
+    assertNotPromotedSince(await source.admin.followed(), successor, promoted);
+  }
   const { revision } = await connection.position();
-  const lost =
-    lastRevision === null ? '' : `. ${Math.max(0, revision - lastRevision)} of its revisions are not in this cluster`;
+  if (isQuorate && isReplicating(await source.admin.followed()))
+    return onMessage('the former source is already a standby of this cluster, and accepts no more writes');
   const leases = isQuorate ? '' : '. etcd still renews leases: stop it now, or two clients can hold the same lock';
-  return `the former source is back, and accepts no more writes${lost}${leases}`;
+  onMessage(`the source is fenced; comparing its keys with this cluster's${leases}`);
+  const loss = await measureLoss({ standby, connection, signal }, promoted, revision);
+  onMessage(`the former source is back, and accepts no more writes. ${describeLoss(loss)}${leases}`);
+  if (isQuorate && loss.kind === 'Counted' && loss.revisions === 0)
+    await approveIfReplicated(source.admin, { connection, revision, successor: standby });
+}
+
+/** After a failback, the former source's later revisions are copies of this cluster's. */
+function isReplicating(former: ApiFollowed): boolean {
+  const { state } = replicationOf(former);
+  return state === 'Following' || state === 'Copying' || state === 'Diverged';
+}
+
+/** A later failover in the opposite direction wins. Otherwise, the two commands would fence both clusters. */
+function assertNotPromotedSince(former: ApiFollowed, successor: string, { lastRevision }: Takeover): void {
+  const { promotion } = replicationOf(former);
+  if (promotion?.source !== successor || !promotion.forced) return;
+  if (promotion.last_revision !== null && (lastRevision === null || promotion.last_revision < lastRevision)) return;
+  throw new FollowError(
+    'the former source was promoted again by a later failover, and was not fenced. Both clusters accept writes: run this command with the two addresses swapped',
+  );
 }
 
 function wrongCluster(found: string, sourceId: string, outcome: string): FollowError {

@@ -85,10 +85,8 @@ export function etcdFence(
   options: FenceOptions,
   isExclusive: boolean,
 ): Fence {
-  const id = BigInt(`0x${options.successor}`);
-  const owner = BigInt.asUintN(32, id ^ (id >> 32n));
-  const alarm = (owner << 32n) | BigInt(options.attempt);
-  const isOwn = (memberId: bigint): boolean => memberId >> 32n === owner;
+  const alarm = (alarmOwner(options.successor) << 32n) | BigInt(options.attempt);
+  const isOwn = (memberId: bigint): boolean => isFenceFor(options.successor, memberId);
   const assertNoOtherAlarm = async (): Promise<void> => {
     if (!isExclusive || (await connection.corruptAlarms()).every(isOwn)) return;
     throw new FollowError(
@@ -120,4 +118,14 @@ export function etcdFence(
     },
     remedy: 'run etcdctl alarm disarm',
   };
+}
+
+/** Whether etcd's CORRUPT alarm with this member ID is a fence in favor of the cluster `successor`. */
+export function isFenceFor(successor: string, memberId: bigint): boolean {
+  return memberId >> 32n === alarmOwner(successor);
+}
+
+function alarmOwner(successor: string): bigint {
+  const id = BigInt(`0x${successor}`);
+  return BigInt.asUintN(32, id ^ (id >> 32n));
 }

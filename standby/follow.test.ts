@@ -12,11 +12,13 @@ import { createClient } from '../client/index.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
 import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { PATIENT } from '../node/server/testing/test-cluster.ts';
+import { hashAuth } from '../node/store/auth/auth-hash.ts';
 import { BY_MEMBER } from '../node/store/auth/proposer.ts';
 import { until } from '../test/harness/until.ts';
 import { allowRecopy } from './allow-recopy.ts';
 import { systemClock } from './clock.ts';
 import { SourceIncomplete } from './error.ts';
+import { isFailbackApproved } from './failback-approval.ts';
 import { type FollowOptions, follow } from './follow.ts';
 import { grpcSource } from './grpc-source.ts';
 import { TUNING } from './session.ts';
@@ -91,10 +93,18 @@ test('a switchover copies the history since the last compaction, the leases and 
   await theirs.compact(compacted);
   while (await there.store.compactStep(100));
   await theirs.put('a', 'later');
-  await there.propose(
-    { kind: 'ChangeAuth', change: { kind: 'AddRole', name: 'r' } },
-    { ...PATIENT, proposer: BY_MEMBER },
-  );
+  for (const change of [
+    { kind: 'AddRole', name: 'r' },
+    { kind: 'AddRole', name: 'a' },
+    { kind: 'GrantPermission', name: 'r', permission: { right: 'Write', key: 'eg==', rangeEnd: null } },
+    { kind: 'GrantPermission', name: 'r', permission: { right: 'Read', key: 'YQ==', rangeEnd: 'AA==' } },
+    { kind: 'AddUser', name: 'u', passwordHash: `$2a$10$${'x'.repeat(53)}` },
+    { kind: 'AddUser', name: 'Certificate', passwordHash: null },
+    { kind: 'GrantRole', name: 'u', role: 'r' },
+    { kind: 'GrantRole', name: 'u', role: 'a' },
+  ] as const) {
+    await there.propose({ kind: 'ChangeAuth', change }, { ...PATIENT, proposer: BY_MEMBER });
+  }
 
   const switched = await run();
   assert.equal(switched?.revision, there.store.revision);
@@ -103,7 +113,9 @@ test('a switchover copies the history since the last compaction, the leases and 
   }
   assert.equal(here.store.compactedRevision, compacted);
   assert.deepEqual(new Set([...here.store.leases()].map(({ ttlSeconds }) => ttlSeconds)), new Set([60, 600]));
-  assert.deepEqual(here.store.auth.roles, there.store.auth.roles);
+  assert.deepEqual(new Set(here.store.auth.roles[1]!.permissions), new Set(there.store.auth.roles[1]!.permissions));
+  assert.equal((await ours.followed()).auth_hash, hashAuth(there.store.auth));
+  assert.ok(isFailbackApproved(await theirs.followed()));
   await assert.rejects(theirs.put('a', 'stale'), { code: 'follower' });
   assert.equal((await ours.put('a', 'on')).revision, there.store.revision + 1);
   assert.deepEqual(await readdir(directory), []);

@@ -23,12 +23,15 @@ import {
   SourceCompacted,
   SourceIncomplete,
 } from './error.ts';
+import { assertNoUnreplicatedWrites, type FormerPrimary, verifyFailback } from './failback.ts';
+import { approveIfReplicated, isFailbackApproved } from './failback-approval.ts';
 import { etcdFence, type Fence, quorateFence } from './fence.ts';
 import { Replicator } from './replicator.ts';
 import { Session, type SessionContext, TUNING, type Tuning } from './session.ts';
 import type { Source, SourceConnection } from './source.ts';
 import { type Switched, switchOver } from './switch-over.ts';
-import { assertNoUnreplicatedWrites, verifyHistory } from './verify-history.ts';
+import { SyncRecorder } from './sync-recorder.ts';
+import { verifyHistory } from './verify-history.ts';
 import { Warnings } from './warnings.ts';
 
 export type FollowOptions = {
@@ -128,11 +131,11 @@ class Follower {
       // This call fails on an etcd older than 3.5. Make it now, before the target cluster becomes a standby.
       await connection.authStatus();
       const isSourceQuorate = await connection.isQuorate();
-      await this.#inspectSource(connection, isSourceQuorate, before);
+      const fenced = await this.#inspectSource(connection, isSourceQuorate, before);
       this.#epoch = replicationOf(before).epoch + 1;
       const session = await Session.attach(this.#context, connection, clusterId, before, sourceProcess);
       this.#isStandby = true;
-      return { ...(await this.#runSession(session, isSourceQuorate)), isSourceQuorate };
+      return { ...(await this.#runSession(session, isSourceQuorate, fenced)), isSourceQuorate };
     } finally {
       connection.close();
     }
@@ -179,15 +182,20 @@ class Follower {
 
   /**
    * Warns about features that differ on the standby. If the standby used to be the primary (for a failback), also
-   * verifies that replication will not erase its writes.
+   * checks its revisions against the source's promotion.
+   * @returns the facts for a failback; null unless the standby is fenced
    */
-  async #inspectSource(connection: SourceConnection, isQuorate: boolean, own: ApiFollowed): Promise<void> {
+  async #inspectSource(
+    connection: SourceConnection,
+    isQuorate: boolean,
+    own: ApiFollowed,
+  ): Promise<FormerPrimary | null> {
     const { source, standby, warnings } = this.#context;
     if (!isQuorate && this.#options.mode !== 'SwitchFrozen') warnings.etcdSource();
     // Ignore errors, because the warning is optional and earlier releases have no quotas.
     if (isQuorate) warnings.quotas((await source.admin.limits().catch(() => [])).length);
     const { state } = replicationOf(own);
-    if (state !== 'Fenced' && state !== 'Unverified') return;
+    if (state !== 'Fenced' && state !== 'Unverified') return null;
     // Resuming must work without the source's admin token. If the source denies access to its replication state,
     // `assertNoUnreplicatedWrites` compares only the revisions, which is a stricter check.
     const withoutAccess = (error: unknown): null => {
@@ -196,22 +204,29 @@ class Follower {
     };
     const sourceState = isQuorate ? await source.admin.followed().catch(withoutAccess) : null;
     const { revision: sourceRevision } = await connection.position();
-    assertNoUnreplicatedWrites({ id: await clusterIdOf(standby), own, sourceRevision, source: sourceState });
+    const former = { id: await clusterIdOf(standby), own, sourceRevision, source: sourceState };
+    assertNoUnreplicatedWrites(former);
+    return state === 'Fenced' ? former : null;
   }
 
-  async #runSession(session: Session, isSourceQuorate: boolean): Promise<Switched> {
-    const { signal, mode, onMessage } = this.#options;
+  async #runSession(session: Session, isSourceQuorate: boolean, fenced: FormerPrimary | null): Promise<Switched> {
+    const { source, standby, signal, mode, onMessage } = this.#options;
     const interrupt = (): void => session.end(signal.reason);
     signal.addEventListener('abort', interrupt, { once: true });
     if (signal.aborted) interrupt();
     const background = [session.sendHeartbeats()];
     try {
-      const replicator = new Replicator(session, await this.#establish(session));
+      const isVerified = await (fenced === null ? this.#establish(session) : this.#failBack(session, fenced));
+      const replicator = new Replicator(session, new SyncRecorder(session, isSourceQuorate), isVerified);
       this.#lastProblem = '';
       onMessage(`following from revision ${session.revision}`);
       background.push(replicator.stream());
       if (mode === 'Follow') return await replicator.syncForever();
-      return await switchOver(replicator, mode === 'Switch' ? await this.#fenceOf(session, isSourceQuorate) : null);
+      if (mode === 'SwitchFrozen') return await switchOver(replicator, null);
+      const switched = await switchOver(replicator, await this.#fenceOf(session, isSourceQuorate));
+      const compared = { connection: session.connection, revision: switched.revision, successor: standby };
+      if (isSourceQuorate) await approveIfReplicated(source.admin, compared);
+      return switched;
     } catch (error) {
       if (!(error instanceof HistoriesDiffer)) throw error;
       await session.change({ kind: 'Diverge', reason: error.message.slice(0, MAX_REPORTED_CHARACTERS) });
@@ -249,14 +264,22 @@ class Follower {
       if (!(error instanceof SourceCompacted)) throw error;
     }
     if (state === 'Diverged') throw new HistoriesDiffer(reason);
-    this.#options.onMessage(`the source has compacted revision ${revision}: copying what has changed since`);
-    if (state === 'Fenced') {
-      // This standby is a former primary, and `#inspectSource` has verified that the source has all of its writes.
-      await session.trustProcess();
-      await session.change({ kind: 'Resume' });
-    }
-    await copy(session, state === 'Fenced' || mayOverwrite(session.initial, verdict));
+    await this.#copyAgain(session, mayOverwrite(session.initial, verdict));
     return false;
+  }
+
+  /** Like `#establish`, for a fenced former primary. */
+  async #failBack(session: Session, fenced: FormerPrimary): Promise<boolean> {
+    const canWatch = await verifyFailback(session, fenced);
+    await session.trustProcess();
+    await session.change({ kind: 'Resume' });
+    if (!canWatch) await this.#copyAgain(session, true);
+    return canWatch;
+  }
+
+  #copyAgain(session: Session, overwrites: boolean): Promise<void> {
+    this.#options.onMessage(`the source has compacted revision ${session.revision}: copying what has changed since`);
+    return copy(session, overwrites);
   }
 
   async #fenceOf({ connection, sourceId, epoch }: Session, isSourceQuorate: boolean): Promise<Fence> {
@@ -285,6 +308,7 @@ function chooseRetryDelayMs(error: unknown, mode: FollowOptions['mode']): number
 
 /** Whether a copy may overwrite the standby's keys without further proof that the source has not been restored. */
 function mayOverwrite(standby: ApiFollowed, verdict: Continuity): boolean {
+  if (replicationOf(standby).state === 'Fenced') return isFailbackApproved(standby);
   return verdict === 'Continues' || replicationOf(standby).may_recopy === true;
 }
 

@@ -5,13 +5,22 @@ import { open, rm } from 'node:fs/promises';
 import type { SecureClientSessionOptions } from 'node:http2';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
+import type { ApiStatus } from '../client/types.ts';
 import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
 import type { KeyEvent, KeyValue, LeaseId } from '../node/store/types.ts';
 import { FollowError, SourceCompacted, SourceIncomplete, SourceUnavailable } from './error.ts';
 import { etcdMethod, GrpcConnection, type Method, type Stream } from './grpc-connection.ts';
 import { classifyRefusal } from './refusal-cause.ts';
 import { withSnapshotFile } from './snapshot-file.ts';
-import type { AuthStatus, RangeRequest, Source, SourceBatch, SourceConnection, SourceSnapshot } from './source.ts';
+import type {
+  AuthStatus,
+  RangeRequest,
+  Source,
+  SourceBatch,
+  SourceConnection,
+  SourceRole,
+  SourceSnapshot,
+} from './source.ts';
 import { startTimeAt } from './start-time.ts';
 
 export type GrpcSourceOptions = Pick<Source, 'admin' | 'usesClientCertificate'> & {
@@ -142,10 +151,16 @@ class MemberConnection implements SourceConnection {
    * serves no HTTP on this port if it has `--listen-client-http-urls`.
    */
   async isQuorate(): Promise<boolean> {
-    const body = await this.#grpc
-      .get('/version', TIMEOUT_MS)
-      .catch((error: unknown) => Promise.reject(translated(error)));
-    return body?.includes('"quorate"') ?? false;
+    return (await this.#get('/version'))?.includes('"quorate"') ?? false;
+  }
+
+  async role(): Promise<SourceRole | null> {
+    // The status is local. After a linearizable read, this member has applied every earlier change.
+    await this.position();
+    const body = await this.#get('/v1/status');
+    if (body === null) return null;
+    const { following = null, replication } = parseStatus(body);
+    return { source: following, ...(replication && { replication }) };
   }
 
   async startTime(): Promise<string | null> {
@@ -226,6 +241,10 @@ class MemberConnection implements SourceConnection {
     this.#grpc.close();
   }
 
+  #get(path: string): Promise<string | null> {
+    return this.#grpc.get(path, TIMEOUT_MS).catch((error: unknown) => Promise.reject(translated(error)));
+  }
+
   async #saveSnapshot(path: string, signal: AbortSignal): Promise<void> {
     const { adminToken } = await this.#options.credentials();
     await using file = await open(path, 'wx', 0o600);
@@ -292,6 +311,14 @@ class MemberConnection implements SourceConnection {
       if (classifyRefusal(error) === 'AuthDisabled') return {};
       throw translated(error);
     }
+  }
+}
+
+function parseStatus(body: string): ApiStatus {
+  try {
+    return JSON.parse(body) as ApiStatus;
+  } catch {
+    throw new SourceUnavailable("the source's response to GET /v1/status is incomplete or not JSON");
   }
 }
 

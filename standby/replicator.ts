@@ -2,12 +2,14 @@
  * Keeps the standby up to date during a session. It streams revisions, and polls for users and leases, which watches do
  * not report.
  */
+
 import { NO_AUTH } from '../node/store/auth/state.ts';
 import { compareLatest } from './compare.ts';
 import { EventQueue } from './event-queue.ts';
 import { LeaseTtls, syncLeases } from './leases.ts';
 import { RevisionWriter } from './revision-writer.ts';
 import type { Session } from './session.ts';
+import type { SyncRecorder } from './sync-recorder.ts';
 
 const MIN_SYNC_INTERVAL_MS = 5_000;
 const MAX_SYNC_INTERVAL_MS = 30_000;
@@ -17,6 +19,7 @@ const INTERVAL_MS_PER_LEASE = 0.5;
 export class Replicator {
   readonly session: Session;
   readonly #ttls: LeaseTtls;
+  readonly #recorder: SyncRecorder;
   #isVerified: boolean;
   /** Null until the first sync, which reads all TTLs because any lease may have changed between sessions. */
   #leaseCount: number | null = null;
@@ -25,7 +28,8 @@ export class Replicator {
    * @param isVerified whether the standby's keys are known to match the source's. If not, they are compared before the
    * standby counts as in sync.
    */
-  constructor(session: Session, isVerified: boolean) {
+  constructor(session: Session, recorder: SyncRecorder, isVerified: boolean) {
+    this.#recorder = recorder;
     this.session = session;
     this.#ttls = new LeaseTtls(session.connection);
     this.#isVerified = isVerified;
@@ -61,18 +65,19 @@ export class Replicator {
     }
   }
 
-  /** Waits until the standby has the keys, users and leases that the source has now, and records that it is in sync. */
+  /** Waits until the standby has the keys, users and leases that the source has now, and records how recent they are. */
   async sync(): Promise<void> {
     const { session } = this;
-    const { clock } = session.context;
     if (!this.#isVerified) await this.compare();
-    const startMs = clock.nowMs();
-    const revision = await this.catchUp();
-    if (!(await this.hasSameUsers())) {
-      await session.setUsers(await session.connection.withSnapshot((snapshot) => snapshot.users(), session.signal));
-    }
-    await this.syncLeases(this.#leaseCount === null ? 'All' : 'New');
-    await session.change({ kind: 'Synced', revision, age_ms: Math.ceil(clock.nowMs() - startMs) });
+    await this.#recorder.record(async () => {
+      const revision = await this.catchUp();
+      if (!(await this.hasSameUsers())) {
+        await session.setUsers(await session.connection.withSnapshot((snapshot) => snapshot.users(), session.signal));
+      }
+      await this.syncLeases(this.#leaseCount === null ? 'All' : 'New');
+      return revision;
+    });
+    await session.compactor.check(session.revision);
   }
 
   /** Waits until the standby has the source's current revision, and returns that revision. */

@@ -12,7 +12,7 @@ test('a session whose source is silent still notices that the standby was promot
   for (const error of [refusal, unknownAfter(refusal)]) {
     const session = await fakeSession({
       standby: { changeReplication: () => Promise.reject(error) },
-      context: { clock: { nowMs: () => 0, sleep: async () => {} } },
+      context: { clock: { wallMs: () => 0, nowMs: () => 0, sleep: async () => {} } },
     });
     await session.sendHeartbeats();
     await assert.rejects(session.reached(8), error);

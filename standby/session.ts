@@ -3,12 +3,15 @@
  * sessions, and that number is called the epoch. Any failure ends the session. The next session verifies the source's
  * history again before it replays anything.
  */
+
 import type { ApiFollowed, ApiReplicationChange, ApiUsers } from '../client/types.ts';
 import { withoutRootRequirement } from '../node/store/auth/token-key.ts';
 import { encodeReplays } from '../node/store/codec/replays-codec.ts';
+import { RECORD_BYTES } from '../node/store/history/retained-size.ts';
 import type { Replay } from '../node/store/types.ts';
 import type { Clock } from './clock.ts';
 import { changeIfSupported, replicationOf, type Standby } from './cluster.ts';
+import { Compactor } from './compactor.ts';
 import { FollowError, isSessionOver } from './error.ts';
 import type { Source, SourceConnection } from './source.ts';
 import type { Warnings } from './warnings.ts';
@@ -51,6 +54,7 @@ export class Session {
   readonly initial: ApiFollowed;
   /** Identifies the source's server process. See `processOf`. */
   readonly sourceProcess: string | null;
+  readonly compactor: Compactor;
   readonly #ended = new AbortController();
   #revision: number;
   #hasCopiedUsers = false;
@@ -86,6 +90,7 @@ export class Session {
     this.epoch = epoch;
     this.initial = initial;
     this.sourceProcess = sourceProcess;
+    this.compactor = new Compactor(context, connection);
     this.#revision = initial.revision;
   }
 
@@ -137,8 +142,11 @@ export class Session {
   }
 
   async replay(replays: readonly Replay[]): Promise<void> {
+    const body = encodeReplays(replays);
+    const records = replays.reduce((sum, { events, leases }) => sum + events.length + leases.length, 0);
+    await this.compactor.reserve(this.#revision, body.length + records * RECORD_BYTES);
     this.signal.throwIfAborted();
-    const { revision } = await this.context.standby.replay(encodeReplays(replays)).catch((error: unknown) => {
+    const { revision } = await this.context.standby.replay(body).catch((error: unknown) => {
       // A standby with the older data format 5 cannot record that it has diverged, so a new session would fail on the
       // same revision again. Report a permanent error instead.
       const isDiverged = this.epoch === null && isSessionOver(error) && error.code === 'revision_mismatch';

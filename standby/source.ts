@@ -1,9 +1,11 @@
 /** The cluster that a standby follows: an etcd or another Quorate cluster. grpc-source.ts implements this interface. */
-import type { ApiUsers } from '../client/types.ts';
+import type { ApiFollowed, ApiUsers } from '../client/types.ts';
 import type { KeyEvent, KeyValue, LeaseId } from '../node/store/types.ts';
 import type { ClusterAdmin } from './cluster.ts';
 
 export type AuthStatus = { readonly revision: number; readonly isEnabled: boolean };
+
+export type SourceRole = Pick<ApiFollowed, 'source' | 'replication'>;
 
 export type Source = {
   /** Connects to the first endpoint that responds. @throws SourceUnavailable, FollowError */
@@ -23,6 +25,11 @@ export type SourceConnection = {
   /** The cluster ID and the current revision, read linearizably. */
   position(): Promise<{ readonly clusterId: string; readonly revision: number }>;
   isQuorate(): Promise<boolean>;
+  /**
+   * The replication state of a Quorate source, read linearizably and without its admin token. Null if the address does
+   * not serve the HTTP API.
+   */
+  role(): Promise<SourceRole | null>;
   /** When the server process started, as opaque text. Null if the server does not report it. */
   startTime(): Promise<string | null>;
   authStatus(): Promise<AuthStatus>;

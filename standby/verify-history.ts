@@ -3,13 +3,11 @@
  * cluster ID when it is restored from a snapshot, and so does any cluster whose volumes are rolled back.
  */
 
-import type { ApiFollowed } from '../client/types.ts';
-import { REVISION_GAP } from '../node/store/initial-state.ts';
 import type { Continuity } from '../node/store/lineage.ts';
 import type { KeyValue } from '../node/store/types.ts';
 import { replicationOf } from './cluster.ts';
 import { compareAt } from './compare.ts';
-import { FollowError, HistoriesDiffer, SourceCompacted } from './error.ts';
+import { HistoriesDiffer, SourceCompacted } from './error.ts';
 import { quoted } from './key-pairs.ts';
 import type { Session } from './session.ts';
 
@@ -73,49 +71,4 @@ async function recentPuts(session: Session): Promise<readonly KeyValue[]> {
     done.abort();
   }
   return [];
-}
-
-export type FormerPrimary = {
-  readonly id: string;
-  readonly own: ApiFollowed;
-  readonly sourceRevision: number;
-  /** The source's state, or null for an etcd. */
-  readonly source: ApiFollowed | null;
-};
-
-/**
- * Checks a cluster that may be a former primary, before it follows the cluster that replaced it. Following must not
- * erase writes that exist only on the former primary. Does no I/O.
- * @throws FollowError
- */
-export function assertNoUnreplicatedWrites({ id, own, sourceRevision, source }: FormerPrimary): void {
-  if (source?.source === id) {
-    throw new FollowError(
-      'the source is a standby of this cluster: complete the switchover first, or swap the two addresses',
-    );
-  }
-  const promotion = source?.replication?.promotion;
-  const advice = 'Copy what you need from this cluster, and then follow with a new, empty cluster';
-  if (promotion?.source !== id) {
-    // Without a record of the promotion, the only evidence of a failover is that it raised the source's revision by
-    // `REVISION_GAP`. This cluster's unreplicated writes make the difference smaller, so compare with half of the gap.
-    if (sourceRevision - own.revision < REVISION_GAP / 2) return;
-    throw new FollowError(
-      `the source was promoted by a failover, so this cluster may have writes that exist nowhere else. ${advice}`,
-    );
-  }
-  // `firstOwn` is the first revision that the source created after its promotion. A cluster that has reached it is
-  // already replicating the source. Only the revision shows this, because in data format 5 a fenced primary and a
-  // standby both have the state `Unverified`.
-  const firstOwn = (promotion.last_revision ?? 0) + (promotion.forced ? REVISION_GAP : 1);
-  if (replicationOf(own).state === 'Unverified' && own.revision >= firstOwn) return;
-  if (promotion.last_revision !== own.revision) {
-    const has = promotion.last_revision === null ? 'without a verified copy' : `at revision ${promotion.last_revision}`;
-    throw new FollowError(
-      `this cluster is at revision ${own.revision}, but the source took over ${has}: following it would erase writes that exist nowhere else. ${advice}`,
-    );
-  }
-  if (promotion.auth_revision !== own.auth_revision) {
-    throw new FollowError(`this cluster has changes to users or roles that the source never received. ${advice}`);
-  }
 }

@@ -55,6 +55,13 @@ export class Warnings {
     );
   }
 
+  unknownRole(): void {
+    this.#once(
+      'role',
+      "the source's address does not serve /v1/status, so the standby's lag will not show if the source is fenced or is itself behind: use an address that also serves the HTTP API",
+    );
+  }
+
   /** Warns about the limits of fencing an etcd source. */
   etcdSource(): void {
     this.#once(

@@ -57,7 +57,7 @@ export function define(command: Command): void {
     .option('--accept-incomplete', 'with --failover: promote a standby that has no complete copy')
     .option(
       '--allow-recopy',
-      "resume replication that stopped because the source may have been restored; overwrites the standby's keys",
+      "resume replication that stopped because a cluster may have been restored; overwrites the standby's keys",
     )
     .option('--yes', 'do not ask for confirmation')
     .addOption(flagAlias('--switch', '--switchover'))

@@ -18,7 +18,7 @@ export type Fakes = {
 /** The standby is at revision 7, in epoch 1. */
 export async function fakeSession({ standby, connection, context, hasEpochs = true }: Fakes = {}): Promise<Session> {
   const initial: ApiFollowed = { source: SOURCE_ID, revision: 7, compacted_revision: 0, auth_revision: 1 };
-  const api = { changeReplication: async () => (hasEpochs ? initial : null) };
+  const api = { changeReplication: async () => (hasEpochs ? initial : null), status: async () => ({}) };
   const session = await Session.attach(
     {
       standby: api,
@@ -28,7 +28,7 @@ export async function fakeSession({ standby, connection, context, hasEpochs = tr
       onMessage: () => {},
       onProgress: () => {},
       ...context,
-    } as SessionContext,
+    } as unknown as SessionContext,
     connection as SourceConnection,
     SOURCE_ID,
     initial,

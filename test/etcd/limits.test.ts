@@ -1,9 +1,12 @@
 /** Tests the limits that etcd's flags set, on a member that runs as `quorate etcd`. */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Settings } from 'node:http2';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createClient } from '../../client/index.ts';
+import { run, start as startCommand } from '../cli/testing/program.ts';
 import { CLI, etcdCommand } from '../harness/member-commands.ts';
 import { makeClusterDirectory, ProcessCluster } from '../harness/process-cluster.ts';
 import { RealEtcd } from '../harness/real-etcd.ts';
@@ -94,4 +97,26 @@ test('the stream limit is announced, and an unused token expires', async (t) => 
   await sleep(1100);
   const expired = await post(url, 'maintenance/status', {}, { authorization: token });
   assert.match(await expired.text(), /invalid auth token/);
+});
+
+test('a standby stays below its quota if a client compacts its source, and accepts writes after a failover', async (t) => {
+  const flags = ['--quota-backend-bytes=200000'];
+  const clusters = await Promise.all([start(t, flags), start(t, flags)]);
+  const [source, standby] = [
+    createClient({ endpoints: clusters[0].urls }),
+    createClient({ endpoints: clusters[1].urls }),
+  ];
+  const args = ['follow', clusters[0].urls[0]!, `--endpoints=${clusters[1].urls[0]}`];
+  await using following = startCommand(args);
+  await following.printed('following from');
+  const value = 'x'.repeat(30_000);
+  for (let count = 0; count < 10; count += 1) {
+    await until('space on the source', async () => (await source.status()).backend_quota!.used_bytes < 160_000);
+    const { revision } = await source.put('k', value);
+    await until('the write to arrive', async () => (await standby.followed()).revision === revision);
+    await source.compact(revision);
+  }
+  const failedOver = await run([...args, '--failover', '--yes']);
+  assert.equal(failedOver.code, 0, failedOver.stderr);
+  await standby.put('k', 'promoted');
 });

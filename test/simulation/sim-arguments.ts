@@ -6,7 +6,7 @@ export const usage = `npm run sim -- --seeds 10000 [--from 1]    runs many seeds
 npm run sim -- --seed 17 [--trace]         runs one seed; --trace prints every event
 Add --liveness to keep a minority of the members faulty, while the others must serve clients.
 Add --operator to simulate the Kubernetes operator instead of the members.
-Add --standby to simulate two clusters and quorate follow.
+Add --standby to simulate standby clusters and quorate follow.
 Add --backups to simulate backups and log archiving.`;
 
 export type SimArguments =

@@ -44,7 +44,12 @@ export class Commands {
 
   failOver(source: Site, standby: Site, acceptsIncomplete: boolean): Run {
     return this.#start(`FailOver ${source.name} to ${standby.name}`, source, standby, async (common) => {
-      await failOver({ ...common, acceptsIncomplete, confirm: async () => {} });
+      const startMs = this.#world.wallMs;
+      const onMessage = (text: string): void => {
+        common.onMessage(text);
+        this.#invariants.checkReportedLoss(standby, text, startMs);
+      };
+      await failOver({ ...common, onMessage, acceptsIncomplete, confirm: async (text) => common.onMessage(text) });
       if (common.signal.aborted) return;
       this.#invariants.unfenced.delete(standby);
       this.#invariants.checkWriters();
@@ -53,7 +58,7 @@ export class Commands {
 
   allowRecopy(source: Site, standby: Site): Run {
     return this.#start(`AllowRecopy on ${standby.name}`, source, standby, (common) =>
-      allowRecopy(common.standby, async () => {}),
+      allowRecopy(common.standby, async () => this.#invariants.noteConsent(standby)),
     );
   }
 

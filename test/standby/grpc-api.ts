@@ -1,11 +1,13 @@
 /** A site as a source: the etcd v3 API as a process sees it. */
 
 import type { ApiUsers } from '../../client/types.ts';
+import { followedToJson } from '../../node/http-api/json/replication-json.ts';
 import { StoreError } from '../../node/store/errors.ts';
 import { rangeOf } from '../../node/store/reads/range-of.ts';
+import { isIncomplete } from '../../node/store/replication/state.ts';
 import { historyOf } from '../../node/store/testing/replays.ts';
 import { batchesOf } from '../../node/store/testing/watch-batches.ts';
-import { SourceCompacted, SourceUnavailable } from '../../standby/error.ts';
+import { SourceCompacted, SourceIncomplete, SourceUnavailable } from '../../standby/error.ts';
 import type { Source, SourceBatch, SourceConnection, SourceSnapshot } from '../../standby/source.ts';
 import { httpApi } from './http-api.ts';
 import type { Process } from './process.ts';
@@ -32,8 +34,11 @@ function connectionTo(process: Process, site: Site, onAlarm: () => void): Source
       site.exclusively(async () => (site.generation === generation ? serve() : Promise.reject(lost())));
     return process.call(site, onSameServer, lost, isWrite);
   };
+  const readCompleteCopy = <T>(read: () => T | Promise<T>): Promise<T> =>
+    call(() => (isIncomplete(store.replication) ? Promise.reject(new SourceIncomplete()) : read()));
   return {
-    position: () => call(() => ({ clusterId: site.id, revision: store.revision })),
+    position: () => readCompleteCopy(() => ({ clusterId: site.id, revision: store.revision })),
+    role: () => readCompleteCopy(() => followedToJson(store)),
     isQuorate: async () => site.kind === 'Quorate',
     startTime: () => call(() => (site.hasMetrics ? String(generation) : null)),
     authStatus: () => call(() => ({ revision: store.auth.revision, isEnabled: store.auth.isEnabled })),
@@ -42,8 +47,7 @@ function connectionTo(process: Process, site: Site, onAlarm: () => void): Source
     corruptAlarms: () => call(() => [...site.alarms]),
     setCorruptAlarm: (memberId, isActive) =>
       call(() => {
-        if (isActive) site.alarms.add(memberId);
-        else site.alarms.delete(memberId);
+        site.setAlarm(memberId, isActive);
         process.world.log(`${site.name}: alarms [${[...site.alarms].map((id) => id & 0xffffn)}]`);
         onAlarm();
       }, true),
@@ -54,7 +58,7 @@ function connectionTo(process: Process, site: Site, onAlarm: () => void): Source
       );
       return { items, hasMore: more };
     },
-    withSnapshot: async (use) => use(await call(() => snapshotOf(site))),
+    withSnapshot: async (use) => use(await readCompleteCopy(() => snapshotOf(site))),
     async *watch(from, signal): AsyncGenerator<SourceBatch> {
       try {
         const { watch, droppedRevision } = await call(() => ({

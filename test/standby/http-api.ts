@@ -1,7 +1,7 @@
 /** A site's HTTP API as a process sees it. It uses the production conversions of node/http-api. */
 import { QuorateError } from '../../client/errors.ts';
 import { KeyValue } from '../../client/key-value.ts';
-import type { ApiFollowed } from '../../client/types.ts';
+import type { ApiFollowed, ApiStatus } from '../../client/types.ts';
 import { followedToJson, replicateCommand } from '../../node/http-api/json/replication-json.ts';
 import { decodeReplays } from '../../node/store/codec/replays-codec.ts';
 import { StoreError } from '../../node/store/errors.ts';
@@ -24,6 +24,9 @@ export function httpApi(process: Process, site: Site): Standby {
     process.call(site, async () => responseTo([await site.apply(command)], site), lost, true);
   return {
     cluster: () => read(async () => ({ cluster_id: site.id, config_index: 1, members: [] })),
+    // A site has no backend quota, so the follower has no reason to compact it.
+    status: async () => ({ cluster_format: site.store.format }) as ApiStatus,
+    compact: () => Promise.reject(new Error(`${site.name} was compacted without need`)),
     limits: async () => [],
     followed: () => read(async () => followedToJson(site.store)),
     followCluster: ({ source, revision, may_lack = false, auth = null }) =>

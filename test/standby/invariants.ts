@@ -15,17 +15,60 @@ export class Invariants {
   #wasUnverified = false;
   /** The standbys whose keys the user has agreed to overwrite, until they are in sync again. */
   readonly #consented = new Set<Site>();
+  /** The state of a former primary that the user has declared to be replicated, by consenting to a failback. */
+  readonly #vouchedFor = new Map<Site, Moment>();
+  /** What each cluster held just before its last promotion. Null if that was not a verified copy. */
+  readonly #promotedWith = new Map<Site, Moment | null>();
 
-  constructor(world: World, pair: readonly [Site, Site], unrelated: Site) {
+  /** @param second another standby of the pair's first cluster, which is never promoted */
+  constructor(world: World, pair: readonly [Site, Site], second: Site, unrelated: Site) {
     this.#world = world;
     this.#pair = pair;
     this.#unrelated = unrelated;
-    for (const site of pair) site.onApplied = (applied) => this.#applied(site, applied);
+    for (const site of [...pair, second]) site.onApplied = (applied) => this.#applied(site, applied);
     unrelated.onApplied = () => this.checkWriters();
   }
 
+  /** The cluster that `site` follows whenever it is a standby. */
   other(site: Site): Site {
     return this.#pair[0] === site ? this.#pair[1] : this.#pair[0];
+  }
+
+  noteConsent(site: Site): void {
+    this.#consented.add(site);
+    if (site.state === 'Fenced') this.#vouchedFor.set(site, site.now);
+  }
+
+  /** Checks what a failover, which started at `sinceMs`, says about the writes that `promoted` lacks. */
+  checkReportedLoss(promoted: Site, text: string, sinceMs: number): void {
+    const former = this.other(promoted);
+    const count = /(\d+) of its revisions/.exec(text)?.[1];
+    if (count === undefined && !text.includes('was restored or rolled back')) return;
+    this.#world.count(count === undefined ? 'reported rollbacks' : 'reported losses');
+    // A later promotion has replaced the one that the message describes.
+    if (countPromotions(promoted.momentsSince(sinceMs)) > (promoted.momentsSince(sinceMs)[0]!.isWritable ? 0 : 1))
+      return;
+    const taken = this.#promotedWith.get(promoted) ?? null;
+    const claimed = count === undefined ? null : Number(count);
+    const fenced = former.momentsSince(sinceMs).filter(({ isWritable }) => !isWritable);
+    if (taken === null || !fenced.some((moment) => countRevisionsSince(taken, moment) === claimed))
+      this.#world.fail(`the failover misreports the loss: ${text}`);
+  }
+
+  /** A failback may be refused only if the former primary differs from what its successor took over. */
+  checkRefusedFailback(former: Site, error: string): void {
+    const taken = this.#promotedWith.get(this.other(former));
+    if (taken && hasSameKeys(taken, former.now) && taken.users === former.now.users)
+      this.#world.fail(`the failback was refused without a reason: ${error}`);
+  }
+
+  /** A failback may ask for consent only if the successor no longer has the former primary's state to compare. */
+  checkFailbackQuestion(former: Site): void {
+    const { moments, now } = this.other(former);
+    const taken = this.#promotedWith.get(this.other(former));
+    const promoted = moments.find((moment) => moment.parent === taken);
+    if (promoted !== undefined && now.compactedRevision <= promoted.revision && now.users === former.now.users)
+      this.#world.fail('the failback asks for consent, although it can compare the data');
   }
 
   checkWriters(): void {
@@ -48,7 +91,6 @@ export class Invariants {
 
   #applied(site: Site, { command, before, previous }: Applied): void {
     const world = this.#world;
-    const source = this.other(site);
     const { state } = site;
     const change = command.kind === 'Replicate' ? command.change : null;
     if (command.kind === 'Replay' && command.session?.hasStagedDeletes) world.count('revisions with staged deletes');
@@ -61,15 +103,20 @@ export class Invariants {
       world.count(`${before.role.state} -> ${state}`);
       this.#stateChanged(site, before.role.state, change, previous);
     }
-    if (state === 'Following' && !hadState(source, site.now)) {
+    if (state === 'Following' && !this.#isCopy(site, site.now)) {
       world.fail(
         `${site.name} reports a complete copy, but its source never had these keys at revision ${site.now.revision}`,
       );
     }
-    if (state === 'Unverified' || state === 'Following') this.#wasUnverified = state === 'Unverified';
-    if (change?.kind === 'Synced' && command.kind === 'Replicate')
-      this.#checkInSync(site, change.revision, command.wallMs);
+    if (this.#pair.includes(site) && (state === 'Unverified' || state === 'Following'))
+      this.#wasUnverified = state === 'Unverified';
+    if (change?.kind === 'Synced') this.#checkInSync(site, change.revision, world.wallMs - site.lagMs);
     this.checkWriters();
+  }
+
+  #isCopy(site: Site, moment: Moment): boolean {
+    const vouched = this.#vouchedFor.get(site);
+    return hadState(this.other(site), moment) || (vouched !== undefined && hasSameKeys(vouched, moment));
   }
 
   #stateChanged(site: Site, from: Site['state'], change: ReplicationChange | null, previous: Moment): void {
@@ -77,15 +124,17 @@ export class Invariants {
     const source = this.other(site);
     if (site.state === 'Diverged' && source.incarnation === 0)
       world.fail(`${site.name} reports a divergence that did not happen`);
+    if (change?.kind === 'Promote' || change?.kind === 'FailOver')
+      this.#promotedWith.set(site, from === 'Following' || from === 'Unverified' ? previous : null);
     if (change?.kind === 'Promote') this.#checkNothingLost(site, source.now, 'in a switchover');
     if (change?.kind === 'FailOver') {
       this.unfenced.add(site);
       world.count('failovers');
-      if (!change.incomplete && !this.#wasUnverified && from !== 'Fenced' && !hadState(source, previous)) {
+      if (!change.incomplete && !this.#wasUnverified && from !== 'Fenced' && !this.#isCopy(site, previous)) {
         world.fail(`${site.name} was promoted with an incomplete copy, without consent`);
       }
     }
-    const isOverwritten = from === 'Fenced' && !site.isWritable;
+    const isOverwritten = from === 'Fenced' && !site.isWritable && !this.#consented.has(site);
     if (
       isOverwritten &&
       !source.moments.some((moment) => moment.keys === previous.keys && moment.users === previous.users)
@@ -104,15 +153,20 @@ export class Invariants {
     }
   }
 
-  /** The standby claims to have everything that its source had at `sinceMs`. */
+  /** By its lag, the standby claims to have everything that was written before `sinceMs`. */
   #checkInSync(site: Site, revision: number, sinceMs: number): void {
-    const { moments } = this.other(site);
-    const first = moments.findLastIndex(({ wallMs }) => wallMs < sinceMs - 1);
-    const since = moments.slice(Math.max(0, first));
+    const since = this.other(site).momentsSince(sinceMs);
     const own = site.now;
     const keys = site.moments.findLast((moment) => moment.revision === revision)?.keys;
     if (!since.some((moment) => moment.revision === revision && moment.keys === keys)) {
       this.#world.fail(`${site.name} reports that it is in sync at revision ${revision}, but lacks keys of its source`);
+    }
+    const successor = this.other(this.other(site)).momentsSince(sinceMs);
+    const isReplaced = successor.every(({ isWritable }) => isWritable) && !since.some(({ isWritable }) => isWritable);
+    if (isReplaced && revision < successor[0]!.revision) {
+      this.#world.fail(
+        `${site.name} reports a lag of ${site.lagMs} ms, but lacks older writes of its source's successor`,
+      );
     }
     if (!since.some((moment) => own.users === moment.users)) {
       this.#world.fail(`${site.name} reports that it is in sync, but has other users than its source`);
@@ -137,6 +191,24 @@ export class Invariants {
 /** Whether the site ever had these keys at this revision. */
 function hadState({ moments }: Site, { revision, keys }: Moment): boolean {
   return moments.findLast((moment) => moment.revision === revision && moment.keys === keys) !== undefined;
+}
+
+function hasSameKeys(a: Moment, b: Moment): boolean {
+  return a.revision === b.revision && a.keys === b.keys;
+}
+
+/** How many revisions were written between `base` and `moment`. Null if `base` is not part of the moment's history. */
+function countRevisionsSince(base: Moment, moment: Moment): number | null {
+  const revisions = new Set<number>();
+  for (let at: Moment | null = moment; at !== null; at = at.parent) {
+    if (hasSameKeys(at, base)) return revisions.size;
+    revisions.add(at.revision);
+  }
+  return null;
+}
+
+function countPromotions(moments: readonly Moment[]): number {
+  return moments.filter(({ isWritable }, at) => isWritable && moments[at - 1]?.isWritable === false).length;
 }
 
 function keysOf({ keys }: Moment): string[] {

@@ -19,6 +19,7 @@ export class Process {
 
   readonly clock: Clock = {
     nowMs: () => this.world.scheduler.nowMs,
+    wallMs: () => this.world.wallMs,
     sleep: (delayMs, signal) =>
       new Promise((resolve) => {
         if (signal?.aborted) return resolve();

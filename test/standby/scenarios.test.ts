@@ -6,7 +6,7 @@ import { del, put } from '../../node/store/testing/store-under-test.ts';
 import { drainMicrotasks, synchronously } from '../simulation/scheduler.ts';
 import { Commands, type Run } from './commands.ts';
 import { Invariants } from './invariants.ts';
-import { Site } from './site.ts';
+import { type Backup, Site } from './site.ts';
 import { World } from './world.ts';
 
 const RECENT_REVISIONS = 6;
@@ -15,14 +15,42 @@ class Scene {
   readonly world = new World('scenario');
   readonly a: Site;
   readonly b = new Site(this.world, 'B', 'bbbbbbbb00000002', 'Quorate');
+  readonly second = new Site(this.world, 'D', 'dddddddd00000004', 'Quorate');
+  readonly invariants: Invariants;
   readonly unrelated: Site;
   readonly commands: Commands;
 
   constructor(kind: Site['kind']) {
     this.a = new Site(this.world, 'A', 'aaaaaaaa00000001', kind);
     this.unrelated = new Site(this.world, 'C', 'cccccccc00000003', kind);
-    const invariants = new Invariants(this.world, [this.a, this.b], this.unrelated);
-    this.commands = new Commands(this.world, invariants, { requestBytes: 100, recentRevisions: RECENT_REVISIONS });
+    this.invariants = new Invariants(this.world, [this.a, this.b], this.second, this.unrelated);
+    this.commands = new Commands(this.world, this.invariants, { requestBytes: 100, recentRevisions: RECENT_REVISIONS });
+  }
+
+  get output(): string {
+    return this.world.trace.join('\n');
+  }
+
+  /** Replaces A with B. */
+  async promote(by: 'switchover' | 'failover'): Promise<void> {
+    const { a, b, commands } = this;
+    const run = by === 'failover' ? commands.failOver(a, b, false) : commands.follow(a, b, 'Switch');
+    assert.equal(await this.errorOf(run), 'none');
+  }
+
+  /** Rolls back the replaced A, which removes its fence. */
+  async rollBack(volumes: Backup): Promise<void> {
+    this.invariants.unfenced.add(this.b);
+    await this.a.restart(volumes);
+  }
+
+  async putAndCompact(site: Site, key: string): Promise<void> {
+    await this.put(site, key);
+    await site.apply({ kind: 'Compact', revision: site.store.revision });
+  }
+
+  async addRole(site: Site, name: string): Promise<void> {
+    await site.apply({ kind: 'ChangeAuth', change: { kind: 'AddRole', name } });
   }
 
   async until(holds: () => boolean): Promise<void> {
@@ -52,7 +80,7 @@ function scenario(kind: Site['kind'], script: (scene: Scene) => Promise<void>): 
     const { world } = scene;
     let isDone = false;
     const run = async (): Promise<void> => {
-      for (const site of [scene.a, scene.b, scene.unrelated]) await site.bootstrap(site === scene.b);
+      for (const site of [scene.a, scene.b, scene.second, scene.unrelated]) await site.bootstrap(site === scene.b);
       await script(scene);
       isDone = true;
     };
@@ -322,10 +350,152 @@ test('a switchover completes after the standby was rolled back to before aborted
     assert.deepEqual([a.isWritable, b.isWritable], [false, true]);
   }));
 
-test('a failover to a rolled-back standby reports that it cannot fence the source', () =>
+test('a failover fences the source after the standby was rolled back to before aborted switchovers', () =>
+  scenario('Quorate', async (scene) => {
+    await rollBackStandbyAfterAbortedSwitchovers(scene);
+    await scene.promote('failover');
+    assert.deepEqual([scene.a.state, scene.b.state], ['Fenced', 'Promoted']);
+  }));
+
+test('a repeated failover does not fence a former source that a later failover has promoted', () =>
   scenario('Quorate', async (scene) => {
     const { a, b, commands } = scene;
-    await rollBackStandbyAfterAbortedSwitchovers(scene);
-    assert.match(await scene.errorOf(commands.failOver(a, b, false)), /rolled back.*stop the former source yourself/);
-    assert.equal(b.state, 'Promoted');
+    await scene.put(a, 'base');
+    await scene.sync(a, b);
+    await scene.promote('failover');
+    b.isUp = false;
+    const later = commands.failOver(b, a, false);
+    await scene.until(() => a.isWritable);
+    commands.kill(later);
+    b.isUp = true;
+    assert.match(await scene.errorOf(commands.failOver(a, b, false)), /promoted again by a later failover/);
+    assert.ok(a.isWritable);
+  }));
+
+test('a failover recommends a switchover if the source responds, and counts the revisions that it lost', () =>
+  scenario('Quorate', async (scene) => {
+    await scene.put(scene.a, 'base');
+    await scene.sync(scene.a, scene.b);
+    await scene.put(scene.a, 'lost/1', 'lost/2');
+    await scene.promote('failover');
+    assert.match(
+      scene.output,
+      /still responds: it is at revision 4, and the standby is at 2.*--switchover.*\n.*Promote the/,
+    );
+    assert.match(scene.output, /\. 2 of its revisions are not in this cluster/);
+  }));
+
+for (const by of ['switchover', 'failover'] as const) {
+  /** Leaves A writable at the revision of the promotion, with a write that B never received. */
+  const forkAtEqualRevisions = async (scene: Scene): Promise<void> => {
+    const { a, b } = scene;
+    await scene.put(a, 'counter');
+    const volumes = await a.backUp();
+    await scene.put(a, 'counter');
+    await scene.sync(a, b);
+    await scene.promote(by);
+    await scene.rollBack(volumes);
+    await scene.put(a, 'order');
+  };
+
+  test(`a failback refuses other writes at the revision of a ${by}, even with consent`, () =>
+    scenario('Quorate', async (scene) => {
+      const { a, b, commands } = scene;
+      await forkAtEqualRevisions(scene);
+      await scene.promote('failover');
+      assert.match(scene.output, /It was restored or rolled back/);
+      await scene.errorOf(commands.allowRecopy(b, a));
+      assert.match(await scene.errorOf(commands.follow(b, a, 'Follow')), /key "counter" differs.*would erase writes/);
+      assert.deepEqual(keysOf(a), ['counter', 'order']);
+    }));
+
+  test(`a failback waits for consent if it cannot compare the keys of a ${by}`, () =>
+    scenario('Quorate', async (scene) => {
+      const { a, b, commands, world } = scene;
+      await forkAtEqualRevisions(scene);
+      await scene.putAndCompact(b, 'counter');
+      await scene.promote('failover');
+      assert.match(scene.output, /It may have writes that are not in this cluster/);
+      commands.follow(b, a, 'Follow');
+      await world.sleep(30_000);
+      assert.match(a.store.replication.follower.problem!, /former primary.*--allow-recopy/);
+      assert.deepEqual([a.state, keysOf(a)], ['Fenced', ['counter', 'order']]);
+      assert.equal(await scene.errorOf(commands.allowRecopy(b, a)), 'none');
+      await scene.until(() => a.now.keys === b.now.keys);
+    }));
+
+  test(`a failback long after a ${by} needs no consent`, () =>
+    scenario('Quorate', async (scene) => {
+      const { a, b } = scene;
+      await scene.put(a, 'counter');
+      await scene.addRole(a, 'old');
+      await scene.sync(a, b);
+      await scene.promote(by);
+      await scene.putAndCompact(b, 'counter');
+      await scene.addRole(b, 'new');
+      for (const site of [a, b]) await site.restart();
+      await scene.sync(b, a);
+    }));
+}
+
+test('a source that returns after a compaction fails back without consent if its last write is unchanged', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'counter', 'last');
+    await scene.sync(a, b);
+    a.isUp = false;
+    const failover = commands.failOver(a, b, false);
+    await scene.until(() => b.isWritable);
+    await scene.putAndCompact(b, 'counter');
+    a.isUp = true;
+    assert.equal(await scene.errorOf(failover), 'none');
+    await scene.sync(b, a);
+  }));
+
+test('a failback does not take equal auth revisions for equal users', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'base');
+    const volumes = await a.backUp();
+    await scene.addRole(a, 'replicated');
+    await scene.promote('switchover');
+    await scene.rollBack(volumes);
+    await scene.addRole(a, 'only-here');
+    await scene.promote('failover');
+    assert.match(await scene.errorOf(commands.follow(b, a, 'Switch')), /users or roles differ.*--allow-recopy/);
+    assert.equal(a.now.users, 'only-here');
+  }));
+
+for (const kind of ['Etcd', 'Quorate'] as const) {
+  for (const when of ['before', 'after']) {
+    test(`a second standby that starts ${when} a switchover reports that it is behind (${kind})`, () =>
+      scenario(kind, async (scene) => {
+        const { a, second, commands, world } = scene;
+        await scene.put(a, 'base');
+        if (when === 'before') await scene.sync(a, second);
+        await scene.promote('switchover');
+        commands.follow(a, second, 'Follow');
+        await world.sleep(40_000);
+        const { state, synced, problem } = followedToJson(second.store).replication!;
+        assert.deepEqual([state, synced !== undefined], ['Following', when === 'before']);
+        assert.ok(second.lagMs >= 40_000);
+        assert.match(problem!, kind === 'Etcd' ? /CORRUPT alarm/ : /in favor of cluster bbbbbbbb00000002/);
+      }));
+  }
+}
+
+test('a standby of a standby inherits its lag, and recovers with it', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, second, commands, world } = scene;
+    await scene.put(a, 'base');
+    commands.follow(a, second, 'Follow');
+    await scene.promote('switchover');
+    await scene.sync(b, a);
+    await scene.put(b, 'later');
+    await world.sleep(70_000);
+    assert.equal(second.lagMs, a.lagMs);
+    assert.match(second.store.replication.follower.problem!, /is a standby of cluster b.*not in sync/);
+    commands.follow(b, a, 'Follow');
+    await scene.until(() => second.lagMs < 10_000);
+    assert.deepEqual([keysOf(second), second.store.replication.follower.problem], [['base', 'later'], null]);
   }));

@@ -1,5 +1,5 @@
 /**
- * One seeded run of two clusters and `quorate follow`. The first phase injects faults and operator mistakes. The second phase follows the
+ * One seeded run of a source, one or two standbys, and `quorate follow`. The first phase injects faults and operator mistakes. The second phase follows the
  * runbook without faults, and must reach its goal. invariants.ts is checked throughout.
  */
 import { drainMicrotasks, synchronously } from '../simulation/scheduler.ts';
@@ -13,6 +13,8 @@ import { World } from './world.ts';
 export type StandbyRun = Pick<World, 'failure' | 'counts' | 'trace'>;
 
 const FAULT_PHASE_MS = 28_000;
+/** Each standby in a chain adds one sync interval. */
+const HEALTHY_LAG_MS = 14_000;
 const COMMAND_TIMEOUT_MS = 60_000;
 /** In simulated time. Without this limit, a command that retries forever would hang the whole batch. */
 const RUN_TIMEOUT_MS = 15 * 60_000;
@@ -39,6 +41,8 @@ class Scenario {
   readonly #world: World;
   readonly #a: Site;
   readonly #b: Site;
+  readonly #second: Site;
+  readonly #hasSecond: boolean;
   readonly #unrelated: Site;
   readonly #invariants: Invariants;
   readonly #commands: Commands;
@@ -52,7 +56,9 @@ class Scenario {
     this.#a = new Site(world, 'A', 'aaaaaaaa00000001', kind);
     this.#b = new Site(world, 'B', 'bbbbbbbb00000002', 'Quorate');
     this.#unrelated = new Site(world, 'C', 'cccccccc00000003', kind);
-    this.#invariants = new Invariants(world, [this.#a, this.#b], this.#unrelated);
+    this.#second = new Site(world, 'D', 'dddddddd00000004', 'Quorate');
+    this.#hasSecond = world.random.chance(0.25);
+    this.#invariants = new Invariants(world, [this.#a, this.#b], this.#second, this.#unrelated);
     this.#commands = new Commands(world, this.#invariants, {
       requestBytes: world.random.pick([80, 300, 1 << 20]),
       recentRevisions: world.random.pick([6, 1000]),
@@ -70,6 +76,7 @@ class Scenario {
     await a.bootstrap(false);
     await b.bootstrap(b.isUpgraded && random.chance(0.5));
     await this.#unrelated.bootstrap(false);
+    await this.#second.bootstrap(true);
     while (a.store.revision < 6) await this.#workload.write(a);
     for (let writes = random.below(12); writes > 0; writes -= 1) await this.#workload.write(a);
     if (random.chance(0.6)) await this.#workload.compact(a);
@@ -78,9 +85,12 @@ class Scenario {
     if (!b.isUpgraded) await this.#followBeforeUpgrade();
     else if (a.kind === 'Etcd' && random.chance(0.25)) await this.#restoreAfterFirstCopy();
     else if (random.chance(0.1)) await this.#rerunScriptAfterRollback();
+    else if (random.chance(0.15)) await this.#loseSource();
+    else if (random.chance(0.12)) await this.#failOverAfterAbortedSwitchover();
     await this.#injectFaults();
     await this.#heal();
     await this.#followRunbook();
+    if (this.#hasSecond) await this.#checkSecondStandby();
   }
 
   /** Leaves a standby of data format 5, with or without a complete copy. */
@@ -110,16 +120,72 @@ class Scenario {
 
   /** The recent writes of both histories are identical, down to their revisions. */
   async #rerunScriptAfterRollback(): Promise<void> {
-    const [a, b] = [this.#a, this.#b];
+    const a = this.#a;
     const volumes = await a.backUp();
     await this.#workload.runScript(a);
-    const run = this.#commands.follow(a, b, 'Follow');
-    while (run.error === undefined && b.state !== 'Following' && !asksForConsent(b)) await this.#world.sleep(5);
-    this.#commands.kill(run);
+    await this.#copyOnce();
     await a.restart(volumes);
     this.#world.log(`A is rolled back to revision ${a.store.revision}, and the script runs again`);
     this.#world.count('scripts that ran again after a rollback');
     await this.#workload.runScript(a);
+  }
+
+  /** The order of a disaster: the standby is promoted, and then the source returns from an older disk snapshot. */
+  async #loseSource(): Promise<void> {
+    const { random } = this.#world;
+    const [a, b] = [this.#a, this.#b];
+    this.#backup = await a.backUp();
+    for (let writes = random.integer(1, 3); writes > 0; writes -= 1) await this.#workload.write(a);
+    await this.#copyOnce();
+    await this.#exitOf(
+      random.chance(0.7) ? this.#commands.failOver(a, b, false) : this.#commands.follow(a, b, 'Switch'),
+    );
+    await this.#rollBackFormerSource();
+  }
+
+  /** The source remembers a fence that the rolled-back standby has forgotten. */
+  async #failOverAfterAbortedSwitchover(): Promise<void> {
+    const [a, b] = [this.#a, this.#b];
+    await this.#copyOnce();
+    await this.#saveOrRollBackStandby();
+    const run = this.#commands.follow(a, b, 'Switch');
+    while (run.error === undefined && a.isWritable) {
+      await this.#workload.addRole(a);
+      await this.#world.sleep(200);
+    }
+    await this.#exitOf(run);
+    await this.#saveOrRollBackStandby();
+    this.#failOver();
+  }
+
+  async #copyOnce(): Promise<void> {
+    const b = this.#b;
+    const run = this.#commands.follow(this.#a, b, 'Follow');
+    while (run.error === undefined && b.state !== 'Following' && !asksForConsent(b)) await this.#world.sleep(5);
+    this.#commands.kill(run);
+  }
+
+  /** The former source forgets its fence, and often reaches the revision of the promotion again, with other writes. */
+  async #rollBackFormerSource(): Promise<void> {
+    const world = this.#world;
+    const [a, b] = [this.#a, this.#b];
+    if (this.#backup === null || b.state !== 'Promoted') return;
+    await this.#stopAllCommands();
+    const { role } = b.store.replication;
+    if (role.state !== 'Promoted') return;
+    this.#invariants.unfenced.add(b);
+    await a.restart(this.#backup);
+    world.log(`A is rolled back to revision ${a.store.revision}, after the promotion`);
+    world.count('rollbacks of the source after a promotion');
+    const target = (role.promotion.lastRevision ?? 0) + world.random.pick([0, 0, 0, -1, 2]);
+    for (let left = 30; left > 0 && a.store.revision < target; left -= 1) await this.#workload.write(a);
+    if (a.store.auth.revision < role.promotion.authRevision) await this.#workload.addRole(a);
+    if (world.random.chance(0.7)) await this.#exitOf(this.#commands.failOver(a, b, false));
+  }
+
+  async #stopAllCommands(): Promise<void> {
+    for (const run of this.#commands.running) this.#commands.kill(run);
+    await this.#world.sleep(MAX_DELAY_MS + 100);
   }
 
   async #injectFaults(): Promise<void> {
@@ -134,6 +200,8 @@ class Scenario {
       [random.pick([0, 3]), () => this.#workload.compact(random.pick([this.#a, this.#a, this.#b]))],
       [random.pick([0, 4]), () => this.#backUpOrRestore()],
       [random.pick([0, 0, 4]), () => this.#saveOrRollBackStandby()],
+      [random.pick([0, 2]), () => this.#rollBackFormerSource()],
+      [this.#hasSecond ? 4 : 0, () => this.#startSecondFollower()],
       [random.pick([0, 1]), () => this.#useWrongAddress()],
       [random.pick([0, 2]), () => this.#consentIfAsked()],
     ];
@@ -173,8 +241,14 @@ class Scenario {
 
   #startCommand(mode: 'Follow' | 'Switch'): void {
     const standby = this.#chosenStandby;
-    if (this.#commands.running.size < (mode === 'Follow' ? 1 : 3))
+    const running = [...this.#commands.running].filter((run) => run.standby !== this.#second);
+    if (running.length < (mode === 'Follow' ? 1 : 3))
       this.#commands.follow(this.#invariants.other(standby), standby, mode);
+  }
+
+  #startSecondFollower(): void {
+    if ([...this.#commands.running].every((run) => run.standby !== this.#second))
+      this.#commands.follow(this.#a, this.#second, 'Follow');
   }
 
   #failOver(): void {
@@ -226,8 +300,7 @@ class Scenario {
       return;
     }
     // The manual requires this, because a rollback reuses the numbers of the sessions.
-    for (const run of this.#commands.running) this.#commands.kill(run);
-    await this.#world.sleep(MAX_DELAY_MS + 100);
+    await this.#stopAllCommands();
     if (!this.#hasOriginalRoles) return;
     await b.restart(this.#standbyVolumes);
     this.#world.log(`B is rolled back to revision ${b.store.revision}`);
@@ -265,8 +338,7 @@ class Scenario {
   async #heal(): Promise<void> {
     this.#world.log('faults end');
     this.#world.faultChance = 0;
-    for (const run of this.#commands.running) this.#commands.kill(run);
-    await this.#world.sleep(MAX_DELAY_MS + 100);
+    await this.#stopAllCommands();
   }
 
   /** Whatever happened before, a user can complete the failover or switch over. A refusal needs a reason. */
@@ -285,24 +357,46 @@ class Scenario {
       world.count('requests for consent to a new copy');
       if (source.hasMetrics && source.generation === 0 && standby.state === 'Following')
         world.fail(`${standby.name} asks for consent, although its source has never restarted`);
+      if (standby.state === 'Fenced') this.#invariants.checkFailbackQuestion(standby);
       await this.#exitOf(this.#commands.allowRecopy(source, standby));
       error = await this.#exitOf(this.#commands.follow(source, standby, 'Switch'));
     }
     if (error === null) return this.#invariants.checkEqual(standby);
-    const hadFailover = world.counts.has('failovers');
-    if (standby.state === 'Diverged') world.count('refusals to follow a restored source');
-    else if (standby.state === 'Fenced' && hadFailover) world.count('refusals to erase writes');
-    else world.fail(`the switchover failed without faults: ${error}`);
+    if (standby.state === 'Diverged') return world.count('refusals to follow a restored source');
+    if (standby.state !== 'Fenced') return world.fail(`the switchover failed without faults: ${error}`);
+    world.count('refusals to erase writes');
+    this.#invariants.checkRefusedFailback(standby, error);
+  }
+
+  /** Without faults, the second standby has a small lag exactly if writes reach it. Otherwise it reports why not. */
+  async #checkSecondStandby(): Promise<void> {
+    const world = this.#world;
+    const [a, b, second] = [this.#a, this.#b, this.#second];
+    if (a.state === 'Fenced' && world.random.chance(0.5)) this.#commands.follow(b, a, 'Follow');
+    this.#startSecondFollower();
+    await this.#work(3000);
+    for (let idleMs = 0; idleMs < HEALTHY_LAG_MS + 5000; idleMs += 1000) await this.#idle(1000);
+    if (second.state === 'Diverged' || asksForConsent(second)) return;
+    const receivesWrites = a.isWritable || a.state === 'Following';
+    const { problem } = second.store.replication.follower;
+    world.count(receivesWrites ? 'second standbys in sync' : 'second standbys of a fenced source');
+    if (second.lagMs < HEALTHY_LAG_MS !== receivesWrites || (problem === null) !== receivesWrites)
+      world.fail(
+        `${second.name} reports a lag of ${second.lagMs} ms and the problem ${problem}, while A is ${a.state}`,
+      );
+  }
+
+  /** Watches receive a large delete only after the background work on it. */
+  async #idle(durationMs: number): Promise<void> {
+    await this.#world.sleep(durationMs);
+    await this.#a.maintain();
+    await this.#b.maintain();
   }
 
   async #exitOf(run: Run): Promise<string | null> {
     const { scheduler } = this.#world;
     const endMs = scheduler.nowMs + COMMAND_TIMEOUT_MS;
-    while (run.error === undefined && scheduler.nowMs < endMs) {
-      await this.#world.sleep(500);
-      await this.#a.maintain();
-      await this.#b.maintain();
-    }
+    while (run.error === undefined && scheduler.nowMs < endMs) await this.#idle(500);
     return run.error === undefined ? 'it never finished' : run.error;
   }
 }

@@ -5,10 +5,10 @@ import { test } from 'node:test';
 import { replayCommand } from '../simulation/replay-command.ts';
 import { simulateStandby } from './simulate.ts';
 
-/** Seed 74 is the first in which a former source refuses to erase its writes. */
-const SEEDS = [...Array.from({ length: 50 }, (_, at) => at + 1), 74];
+/** Seeds that have failed stay in the list. */
+const SEEDS = [...Array.from({ length: 50 }, (_, at) => at + 1), 521, 3602];
 
-test('replication between two clusters keeps its invariants under faults and mistakes', async () => {
+test('replication between clusters keeps its invariants under faults and mistakes', async () => {
   const seen = new Set<string>();
   for (const seed of SEEDS) {
     const { failure, counts } = await simulateStandby(String(seed));
@@ -24,6 +24,11 @@ test('replication between two clusters keeps its invariants under faults and mis
     'Unverified -> Following',
     'failovers',
     'refusals to erase writes',
+    'reported losses',
+    'reported rollbacks',
+    'rollbacks of the source after a promotion',
+    'second standbys in sync',
+    'second standbys of a fenced source',
     'restores with a revision bump',
     'revisions with staged deletes',
   ];

@@ -4,6 +4,7 @@
  */
 
 import { FORMAT } from '../../node/formats/data-formats.ts';
+import { StandbyLag } from '../../node/server/leader/standby-lag.ts';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { decodeProposal, encodeProposal } from '../../node/store/codec/codec.ts';
 import type { Row } from '../../node/store/engine.ts';
@@ -27,6 +28,7 @@ export type Moment = {
   readonly compactedRevision: number;
   readonly users: string;
   readonly leases: ReadonlyMap<LeaseId, number>;
+  readonly isWritable: boolean;
   /** The number of restores so far. */
   readonly incarnation: number;
   /** The previous moment of this history. After a restore, it is the moment of the backup. */
@@ -56,6 +58,7 @@ export class Site {
   onApplied: (applied: Applied) => void = () => {};
   readonly #world: World;
   readonly #options: StoreOptions;
+  readonly #lag: StandbyLag;
   #queue: Promise<unknown> = Promise.resolve();
 
   constructor(world: World, name: string, id: string, kind: Site['kind']) {
@@ -63,6 +66,7 @@ export class Site {
     this.name = name;
     this.id = id;
     this.kind = kind;
+    this.#lag = new StandbyLag({ nowMs: () => world.scheduler.nowMs, wallMs: () => world.wallMs });
     const { random } = world;
     this.#options = {
       maxQueuedBytesPerWatch: 1 << 20,
@@ -87,6 +91,27 @@ export class Site {
 
   get isWritable(): boolean {
     return this.alarms.size === 0 && acceptsWrites(this.store.replication);
+  }
+
+  /** The moment that was current at `wallMs`, and all later ones. */
+  momentsSince(wallMs: number): readonly Moment[] {
+    return this.moments.slice(
+      Math.max(
+        0,
+        this.moments.findLastIndex((moment) => moment.wallMs < wallMs - 1),
+      ),
+    );
+  }
+
+  setAlarm(memberId: bigint, isActive: boolean): void {
+    if (isActive) this.alarms.add(memberId);
+    else this.alarms.delete(memberId);
+    this.moments.push({ ...this.now, wallMs: this.#world.wallMs, isWritable: this.isWritable, parent: this.now });
+  }
+
+  /** The value of `quorate_follow_behind_seconds`, in milliseconds. */
+  get lagMs(): number {
+    return this.#lag.behindMs(this.store.replication);
   }
 
   /** Runs `task` when no command is being applied. */
@@ -138,6 +163,7 @@ export class Site {
       this.generation += 1;
       if (backup !== null) {
         this.incarnation += 1;
+        this.alarms.clear();
         this.engine = new MemoryEngine();
         await this.engine.write(backup.rows.map((row) => ({ kind: 'Put', ...row })));
         await this.engine.write(await raisedRevision(this.engine, backup.moment.revision + bump));
@@ -163,6 +189,7 @@ export class Site {
       compactedRevision: store.compactedRevision,
       users: auth.roles.map(({ name }) => name).join(),
       leases: new Map([...store.leases()].map(({ id, ttlSeconds }) => [id, ttlSeconds])),
+      isWritable: this.isWritable,
       incarnation,
       parent,
     });

@@ -1,7 +1,7 @@
 /** A standby that a release has created keeps working through the upgrade, with either version of `quorate follow`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { releaseName } from '../../tools/release/releases.ts';
+import { lastRelease, releaseName } from '../../tools/release/releases.ts';
 import { Program, run, start } from '../cli/testing/program.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
@@ -38,3 +38,33 @@ for (const release of releasesUnderTest.filter(({ newestFormat }) => newestForma
     await assert.rejects(source.client().put('stale', 'x'), { code: 'follower' });
   });
 }
+
+test(`switchovers and failbacks work between this tree and ${releaseName(lastRelease)}, with either command`, async (t) => {
+  const released = programOf(await releasedTree(lastRelease));
+  let [primary, standby] = await Promise.all([LocalCluster.form(1, [], released), LocalCluster.form(1)]);
+  t.after(() => Promise.all([primary.remove(), standby.remove()]));
+  const role = await fetch(`${primary.members[0]!.url}/v3/auth/role/add`, { method: 'POST', body: '{"name":"r"}' });
+  assert.equal(role.status, 200);
+  // Every step reverses the direction, and each switchover but the first starts with a failback.
+  const steps = [
+    { command: 'new', compacts: false },
+    // Only the approval that the previous step stored, in a member of either release, permits these two failbacks.
+    { command: 'new', compacts: true },
+    { command: 'new', compacts: true },
+    { command: 'released', compacts: true },
+    { command: 'released', compacts: false },
+    { command: 'new', compacts: false },
+    { command: 'released', compacts: false },
+  ];
+  for (const [step, { command, compacts }] of steps.entries()) {
+    const { revision } = await primary.client().put('step', String(step));
+    if (compacts) await primary.client().compact(revision);
+    const args = ['follow', primary.members[0]!.url, `--endpoints=${standby.members[0]!.url}`, '--switchover'];
+    await using switching = command === 'new' ? start(args) : new Program(released, args, {});
+    const { code, stderr } = await switching.ended;
+    assert.equal(code, 0, `step ${step}: ${stderr}`);
+    assert.equal((await standby.client().get('step'))?.value, String(step));
+    await assert.rejects(primary.client().put('stale', 'x'), { code: 'follower' });
+    [primary, standby] = [standby, primary];
+  }
+});

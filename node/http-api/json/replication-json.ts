@@ -1,5 +1,8 @@
 /** Pure functions that convert between the store's replication types and their JSON in the HTTP API. */
+
 import type { ApiFollowed, ApiReplication, ApiReplicationChange } from '../../../client/types.ts';
+import { hashAuth } from '../../store/auth/auth-hash.ts';
+import { NO_AUTH } from '../../store/auth/state.ts';
 import { isIncomplete, type Replication, sourceOf } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
 import type { Replicate } from '../../store/types.ts';
@@ -19,6 +22,7 @@ export function followedToJson(
     revision: store.revision,
     compacted_revision: store.compactedRevision,
     auth_revision: store.auth.revision,
+    ...(store.auth.revision === NO_AUTH.revision ? {} : { auth_hash: hashAuth(store.auth) }),
     ...(store.auth.isEnabled ? { auth_enabled: true } : {}),
     ...replicationField(store.replication),
   };
@@ -37,7 +41,8 @@ export function replicationField(replication: Replication): { readonly replicati
   if (problem !== null) json.problem = problem;
   if (sourceProcess !== undefined) json.source_process = sourceProcess;
   if (mayRecopy) json.may_recopy = true;
-  if ('synced' in role && role.synced !== null) {
+  // The time 0 marks a complete copy of a source that was already outdated.
+  if ('synced' in role && role.synced !== null && role.synced.wallMs > 0) {
     json.synced = { revision: role.synced.revision, time: new Date(role.synced.wallMs).toISOString() };
   }
   if (role.state === 'Diverged') json.reason = role.reason;

@@ -32,7 +32,7 @@ function parkedToJson({ reason, message, initialCluster }: ParkedStatus): Partia
 }
 
 function runningToJson(status: RunningStatus): Partial<ApiStatus> {
-  const { store, membership, peers } = status;
+  const { store, membership, peers, quota } = status;
   const json: Partial<ApiStatus> = {
     member_id: status.memberId,
     role: status.role,
@@ -48,6 +48,7 @@ function runningToJson(status: RunningStatus): Partial<ApiStatus> {
     no_space: status.isSpaceLow,
     ...(status.isDirectoryDeleted && { data_directory_deleted: true }),
   };
+  if (quota !== null) json.backend_quota = { limit_bytes: quota.limitBytes, used_bytes: quota.usedBytes };
   if (store !== null) {
     json.cluster_format = store.format;
     json.revision = store.revision;

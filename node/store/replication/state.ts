@@ -65,7 +65,10 @@ export type FollowerStatus = {
   readonly activeMs: number | null;
   /** The last error of `quorate follow`, until replication makes progress again. */
   readonly problem: string | null;
-  /** The server process of the source at the last check that the source's history contains this store's history. */
+  /**
+   * Opaque evidence that the source's history contains this store's history: the source's server process at the last
+   * check or, in the state `Fenced`, the approval of a failback.
+   */
   readonly sourceProcess?: string;
   /**
    * The user allows copying the source again, which overwrites keys that the source may have lost in a restore. Cleared

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { REVISION_GAP } from '../node/store/initial-state.ts';
-import { assertNoUnreplicatedWrites } from './verify-history.ts';
+import { assertNoUnreplicatedWrites } from './failback.ts';
 
 test('without a record of the promotion, a failover is recognized however many writes it lost', () => {
   const sharedRevision = 10;
