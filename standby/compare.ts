@@ -52,7 +52,7 @@ export type Clusters = {
 export async function compareKeys(clusters: Clusters, revision: number, sourceRevision: number): Promise<void> {
   const { standby, connection, signal } = clusters;
   const digest = new KeysDigest();
-  const options = { standbyRevision: revision, sourceRevision, withSourceValues: true };
+  const options = { standbyRevision: revision, sourceRevision, withValues: true };
   const read = async (): Promise<void> => {
     for await (const pairs of keyPairs(standby, connection, options)) {
       signal.throwIfAborted();

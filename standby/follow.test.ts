@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { QuorateError } from '../client/errors.ts';
 import { createClient } from '../client/index.ts';
+import { operation } from '../client/transaction.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
 import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { PATIENT } from '../node/server/testing/test-cluster.ts';
@@ -20,6 +21,7 @@ import { systemClock } from './clock.ts';
 import { SourceIncomplete } from './error.ts';
 import { isFailbackApproved } from './failback-approval.ts';
 import { type FollowOptions, follow } from './follow.ts';
+import { GrpcConnection } from './grpc-connection.ts';
 import { grpcSource } from './grpc-source.ts';
 import { TUNING } from './session.ts';
 
@@ -64,7 +66,7 @@ async function setUp(t: TestContext) {
       signal: new AbortController().signal,
       ...more,
     });
-  return { there: there.member, here: here.member, theirs, ours, directory, messages, warnings, run };
+  return { there: there.member, here: here.member, theirs, ours, source, directory, messages, warnings, run };
 }
 
 type Client = ReturnType<typeof createClient>;
@@ -221,3 +223,19 @@ for (const [cause, error] of [
     await assert.rejects(run({ source }), error);
   });
 }
+
+test('pages of the source stay small where large values follow small ones', async (t) => {
+  const { theirs, source, run } = await setUp(t);
+  await theirs.txn({ then: Array.from({ length: 20 }, (_, at) => operation.put(`a/${at}`, 'x')) });
+  for (let at = 0; at < 18; at += 1) await theirs.put(`b/${at}`, 'x'.repeat(1_000_000));
+  const calls = t.mock.method(GrpcConnection.prototype, 'callUndecoded');
+  const { revision } = (await run())!;
+  for (const { result } of calls.mock.calls) assert.ok((await result!).length < 6_000_000);
+
+  // Keys that the standby lacks give no hint of their size.
+  const connection = await source.connect();
+  const page = await connection
+    .range({ from: Buffer.from('b'), to: null, revision, limit: 24, keysOnly: false })
+    .finally(() => connection.close());
+  assert.deepEqual([page.items.length, page.hasMore], [3, true]);
+});

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { constants, createServer } from 'node:http2';
+import { constants, createServer, type Http2ServerResponse } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { Code } from '../node/etcd/grpc/status.ts';
 import { until } from '../test/harness/until.ts';
 import { etcdMethod, GrpcConnection } from './grpc-connection.ts';
@@ -63,4 +63,43 @@ test('a unary call returns the response, or the reason why there is none', async
   await assert.rejects(call('proxy'), { code: Code.Unavailable, message: /HTTP 502/ });
   await assert.rejects(call('truncated'), { code: Code.Unavailable, message: /returned no response/ });
   await assert.rejects(call('silent', 1), { code: Code.DeadlineExceeded });
+});
+
+/** Connects with idle timeouts to a server that responds to GET requests, and leaves calls to the test. */
+async function connectToManualServer(t: TestContext) {
+  const responses: Http2ServerResponse[] = [];
+  const server = createServer(({ method }, response) => (method === 'GET' ? response.end() : responses.push(response)));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const connection = await GrpcConnection.open(url, {}, { detectsSilence: false, timeouts: 'Idle' });
+  t.after(() => {
+    connection.close();
+    server.close();
+  });
+  const call = (timeoutMs: number, maxBytes?: number) => connection.callUndecoded(WATCH, {}, {}, timeoutMs, maxBytes);
+  return { responses, call, roundTrip: () => connection.get('/', 60_000) };
+}
+
+test('an idle timeout ends a call only when the whole connection is silent', async (t) => {
+  const { responses, call, roundTrip } = await connectToManualServer(t);
+  t.mock.timers.enable({ apis: ['setInterval', 'setTimeout'] });
+  const slow = call(5000);
+  for (const byte of [0, 0, 0, 0, 1]) {
+    await roundTrip();
+    responses[0]!.write(Buffer.of(byte));
+    t.mock.timers.tick(4000);
+  }
+  responses[0]!.end(Buffer.of(7));
+  assert.deepEqual(await slow, Buffer.of(7));
+  const silent = call(5000);
+  t.mock.timers.tick(5000);
+  await assert.rejects(silent, { code: Code.DeadlineExceeded });
+});
+
+test('a response above the size limit is abandoned before it arrives', async (t) => {
+  const { responses, call, roundTrip } = await connectToManualServer(t);
+  const large = call(60_000, 100);
+  await roundTrip();
+  responses[0]!.write(Buffer.of(0, 0, 0, 0, 101));
+  await Promise.all([assert.rejects(large, { code: Code.ResourceExhausted }), once(responses[0]!, 'close')]);
 });

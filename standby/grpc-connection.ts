@@ -4,6 +4,7 @@ import {
   type ClientHttp2Session,
   type ClientHttp2Stream,
   connect,
+  constants,
   type IncomingHttpHeaders,
   type OutgoingHttpHeaders,
   type SecureClientSessionOptions,
@@ -27,6 +28,9 @@ const CONNECT_TIMEOUT_MS = 5_000;
  */
 const PING_INTERVAL_MS = 10_000;
 
+/** An idle timeout samples the socket, and fires late by at most one sample. */
+const SAMPLES_PER_TIMEOUT = 50;
+
 /** The service and method, such as `etcdserverpb.KV/Range`, with the types of its request and its replies. */
 export type Method = { readonly path: string; readonly request: string; readonly reply: string };
 
@@ -41,6 +45,13 @@ export function etcdMethod(path: string, type: string): Method {
 
 type Headers = Readonly<Record<string, string>>;
 
+type ConnectionOptions = {
+  /** Whether to close the connection when the server stalls. Pass false to measure a stall. */
+  readonly detectsSilence?: boolean;
+  /** What a call's timeout limits: its whole duration, or the time in which the connection receives nothing. */
+  readonly timeouts?: 'Total' | 'Idle';
+};
+
 export type Stream<Request, Reply> = {
   send(request: Request): void;
   /** Half-closes the stream. Some servers respond only then. */
@@ -54,16 +65,15 @@ export class GrpcConnection {
   readonly #url: string;
   readonly #session: ClientHttp2Session;
   readonly #pings: NodeJS.Timeout | undefined;
+  readonly #timeouts: 'Total' | 'Idle';
   #openStreams = 0;
+  #isPinging = false;
 
-  /**
-   * @param detectsSilence whether to close the connection when the server stalls. Pass false to measure a stall.
-   * @throws GrpcError `Unavailable`
-   */
+  /** @throws GrpcError `Unavailable` */
   static async open(
     url: string,
     tls: SecureClientSessionOptions,
-    { detectsSilence = true } = {},
+    { detectsSilence = true, timeouts = 'Total' }: ConnectionOptions = {},
   ): Promise<GrpcConnection> {
     const session = connect(url, { ...outgoingTlsOptions(tls), settings: { initialWindowSize: WINDOW_BYTES } });
     try {
@@ -74,10 +84,15 @@ export class GrpcConnection {
       const why = cause.name === 'AbortError' ? 'no response' : cause.message;
       throw new GrpcError(Code.Unavailable, `cannot connect to ${url}: ${why}`);
     }
-    return new GrpcConnection(url, session, detectsSilence);
+    return new GrpcConnection(url, session, { detectsSilence, timeouts });
   }
 
-  private constructor(url: string, session: ClientHttp2Session, detectsSilence: boolean) {
+  private constructor(
+    url: string,
+    session: ClientHttp2Session,
+    { detectsSilence, timeouts }: Required<ConnectionOptions>,
+  ) {
+    this.#timeouts = timeouts;
     this.#url = url;
     this.#session = session;
     session.setLocalWindowSize(WINDOW_BYTES);
@@ -90,34 +105,42 @@ export class GrpcConnection {
     return !this.#session.closed && !this.#session.destroyed;
   }
 
-  /** @throws GrpcError */
+  /** @throws GrpcError, with `ResourceExhausted` as soon as the response announces more than `maxBytes` */
   async call<Request extends object, Reply extends object>(
     method: Method,
     request: Request,
     headers: Headers,
     timeoutMs: number,
+    maxBytes?: number,
   ): Promise<Reply> {
-    return codecOf<Reply>(method.reply).decode(await this.callUndecoded(method, request, headers, timeoutMs));
+    return codecOf<Reply>(method.reply).decode(await this.callUndecoded(method, request, headers, timeoutMs, maxBytes));
   }
 
   /** Like `call`, but returns the response undecoded. It uses event listeners, which are cheaper than `stream()`. */
-  callUndecoded(method: Method, request: object, headers: Headers, timeoutMs: number): Promise<Buffer> {
+  callUndecoded(
+    method: Method,
+    request: object,
+    headers: Headers,
+    timeoutMs: number,
+    maxBytes?: number,
+  ): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       const frame = frameOf(method.request, request);
       const stream = this.#post(method, headers);
       const status = statusOf(stream);
-      const messages = messageReader();
+      const messages = messageReader(maxBytes);
       let reply: Buffer | null = null;
       let broken: Error | null = null;
       const fail = (error: Error): void => {
+        broken = error;
         reject(error);
-        stream.close();
+        stream.close(constants.NGHTTP2_CANCEL);
       };
-      const timer = setTimeout(() => {
+      const timer = this.#startTimer(() => {
         fail(new GrpcError(Code.DeadlineExceeded, `${this.#url}: no response within ${timeoutMs} ms`));
       }, timeoutMs);
       stream.on('data', (chunk: Buffer) => {
-        if (reply !== null || status() !== null) return;
+        if (reply !== null || broken !== null || status() !== null) return;
         try {
           messages.push(chunk);
           reply = messages.next();
@@ -157,9 +180,11 @@ export class GrpcConnection {
    * @throws GrpcError `Unavailable`
    */
   async get(path: string, timeoutMs: number): Promise<string | null> {
-    const signal = AbortSignal.timeout(timeoutMs);
     const stream = this.#request({ ':method': 'GET', ':path': path });
     stream.on('error', () => undefined);
+    const timeout = new AbortController();
+    const { signal } = timeout;
+    const timer = this.#startTimer(() => timeout.abort(), timeoutMs);
     try {
       const [headers] = (await once(stream, 'response', { signal })) as [IncomingHttpHeaders];
       const status = Number(headers[':status']);
@@ -170,6 +195,7 @@ export class GrpcConnection {
       if (this.isOpen && (error as NodeJS.ErrnoException).code === 'ERR_HTTP2_STREAM_ERROR') return null;
       throw new GrpcError(Code.Unavailable, `GET ${this.#url}${path} failed: ${(error as Error).message}`);
     } finally {
+      clearTimeout(timer);
       stream.close();
     }
   }
@@ -197,11 +223,33 @@ export class GrpcConnection {
     this.#session.destroy();
   }
 
+  /**
+   * An idle timeout observes the socket instead of the stream: on a narrow link, a small response or the
+   * acknowledgment of a ping waits behind the data of other streams.
+   */
+  #startTimer(onTimeout: () => void, timeoutMs: number): NodeJS.Timeout {
+    if (this.#timeouts === 'Total') return setTimeout(onTimeout, timeoutMs);
+    let seenBytes = this.#session.socket.bytesRead;
+    let idleSamples = 0;
+    const timer = setInterval(() => {
+      const bytes = this.#session.destroyed ? seenBytes : this.#session.socket.bytesRead;
+      idleSamples = bytes === seenBytes ? idleSamples + 1 : 0;
+      seenBytes = bytes;
+      if (idleSamples < SAMPLES_PER_TIMEOUT) return;
+      clearInterval(timer);
+      onTimeout();
+    }, timeoutMs / SAMPLES_PER_TIMEOUT);
+    return timer;
+  }
+
   #ping(): void {
     if (!this.isOpen) return clearInterval(this.#pings);
-    if (this.#openStreams === 0) return;
-    const silence = setTimeout(() => this.close(), PING_INTERVAL_MS).unref();
+    // Node cancels a ping if too many are unacknowledged.
+    if (this.#openStreams === 0 || this.#isPinging) return;
+    this.#isPinging = true;
+    const silence = this.#startTimer(() => this.close(), PING_INTERVAL_MS).unref();
     this.#session.ping((error) => {
+      this.#isPinging = false;
       clearTimeout(silence);
       if (error !== null) this.close();
     });
@@ -222,8 +270,8 @@ function frameOf(type: string, message: object): Buffer {
   return writer.finishFrame();
 }
 
-function messageReader(): MessageReader {
-  return new MessageReader(MAX_MESSAGE_BYTES, 'identity');
+function messageReader(maxBytes = MAX_MESSAGE_BYTES): MessageReader {
+  return new MessageReader(maxBytes, 'identity');
 }
 
 /** Returns a function that yields the error that the server has reported so far, or null. */

@@ -66,7 +66,11 @@ const ZERO = Buffer.from([0]);
 const DELETE = 1;
 const CORRUPT = 2;
 const [ACTIVATE, DEACTIVATE] = [1, 2];
+/** How long the source may send nothing while a call waits. */
 const TIMEOUT_MS = 5_000;
+/** etcd limits a page only by its number of keys. A larger page is abandoned, and requested again with fewer keys. */
+const MAX_PAGE_BYTES = 16 << 20;
+const PAGE_SHRINK_FACTOR = 8;
 
 const method = (service: string, name: string): Method => etcdMethod(`${service}/${name}`, name);
 const RANGE = method('KV', 'Range');
@@ -84,7 +88,9 @@ export function grpcSource(given: GrpcSourceOptions): Source {
   let preferred = 0;
   const connectTo = async (endpoint: string): Promise<SourceConnection> => {
     const { tls } = await options.credentials();
-    const grpc = await GrpcConnection.open(endpoint, tls).catch((error: unknown) => Promise.reject(translated(error)));
+    const grpc = await GrpcConnection.open(endpoint, tls, { timeouts: 'Idle' }).catch((error: unknown) =>
+      Promise.reject(translated(error)),
+    );
     const connection = new MemberConnection(endpoint, grpc, options);
     try {
       await connection.position();
@@ -203,10 +209,15 @@ class MemberConnection implements SourceConnection {
       limit: BigInt(limit),
       keys_only: keysOnly,
     };
-    const { kvs, more } = await this.#call<RangeReply>(RANGE, request).catch((error: Error) => {
-      throw classifyRefusal(error.cause) === 'Compacted' ? new SourceCompacted(revision) : error;
-    });
-    return { items: kvs.map(itemOf), hasMore: more };
+    try {
+      const { kvs, more } = await this.#call<RangeReply>(RANGE, request, limit > 1 ? MAX_PAGE_BYTES : undefined);
+      return { items: kvs.map(itemOf), hasMore: more };
+    } catch (error) {
+      const { cause } = error as Error;
+      if (limit > 1 && cause instanceof GrpcError && cause.code === Code.ResourceExhausted)
+        return this.range({ from, to, revision, limit: Math.ceil(limit / PAGE_SHRINK_FACTOR), keysOnly });
+      throw classifyRefusal(cause) === 'Compacted' ? new SourceCompacted(revision) : error;
+    }
   }
 
   async leases(): Promise<readonly LeaseId[]> {
@@ -270,12 +281,12 @@ class MemberConnection implements SourceConnection {
   }
 
   /** Makes an idempotent call. If the source rejects the token, it logs in again and retries once. */
-  async #call<Reply extends object>(called: Method, request: object): Promise<Reply> {
+  async #call<Reply extends object>(called: Method, request: object, maxBytes?: number): Promise<Reply> {
     for (let attempt = 1; ; attempt += 1) {
       const login = this.#loggedIn();
       const headers = await login;
       try {
-        return await this.#grpc.call<object, Reply>(called, request, headers, TIMEOUT_MS);
+        return await this.#grpc.call<object, Reply>(called, request, headers, TIMEOUT_MS, maxBytes);
       } catch (error) {
         if (this.#options.user === null || !needsLogin(error)) throw translated(error);
         if (attempt === 2) throw new SourceUnavailable(`the source rejected a new token: ${error.message}`);
@@ -333,7 +344,7 @@ function translated(error: unknown): unknown {
   const { code, message } = error;
   const cause = classifyRefusal(error);
   if (cause === 'IncompleteCopy') return new SourceIncomplete();
-  if (TRANSIENT.has(code)) return new SourceUnavailable(message);
+  if (TRANSIENT.has(code)) return new SourceUnavailable(message, { cause: error });
   if (cause === 'NoAuthStatusMethod') {
     return new FollowError(
       'the source is an etcd older than 3.5, which cannot be followed: restore a snapshot of it instead',

@@ -5,13 +5,13 @@ import type { KeyValue } from '../node/store/types.ts';
 import type { Standby } from './cluster.ts';
 import type { SourceConnection } from './source.ts';
 
-/** The same key on the standby and on the source. The standby's item omits the value. */
+/** The same key on the standby and on the source. */
 export type KeyPair = { readonly key: Buffer; readonly standby: StandbyKey | null; readonly source: KeyValue | null };
 
 export type KeyPairOptions = {
   readonly standbyRevision: number;
   readonly sourceRevision: number;
-  readonly withSourceValues: boolean;
+  readonly withValues: boolean;
 };
 
 const ZERO = Buffer.from([0]);
@@ -25,16 +25,19 @@ const MAX_PAGE_KEYS = 5_000;
  * the source. Open-ended ranges would take quadratic time, because etcd scans all keys in a range regardless of the
  * limit. etcd also blocks writes during that scan.
  *
+ * The standby limits its pages by size. Reading its values too therefore limits the source's response for that range,
+ * even where large values follow small ones.
+ *
  * @throws SourceCompacted
  */
 export async function* keyPairs(
   standby: Pick<Standby, 'pages'>,
   source: Pick<SourceConnection, 'range'>,
-  { standbyRevision, sourceRevision: revision, withSourceValues }: KeyPairOptions,
+  { standbyRevision, sourceRevision: revision, withValues }: KeyPairOptions,
 ): AsyncGenerator<readonly KeyPair[], void, undefined> {
   let from: Buffer = ZERO;
   let limit = FIRST_PAGE_KEYS;
-  for await (const page of standby.pages({ keysOnly: true, revision: standbyRevision })) {
+  for await (const page of standby.pages({ keysOnly: !withValues, revision: standbyRevision })) {
     if (page.more && page.items.length === 0) continue;
     const to = page.more ? keyAfter(page.items.at(-1)!.keyBytes) : null;
     const unmatched = new Map(page.items.map((item) => [Buffer.from(item.keyBytes).toString('latin1'), item]));
@@ -45,7 +48,7 @@ export async function* keyPairs(
       return { key: item.key, standby: match, source: item };
     };
     for (;;) {
-      const { items, hasMore } = await source.range({ from, to, revision, limit, keysOnly: !withSourceValues });
+      const { items, hasMore } = await source.range({ from, to, revision, limit, keysOnly: !withValues });
       yield items.map(pairOf);
       if (!hasMore) break;
       from = keyAfter(items.at(-1)!.key);

@@ -35,7 +35,7 @@ export type SourceConnection = {
   authStatus(): Promise<AuthStatus>;
   /** Ends when the signal is aborted. @throws SourceCompacted */
   watch(fromRevision: number, signal: AbortSignal): AsyncIterable<SourceBatch>;
-  /** @throws SourceCompacted */
+  /** Returns fewer keys than the limit if they are large. @throws SourceCompacted */
   range(request: RangeRequest): Promise<{ readonly items: readonly KeyValue[]; readonly hasMore: boolean }>;
   leases(): Promise<readonly LeaseId[]>;
   /** The granted TTL, or null if the lease has ended. */

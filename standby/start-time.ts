@@ -6,7 +6,7 @@ import { get as httpsGet, type RequestOptions } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { outgoingTlsOptions } from '../client/tls-options.ts';
 
-const TIMEOUT_MS = 5_000;
+const IDLE_TIMEOUT_MS = 5_000;
 
 /**
  * Returns null on any failure, because replication must not depend on the metrics endpoint. It uses HTTP/1.1, because
@@ -14,7 +14,7 @@ const TIMEOUT_MS = 5_000;
  */
 export async function startTimeAt(endpoint: string, tls: SecureClientSessionOptions): Promise<string | null> {
   const url = new URL('/metrics', endpoint);
-  const options = { agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
+  const options = { agent: false, timeout: IDLE_TIMEOUT_MS };
   try {
     const request =
       url.protocol === 'https:'
@@ -22,6 +22,7 @@ export async function startTimeAt(endpoint: string, tls: SecureClientSessionOpti
         : httpGet(url, options);
     // After the response has begun, its stream reports the errors.
     request.on('error', () => undefined);
+    request.on('timeout', () => request.destroy(new Error('no response')));
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     return /^process_start_time_seconds (\S+)$/m.exec(await text(response))?.[1] ?? null;
   } catch {

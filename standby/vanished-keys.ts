@@ -20,7 +20,7 @@ export async function* vanishedKeys(
   sourceRevision: number,
   onPair: (pair: KeyPair) => void = () => {},
 ): AsyncGenerator<readonly Buffer[], void, undefined> {
-  for await (const pairs of keyPairs(standby, source, { standbyRevision, sourceRevision, withSourceValues: false })) {
+  for await (const pairs of keyPairs(standby, source, { standbyRevision, sourceRevision, withValues: false })) {
     const vanished: Buffer[] = [];
     for (const pair of pairs) {
       const { key, standby: own, source: theirs } = pair;

@@ -13,7 +13,7 @@ import type { Session } from './session.ts';
 
 /** How many of the most recently written keys are read from the standby. */
 const RECENT_KEYS = 64;
-const RECENT_TIMEOUT_MS = 10_000;
+const RECENT_IDLE_MS = 10_000;
 
 /**
  * Compares all keys, unless the source is known to continue the standby's history. In that case it compares only the
@@ -45,17 +45,27 @@ export async function verifyHistory(session: Session, verdict: Continuity): Prom
  */
 async function recentPuts(session: Session): Promise<readonly KeyValue[]> {
   const { connection, revision, context } = session;
-  const first = revision - context.tuning.recentRevisions;
+  const { clock, tuning } = context;
+  const first = revision - tuning.recentRevisions;
   if (first <= 1) return [];
   const puts = new Map<string, KeyValue>();
   const done = new AbortController();
   // Time out, because the standby's revision may have no events, and the watch would then wait for the next write.
-  void context.clock.sleep(RECENT_TIMEOUT_MS, done.signal).then(() => done.abort());
+  let activeMs = clock.nowMs();
+  const abortWhenIdle = async (): Promise<void> => {
+    for (let seenMs = -1; seenMs !== activeMs && !done.signal.aborted; ) {
+      seenMs = activeMs;
+      await clock.sleep(Math.max(0, seenMs + RECENT_IDLE_MS - clock.nowMs()), done.signal);
+    }
+    done.abort();
+  };
+  void abortWhenIdle();
   try {
     for await (const { events, isContinued } of connection.watch(
       first,
       AbortSignal.any([session.signal, done.signal]),
     )) {
+      activeMs = clock.nowMs();
       for (const { kind, item } of events) {
         if (item.modRevision > revision) return [...puts.values()];
         const keyText = item.key.toString('latin1');
