@@ -1,7 +1,10 @@
 /**
  * A follower's reads that wait for a read index from the leader. All reads of one Raft loop iteration share one
- * request. A request expires after an election timeout, because it or its response may be lost.
+ * request.
  */
+
+/** A response is valid however late it arrives. Requests expire only to free the memory of those that were lost. */
+const KEPT_ELECTION_TIMEOUTS = 10;
 
 type Request = { readonly readId: number; readonly requestIds: readonly number[]; ticks: number };
 
@@ -32,11 +35,11 @@ export class ForwardedReads {
   }
 
   /** Removes and returns the reads that have timed out. */
-  expire(timeoutTicks: number): readonly number[] {
+  expire(electionTicks: number): readonly number[] {
     const expired: number[] = [];
     for (const request of this.#sent.values()) {
       request.ticks++;
-      if (request.ticks < timeoutTicks) continue;
+      if (request.ticks < KEPT_ELECTION_TIMEOUTS * electionTicks) continue;
       this.#sent.delete(request.readId);
       expired.push(...request.requestIds);
     }

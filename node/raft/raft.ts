@@ -29,7 +29,7 @@ import { assert } from './invariant.ts';
 import { commitIfQuorum, handleAppendResponse, handleHeartbeatResponse, tickLeader } from './leader.ts';
 import { startTransfer } from './leadership-transfer.ts';
 import { hasCommittedInTerm, leaveJointIfDue, propose, proposeConfiguration } from './proposals.ts';
-import { addRead, forwardReads, handleReadIndexResponse, startReadRound } from './reads.ts';
+import { addRead, forwardReads, handleReadIndexRequest, handleReadIndexResponse, startReadRound } from './reads.ts';
 import { awaitCommit, replicate, resendAfterReconnect, sendCommitNotices } from './replication.ts';
 import { adoptTerm, followLeader, loseLeader } from './transitions.ts';
 import type {
@@ -118,6 +118,11 @@ export class Raft implements RaftCore {
 
   readIndex(requestId: number): void {
     addRead(this.#core, requestId);
+  }
+
+  limitReadRounds(count: number): void {
+    const { state } = this.#core;
+    if (state.role === 'Leader') state.reads.maxInFlight = count;
   }
 
   transferLeadership(to: MemberId): boolean {
@@ -306,7 +311,7 @@ function stepSameTerm(core: Core, message: Message): void {
       if (state.role === 'Leader') handleHeartbeatResponse(core, state, message);
       break;
     case 'ReadIndexRequest':
-      if (state.role === 'Leader') state.reads.add({ from: message.from, requestId: message.requestId });
+      if (state.role === 'Leader') handleReadIndexRequest(core, state, message);
       break;
     case 'ReadIndexResponse':
       handleReadIndexResponse(core, message);

@@ -22,15 +22,17 @@ export type ReadRound = {
 
 export class ReadRounds {
   #waiting: Read[] = [];
-  #round: ReadRound | null = null;
+  /** Oldest first. */
+  readonly #rounds: ReadRound[] = [];
+  maxInFlight = 1;
 
-  get inFlight(): ReadRound | null {
-    return this.#round;
+  get oldest(): ReadRound | undefined {
+    return this.#rounds[0];
   }
 
-  /** Whether reads are waiting and no round is in progress. */
+  /** Whether reads are waiting and another round may start. */
   get isRoundDue(): boolean {
-    return this.#round === null && this.#waiting.length > 0;
+    return this.#waiting.length > 0 && this.#rounds.length < this.maxInFlight;
   }
 
   add(read: Read): void {
@@ -38,16 +40,16 @@ export class ReadRounds {
   }
 
   start(counter: number, index: number): void {
-    this.#round = { counter, index, reads: this.#waiting };
+    this.#rounds.push({ counter, index, reads: this.#waiting });
     this.#waiting = [];
   }
 
-  finish(): void {
-    this.#round = null;
+  finishOldest(): void {
+    this.#rounds.shift();
   }
 
   /** All reads that are not yet confirmed. */
   unanswered(): readonly Read[] {
-    return this.#round === null ? this.#waiting : [...this.#round.reads, ...this.#waiting];
+    return [...this.#rounds.flatMap(({ reads }) => reads), ...this.#waiting];
   }
 }

@@ -143,13 +143,13 @@ test('a read that is not forwarded yet is also dropped with the leader', () => {
   assert.deepEqual(cluster.droppedReads, [{ member: 2, requestId: 1 }]);
 });
 
-test('a forwarded read whose request is lost is dropped after an election timeout', () => {
+test('a forwarded read whose request is lost is dropped after ten election timeouts', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.isLost = (message) => message.kind === 'ReadIndexRequest';
   cluster.member(2).raft.readIndex(1);
   cluster.settle();
-  cluster.tick(9);
+  cluster.tick(99);
   assert.deepEqual(cluster.droppedReads, []);
   cluster.tick(1);
   assert.deepEqual(cluster.droppedReads, [{ member: 2, requestId: 1 }]);
@@ -170,4 +170,95 @@ test('a read does not expose a removal before the remaining members can continue
   cluster.heal();
   cluster.tick();
   assert.deepEqual(cluster.confirmedReads, [{ member: 4, requestId: 1, index: 3 }]);
+});
+
+/** Starts a read on a follower, and returns its request without delivering it. */
+function requestOf(cluster: Cluster, id: number, requestId = 1): Message {
+  cluster.member(id).raft.readIndex(requestId);
+  return cluster.outputOf(id).find(({ kind }) => kind === 'ReadIndexRequest')!;
+}
+
+const isAnsweredAtOnce = (cluster: Cluster, request: Message): boolean =>
+  cluster.responsesTo(request).some(({ kind }) => kind === 'ReadIndexResponse');
+
+test('a request needs no round exactly if its sender and the leader are a quorum of both halves', () => {
+  const cases: [voters: number[], leaving: number[] | null, learners: number[], isQuorum: boolean][] = [
+    [[1, 2], null, [], true],
+    [[1, 2, 3], null, [4, 5], true],
+    [[1, 2, 3], [1, 2, 4], [], true],
+    [[1, 2, 3, 4], null, [], false],
+    [[1, 3, 4], null, [2], false],
+    [[1, 3, 4], null, [], false],
+    [[1, 2, 3], [1, 4, 5], [], false],
+    [[1, 4, 5], [1, 2, 3], [], false],
+    [[2, 3, 4], [1, 2, 3], [], false],
+  ];
+  for (const [voters, leaving, learners, isQuorum] of cases) {
+    const cluster = new Cluster({ voters: [1, 2, 3, 4, 5] });
+    cluster.elect(1).raft.applyConfiguration(2, { voters, leaving, learners });
+    assert.equal(isAnsweredAtOnce(cluster, requestOf(cluster, 2)), isQuorum, JSON.stringify({ voters, leaving }));
+  }
+});
+
+test('a request waits until the leader has committed in its term', () => {
+  const cluster = new Cluster(THREE);
+  cluster.isLost = ({ kind }) => kind === 'AppendResponse';
+  cluster.elect(1);
+  assert.equal(isAnsweredAtOnce(cluster, requestOf(cluster, 2)), false);
+  cluster.heal();
+  cluster.tick(2);
+  assert.deepEqual(responded(cluster), [[1, 2]]);
+});
+
+test('a request waits while the leader withholds a configuration', () => {
+  const cluster = new Cluster({ voters: [1, 2] });
+  cluster.elect(1);
+  const request = requestOf(cluster, 2);
+  cluster.isLost = (message) => 'commit' in message && message.commit >= 3;
+  cluster.changeTo(1, { voters: [2], learners: [] });
+  cluster.settle();
+  assert.equal(cluster.member(1).raft.status().commit, 3);
+  assert.equal(isAnsweredAtOnce(cluster, request), false);
+});
+
+test('a request of an earlier term is ignored after leadership has moved away and back', () => {
+  const cluster = new Cluster(THREE);
+  cluster.elect(1);
+  const request = requestOf(cluster, 2);
+  for (const to of [3, 1]) {
+    cluster.leader()!.raft.transferLeadership(to);
+    cluster.settle();
+    assert.equal(cluster.leader()!.id, to);
+    assert.equal(isAnsweredAtOnce(cluster, request), false);
+  }
+});
+
+test('a late or duplicated request confirms its own reads once, and no others', () => {
+  const cluster = new Cluster(THREE);
+  cluster.elect(1);
+  const request = requestOf(cluster, 2, 1);
+  cluster.tick(30);
+  requestOf(cluster, 2, 2);
+  cluster.member(1).raft.readIndex(3);
+  cluster.isLost = isHeartbeat;
+  cluster.network = [request, request];
+  cluster.settle();
+  assert.deepEqual(responded(cluster), [[1, 2]]);
+});
+
+test('rounds overlap up to the limit, and a response confirms no later round', () => {
+  const cluster = new Cluster(THREE);
+  const { raft } = cluster.elect(1);
+  raft.limitReadRounds(3);
+  const heartbeats = [1, 2, 3, 4].map((requestId) => {
+    raft.readIndex(requestId);
+    return cluster.outputOf(1).find(isHeartbeat);
+  });
+  assert.equal(heartbeats[3], undefined);
+  cluster.responsesTo(responseOf(heartbeats[1]!));
+  cluster.isolate(1);
+  cluster.tick(25);
+  const idsOf = (reads: readonly { requestId: number }[]) => reads.map(({ requestId }) => requestId);
+  assert.deepEqual(idsOf(cluster.confirmedReads), [1, 2]);
+  assert.deepEqual(idsOf(cluster.droppedReads), [3, 4]);
 });

@@ -332,10 +332,12 @@ export interface RaftCore {
    */
   applyConfiguration(index: number, configuration: Configuration): void;
   /**
-   * Requests a read index. The result of the next confirmation round appears in `Output.reads` or
-   * `Output.droppedReads`.
+   * Requests a read index. The result appears in `Output.reads` or `Output.droppedReads`. A follower's request can be
+   * lost, so the driver repeats it with the same ID, and uses the first result.
    */
   readIndex(requestId: number): void;
+  /** On the leader: sets how many confirmation rounds may overlap. Each leadership starts with one. */
+  limitReadRounds(count: number): void;
   /**
    * On the leader: transfers leadership to `to`. Emits `TransferAborted` if the transfer does not succeed within an
    * election timeout. Returns false if it cannot start.

@@ -24,6 +24,7 @@ import { assemble, type ComponentDependencies, type ComponentEvents, type Compon
 import { diskStallMs, stateStallTicks } from './core-options.ts';
 import { deliveredIndexAfter } from './output-order.ts';
 import { Ticker } from './ticker.ts';
+import { batchesFor } from './writes/batches-in-flight.ts';
 import { CommitNotifier } from './writes/commit-notifier.ts';
 
 export type RaftLoopEvents = {
@@ -234,6 +235,8 @@ export class RaftLoop implements ComponentEvents {
     if (!leader.isKnown) this.#events.changed();
     writes.expire(nowMs);
     reads.expire(nowMs);
+    // As with batches, only a long round trip justifies more messages. Reads need no spare round to overlap a disk write.
+    if (leader.isSelf) this.components.raft.limitReadRounds(batchesFor(peers.states()) - 1);
     calls.expire(nowMs);
     this.components.backpressure.tick(nowMs, {
       isVoter: state.membership !== null && isVoter(state.membership, this.#deps.id),

@@ -148,6 +148,7 @@ export class RandomRun {
   #read(member: TestMember): void {
     const requestId = this.#nextRequest++;
     this.#reads.set(requestId, this.cluster.checker.highestCommit);
+    member.raft.limitReadRounds(1 + (requestId % 4));
     member.raft.readIndex(requestId);
   }
 

@@ -40,20 +40,30 @@ test('a read does not join a round that was already requested', async () => {
   assert.notEqual(reads.startRound(0), 0);
 });
 
-test('a dropped or unanswered round is retried under a new ID', async () => {
+test('a dropped round is retried under a new ID', async () => {
   const reads = new PendingReads(RETRY_AFTER_MS);
   const read = outcomeOf(reads.wait(10_000, true));
   const first = reads.startRound(0);
   reads.dropped(first);
   const second = reads.startRound(0);
-  assert.notEqual(second, first);
-  reads.expire(RETRY_AFTER_MS, noLeader, notApplied);
-  assert.equal(reads.hasArrived, false);
-  reads.expire(RETRY_AFTER_MS + 1, noLeader, notApplied);
-  const third = reads.startRound(RETRY_AFTER_MS + 1);
+  reads.confirmed(first, 1, 1);
+  assert.equal(reads.count, 1);
   reads.confirmed(second, 1, 1);
-  assert.equal(await isWaiting(read), true);
-  reads.confirmed(third, 1, 1);
+  assert.equal(await read, 'ready');
+});
+
+test('an unanswered round is requested again, and a late confirmation completes only its own reads', async () => {
+  const reads = new PendingReads(RETRY_AFTER_MS);
+  const read = outcomeOf(reads.wait(10_000, true));
+  const id = reads.startRound(0);
+  void reads.wait(10_000, true);
+  assert.deepEqual(reads.retryOverdue(RETRY_AFTER_MS), []);
+  reads.expire(RETRY_AFTER_MS + 1, noLeader, notApplied);
+  assert.deepEqual(reads.retryOverdue(RETRY_AFTER_MS + 1), [id]);
+  assert.deepEqual(reads.retryOverdue(RETRY_AFTER_MS + 2), []);
+  reads.startRound(RETRY_AFTER_MS + 2);
+  reads.confirmed(id, 1, 1);
+  assert.equal(reads.count, 1);
   assert.equal(await read, 'ready');
 });
 

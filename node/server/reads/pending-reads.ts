@@ -75,6 +75,16 @@ export class PendingReads {
     return id;
   }
 
+  /**
+   * Returns the IDs of the rounds to request again. A round keeps its ID and its reads, so a late response to any of
+   * its requests completes it.
+   */
+  retryOverdue(nowMs: number): number[] {
+    const overdue = [...this.#asked].filter(([, { askedMs }]) => nowMs - askedMs > this.#retryAfterMs);
+    for (const [id, { waiters }] of overdue) this.#asked.set(id, { waiters, askedMs: nowMs });
+    return overdue.map(([id]) => id);
+  }
+
   confirmed(requestId: number, index: number, appliedIndex: number): void {
     const round = this.#asked.get(requestId);
     if (round === undefined) return;
@@ -106,7 +116,6 @@ export class PendingReads {
    * @param notApplied a function that creates the error for reads whose read index is known but was not applied in time
    */
   expire(nowMs: number, error: () => RequestError, notApplied: () => RequestError): void {
-    for (const [id, round] of this.#asked) if (nowMs - round.askedMs > this.#retryAfterMs) this.dropped(id);
     this.#arrived = this.#arrived.filter((waiter) => isInTime(waiter, nowMs, error));
     for (const [id, round] of this.#asked) {
       const waiters = round.waiters.filter((waiter) => isInTime(waiter, nowMs, error));

@@ -91,12 +91,13 @@ export class ReadPath {
   }
 
   expire(nowMs: number): void {
-    const { leader, isStateStalled } = this.#deps;
+    const { raft, leader, isStateStalled } = this.#deps;
     this.#pending.expire(
       nowMs,
       () => leader.noLeader(),
       () => notApplied(isStateStalled()),
     );
+    for (const requestId of this.#pending.retryOverdue(nowMs)) raft.readIndex(requestId);
   }
 
   /** Rejects all pending and future reads. */
