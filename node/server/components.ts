@@ -195,7 +195,7 @@ function consensusParts(
       for (const peer of peers.states()) calls.ask(peer.id, 'reportLag', null, deadlineMs).catch(() => {});
     },
   });
-  const calls: Calls = new Calls(random, (to, frame) => network.send(to, frame), {
+  const calls: Calls = new Calls(random, (to, frame, isUrgent) => network.send(to, frame, isUrgent), {
     ...callHandlers,
     hash: (request) => loop.hashes().own(request),
     compactionChecksum: ({ revision }) => loop.hashes().ownChecksum(revision),

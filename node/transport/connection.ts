@@ -41,6 +41,12 @@ const SILENT_TICKS = 5;
 const LINGER_MS = 500;
 /** Bytes passed to the socket at a time. A larger frame is passed whole. */
 const PORTION_BYTES = 256 * 1024;
+/** A write of this size occupies a link of 10 Mbit/s for 50 ms. */
+const BULK_BYTES = 64 * 1024;
+/** A ping this slow suggests that smaller writes have accumulated in the kernel's buffer. */
+const CONGESTED_ROUND_TRIP_MS = 250;
+/** The next pong may respond to a ping from before the congestion, so only the one after it shows the end. */
+const PONGS_AFTER_CONGESTION = 2;
 /** The weight of a new sample in the smoothed round-trip time (as in TCP, RFC 6298). */
 const ROUND_TRIP_GAIN = 1 / 8;
 /** The number of recent samples used for the minimum round-trip time. */
@@ -64,6 +70,7 @@ export class Connection {
   #silentTicks = 0;
   #isPinging = false;
   #pingSentAtMs: number | null = null;
+  #pongsUntilClear = 0;
   #roundTripMs: number | null = null;
   #clockSkewMs: number | null = null;
   readonly #recentRoundTripsMs: number[] = [];
@@ -116,6 +123,11 @@ export class Connection {
   /** Whether enough data is queued to delay a new frame. */
   get isBacklogged(): boolean {
     return this.queuedBytes > PORTION_BYTES;
+  }
+
+  /** Whether a new frame may have to wait behind bulk data, in this process or beyond it. */
+  get isCongested(): boolean {
+    return this.#pongsUntilClear > 0 || this.queuedBytes >= BULK_BYTES;
   }
 
   /** @param format the newest Raft message format that the peer can read */
@@ -229,9 +241,16 @@ export class Connection {
   };
 
   #ping(): void {
-    if (this.#pingSentAtMs !== null) return;
+    if (this.#pingSentAtMs !== null) {
+      this.#noteRoundTrip(this.#clock.nowMs() - this.#pingSentAtMs);
+      return;
+    }
     this.#pingSentAtMs = this.#clock.nowMs();
     this.#writePing(this.#pingSentAtMs);
+  }
+
+  #noteRoundTrip(atLeastMs: number): void {
+    if (atLeastMs >= CONGESTED_ROUND_TRIP_MS) this.#pongsUntilClear = PONGS_AFTER_CONGESTION;
   }
 
   #writePing(atMs: number): void {
@@ -259,6 +278,8 @@ export class Connection {
     if (sentAtMs !== this.#pingSentAtMs) throw new ProtocolError('received a response to a ping that was not sent');
     this.#pingSentAtMs = null;
     const sampleMs = this.#clock.nowMs() - sentAtMs;
+    if (this.#pongsUntilClear > 0) this.#pongsUntilClear -= 1;
+    this.#noteRoundTrip(sampleMs);
     if (reader.remainingBytes > 0) {
       // The peer read its clock at some point of the round trip. Count only the difference that no delay can explain.
       const aheadMs = reader.float() - this.#clock.wallMs();
@@ -272,6 +293,7 @@ export class Connection {
 
   /** Writes all urgent frames, and as many others as the socket accepts without backpressure. */
   #flush(): void {
+    if (this.queuedBytes >= BULK_BYTES) this.#pongsUntilClear = PONGS_AFTER_CONGESTION;
     if (this.urgentWriter.pendingBytes > 0) this.#write(this.urgentWriter.take(), this.#releaseUrgent);
     while (this.writer.pendingBytes > 0 && this.#socket.writableLength < PORTION_BYTES) {
       this.#write(this.writer.take(PORTION_BYTES), this.#release);

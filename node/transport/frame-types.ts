@@ -17,6 +17,8 @@ export const FrameType = {
   ForwardRefused: 18,
   Call: 19,
   CallReply: 20,
+  /** A sequence number, followed by one of the five frames above. */
+  Numbered: 21,
 
   SnapshotOffer: 32,
   SnapshotAccepted: 33,

@@ -13,30 +13,36 @@ import type { Call, CallReply, ForwardedProposals, ForwardRefused, PeerFrame } f
  */
 const SPLIT_BYTES = 64 * 1024;
 
-/** Writes a frame. Returns the number of messages dropped for exceeding the writer's frame size limit. */
-export function writeFrame(writer: FrameWriter, frame: PeerFrame): number {
+/** A frame that is sent on both a stream and its express connection. */
+export type NumberedFrame = { readonly sequence: number; readonly frame: PeerFrame };
+
+/**
+ * Writes a frame. Returns the number of messages dropped for exceeding the writer's frame size limit.
+ * @param sequence makes it a `NumberedFrame`, which is never split
+ */
+export function writeFrame(writer: FrameWriter, frame: PeerFrame, sequence?: number): number {
   switch (frame.kind) {
     case 'Raft':
-      return writeMessages(writer, frame.messages);
+      return writeMessages(writer, frame.messages, sequence);
     case 'ForwardedProposals':
-      writer.begin(FrameType.ForwardedProposals);
+      begin(writer, FrameType.ForwardedProposals, sequence);
       writer.natural(frame.term);
       writer.natural(frame.proposals.length);
-      for (const { sequence, data } of frame.proposals) {
-        writer.natural(sequence);
-        writer.bytes(data);
+      for (const proposal of frame.proposals) {
+        writer.natural(proposal.sequence);
+        writer.bytes(proposal.data);
       }
       return writer.end() ? 0 : 1;
     case 'ForwardRefused':
-      writer.begin(FrameType.ForwardRefused);
+      begin(writer, FrameType.ForwardRefused, sequence);
       writer.natural(frame.term);
       writer.text(frame.reason);
       writer.natural(frame.sequences.length);
-      for (const sequence of frame.sequences) writer.natural(sequence);
+      for (const refused of frame.sequences) writer.natural(refused);
       return writer.end() ? 0 : 1;
     case 'Call': {
       const body = jsonText(frame.body);
-      writer.begin(FrameType.Call);
+      begin(writer, FrameType.Call, sequence);
       writer.natural(frame.id);
       writer.text(frame.method);
       writer.text(body);
@@ -44,7 +50,7 @@ export function writeFrame(writer: FrameWriter, frame: PeerFrame): number {
     }
     case 'CallReply': {
       const body = jsonText(frame.body);
-      writer.begin(FrameType.CallReply);
+      begin(writer, FrameType.CallReply, sequence);
       writer.natural(frame.id);
       writer.text(body);
       return writer.end() ? 0 : 1;
@@ -52,12 +58,19 @@ export function writeFrame(writer: FrameWriter, frame: PeerFrame): number {
   }
 }
 
-function writeMessages(writer: FrameWriter, messages: readonly Message[]): number {
+function begin(writer: FrameWriter, type: FrameType, sequence: number | undefined): void {
+  writer.begin(sequence === undefined ? type : FrameType.Numbered);
+  if (sequence === undefined) return;
+  writer.natural(sequence);
+  writer.natural(type);
+}
+
+function writeMessages(writer: FrameWriter, messages: readonly Message[], sequence: number | undefined): number {
   let leftOut = 0;
   let inFrame = 0;
-  writer.begin(FrameType.Raft);
+  begin(writer, FrameType.Raft, sequence);
   for (const message of messages) {
-    if (writer.bodyBytes >= SPLIT_BYTES) {
+    if (writer.bodyBytes >= SPLIT_BYTES && sequence === undefined) {
       if (!writer.end()) leftOut += inFrame;
       inFrame = 0;
       writer.begin(FrameType.Raft);
@@ -75,6 +88,16 @@ export function readFrame(body: Buffer, arrival: Arrival): PeerFrame {
   const frame = readKind(body[0], reader, arrival);
   reader.end();
   return frame;
+}
+
+/** Throws `ProtocolError`. */
+export function readNumberedFrame(body: Buffer, arrival: Arrival): NumberedFrame {
+  if (body[0] !== FrameType.Numbered) throw new ProtocolError(`a frame of type ${body[0]} has no sequence number`);
+  const reader = new BodyReader(body);
+  const sequence = reader.natural();
+  const frame = readKind(reader.natural(), reader, arrival);
+  reader.end();
+  return { sequence, frame };
 }
 
 function readKind(type: number | undefined, reader: BodyReader, arrival: Arrival): PeerFrame {

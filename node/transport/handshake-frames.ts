@@ -10,7 +10,7 @@ import { jsonText, readJson } from './json-frame.ts';
 import { ProtocolError } from './protocol-error.ts';
 import type { Expected, Hello, RefusedHandshake, SnapshotOffer } from './types.ts';
 
-export type Purpose = 'Stream' | 'Snapshot';
+export type Purpose = 'Stream' | 'Snapshot' | 'Express';
 export type Opening = { readonly purpose: Purpose; readonly hello: Hello; readonly expected: Expected };
 export type Goodbye = { readonly reason: string; readonly refusal: RefusedHandshake | null };
 
@@ -49,7 +49,7 @@ const claim = z.discriminatedUnion('kind', [
   }),
 ]);
 const opening = z.object({
-  purpose: z.enum(['Stream', 'Snapshot']),
+  purpose: z.enum(['Stream', 'Snapshot', 'Express']),
   hello,
   expected: z.object({ id, incarnation: z.string(), etcdId: z.exactOptional(z.string()), claim: claim.optional() }),
 });

@@ -23,9 +23,10 @@ import { ProtocolError } from './protocol-error.ts';
 
 /**
  * The newest message format that this build reads, as announced in the handshake. Format 2: vote messages carry the
- * commit position. Format 3: a snapshot may consist of RocksDB 10 files.
+ * commit position. Format 3: a snapshot may consist of RocksDB 10 files. Format 4: express connections.
  */
-export const MESSAGE_FORMAT = 3;
+export const MESSAGE_FORMAT = 4;
+export const EXPRESS_FORMAT = 4;
 export const SNAPSHOT_FILES_FORMAT = 3;
 const VOTE_COMMIT_FORMAT = 2;
 

@@ -89,8 +89,8 @@ class SocketNetwork implements TcpNetwork {
     if (this.#ticker !== null) this.#link();
   }
 
-  send(to: MemberId, frame: PeerFrame): void {
-    this.#links.get(to)?.send(frame);
+  send(to: MemberId, frame: PeerFrame, isUrgent = false): void {
+    this.#links.get(to)?.send(frame, isUrgent);
   }
 
   async sendSnapshot(
@@ -204,6 +204,10 @@ class SocketNetwork implements TcpNetwork {
     let link = this.#links.get(id);
     if (purpose === 'Snapshot') {
       intake.accept(connection, id, link?.traffic ?? { bytesSent: 0, bytesReceived: 0 });
+      return;
+    }
+    if (purpose === 'Express') {
+      if (!link?.acceptExpress(connection, theirs)) connection.close({ reason: 'its stream has ended', refusal: null });
       return;
     }
     if (link === undefined) {

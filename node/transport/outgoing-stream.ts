@@ -4,6 +4,8 @@ import { backoffMs } from '../runtime/backoff.ts';
 import { addressRemedy } from './address.ts';
 import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
 import { type DialAttempt, type DialHandler, dial } from './dial.ts';
+import { ExpressSender } from './express-sender.ts';
+import { EXPRESS_FORMAT } from './messages.ts';
 import type { TcpNetworkOptions } from './options.ts';
 import { ProtocolError } from './protocol-error.ts';
 import type { Claim, Hello, Peer, RefusedHandshake } from './types.ts';
@@ -20,7 +22,12 @@ export type OutgoingHandler = {
 type State =
   | { readonly kind: 'Waiting'; readonly timer: { cancel(): void } }
   | { readonly kind: 'Dialing'; readonly attempt: DialAttempt }
-  | { readonly kind: 'Connected'; readonly connection: Connection; readonly hello: Hello; readonly sinceMs: number }
+  | {
+      readonly kind: 'Connected';
+      readonly connection: Connection;
+      readonly hello: Hello;
+      readonly express: ExpressSender | null;
+    }
   | { readonly kind: 'Stopped' };
 
 export class OutgoingStream {
@@ -57,6 +64,11 @@ export class OutgoingStream {
   /** The current connection; null while disconnected. */
   get connection(): Connection | null {
     return this.#state.kind === 'Connected' ? this.#state.connection : null;
+  }
+
+  /** Null while disconnected, and if the peer does not accept express connections. */
+  get express(): ExpressSender | null {
+    return this.#state.kind === 'Connected' ? this.#state.express : null;
   }
 
   /**
@@ -98,6 +110,7 @@ export class OutgoingStream {
     if (state.kind === 'Waiting') state.timer.cancel();
     if (state.kind === 'Dialing') state.attempt.cancel();
     if (state.kind !== 'Connected') return;
+    state.express?.close();
     state.connection.close({ reason, refusal });
     await state.connection.closed;
   }
@@ -106,7 +119,18 @@ export class OutgoingStream {
     const handler: DialHandler = {
       connected: (connection, hello) => {
         this.address = address;
-        this.#connected(connection, hello);
+        // Reuse the stream's IP address, because the peer's name may not resolve to it yet.
+        const dialExpress = (expressHandler: DialHandler): DialAttempt =>
+          dial(
+            this.#options,
+            this.#own,
+            { ...peer, claim: undefined },
+            'Express',
+            expressHandler,
+            connection.remoteHost,
+          );
+        const express = hello.messageFormat >= EXPRESS_FORMAT ? new ExpressSender(dialExpress, this.#traffic) : null;
+        this.#connected(connection, hello, express);
       },
       failed: (reason, refusal, wasReached) => {
         if (address === this.#peer.address || !this.#listed.includes(address)) this.#logOnce(reason);
@@ -141,10 +165,10 @@ export class OutgoingStream {
     return { kind: 'Waiting', timer };
   }
 
-  #connected(connection: Connection, hello: Hello): void {
+  #connected(connection: Connection, hello: Hello, express: ExpressSender | null): void {
     const { clock, log, reconnect } = this.#options;
     const sinceMs = clock.nowMs();
-    this.#state = { kind: 'Connected', connection, hello, sinceMs };
+    this.#state = { kind: 'Connected', connection, hello, express };
     connection.messageFormat = hello.messageFormat;
     this.#loggedReasons.clear();
     log('info', 'peer_connected', { peer: this.#peer.id, address: this.address });
@@ -157,6 +181,7 @@ export class OutgoingStream {
           // Reset the backoff only after a long-lived connection. Two processes with the same identity displace each
           // other's streams, and would otherwise do so in a tight loop.
           if (clock.nowMs() - sinceMs >= reconnect.maxMs) this.#failures = 0;
+          express?.close();
           this.#logOnce(end.reason);
           this.#state = this.#wait();
           this.#handler.disconnected(end);

@@ -1,12 +1,12 @@
 /** The link to one peer: the outgoing stream, the incoming stream, and their traffic counters. */
 import { RateLimitedLog } from '../runtime/rate-limited-log.ts';
 import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
-import { readFrame, writeFrame } from './frames.ts';
-import type { Arrival } from './messages.ts';
+import { writeFrame } from './frames.ts';
+import { IncomingStream } from './incoming-stream.ts';
 import type { TcpNetworkOptions } from './options.ts';
 import { OutgoingStream } from './outgoing-stream.ts';
-import { PayloadSlab } from './payload-slab.ts';
 import type { Hello, NetworkEvents, Peer, PeerFrame, PeerState, RefusedHandshake } from './types.ts';
+import { splitByUrgency } from './urgency.ts';
 
 /** The same threshold as etcd's. */
 const MAX_CLOCK_SKEW_MS = 1000;
@@ -21,10 +21,8 @@ export class PeerLink {
   readonly #skewLog: RateLimitedLog;
   #peer: Peer;
   #outgoing: OutgoingStream;
-  #incoming: Connection | null = null;
+  #incoming: IncomingStream | null = null;
   #hello: Hello | null = null;
-  /** Taken only from incoming streams, because a plaintext response to an outgoing one is not authenticated. */
-  #asksForPlaintext = false;
   #messagesSent = 0;
   #messagesReceived = 0;
   #messagesDropped = 0;
@@ -52,7 +50,7 @@ export class PeerLink {
     return this.#outgoing.reached;
   }
 
-  send(frame: PeerFrame): void {
+  send(frame: PeerFrame, isUrgent: boolean): void {
     const count = this.#count(frame);
     const connection = this.#outgoing.connection;
     if (connection === null || connection.queuedBytes >= this.#options.sendQueueLimitBytes) {
@@ -67,7 +65,9 @@ export class PeerLink {
         );
       }
     }
-    const leftOut = connection.isBacklogged ? writeByPriority(connection, frame) : writeFrame(connection.writer, frame);
+    const leftOut = connection.isCongested
+      ? this.#writeByUrgency(connection, frame, isUrgent)
+      : writeFrame(connection.writer, frame);
     this.#messagesSent += count - leftOut;
     this.#messagesDropped += leftOut;
     if (leftOut > 0) {
@@ -84,31 +84,27 @@ export class PeerLink {
   /** Accepts an incoming stream. It replaces any earlier stream, which may have ended without this member noticing. */
   accept(connection: Connection, hello: Hello, incomingEnded: () => void): void {
     this.#hello = hello;
-    this.#incoming?.close({ reason: 'replaced by a newer stream', refusal: null });
-    this.#incoming = connection;
-    this.#asksForPlaintext = hello.isPlaintext === true;
-    const slab = new PayloadSlab();
-    const route = { from: this.#peer.id, to: this.#own.memberId };
-    const copied: Arrival = { ...route, keep: (view) => slab.keep(view) };
-    const owned: Arrival = { ...route, keep: (view) => view };
-    connection.established(
-      {
-        frame: (body, isOwned) => {
-          const frame = readFrame(body, isOwned ? owned : copied);
-          this.#messagesReceived += this.#count(frame);
-          this.#events.frame(this.#peer.id, frame);
-        },
-        receiving: () => this.#events.receiving(this.#peer.id),
-        ended: (end) => {
-          this.#incoming = null;
-          this.#ended(end);
-          incomingEnded();
-        },
+    void this.#incoming?.close({ reason: 'replaced by a newer stream', refusal: null });
+    this.#incoming = new IncomingStream(connection, hello, this.#own.memberId, this.traffic, {
+      frame: (frame) => {
+        this.#messagesReceived += this.#count(frame);
+        this.#events.frame(this.#peer.id, frame);
       },
-      this.traffic,
-      false,
-    );
+      receiving: () => this.#events.receiving(this.#peer.id),
+      ended: (end) => {
+        this.#incoming = null;
+        this.#ended(end);
+        incomingEnded();
+      },
+    });
     this.#outgoing.reconnectNow(connection.remoteHost, hello.peerAddress);
+  }
+
+  /** Returns false if the calling process has no stream, to which its sequence numbers would refer. */
+  acceptExpress(connection: Connection, hello: Hello): boolean {
+    if (this.#incoming === null || this.#incoming.hello.runId !== hello.runId) return false;
+    this.#incoming.acceptExpress(connection);
+    return true;
   }
 
   /** Reconnects to the peer at its new address. */
@@ -122,13 +118,13 @@ export class PeerLink {
   async close(reason: string, refusal: RefusedHandshake | null): Promise<void> {
     const incoming = this.#incoming;
     this.#incoming = null;
-    incoming?.close({ reason, refusal });
-    await Promise.all([incoming?.closed, this.#outgoing.stop(reason, refusal)]);
+    await Promise.all([incoming?.close({ reason, refusal }), this.#outgoing.stop(reason, refusal)]);
   }
 
   tick(): void {
     this.#incoming?.tick();
     this.#outgoing.connection?.tick();
+    this.#outgoing.express?.tick();
     const skewMs = this.#outgoing.connection?.clockSkewMs ?? 0;
     if (Math.abs(skewMs) > MAX_CLOCK_SKEW_MS) {
       this.#skewLog.log('', () => ({ peer: this.#peer.id, peer_ahead_ms: Math.round(skewMs) }));
@@ -152,10 +148,20 @@ export class PeerLink {
     };
   }
 
+  /** Returns the number of messages that exceed the frame size limit. */
+  #writeByUrgency(connection: Connection, frame: PeerFrame, isUrgent: boolean): number {
+    const { urgent, ordered } = splitByUrgency(frame, isUrgent);
+    let leftOut = 0;
+    if (urgent !== null) leftOut += writeFrame(connection.urgentWriter, urgent, this.#outgoing.express?.copy(urgent));
+    if (ordered !== null) leftOut += writeFrame(connection.writer, ordered);
+    return leftOut;
+  }
+
   #connect(): OutgoingStream {
     return new OutgoingStream(this.#options, this.#own, this.#peer, this.traffic, {
       claim: () => this.#events.forks?.claimOn(this.#peer.id),
-      asksForPlaintext: () => this.#incoming !== null && this.#asksForPlaintext,
+      // Only an incoming stream counts, because a plaintext response to an outgoing one is not authenticated.
+      asksForPlaintext: () => this.#incoming?.hello.isPlaintext === true,
       connected: (hello) => {
         this.#hello = hello;
         this.#events.connected(this.#peer.id, hello);
@@ -173,20 +179,6 @@ export class PeerLink {
   #count(frame: PeerFrame): number {
     return frame.kind === 'Raft' ? frame.messages.length : 1;
   }
-}
-
-/**
- * Lets Raft messages overtake the connection's backlog. A heartbeat, vote or acknowledgement queued behind megabytes of
- * data could cost a leader its leadership. Only AppendRequests must stay in order, so that a follower sees no gaps.
- */
-function writeByPriority(connection: Connection, frame: PeerFrame): number {
-  if (frame.kind !== 'Raft') return writeFrame(connection.writer, frame);
-  const urgent = frame.messages.filter(({ kind }) => kind !== 'AppendRequest');
-  const others = frame.messages.filter(({ kind }) => kind === 'AppendRequest');
-  let leftOut = 0;
-  if (urgent.length > 0) leftOut += writeFrame(connection.urgentWriter, { kind: 'Raft', messages: urgent });
-  if (others.length > 0) leftOut += writeFrame(connection.writer, { kind: 'Raft', messages: others });
-  return leftOut;
 }
 
 /** Builds a `Peer` from an unlisted caller's hello. */

@@ -226,13 +226,14 @@ export interface Network {
   /**
    * Sends a frame.
    *
-   * - Frames are sent in order, but under backpressure, Raft messages other than AppendRequests overtake the queue.
+   * - Frames arrive at most once, and in order. On a congested stream, urgent frames can overtake any others. These are
+   *   the Raft messages other than AppendRequests, and the calls and replies that are sent with `isUrgent`.
    * - The frame is dropped and counted if the peer is disconnected or its queue exceeds the byte limit.
    * - All frames of one event loop iteration are sent in one write. Raft messages may be split across frames.
    * - Entry data is not copied, and must not be modified afterward.
    * - A single message or frame above the frame size limit is logged and dropped.
    */
-  send(to: MemberId, frame: PeerFrame): void;
+  send(to: MemberId, frame: PeerFrame, isUrgent?: boolean): void;
   /**
    * Sends a snapshot, one at a time per peer, and rejects on failure. It never delays heartbeats. If the connection
    * breaks, it reconnects a few times and resumes by calling `chunks` again. A chunk must not be modified after it is

@@ -21,6 +21,10 @@ export type FaultRates = {
   readonly partition: number | null;
   /** The leader is temporarily partitioned. The other members notice immediately, but the leader does not. */
   readonly depose: number | null;
+  /** The links from one machine become narrow, or one of their two connections stalls. */
+  readonly congestion: number | null;
+  /** One machine moves far enough from the others that read rounds overlap. */
+  readonly distance: number | null;
   readonly reset: number | null;
   readonly massReset: number | null;
   readonly cleanStop: number | null;
@@ -238,6 +242,8 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
       pause: often(0.4, 500, 3_000),
       partition: often(0.6, 300, 3_000),
       depose: isDeposed ? random.between(500, 1_500) : often(0.3, 1_000, 4_000),
+      congestion: random.fork('congestion').pick([null, null, null, 700]),
+      distance: random.fork('distance').chance(0.15) ? 1_000 : null,
       reset: often(0.4, 100, 2_000),
       massReset: often(0.3, 1_000, 4_000),
       cleanStop: often(0.3, 1_000, 4_000),

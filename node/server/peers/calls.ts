@@ -5,7 +5,7 @@ import type { MemberId } from '../../raft/types.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import type { Call, CallReply } from '../../transport/types.ts';
 import { type ClosedReason, closed } from '../closed-errors.ts';
-import { type CallBody, type CallName, type CallResult, callSchemas, type MemberCalls } from './member-calls.ts';
+import { type CallBody, type CallName, type CallResult, callSchemas, isUrgentCall, type MemberCalls } from './member-calls.ts';
 
 /** The handler of each call. It resolves to a value or rejects with `RequestError`. */
 export type CallHandlers = {
@@ -50,6 +50,8 @@ const replySchema = z.object({
 type Failure = NonNullable<z.infer<typeof replySchema>['error']>;
 type Reply = { readonly ok: CallResult<CallName> } | { readonly error: Failure };
 
+type Send = (to: MemberId, frame: Call | CallReply, isUrgent: boolean) => void;
+
 type Waiting = {
   readonly to: MemberId;
   readonly deadlineMs: number;
@@ -65,7 +67,7 @@ type Waiting = {
 const FIRST_ID_RANGE = 2 ** 48;
 
 export class Calls {
-  readonly #send: (to: MemberId, frame: Call | CallReply) => void;
+  readonly #send: Send;
   readonly #handlers: CallHandlers;
   readonly #waiting = new Map<number, Waiting>();
   /**
@@ -75,7 +77,7 @@ export class Calls {
   #lastId: number;
   #closed: ClosedReason | null = null;
 
-  constructor(random: () => number, send: (to: MemberId, frame: Call | CallReply) => void, handlers: CallHandlers) {
+  constructor(random: () => number, send: Send, handlers: CallHandlers) {
     this.#lastId = Math.floor(random() * FIRST_ID_RANGE);
     this.#send = send;
     this.#handlers = handlers;
@@ -87,7 +89,7 @@ export class Calls {
     const id = ++this.#lastId;
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     this.#waiting.set(id, { to, deadlineMs, resolve, reject });
-    this.#send(to, { kind: 'Call', id, method: name, body });
+    this.#send(to, { kind: 'Call', id, method: name, body }, isUrgentCall(name));
     const what = `the response of member ${to} to '${name}'`;
     const { ok, error } = read(replySchema, await promise, what);
     if (error === undefined) return read(callSchemas[name].response, ok, what);
@@ -95,7 +97,7 @@ export class Calls {
   }
 
   received(from: MemberId, { id, method, body }: Call): void {
-    const reply = (response: Reply): void => this.#send(from, { kind: 'CallReply', id, body: response });
+    const reply = (response: Reply): void => this.#send(from, { kind: 'CallReply', id, body: response }, isUrgentCall(method));
     if (!isCallName(method)) return reply({ error: { code: UNKNOWN_CALL, message: `there is no call '${method}'` } });
     this.#respondJson(from, method, body).then(
       (ok) => reply({ ok }),

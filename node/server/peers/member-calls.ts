@@ -65,6 +65,14 @@ export type CallName = keyof MemberCalls;
 export type CallBody<N extends CallName> = MemberCalls[N]['body'];
 export type CallResult<N extends CallName> = MemberCalls[N]['response'];
 
+/**
+ * Whether a call and its reply may overtake entries and other calls. A renewal depends only on the leader's state. Other
+ * calls stay in order, because some, such as `hash` and the reply to `raiseFormat`, refer to entries sent before them.
+ */
+export function isUrgentCall(name: string): boolean {
+  return name === 'keepAlive' || name === 'keepAlives';
+}
+
 const integer = z.int();
 const lease = z.string().regex(/^-?\d+$/);
 /** Releases up to 0.3.0 neither send nor read this field. Their members check a client before they make the call. */

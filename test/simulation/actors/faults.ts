@@ -5,6 +5,7 @@ import type { Message } from '../../../node/raft/types.ts';
 import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
 import type { Cluster } from '../cluster.ts';
 import type { DiskOperation } from '../machine/disk.ts';
+import { CONGESTIONS } from '../machine/links.ts';
 import { DATA_DIRECTORY, type Machine } from '../machine/machine.ts';
 import { MIN_FREE_BYTES } from '../machine/member-options.ts';
 import type { FaultRates } from '../plan.ts';
@@ -68,6 +69,8 @@ export class Faults {
       pause: (random) => this.#pause(this.#some(random), random),
       partition: (random) => this.#partition(random),
       depose: (random) => this.#depose(random),
+      congestion: (random) => this.#congest(this.#some(random), random),
+      distance: (random) => this.#moveAway(this.#some(random), random),
       reset: (random) => this.#reset(this.#some(random), this.#some(random)),
       massReset: (random) => {
         const one = this.#some(random);
@@ -101,6 +104,7 @@ export class Faults {
     const { network, machines } = this.#cluster;
     network.settings = { ...network.settings, lossChance: 0, duplicateChance: 0, reorderChance: 0 };
     network.unblockAll();
+    network.distanceMs = () => 0;
     network.onSent = () => {};
     for (const machine of machines) {
       machine.disk.watcher = () => {};
@@ -232,6 +236,22 @@ export class Faults {
     const links = machines.filter((other) => other !== leader).map((other): Link => [leader, other]);
     for (const [, { address }] of links) network.cut(leader.address, address);
     this.#healAfter(random.between(0.5, 2.5) * plan.electionTimeoutMs, links);
+  }
+
+  #congest(machine: Machine, random: Random): void {
+    const { network, machines, world } = this.#cluster;
+    const links = machines.filter((other) => other !== machine).map((other): Link => [machine, other]);
+    for (const [, { address }] of links) {
+      const congestion = random.pick(CONGESTIONS);
+      world.count(`link ${congestion}`);
+      network.congest(machine.address, address, congestion);
+    }
+    this.#healAfter(random.pick([300, 1_000, 3_000]), links);
+  }
+
+  #moveAway({ address }: Machine, random: Random): void {
+    const distanceMs = random.between(6, 20);
+    this.#cluster.network.distanceMs = (from, to) => (from === address || to === address ? distanceMs : 0);
   }
 
   #healAfter(delayMs: number, links: readonly Link[]): void {

@@ -71,12 +71,12 @@ export class Endpoint implements Network, StreamEnd {
     for (const peer of this.#listed.values()) this.#dialSoon(peer.id, 0);
   }
 
-  send(to: number, frame: PeerFrame): void {
+  send(to: number, frame: PeerFrame, isUrgent = false): void {
     if (!this.life.isAlive || this.#isClosed) return;
     this.#network.watcher(this.hello!, to, frame);
     const stream = this.#outgoing.get(to);
     if (stream === undefined) return;
-    stream.send(frame);
+    stream.send(frame, isUrgent);
     this.#network.onSent(this.address, stream.to.address, frame);
   }
 
@@ -107,13 +107,14 @@ export class Endpoint implements Network, StreamEnd {
   }
 
   peers(): readonly PeerState[] {
-    const { leastDelayMs, mostDelayMs } = this.#network.settings;
-    return [...(this.#listed?.keys() ?? [])].map((id) => ({
+    const { settings, distanceMs } = this.#network;
+    const { leastDelayMs, mostDelayMs } = settings;
+    return [...(this.#listed?.values() ?? [])].map(({ id, address }) => ({
       id,
       isConnected: this.#outgoing.has(id),
       hello: this.#outgoing.get(id)?.to.hello ?? null,
-      roundTripMs: this.#outgoing.has(id) ? leastDelayMs + mostDelayMs : null,
-      leastRoundTripMs: this.#outgoing.has(id) ? 2 * leastDelayMs : null,
+      roundTripMs: this.#outgoing.has(id) ? 2 * distanceMs(this.address, address) + leastDelayMs + mostDelayMs : null,
+      leastRoundTripMs: this.#outgoing.has(id) ? 2 * (distanceMs(this.address, address) + leastDelayMs) : null,
       clockSkewMs: null,
       bytesSent: 0,
       bytesReceived: 0,

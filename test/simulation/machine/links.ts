@@ -20,12 +20,25 @@ export function longestDelayMs({ mostDelayMs }: LinkSettings): number {
   return LONG_TAIL_FACTOR * mostDelayMs;
 }
 
+/**
+ * A fault of the two connections in one direction. New connections open normally, and have the same fault.
+ *
+ * - `Narrow`: the stream has little bandwidth, so the copies on its express connection overtake it.
+ * - `ExpressStalled`: the stream is narrow, and its express connection delivers nothing.
+ * - `StreamStalled`: only the express connection works, as with a wrong MTU.
+ */
+export const CONGESTIONS = ['Narrow', 'ExpressStalled', 'StreamStalled'] as const;
+export type Congestion = (typeof CONGESTIONS)[number];
+
 export class Links {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly trace: Trace;
   settings: LinkSettings;
+  /** The one-way latency of a link, in addition to the random delay of each frame. */
+  distanceMs: (from: string, to: string) => number = () => 0;
   readonly #blocked = new Set<string>();
+  readonly #congestions = new Map<string, Congestion>();
 
   constructor(scheduler: Scheduler, random: Random, trace: Trace, settings: LinkSettings) {
     this.scheduler = scheduler;
@@ -49,11 +62,22 @@ export class Links {
     this.#blocked.add(`${from}>${to}`);
   }
 
+  congestionOf(from: string, to: string): Congestion | undefined {
+    return this.#congestions.size === 0 ? undefined : this.#congestions.get(`${from}>${to}`);
+  }
+
+  /** Lasts until the link is unblocked. */
+  congest(from: string, to: string, congestion: Congestion): void {
+    this.#congestions.set(`${from}>${to}`, congestion);
+  }
+
   unblock(from: string, to: string): void {
+    this.#congestions.delete(`${from}>${to}`);
     this.#blocked.delete(`${from}>${to}`);
   }
 
   unblockAll(): void {
+    this.#congestions.clear();
     this.#blocked.clear();
   }
 }

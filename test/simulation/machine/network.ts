@@ -3,7 +3,7 @@
  *
  * A stream is ordered, like a TCP connection. A blocked link holds data until it heals or one side times out, and a
  * reset drops all data in flight. In harsh runs, Raft frames are also dropped, duplicated and reordered, which the Raft
- * core must tolerate. All other frames rely on ordering.
+ * core must tolerate. Of all other frames, only urgent ones can overtake, on a congested link.
  */
 import type { Hello, Network, PeerFrame } from '../../../node/transport/types.ts';
 import { Endpoint, type EndpointNetwork } from './endpoint.ts';

@@ -1,14 +1,21 @@
 /**
  * An ordered stream of frames from one process to another. Each side detects the end of the stream independently. Only
- * Raft frames may be dropped, duplicated or reordered, according to the network settings.
+ * Raft frames may be dropped, duplicated or reordered, according to the network settings. On a congested link, urgent
+ * frames are also copied to an express connection, and merged by the production code.
  */
+import { ExpressMerge } from '../../../node/transport/express-merge.ts';
 import type { Hello, NetworkEvents, PeerFrame } from '../../../node/transport/types.ts';
+import { splitByUrgency } from '../../../node/transport/urgency.ts';
 import { describeFrame } from './describe-frame.ts';
 import { decodeFrame, encodeFrame } from './frame-bytes.ts';
 import type { Life } from './life.ts';
-import type { Links } from './links.ts';
+import type { Congestion, Links } from './links.ts';
 
-type Queued = { readonly bytes: Buffer; readonly readyMs: number };
+/** A frame or a fragment of one. `receive` runs in the receiving process. */
+type Queued = { readonly receive: () => void; readonly readyMs: number };
+
+/** A congested stream transmits one fragment at a time. A full window of appends takes about a second. */
+const FRAGMENT = { bytes: 200, durationMs: 10 };
 
 /** A process at one end of a stream. */
 export type StreamEnd = {
@@ -24,6 +31,9 @@ export class Stream {
   readonly from: StreamEnd;
   readonly to: StreamEnd;
   readonly #links: Links;
+  readonly #merge = new ExpressMerge<Buffer>((bytes) => this.#receive(bytes));
+  #lastSequence = 0;
+  #busyUntilMs = 0;
   #queue: Queued[] = [];
   #isMoving = false;
   #isOpen = false;
@@ -43,9 +53,24 @@ export class Stream {
     return this.#isOpen;
   }
 
-  send(frame: PeerFrame): void {
+  send(frame: PeerFrame, isUrgent: boolean): void {
     if (!this.#isOpen || this.#hasEnded) return;
-    const { settings, random, scheduler, trace } = this.#links;
+    if (this.#congestion === undefined) return this.#transmit(frame, false);
+    const { urgent, ordered } = splitByUrgency(frame, isUrgent);
+    if (urgent !== null) this.#transmit(urgent, true);
+    if (ordered !== null) this.#transmit(ordered, false);
+  }
+
+  get #congestion(): Congestion | undefined {
+    return this.#links.congestionOf(this.from.address, this.to.address);
+  }
+
+  get #isStalled(): boolean {
+    return this.#links.isBlocked(this.from.address, this.to.address) || this.#congestion === 'StreamStalled';
+  }
+
+  #transmit(frame: PeerFrame, isCopied: boolean): void {
+    const { settings, random, trace } = this.#links;
     const bytes = encodeFrame(frame, this.to.hello!.messageFormat);
     const isRaft = frame.kind === 'Raft';
     if (isRaft && random.chance(settings.lossChance)) {
@@ -56,10 +81,37 @@ export class Stream {
     if (isRaft && random.chance(settings.duplicateChance)) this.#deliverAlone(bytes);
     if (isRaft && random.chance(settings.reorderChance)) {
       this.#deliverAlone(bytes);
-    } else {
-      this.#queue.push({ bytes, readyMs: scheduler.nowMs + this.#links.delayMs() });
-      this.move();
+    } else if (isCopied) {
+      const sequence = ++this.#lastSequence;
+      this.#sendCopy(sequence, bytes);
+      this.#enqueue(bytes.length, () => this.#merge.receiveOriginal(sequence, bytes));
+    } else this.#enqueue(bytes.length, () => this.#receive(bytes));
+  }
+
+  #enqueue(sizeBytes: number, receive: () => void): void {
+    const delayMs = this.#drawDelayMs();
+    this.#busyUntilMs = Math.max(this.#busyUntilMs, this.#links.scheduler.nowMs);
+    if (this.#congestion !== undefined) {
+      const receiveFragment = (): void => this.to.events!.receiving(this.from.hello!.memberId);
+      for (let leftBytes = sizeBytes; leftBytes > 0; leftBytes -= FRAGMENT.bytes) {
+        this.#busyUntilMs += FRAGMENT.durationMs * Math.min(1, leftBytes / FRAGMENT.bytes);
+        if (leftBytes > FRAGMENT.bytes)
+          this.#queue.push({ receive: receiveFragment, readyMs: this.#busyUntilMs + delayMs });
+      }
     }
+    this.#queue.push({ receive, readyMs: this.#busyUntilMs + delayMs });
+    this.move();
+  }
+
+  #sendCopy(sequence: number, bytes: Buffer): void {
+    this.#links.scheduler.after(this.#drawDelayMs(), () => {
+      const isLost = this.#congestion === 'ExpressStalled' || this.#links.isBlocked(this.from.address, this.to.address);
+      if (!this.#hasEnded && !isLost) this.to.life.deliver(() => this.#merge.receiveCopy(sequence, bytes));
+    });
+  }
+
+  #drawDelayMs(): number {
+    return this.#links.distanceMs(this.from.address, this.to.address) + this.#links.delayMs();
   }
 
   /** Delivers the head of the queue when it is due, unless the link is blocked. */
@@ -67,7 +119,7 @@ export class Stream {
     const head = this.#queue[0];
     if (head === undefined || this.#isMoving || this.#hasEnded) return;
     const { scheduler, random } = this.#links;
-    if (this.#links.isBlocked(this.from.address, this.to.address)) {
+    if (this.#isStalled) {
       this.#giveUpEventually();
       return;
     }
@@ -76,9 +128,9 @@ export class Stream {
     this.#lastDeliveryMs = Math.max(head.readyMs, this.#lastDeliveryMs, scheduler.nowMs);
     scheduler.after(this.#lastDeliveryMs - scheduler.nowMs + random.between(0, 0.01), () => {
       this.#isMoving = false;
-      if (this.#hasEnded || this.#links.isBlocked(this.from.address, this.to.address)) return this.move();
+      if (this.#hasEnded || this.#isStalled) return this.move();
       this.#queue.shift();
-      this.#arrive(head.bytes);
+      this.#arrive(head.receive);
       this.move();
     });
   }
@@ -106,7 +158,7 @@ export class Stream {
       return;
     }
     const delayMs = Math.max(this.#links.delayMs(), this.#lastDeliveryMs - scheduler.nowMs);
-    for (const { bytes } of remaining) scheduler.after(delayMs, () => this.#arrive(bytes));
+    for (const { receive } of remaining) scheduler.after(delayMs, () => this.#arrive(receive));
     this.#notify(other, how, delayMs);
   }
 
@@ -148,17 +200,22 @@ export class Stream {
 
   #deliverAlone(bytes: Buffer): void {
     this.#links.scheduler.after(this.#links.delayMs() * this.#links.random.between(1, 20), () => {
-      if (!this.#hasEnded && !this.#links.isBlocked(this.from.address, this.to.address)) this.#arrive(bytes);
+      if (!this.#hasEnded && !this.#isStalled) this.#arrive(() => this.#receive(bytes));
     });
   }
 
-  #arrive(bytes: Buffer): void {
+  #arrive(receive: () => void): void {
     this.to.life.deliver(() => {
-      const from = this.from.hello!.memberId;
-      const frame = decodeFrame(bytes, from, this.to.hello!.memberId);
-      this.#links.trace.add(`recv ${this.#name()} ${describeFrame(frame)}`);
-      this.to.events!.frame(from, frame);
+      receive();
+      this.#merge.releaseCopies();
     });
+  }
+
+  #receive(bytes: Buffer): void {
+    const from = this.from.hello!.memberId;
+    const frame = decodeFrame(bytes, from, this.to.hello!.memberId);
+    this.#links.trace.add(`recv ${this.#name()} ${describeFrame(frame)}`);
+    this.to.events!.frame(from, frame);
   }
 
   #name(): string {

@@ -1,0 +1,87 @@
+/** Receives the frames of one stream from a peer, and their copies from its express connection. */
+import type { MemberId } from '../raft/types.ts';
+import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
+import { ExpressMerge } from './express-merge.ts';
+import { FrameType } from './frame-types.ts';
+import { readFrame, readNumberedFrame } from './frames.ts';
+import type { Goodbye } from './handshake-frames.ts';
+import type { Arrival } from './messages.ts';
+import { PayloadSlab } from './payload-slab.ts';
+import type { Hello, PeerFrame } from './types.ts';
+
+type IncomingHandler = {
+  readonly frame: (frame: PeerFrame) => void;
+  readonly receiving: () => void;
+  readonly ended: (end: ConnectionEnd) => void;
+};
+
+export class IncomingStream {
+  readonly hello: Hello;
+  readonly #connection: Connection;
+  readonly #traffic: Traffic;
+  readonly #copied: Arrival;
+  readonly #merge: ExpressMerge<PeerFrame>;
+  #express: Connection | null = null;
+
+  constructor(connection: Connection, hello: Hello, self: MemberId, traffic: Traffic, handler: IncomingHandler) {
+    const slab = new PayloadSlab();
+    const route = { from: hello.memberId, to: self };
+    const owned: Arrival = { ...route, keep: (view) => view };
+    this.hello = hello;
+    this.#connection = connection;
+    this.#traffic = traffic;
+    this.#copied = { ...route, keep: (view) => slab.keep(view) };
+    this.#merge = new ExpressMerge(handler.frame);
+    connection.established(
+      {
+        frame: (body, isOwned) => {
+          if (body[0] === FrameType.Numbered) {
+            const { sequence, frame } = readNumberedFrame(body, this.#copied);
+            this.#merge.receiveOriginal(sequence, frame);
+          } else handler.frame(readFrame(body, isOwned ? owned : this.#copied));
+          this.#merge.releaseCopies();
+        },
+        receiving: () => {
+          handler.receiving();
+          this.#merge.releaseCopies();
+        },
+        ended: (end) => {
+          this.#express?.close({ reason: 'its stream has ended', refusal: null });
+          handler.ended(end);
+        },
+      },
+      traffic,
+      false,
+    );
+  }
+
+  acceptExpress(connection: Connection): void {
+    this.#express?.close({ reason: 'replaced by a newer connection', refusal: null });
+    this.#express = connection;
+    connection.established(
+      {
+        frame: (body) => {
+          const { sequence, frame } = readNumberedFrame(body, this.#copied);
+          this.#merge.receiveCopy(sequence, frame);
+        },
+        ended: () => {
+          this.#express = null;
+        },
+      },
+      this.#traffic,
+      false,
+    );
+  }
+
+  tick(): void {
+    this.#connection.tick();
+    this.#express?.tick();
+  }
+
+  /** Resolves when the stream's socket is closed. */
+  close(goodbye: Goodbye): Promise<void> {
+    this.#express?.close(goodbye);
+    this.#connection.close(goodbye);
+    return this.#connection.closed;
+  }
+}
