@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { putOf } from './actors/writer.ts';
+import { addLearner } from './add-learner.ts';
 import type { Machine } from './machine/machine.ts';
 import { type Scenario, scenario } from './scenario.ts';
 
@@ -44,27 +45,6 @@ test('a planned switchover makes three learners the voters in one change, with n
     assert.equal(await put(scene, there[0]!, 'after'), last + 1);
     assert.deepEqual(votersOf(there[0]!), voters);
   }));
-
-/** Starts an empty member and adds it as a learner. */
-async function addLearner(scene: Scenario, machine: Machine): Promise<void> {
-  machine.start();
-  await scene.until('it runs', () => machine.member !== null && machine.incarnation !== null);
-  const leader = scene.leader()!;
-  const { name, address: peerAddress } = machine;
-  const incarnation = machine.incarnation!;
-  const added = await scene.ask(leader, (member) =>
-    member.changeMembership({ kind: 'AddLearner', name, peerAddress, incarnation }, null, {
-      timeoutMs: TIMEOUT_MS,
-      proposer: BY_MEMBER,
-    }),
-  );
-  assert.ok('response' in added, JSON.stringify(added));
-  const peers = [{ id: leader.memberId!, peerAddress: leader.address, incarnation: leader.incarnation! }];
-  const memberId = added.response.id;
-  const record = { clusterId: scene.cluster.clusterId, memberId, incarnation, peers };
-  assert.ok('response' in (await scene.ask(machine, (member) => member.join(record))));
-  await scene.until('it has caught up', () => machine.member?.phase.state === 'Member' && scene.isSettled());
-}
 
 /** @returns the revision of the put */
 async function put(scene: Scenario, machine: Machine, key: string): Promise<number> {

@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Bug } from './table.ts';
 
+export type Mutation = Pick<Bug, 'name' | 'file' | 'find' | 'replace'>;
+
 const TREE = resolve(import.meta.dirname, '../../..');
 const COPIED = [
   'node',
@@ -17,7 +19,7 @@ const COPIED = [
 ];
 
 /** @throws when the bug's text is not there exactly once */
-export async function withBug<T>(bug: Bug, use: (root: string) => Promise<T>): Promise<T> {
+export async function withBug<T>(bug: Mutation, use: (root: string) => Promise<T>): Promise<T> {
   const root = await mkdtemp(join(tmpdir(), 'quorate-bug-'));
   try {
     for (const path of COPIED) await cp(join(TREE, path), join(root, path), { recursive: true });
