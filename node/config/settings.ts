@@ -141,7 +141,7 @@ const shape = {
   }),
   slowLeaderHandover: always(oneOf(['on', 'off'] as const), 'Timing', 'slow-leader-handover', 'on', {
     placeholder: 'on|off',
-    help: 'Whether a leader with a persistently slow disk or a pausing process transfers leadership to a much faster voter.',
+    help: 'Whether a leader that stays slow, distant or cut off from a voter transfers leadership to a better voter.',
   }),
   requestTimeoutMs: always(durationMs('100ms', '10m'), 'Timing', 'request-timeout', '5s', {
     placeholder: 'TIME',

@@ -88,7 +88,7 @@ function raftMetrics({ gauge, counter, seconds }: MetricFactory) {
     ),
     leaderHandovers: counter(
       'leader_handovers_total',
-      'Number of leadership transfers that this member started on its own. The reason is SlowDisk, ProcessPauses or Corrupt.',
+      'Number of leadership transfers that this member started on its own. The reason is SlowDisk, ProcessPauses, Distance, BrokenLink or Corrupt.',
       ['reason'],
     ),
     stepDowns: counter(

@@ -51,7 +51,7 @@ function startAtZero(metrics: Metrics): void {
   const reasonsByCounter = [
     [metrics.electionsStarted, 'Timeout LeaderLost Start Transfer Single'],
     [metrics.electionsLost, 'Rejected OtherLeader HigherTerm TimedOut Yielded'],
-    [metrics.leaderHandovers, 'SlowDisk ProcessPauses Corrupt'],
+    [metrics.leaderHandovers, 'SlowDisk ProcessPauses Distance BrokenLink Corrupt'],
     [metrics.stepDowns, 'HigherTerm NoQuorum DiskStalled StateStalled Removed Transferred'],
     [metrics.proposalsRefused, 'NotLeader NoLeader LeadershipTransfer NotCommittedInTerm Stopping NoSpace Overloaded'],
     [metrics.proposalsRefused, 'UncommittedLimit UnappliedLimit ConfigurationPending JointConfiguration'],

@@ -200,6 +200,8 @@ function consensusParts(
     hash: (request) => loop.hashes().own(request),
     compactionChecksum: ({ revision }) => loop.hashes().ownChecksum(revision),
     health: async ({ attempts }) => loop.handover().reportHealth(attempts),
+    links: (_, from) => loop.handover().reportLinks(from),
+    ping: async () => null,
     revisionAfter: (position) => state.revisionAfter(position),
     appliedIndex: async () => progress.report(),
     scrubFinished: async () => {

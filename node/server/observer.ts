@@ -5,7 +5,7 @@ import type { CommittedEntry, Result } from '../store/types.ts';
 
 export type ProposalRefusal = Refusal | 'NoLeader' | 'NoSpace' | 'Overloaded' | 'Stopping';
 
-export type HandoverReason = 'SlowDisk' | 'ProcessPauses' | 'Corrupt';
+export type HandoverReason = 'SlowDisk' | 'ProcessPauses' | 'Distance' | 'BrokenLink' | 'Corrupt';
 
 export type Observer = {
   log: Log;

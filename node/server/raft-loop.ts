@@ -138,6 +138,7 @@ export class RaftLoop implements ComponentEvents {
     const { state, writes, leadership, timings, leader: knownLeader } = this.components;
     const { observer } = this.#deps;
     observer.raftEvent(event);
+    if (event.kind === 'ElectionStarted' && event.reason === 'Transfer') this.components.handover.chosenFor(event.term);
     if (event.kind === 'SteppedDown') {
       const isStall = event.why === 'DiskStalled' || event.why === 'StateStalled';
       observer.log(isStall ? 'warn' : 'info', 'stepped_down', { reason: event.why });

@@ -13,7 +13,7 @@ export class DelayMeter {
   readonly #tickMs: number;
   readonly #roundMs: number;
   #lastTick: { readonly nowMs: number; readonly cpuMs: number } | null = null;
-  #round = { elapsedMs: 0, pauseArea: 0, busyArea: 0 };
+  #round = { elapsedMs: 0, cpuMs: 0, pauseArea: 0, busyArea: 0 };
   #writes: WriteTotals = { count: 0, durationMs: 0 };
   #writeMs: number | null = null;
 
@@ -33,20 +33,22 @@ export class DelayMeter {
     // A request hits a gap in proportion to its length, and then waits for half of it on average.
     this.#round[isPause ? 'pauseArea' : 'busyArea'] += Math.max(0, gapMs - this.#tickMs) ** 2 / 2;
     this.#round.elapsedMs += gapMs;
+    this.#round.cpuMs += tick.cpuMs - previous.cpuMs;
     return this.#round.elapsedMs < this.#roundMs ? null : this.#endRound(writes);
   }
 
   #endRound(writes: WriteTotals): Delays {
-    const { elapsedMs, pauseArea, busyArea } = this.#round;
+    const { elapsedMs, cpuMs, pauseArea, busyArea } = this.#round;
     const count = writes.count - this.#writes.count;
     if (count > 0) this.#writeMs = (writes.durationMs - this.#writes.durationMs) / count;
     this.#writes = { ...writes };
-    this.#round = { elapsedMs: 0, pauseArea: 0, busyArea: 0 };
+    this.#round = { elapsedMs: 0, cpuMs: 0, pauseArea: 0, busyArea: 0 };
     return {
       writeMs: this.#writeMs,
       hasWritten: count > 0,
       pauseMs: pauseArea / elapsedMs,
       busyMs: busyArea / elapsedMs,
+      cpuShare: cpuMs / elapsedMs,
     };
   }
 }

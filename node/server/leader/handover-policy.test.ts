@@ -2,14 +2,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HealthReport } from '../peers/member-calls.ts';
 import { DelayMeter } from './delay-meter.ts';
+import { DistanceMeter } from './distance-meter.ts';
 import {
   addEvidence,
   chooseSuccessor,
   countCooldownRounds,
   type Delays,
   diagnose,
+  diagnoseLinks,
   type Evidence,
   estimateVoterDelayMs,
+  findBetterPlaced,
   findCandidates,
 } from './handover-policy.ts';
 
@@ -74,4 +77,49 @@ test('a successor needs sustained, recent and current evidence', () => {
 
 test('the cooldown doubles with each handover, up to a limit', () => {
   assert.deepEqual([0, 1, 2, 3, 5000].map(countCooldownRounds), [5, 60, 120, 240, 3600]);
+});
+
+test('CPU load, pauses and bulk traffic can lower the estimate of a distance, but never raise it', () => {
+  const meter = new DistanceMeter(1000);
+  let bytesSent = 0;
+  const estimate = (leastRoundTripMs: number | null, delays: Delays, bytes = 0): number | undefined => {
+    bytesSent += bytes;
+    meter.endRound([{ id: 2, leastRoundTripMs, bytesSent, bytesReceived: 0 }], delays);
+    return meter.roundTripsMs.get(2);
+  };
+  const [quiet, busy, starved] = [measure(25, 0.05, 1), measure(26, 0.9, 1), measure(60, 0.05, 1)];
+  assert.equal(estimate(3, busy), 3);
+  assert.equal(estimate(1, busy), 1);
+  assert.deepEqual([estimate(80, busy), estimate(80, starved), estimate(80, quiet, 1e6)], [1, 1, 1]);
+  assert.equal(estimate(80, quiet), 80);
+  assert.equal(estimate(null, quiet), undefined);
+});
+
+test('the nearest quorum determines whether a leader is distant', () => {
+  const diagnoseAt = (...roundTripsMs: number[]) =>
+    diagnoseLinks(
+      roundTripsMs.map((roundTripMs, id) => ({ id, isActive: true, roundTripMs })),
+      false,
+    );
+  for (const near of [[], [80], [80, 9], [80, 1, 80, 1]]) assert.equal(diagnoseAt(...near), null);
+  for (const far of [
+    [100, 80],
+    [1, 80, 90],
+    [100, 1, 80, 90],
+  ])
+    assert.deepEqual(diagnoseAt(...far), { reason: 'Distance', delayMs: 80 });
+});
+
+test('a broken link needs a healthy successor that gains a voter and loses none', () => {
+  const peersOf = (...ids: number[]) => ids.map((id) => ({ id, roundTripMs: 1 }));
+  const isCandidate = (report: Partial<HealthReport>, responder = 3): boolean => {
+    const responses = new Map<number, HealthReport | null>([[responder, null]]);
+    responses.set(2, { delayMs: 5, appliedIndex: 9, peers: peersOf(1, 3, 4), ...report });
+    const leader = { commitIndex: 9, otherVoters: [2, 3, 4, 5], roundMs: 1000 };
+    return findBetterPlaced({ reason: 'BrokenLink', inactive: [4, 5] }, leader, responses).length > 0;
+  };
+  assert.equal(isCandidate({}), true);
+  assert.equal(isCandidate({}, 4), false, 'the link to an inactive voter may work');
+  for (const report of [{ peers: peersOf(1, 3) }, { peers: peersOf(1, 4, 5) }, { delayMs: 100 }, { appliedIndex: 8 }])
+    assert.equal(isCandidate(report), false, JSON.stringify(report));
 });

@@ -1,6 +1,6 @@
 /**
- * Decides when a slow leader hands over, and to which voter. Time is counted in rounds. The leader's delay is estimated
- * from below and a successor's from above, so that any doubt keeps the leader.
+ * Decides when a slow or misplaced leader hands over, and to which voter. Time is counted in rounds. The leader's delay
+ * is estimated from below and a successor's from above, so that any doubt keeps the leader.
  */
 import type { MemberId } from '../../raft/types.ts';
 import type { HealthReport } from '../peers/member-calls.ts';
@@ -14,9 +14,19 @@ export type Delays = {
   readonly pauseMs: number;
   /** A request's wait for a busy event loop. Load follows the leadership, so it is no reason to hand over. */
   readonly busyMs: number;
+  /** The share of the round in which the event loop ran. */
+  readonly cpuShare: number;
 };
 
 export type Slowness = { readonly reason: 'SlowDisk' | 'ProcessPauses'; readonly delayMs: number };
+
+/** A fault of the leader's position in the network. The delay is the round trip to its nearest quorum. */
+export type Misplacement =
+  | { readonly reason: 'Distance'; readonly delayMs: number }
+  | { readonly reason: 'BrokenLink'; readonly inactive: readonly MemberId[] };
+
+/** The leader's link to another voter. */
+export type VoterLink = { readonly id: MemberId; readonly isActive: boolean; readonly roundTripMs: number };
 
 /** A voter, and the delay that writes would have under it. */
 export type Candidate = { readonly id: MemberId; readonly delayMs: number };
@@ -27,6 +37,8 @@ export type Evidence = { readonly round: number; readonly candidates: readonly C
 /** A leader is slow if it delays requests by this share of a round. */
 const SLOW_SHARE = 0.1;
 const MIN_SPEEDUP = 3;
+/** The zones of one region are closer than this. */
+const DISTANT_ROUND_TRIP_MS = 10;
 /** A log write spans up to three event loop iterations, and `busyMs` is half of one. */
 const BUSY_WAITS_PER_WRITE = 6;
 const KEPT_ROUNDS = 10;
@@ -70,6 +82,54 @@ export function findCandidates(
     })
     .filter(({ delayMs }) => MIN_SPEEDUP * delayMs <= leader.delayMs)
     .sort((a, b) => a.delayMs - b.delayMs);
+}
+
+/**
+ * Finds a reason to look for a better placed leader. Distance does not count while a voter is missing, as in a rollout.
+ * @param wasChosen whether a transfer installed this leader, so that an administrator may want it where it is
+ */
+export function diagnoseLinks(links: readonly VoterLink[], wasChosen: boolean): Misplacement | null {
+  if (links.length < 2) return null;
+  const inactive = links.filter(({ isActive }) => !isActive).map(({ id }) => id);
+  if (inactive.length > 0) return { reason: 'BrokenLink', inactive };
+  const delayMs = measureQuorumMs(links, links.length);
+  return wasChosen || delayMs < DISTANT_ROUND_TRIP_MS ? null : { reason: 'Distance', delayMs };
+}
+
+/**
+ * The voters that would not have the leader's fault, best first. Each is healthy, and reaches every voter that the
+ * leader reaches. No voter reaches a member that is simply down, so that is no broken link.
+ *
+ * @param responses has an entry for each voter that responded, even if without a report
+ */
+export function findBetterPlaced(
+  fault: Misplacement,
+  leader: { readonly commitIndex: number; readonly otherVoters: readonly MemberId[]; readonly roundMs: number },
+  responses: ReadonlyMap<MemberId, HealthReport | null>,
+): Candidate[] {
+  const { commitIndex, otherVoters, roundMs } = leader;
+  const reports = new Map<MemberId, HealthReport>();
+  for (const [id, report] of responses) {
+    if (report !== null && report.appliedIndex >= commitIndex && report.delayMs < SLOW_SHARE * roundMs)
+      reports.set(id, report);
+  }
+  const reaches = (from: MemberId, to: MemberId): boolean =>
+    from === to || reports.get(from)!.peers.some(({ id }) => id === to);
+  const cutOff = fault.reason === 'BrokenLink' ? fault.inactive.filter((id) => !responses.has(id)) : [];
+  const candidates =
+    fault.reason === 'Distance'
+      ? findCandidates({ delayMs: fault.delayMs, commitIndex, voterCount: otherVoters.length + 1 }, reports)
+      : [...reports]
+          .filter(([id]) => cutOff.some((voter) => reaches(id, voter)))
+          .map(([id, { delayMs, peers }]) => ({ id, delayMs: delayMs + measureQuorumMs(peers, otherVoters.length) }))
+          .sort((a, b) => a.delayMs - b.delayMs);
+  return candidates.filter(({ id }) => otherVoters.every((voter) => cutOff.includes(voter) || reaches(id, voter)));
+}
+
+/** The round trip to a member's nearest quorum. */
+function measureQuorumMs(links: readonly { readonly roundTripMs: number }[], otherVoterCount: number): number {
+  const ascendingMs = links.map(({ roundTripMs }) => roundTripMs).sort((a, b) => a - b);
+  return ascendingMs[Math.ceil(otherVoterCount / 2) - 1] ?? Number.POSITIVE_INFINITY;
 }
 
 export function addEvidence(history: readonly Evidence[], latest: Evidence): readonly Evidence[] {

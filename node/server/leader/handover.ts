@@ -1,6 +1,7 @@
 /**
- * Transfers leadership away from a leader that is marked corrupt or is the bottleneck (handover-policy.ts). Every member
- * measures itself, but only a slow leader asks the others, so a healthy cluster sends no messages for this.
+ * Transfers leadership away from a leader that is marked corrupt, slow or misplaced (handover-policy.ts). Every member
+ * measures itself, but only a suspect leader asks the others, so a healthy cluster in one region sends no messages for
+ * this.
  */
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
@@ -8,20 +9,24 @@ import type { LogWriter } from '../disk/log-writer.ts';
 import type { SpaceGuard } from '../disk/space-guard.ts';
 import type { HandoverReason, Observer } from '../observer.ts';
 import type { MemberOptions } from '../options.ts';
-import type { Calls } from '../peers/calls.ts';
-import type { HealthReport } from '../peers/member-calls.ts';
+import { type Calls, UnknownCall } from '../peers/calls.ts';
+import type { CallBody, CallName, CallResult, HealthReport } from '../peers/member-calls.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { AppliedState } from '../state/applied-state.ts';
 import { DelayMeter } from './delay-meter.ts';
+import { DistanceMeter } from './distance-meter.ts';
 import {
   addEvidence,
   chooseSuccessor,
   countCooldownRounds,
   type Delays,
   diagnose,
+  diagnoseLinks,
   type Evidence,
   estimateVoterDelayMs,
+  findBetterPlaced,
   findCandidates,
+  type Misplacement,
   type Slowness,
 } from './handover-policy.ts';
 import type { Leadership } from './leadership.ts';
@@ -49,6 +54,8 @@ type Tenure = {
   nextCorruptRound: number;
   commitIndex: number;
   history: readonly Evidence[];
+  /** The evidence of a misplacement. One round without the fault discards it, so a flapping link moves no leader. */
+  suspicion: { readonly reason: Misplacement['reason']; history: readonly Evidence[] } | null;
 };
 
 /** A round lasts one election timeout, up to this limit. */
@@ -64,6 +71,8 @@ export class Handover {
   readonly #deps: HandoverDependencies;
   readonly #roundMs: number;
   readonly #meter: DelayMeter;
+  readonly #distances: DistanceMeter;
+  #chosenTerm = 0;
   #round = 0;
   #delays: Delays | null = null;
   #tenure: Tenure | null = null;
@@ -79,15 +88,17 @@ export class Handover {
     this.#deps = dependencies;
     this.#roundMs = Math.min(MAX_ROUND_MS, electionTimeoutMs);
     this.#meter = new DelayMeter(dependencies.clock, tickMs, this.#roundMs);
+    this.#distances = new DistanceMeter(this.#roundMs);
   }
 
   tick(): void {
-    const { raft, log, leadership } = this.#deps;
+    const { raft, log, leadership, peers } = this.#deps;
     if (raft.role !== 'Leader' && raft.leader !== NO_MEMBER) this.#predecessor = raft.leader;
     if (raft.role === 'Leader' && this.#tenure?.term !== raft.term) this.#beginTenure();
     const delays = this.#meter.tick(log.writeTotals);
     if (delays === null) return;
     this.#delays = delays;
+    this.#distances.endRound(peers.states(), delays);
     this.#round += 1;
     if (this.#round - this.#lastSlowRound > MEMORY_ROUNDS) this.#attempts = 0;
     if (leadership.duties !== null && this.#tenure !== null) this.#review(this.#tenure, delays);
@@ -97,10 +108,30 @@ export class Handover {
     this.#isStopped = true;
   }
 
-  /** Responds to a slow leader. Returns null if the leader must not count on this member. */
+  /** Called when this member campaigns because its leader asked it to. */
+  chosenFor(term: number): void {
+    this.#chosenTerm = term;
+  }
+
+  /** Responds to a leader that may hand over. Returns null if the leader must not count on this member. */
   reportHealth(attempts: number): HealthReport | null {
-    const { state, log, space, peers, options } = this.#deps;
     this.#lastCall = { round: this.#round, attempts };
+    return this.#describeHealth();
+  }
+
+  /**
+   * Responds to a leader that may be misplaced. An open connection can outlive its peer by seconds, so the report lists
+   * only the voters that respond now.
+   */
+  async reportLinks(leader: MemberId): Promise<HealthReport | null> {
+    const others = this.#listOtherVoters().filter((id) => id !== leader);
+    const responses = await this.#ask(others, 'ping', null, this.#roundMs / 2);
+    const report = this.#describeHealth();
+    return report && { ...report, peers: report.peers.filter(({ id }) => id === leader || responses.has(id)) };
+  }
+
+  #describeHealth(): HealthReport | null {
+    const { state, log, space, peers, options } = this.#deps;
     const delayMs = this.#delays === null ? null : estimateVoterDelayMs(this.#delays);
     const isStalled = state.isStalled || log.stall.stalledMs !== null;
     const isStopping = this.#isStopped || options.isDraining?.();
@@ -121,7 +152,15 @@ export class Handover {
     }
     const { term, commit: commitIndex } = this.#deps.raft.status();
     const resumeRound = round + countCooldownRounds(this.#attempts);
-    this.#tenure = { term, firstRound: round, resumeRound, nextCorruptRound: round, commitIndex, history: [] };
+    this.#tenure = {
+      term,
+      firstRound: round,
+      resumeRound,
+      nextCorruptRound: round,
+      commitIndex,
+      history: [],
+      suspicion: null,
+    };
   }
 
   #review(tenure: Tenure, delays: Delays): void {
@@ -132,10 +171,13 @@ export class Handover {
     if (!this.#mayTransfer(tenure)) return;
     if (state.servingStore().corrupt.length > 0) {
       tenure.history = [];
+      tenure.suspicion = null;
       return this.#leaveIfMarked(tenure, commitIndex);
     }
+    if (options.slowLeaderHandover === 'off') return;
+    if (round >= tenure.resumeRound) this.#reviewLinks(tenure, commitIndex);
     const diagnosis = diagnose(delays, this.#roundMs);
-    if (diagnosis === 'Idle' || options.slowLeaderHandover === 'off') return;
+    if (diagnosis === 'Idle') return;
     if (diagnosis === 'Healthy') {
       tenure.history = addEvidence(tenure.history, { round, candidates: [] });
       return;
@@ -158,36 +200,96 @@ export class Handover {
     void this.#transfer(to, 'Corrupt', () => this.#mayTransfer(tenure));
   }
 
-  async #leaveIfBottleneck(tenure: Tenure, { reason, delayMs }: Slowness, commitIndex: number): Promise<void> {
-    const { raft, state } = this.#deps;
+  async #leaveIfBottleneck(tenure: Tenure, slowness: Slowness, commitIndex: number): Promise<void> {
     const round = this.#round;
-    const { id: self, configuration } = raft.status();
-    const reports = await this.#askVoters(configuration.voters.filter((id) => id !== self));
-    const isWanted = (): boolean => this.#mayTransfer(tenure) && state.servingStore().corrupt.length === 0;
-    if (!isWanted() || round < tenure.resumeRound) return;
-    const candidates = findCandidates({ delayMs, commitIndex, voterCount: configuration.voters.length }, reports);
+    const others = this.#listOtherVoters();
+    const responses = await this.#ask(others, 'health', { attempts: this.#attempts }, this.#roundMs);
+    if (!this.#mayImprove(tenure) || round < tenure.resumeRound) return;
+    const reports = new Map([...responses].flatMap(([id, report]) => (report === null ? [] : [[id, report] as const])));
+    const { reason, delayMs } = slowness;
+    const candidates = findCandidates({ delayMs, commitIndex, voterCount: others.length + 1 }, reports);
     tenure.history = addEvidence(tenure.history, { round, candidates });
-    // The operator and administrators move leadership off a member that they are about to restart or remove.
-    const vacated = round - tenure.firstRound < MEMORY_ROUNDS ? [this.#predecessor] : [];
-    const successor = chooseSuccessor(tenure.history, [...vacated, ...state.servingStore().overQuota]);
+    const successor = chooseSuccessor(tenure.history, this.#listExcluded(tenure));
     if (successor === null) return;
-    this.#attempts += 1;
-    tenure.history = [];
-    tenure.resumeRound = this.#round + countCooldownRounds(this.#attempts);
-    await this.#transfer(successor.id, reason, isWanted, { ownMs: delayMs, expectedMs: successor.delayMs });
+    this.#beginCooldown(tenure);
+    await this.#transfer(successor.id, reason, () => this.#mayImprove(tenure), {
+      ownMs: delayMs,
+      expectedMs: successor.delayMs,
+    });
   }
 
-  /** A voter that is down, is late or runs an older release gives no evidence. */
-  async #askVoters(voters: readonly MemberId[]): Promise<Map<MemberId, HealthReport>> {
+  #reviewLinks(tenure: Tenure, commitIndex: number): void {
+    const { peers, configuration } = this.#deps.raft.status();
+    const { roundTripsMs } = this.#distances;
+    const links = peers
+      .filter(({ id }) => configuration.voters.includes(id))
+      .map(({ id, isRecentlyActive }) => ({ id, isActive: isRecentlyActive, roundTripMs: roundTripsMs.get(id) ?? 0 }));
+    const fault = diagnoseLinks(links, this.#chosenTerm === tenure.term);
+    if (tenure.suspicion?.reason !== fault?.reason) tenure.suspicion = fault && { reason: fault.reason, history: [] };
+    if (fault !== null) void this.#leaveIfMisplaced(tenure, fault, commitIndex);
+  }
+
+  async #leaveIfMisplaced(tenure: Tenure, fault: Misplacement, commitIndex: number): Promise<void> {
+    const round = this.#round;
+    const { suspicion } = tenure;
+    const otherVoters = this.#listOtherVoters();
+    const responses = await this.#ask(otherVoters, 'links', null, this.#roundMs);
+    if (!this.#mayImprove(tenure) || suspicion === null || suspicion !== tenure.suspicion) return;
+    const candidates = findBetterPlaced(fault, { commitIndex, otherVoters, roundMs: this.#roundMs }, responses);
+    suspicion.history = addEvidence(suspicion.history, { round, candidates });
+    const successor = chooseSuccessor(suspicion.history, this.#listExcluded(tenure));
+    if (successor === null) return;
+    // Long links and stopped members are normal, so only an actual handover passes on the count for the cooldown.
+    const asking = this.#ask([successor.id], 'health', { attempts: this.#attempts }, this.#roundMs);
+    this.#beginCooldown(tenure);
+    if (!(await asking).get(successor.id)) return;
+    const delays = fault.reason === 'Distance' ? { ownMs: fault.delayMs, expectedMs: successor.delayMs } : undefined;
+    await this.#transfer(successor.id, fault.reason, () => this.#mayImprove(tenure), delays);
+  }
+
+  #beginCooldown(tenure: Tenure): void {
+    this.#attempts += 1;
+    this.#lastSlowRound = this.#round;
+    tenure.history = [];
+    tenure.suspicion = null;
+    tenure.resumeRound = this.#round + countCooldownRounds(this.#attempts);
+  }
+
+  #listExcluded(tenure: Tenure): MemberId[] {
+    // The operator and administrators move leadership off a member that they are about to restart or remove.
+    const vacated = this.#round - tenure.firstRound < MEMORY_ROUNDS ? [this.#predecessor] : [];
+    return [...vacated, ...this.#deps.state.servingStore().overQuota];
+  }
+
+  #listOtherVoters(): MemberId[] {
+    const { id: self, configuration } = this.#deps.raft.status();
+    return configuration.voters.filter((id) => id !== self);
+  }
+
+  /** Leaves out a voter that is down or late. The response of a release that does not know the call is null. */
+  async #ask<N extends CallName>(
+    voters: readonly MemberId[],
+    name: N,
+    body: CallBody<N>,
+    timeoutMs: number,
+  ): Promise<Map<MemberId, CallResult<N> | null>> {
     const { calls, clock } = this.#deps;
-    const reports = new Map<MemberId, HealthReport>();
-    await Promise.allSettled(
+    const responses = new Map<MemberId, CallResult<N> | null>();
+    await Promise.all(
       voters.map(async (id) => {
-        const report = await calls.ask(id, 'health', { attempts: this.#attempts }, clock.nowMs() + this.#roundMs);
-        if (report !== null) reports.set(id, report);
+        try {
+          responses.set(id, await calls.ask(id, name, body, clock.nowMs() + timeoutMs));
+        } catch (error) {
+          if (error instanceof UnknownCall) responses.set(id, null);
+        }
       }),
     );
-    return reports;
+    return responses;
+  }
+
+  /** Under a CORRUPT alarm, only a marked leader hands over. */
+  #mayImprove(tenure: Tenure): boolean {
+    return this.#mayTransfer(tenure) && this.#deps.state.servingStore().corrupt.length === 0;
   }
 
   /** Another transfer or a membership change takes precedence. */

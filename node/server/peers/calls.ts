@@ -5,7 +5,14 @@ import type { MemberId } from '../../raft/types.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import type { Call, CallReply } from '../../transport/types.ts';
 import { type ClosedReason, closed } from '../closed-errors.ts';
-import { type CallBody, type CallName, type CallResult, callSchemas, isUrgentCall, type MemberCalls } from './member-calls.ts';
+import {
+  type CallBody,
+  type CallName,
+  type CallResult,
+  callSchemas,
+  isUrgentCall,
+  type MemberCalls,
+} from './member-calls.ts';
 
 /** The handler of each call. It resolves to a value or rejects with `RequestError`. */
 export type CallHandlers = {
@@ -18,6 +25,8 @@ export type LeaderCallHandlers = Omit<
   | 'reportSpace'
   | 'reportLag'
   | 'health'
+  | 'links'
+  | 'ping'
   | 'hash'
   | 'compactionChecksum'
   | 'revisionAfter'
@@ -97,7 +106,8 @@ export class Calls {
   }
 
   received(from: MemberId, { id, method, body }: Call): void {
-    const reply = (response: Reply): void => this.#send(from, { kind: 'CallReply', id, body: response }, isUrgentCall(method));
+    const reply = (response: Reply): void =>
+      this.#send(from, { kind: 'CallReply', id, body: response }, isUrgentCall(method));
     if (!isCallName(method)) return reply({ error: { code: UNKNOWN_CALL, message: `there is no call '${method}'` } });
     this.#respondJson(from, method, body).then(
       (ok) => reply({ ok }),

@@ -19,7 +19,7 @@ type ProposedCall<Body, Reply> = Call<Body & { readonly proposer: Proposer }, Re
 /** Members of release 0.1.0 ignore `isThrottled`. */
 export type HashRequest = { readonly revision: number; readonly isThrottled?: boolean };
 
-/** A voter's response to a slow leader. */
+/** A voter's response to a leader that may hand over. */
 export type HealthReport = {
   readonly delayMs: number;
   readonly appliedIndex: number;
@@ -59,6 +59,10 @@ export type MemberCalls = {
   readonly appliedIndex: Call<null, number | null>;
   /** A slow leader asks how fast a voter is, and passes on the number of recent handovers. */
   readonly health: Call<{ readonly attempts: number }, HealthReport | null>;
+  /** A leader that is distant or misses a voter asks which voters the called member reaches. */
+  readonly links: Call<null, HealthReport | null>;
+  /** Verifies both directions of a link. */
+  readonly ping: Call<null, null>;
 };
 
 export type CallName = keyof MemberCalls;
@@ -97,6 +101,13 @@ const change = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('Remove'), id: integer }),
   z.object({ kind: z.literal('ReplaceVoters'), voters: z.array(integer) }),
 ]);
+const healthReport = z
+  .object({
+    delayMs: z.number(),
+    appliedIndex: integer,
+    peers: z.array(z.object({ id: integer, roundTripMs: z.number() })),
+  })
+  .nullable();
 
 /** The schemas that validate the requests and responses from other members. */
 export const callSchemas: {
@@ -121,16 +132,9 @@ export const callSchemas: {
   scrubFinished: { body: z.null(), response: z.null() },
   reportLag: { body: z.null(), response: z.null() },
   appliedIndex: { body: z.null(), response: integer.nullable() },
-  health: {
-    body: z.object({ attempts: integer }),
-    response: z
-      .object({
-        delayMs: z.number(),
-        appliedIndex: integer,
-        peers: z.array(z.object({ id: integer, roundTripMs: z.number() })),
-      })
-      .nullable(),
-  },
+  health: { body: z.object({ attempts: integer }), response: healthReport },
+  links: { body: z.null(), response: healthReport },
+  ping: { body: z.null(), response: z.null() },
   compactionChecksum: {
     body: z.object({ revision: integer }),
     response: z.object({ afterRevision: integer, crc: integer }).nullable(),

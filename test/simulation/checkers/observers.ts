@@ -219,7 +219,8 @@ export class Observers implements MachineObserver {
       raftEvent: (event) => this.#world.count(event.kind),
       handoverStarted: (reason) => {
         this.#world.count(`handover for ${reason}`);
-        this.#world.count(`handover by ${machine.name}`);
+        // A healthy member can have a bad position in the network.
+        if (reason !== 'Distance' && reason !== 'BrokenLink') this.#world.count(`handover by ${machine.name}`);
       },
       snapshotReceived: (_seconds, outcome) => this.#world.count(`snapshot ${outcome}`),
     };
