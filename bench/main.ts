@@ -11,12 +11,14 @@ import { measureCaches } from './caches.ts';
 import { cleanUpOnExit } from './clean-up-on-exit.ts';
 import { compareWithEtcd } from './etcd/measure.ts';
 import { measureFailovers } from './failover.ts';
-import { findMissingPrograms, measureFaults, parseFaults } from './faults/measure.ts';
+import { measureFaults, parseFaults } from './faults/measure.ts';
+import { findMissingPrograms } from './faults/run-isolated.ts';
 import { measureIdle } from './idle.ts';
 import type { Load } from './large/load.ts';
 import { largeLoads } from './large/loads.ts';
 import { measureLarge, parseLoads } from './large/measure.ts';
 import { titleOf } from './large/run.ts';
+import { measureLinks, parseCases } from './links/measure.ts';
 import { measureLoads } from './loads.ts';
 import { measureOperator } from './operator/measure.ts';
 import { measureSwitchovers } from './switchover.ts';
@@ -74,9 +76,18 @@ program
   )
   .option('--only <names>', 'comma-separated faults (default: all eight)', parseFaults)
   .action(({ seconds, only }: { seconds: number; only?: readonly string[] }) => {
-    const missing = findMissingPrograms();
-    if (missing.length > 0) program.error(`error: ${missing.join(', ')} not found: install them, or add them to PATH`);
+    requirePrograms('iptables', 'strace');
     return measureFaults(seconds * 1000, only);
+  });
+
+program
+  .command('links')
+  .description('compare with etcd on long and narrow links; requires Linux, etcd, tc and strace')
+  .option('--seconds <n>', 'duration of each measurement', parsePositive, 15)
+  .option('--only <names>', 'comma-separated cases (default: all six)', parseCases)
+  .action(({ seconds, only }: { seconds: number; only?: readonly string[] }) => {
+    requirePrograms('tc', 'strace');
+    return measureLinks(seconds * 1000, only);
   });
 
 program
@@ -154,6 +165,11 @@ program
 
 cleanUpOnExit();
 await program.parseAsync();
+
+function requirePrograms(...programs: string[]): void {
+  const missing = findMissingPrograms(programs);
+  if (missing.length > 0) program.error(`error: ${missing.join(', ')} not found: install them, or add them to PATH`);
+}
 
 function parseScale(text: string): number {
   const share = Number(text);

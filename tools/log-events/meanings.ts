@@ -49,7 +49,8 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   join_abandoned: 'The member restarted without `--join` before its promotion, so it stays a learner.',
   join_replaces_no_member: '`--replace` names no member. The ID is mistyped, or that member was already removed.',
   joining: 'Progress of joining an existing cluster.',
-  leader_handover_started: 'The leader is slow, distant, partly connected or marked corrupt, and is transferring leadership to another voter.',
+  leader_handover_started:
+    'The leader is slow, distant, partly connected or marked corrupt, and is transferring leadership to another voter.',
   leader_transferred_before_removal: 'The leader transferred leadership, because it is being removed.',
   limit_exceeded: 'A client reached one of the [resource limits](limits.md).',
   listener_without_tls: 'Certificate checks are configured, but these URLs do not use TLS.',
