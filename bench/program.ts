@@ -1,6 +1,7 @@
 /** The shipped programs that the benchmarks run. Each is compiled on first use and removed on exit. */
-import { installTemporaryProgram } from '../test/harness/shipped-program.ts';
+
 import { releasedTree } from '../test/upgrade/released-tree.ts';
+import { installTemporaryProgram } from '../tools/package/install-program.ts';
 import { lastRelease } from '../tools/release/releases.ts';
 
 let program: string | undefined;

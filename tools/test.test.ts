@@ -114,7 +114,7 @@ test('only files outside the core suite start a bundle, which is built for the r
   const content = `
     import { execFileSync } from 'node:child_process';
     import { writeFileSync } from 'node:fs';
-    import { CLI } from '${import.meta.resolve('../test/harness/programs-under-test.ts')}';
+    import { CLI } from '${import.meta.resolve('./test-runner/programs-under-test.ts')}';
     writeFileSync(import.meta.filename + '.program', CLI);
     test('starts', () => void execFileSync(process.execPath, [CLI, '--version']));`;
   using tree = makeTree({

@@ -1,15 +1,15 @@
 /** The test runner behind `npm test` and the named suites. `npm test -- --help` lists its options. */
 import path from 'node:path';
 import { compileCacheDirectory } from '../cli/compile-cache.ts';
-import { bundleVariables } from '../test/harness/programs-under-test.ts';
-import { installTemporaryProgram } from '../test/harness/shipped-program.ts';
 import { checks, runChecks, shortSimulation } from './checks.ts';
 import { countWorkers, readCapacity } from './machine-capacity.ts';
+import { installTemporaryProgram } from './package/install-program.ts';
 import { recordDurations } from './test-runner/durations.ts';
 import { findTests } from './test-runner/find-tests.ts';
 import { findMissingPrerequisites } from './test-runner/missing-prerequisites.ts';
 import { precompile } from './test-runner/precompile.ts';
 import { programDirectories } from './test-runner/prerequisites.ts';
+import { bundleVariables } from './test-runner/programs-under-test.ts';
 import { addUp, describeProgress, describeSlowest, describeTime, type Part, summarize } from './test-runner/report.ts';
 import { ResultLog } from './test-runner/result-log.ts';
 import { type FileResult, formatError, hasPassed, runFile, type Totals, withSetup } from './test-runner/run-files.ts';

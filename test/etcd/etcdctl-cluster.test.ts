@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { VERSION } from '../../node/process/version.ts';
+import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
-import { CLI } from '../harness/programs-under-test.ts';
 import { until } from '../harness/until.ts';
 import { etcdctl } from './etcdctl.ts';
 

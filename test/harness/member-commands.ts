@@ -1,5 +1,5 @@
 /** The command lines that start a member of Quorate or of etcd on loopback. */
-import { CLI } from './programs-under-test.ts';
+import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 
 export { CLI };
 

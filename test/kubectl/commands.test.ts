@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { verifySnapshot } from '../../node/restore/restore-snapshot.ts';
+import { KUBECTL_PLUGIN } from '../../tools/test-runner/programs-under-test.ts';
 import { type Finished, Program } from '../cli/testing/program.ts';
-import { KUBECTL_PLUGIN } from '../harness/programs-under-test.ts';
 import { type OneMember, planted, startOneMember } from './one-member.ts';
 
 let one: OneMember;

@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { GrpcClient } from '../../node/etcd/testing/grpc-client.ts';
+import { installProgram } from '../../tools/package/install-program.ts';
 import { Program } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { quorateCommand } from '../harness/member-commands.ts';
 import { makeClusterDirectory, ProcessCluster } from '../harness/process-cluster.ts';
-import { installProgram } from '../harness/shipped-program.ts';
 import { until } from '../harness/until.ts';
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-bundles-'));

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SOURCE_CLI } from '../../tools/test-runner/programs-under-test.ts';
 import { Program } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
-import { SOURCE_CLI } from '../harness/programs-under-test.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 const LOADED = 99;

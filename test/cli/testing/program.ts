@@ -1,7 +1,7 @@
 /** Runs `quorate` and other programs as child processes that end with the test. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { CLI } from '../../harness/programs-under-test.ts';
+import { CLI } from '../../../tools/test-runner/programs-under-test.ts';
 
 export type Finished = { readonly code: number | null; readonly stdout: string; readonly stderr: string };
 

@@ -5,8 +5,8 @@ import { join, resolve } from 'node:path';
 import { Command } from 'commander';
 import { cleanUpOnExit } from '../../../bench/clean-up-on-exit.ts';
 import { parsePositive, parseWhole } from '../../../cli/terminal/values.ts';
+import { installProgram } from '../../../tools/package/install-program.ts';
 import { isInstalled } from '../../../tools/run-command.ts';
-import { installProgram } from '../../harness/shipped-program.ts';
 import { checkSeed } from './oracle.ts';
 import { generateState } from './state.ts';
 

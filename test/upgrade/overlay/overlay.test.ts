@@ -13,7 +13,7 @@ import { join, matchesGlob } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { lastRelease } from '../../../tools/release/releases.ts';
-import { CLI, SOURCE_CLI } from '../../harness/programs-under-test.ts';
+import { CLI, SOURCE_CLI } from '../../../tools/test-runner/programs-under-test.ts';
 import { temporaryDirectory } from '../../harness/temporary-directory.ts';
 import { exceptionsByVersion } from './exceptions.ts';
 
