@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { until } from '../../test/harness/until.ts';
-import { testMover } from '../http2/testing/test-mover.ts';
 import { type HealthServer, startHealthServer } from './health-server.ts';
 import { Drain } from './server/drain.ts';
 import { startTestApi } from './testing/start-test-api.ts';
@@ -51,8 +50,7 @@ test('the health port serves readiness, liveness and metrics without credentials
 test('after /prestop, the member is not ready on either port', async (t) => {
   const drain = new Drain();
   const { server, get } = await start(t, drain);
-  const mover = testMover({ cause: () => (drain.isOn ? 'Draining' : null) });
-  const { member, request, put } = await startTestApi(t, { drain, mover });
+  const { member, request, put } = await startTestApi(t, { drain });
   server.watch({ member, metrics });
   assert.equal((await request('/readyz')).status, 200);
   assert.equal((await get('/prestop')).status, 200);

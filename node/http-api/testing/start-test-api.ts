@@ -57,6 +57,7 @@ export async function startTestApi(t: TestContext, options: TestApiOptions = {})
     store,
     budgetBytes,
     tls = null,
+    drain = new Drain(),
     http2,
     before = (one) => one,
     ...rest
@@ -76,8 +77,8 @@ export async function startTestApi(t: TestContext, options: TestApiOptions = {})
       limits: { ...testApiLimits, ...limits },
       log: (_level, event, fields) => void logged.push({ fields, event }),
       audit: (event, fields) => void logged.push({ fields, event }),
-      drain: new Drain(),
-      mover: testMover(),
+      drain,
+      mover: testMover({ cause: () => (drain.isOn ? 'Draining' : null) }),
       disk: () => ({ freeBytes: 3, sizeBytes: 4 }),
       version: { etcdserver: '3.6.0', etcdcluster: '3.6.0', quorate: '0.1.0' },
       statusOf: () => Promise.reject(new Error('nobody is there')),

@@ -27,5 +27,17 @@ export const exceptionsByVersion: Readonly<Record<string, readonly Exception[]>>
       reason: 'CorrectedWrongResult',
       change: 'A mistyped ID removed a healthy voter. The member is now removed only if it is lost.',
     },
+    {
+      file: 'node/http-api/server/admin-auth.test.ts',
+      test: 'the administrative routes are those that change, copy or inspect the cluster',
+      reason: 'RefusalNowSucceeds',
+      change: 'The new route `POST /v1/quorum-elsewhere` returned 404.',
+    },
+    {
+      file: 'node/http-api/server/errors.test.ts',
+      test: 'every route is documented',
+      reason: 'RefusalNowSucceeds',
+      change: "The release's manual lacks the new route `POST /v1/quorum-elsewhere`.",
+    },
   ],
 };
