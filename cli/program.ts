@@ -1,7 +1,9 @@
 /**
  * The commands of `quorate`. Each is loaded on demand, so that `quorate get` does not load what `quorate node` needs.
  */
+
 import { Command } from 'commander';
+import { ConnectionRefusedError } from '../client/errors.ts';
 import { VERSION } from '../node/process/version.ts';
 import { UserError } from '../node/text/user-error.ts';
 import { explainBindingError } from './binding-error.ts';
@@ -267,10 +269,9 @@ const errorTexts: ErrorTexts = {
     'GrantConflict',
     'TlsFileError',
   ]),
-  hintFor: ({ code, message }) => {
-    if (code === 'unauthenticated') return 'check --user, --token-file, or --cert and --key';
+  hintFor: (error) => {
+    if (error.code === 'unauthenticated') return 'check --user, --token-file, or --cert and --key';
     // Suggest starting a cluster only if the connection was refused, because that would not fix any other failure.
-    const isConnectionRefused = code === 'unreachable' && /^no member answered: .*: connection refused$/.test(message);
-    return isConnectionRefused ? 'is the cluster running? Start one with: quorate up' : null;
+    return error instanceof ConnectionRefusedError ? 'is the cluster running? Start one with: quorate up' : null;
   },
 };

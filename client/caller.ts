@@ -3,8 +3,9 @@
 import { abortSignal, checkOptions, duration, type Kinds } from './arguments.ts';
 import { AttemptTimer } from './attempt-timer.ts';
 import { type CacheOption, detectCacheOption } from './caching.ts';
+import { classifyConnectionError } from './connection-errors.ts';
 import type { Credentials, Token } from './credentials.ts';
-import { errorFromResponse, type QuorateError } from './errors.ts';
+import { ConnectionRefusedError, errorFromResponse, type QuorateError } from './errors.ts';
 import { readJson } from './response-body.ts';
 import {
   delayBeforeRetryMs,
@@ -188,7 +189,7 @@ export class Caller {
     // it.
     const shareMs = request.isRepeatable ? timeoutMs / this.endpoints.length : timeoutMs;
     const longestMs = Math.min(request.attemptTimeoutMs ?? this.#options.attemptTimeoutMs, shareMs);
-    const reasons = new Map<string, string>();
+    const reasons = new Map<string, QuorateError>();
     for (let attempts = 1, at = this.#preferred; ; attempts++, at = (at + 1) % this.endpoints.length) {
       signal?.throwIfAborted();
       const endpoint = this.endpoints[at]!;
@@ -200,7 +201,7 @@ export class Caller {
       else if ('value' in result) this.#preferred = at;
       if ('value' in result) return result.value;
       // An attempt that the deadline cut short has a less informative error, so keep the previous one.
-      if (budgetMs >= longestMs || !reasons.has(endpoint)) reasons.set(endpoint, result.error.message);
+      if (budgetMs >= longestMs || !reasons.has(endpoint)) reasons.set(endpoint, result.error);
       postponeDeadlines(limits, timer.transferMs);
       findings.hasResponse ||= timer.wasCutOff || result.error.code !== 'unreachable';
       if (isVerdict(result.error)) findings.mayHaveHappened = false;
@@ -214,7 +215,8 @@ export class Caller {
       if (performance.now() + delayMs >= (mayBeReachable ? limits.deadlineMs : limits.silenceDeadlineMs)) {
         if (result.error.code === 'unreachable')
           result.error.message = whyUnreachable([...reasons.values()], findings, beforeTokenMs, timeoutMs);
-        throw result.error;
+        const isRefused = !findings.hasResponse && classifyConnectionError([...reasons.values()].at(-1)) === 'Refused';
+        throw isRefused ? new ConnectionRefusedError(result.error) : result.error;
       }
       this.#options.onRetry(result.error);
       limits.onFailure?.(result.error);
@@ -304,12 +306,12 @@ function postponeDeadlines(limits: Limits, transferMs: number): void {
 }
 
 function whyUnreachable(
-  reasons: readonly string[],
+  reasons: readonly QuorateError[],
   findings: Findings,
   beforeTokenMs: number,
   timeoutMs: number,
 ): string {
-  const why = `${findings.hasResponse ? '' : 'no member answered: '}${reasons.join('; ')}`;
+  const why = `${findings.hasResponse ? '' : 'no member answered: '}${reasons.map(({ message }) => message).join('; ')}`;
   // If getting the token took most of the time, say so, because the members are then not the cause.
   if (beforeTokenMs <= timeoutMs / 2) return why;
   return `${why}; getting the token took ${Math.round(beforeTokenMs)} ms of the ${timeoutMs} ms timeout`;

@@ -19,6 +19,18 @@ const UNTRUSTED: ReadonlySet<string> = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 
+/** The error codes of Node.js and OpenSSL for a certificate that either side cannot use or does not accept. */
+const CERTIFICATE_CODE = /CERT|CRL|X509|_CA$|^UNABLE_TO_|^(?:INVALID_PURPOSE|PATH_LENGTH_EXCEEDED|UNSPECIFIED)$/;
+
+/** Classifies an error by its innermost cause. `Closed`: the server closed the connection without a response. */
+export function classifyConnectionError(exception: unknown): 'Refused' | 'Certificate' | 'Closed' | 'Other' {
+  const errors = errorsWithin(exception);
+  const code = findCode(errors) ?? '';
+  if (code === 'ECONNREFUSED') return 'Refused';
+  if (CERTIFICATE_CODE.test(code)) return 'Certificate';
+  return isClosedWithoutResponse(errors) ? 'Closed' : 'Other';
+}
+
 export type ConnectionFailure = {
   /** Whether the request may have reached the member. */
   readonly wasConnected: boolean;
@@ -28,7 +40,7 @@ export type ConnectionFailure = {
 /** @param exception the error from `fetch`, or from reading the response body */
 export function describeConnectionFailure(exception: unknown, url: string): ConnectionFailure {
   const errors = errorsWithin(exception);
-  const code = errors.findLast((error) => typeof error.code === 'string')?.code;
+  const code = findCode(errors);
   const notConnected = NOT_CONNECTED.get(code ?? '');
   if (notConnected !== undefined) {
     // An established connection fails with the same codes when the route is lost, possibly after the request was sent.
@@ -50,7 +62,7 @@ function mistakeBehind(errors: readonly SystemError[], code: string | undefined,
   if (code === 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED') return 'the server requires a client certificate';
   // A member closes a connection without TLS, or without a required certificate, before it reads the request. A crash
   // looks the same, so this is only a suggestion.
-  if (!errors.some(({ socket }) => socket?.bytesRead === 0)) return null;
+  if (!isClosedWithoutResponse(errors)) return null;
   const question = url.startsWith('https:')
     ? 'check whether it requires a client certificate, or a different one'
     : 'try https:// instead of http://';
@@ -62,6 +74,14 @@ type SystemError = Error & {
   readonly syscall?: string;
   readonly socket?: { readonly bytesRead?: number };
 };
+
+function findCode(errors: readonly SystemError[]): string | undefined {
+  return errors.findLast((error) => typeof error.code === 'string')?.code;
+}
+
+function isClosedWithoutResponse(errors: readonly SystemError[]): boolean {
+  return errors.some(({ socket }) => socket?.bytesRead === 0);
+}
 
 /** Flattens an error and its causes. Node tries all addresses of a name and reports an AggregateError. */
 function errorsWithin(exception: unknown): SystemError[] {

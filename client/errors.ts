@@ -81,6 +81,13 @@ export class AuthChangingError extends QuorateError {
   }
 }
 
+/** No member responded to a call, and the last endpoint refused the connection. */
+export class ConnectionRefusedError extends QuorateError {
+  constructor({ message, cause }: QuorateError) {
+    super('unreachable', message, { cause });
+  }
+}
+
 /** Converts an error response to an error. `body` is its parsed JSON, of any shape, or null if it was not JSON. */
 export function errorFromResponse(status: number, body: unknown, url: string): QuorateError {
   if (isGatewayError(body)) return errorOfLogIn(status, body.message.replace(/^etcdserver: /, ''), url);

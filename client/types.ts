@@ -438,6 +438,8 @@ export type ApiMemberView = {
   status?: ApiStatus;
   /** Why there is no status. */
   error?: string;
+  /** Set with `error` if the member is reachable, but denies access to its status. */
+  is_denied?: true;
 };
 
 /** The data of the event `member` of `GET /v1/events`: an event on the responding member. */

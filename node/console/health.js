@@ -10,9 +10,9 @@ export function healthOf(/** @type {import('./members.js').ClusterView} */ view)
   if (own === undefined) return { level: 'bad', text: 'health unknown · the data below is stale', isStale: true };
   // The serving member may be unable to read a status although that member works, for example without a certificate.
   const peers = leaderOf(view)?.status?.peers ?? [];
-  const unreachable = view.members.filter(({ id, error }) => {
+  const unreachable = view.members.filter(({ id, error, is_denied }) => {
     const hasRecentContact = peers.some((peer) => peer.id === id && (peer.last_contact_ms ?? recentMs) < recentMs);
-    return error !== undefined && !/returned HTTP 40[13]$/.test(error) && !hasRecentContact;
+    return error !== undefined && !is_denied && !hasRecentContact;
   });
   const statuses = view.members.flatMap(({ status }) => status ?? []);
   const parked = statuses.filter(({ state }) => state === 'Parked');

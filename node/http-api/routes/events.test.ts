@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import test from 'node:test';
 import type { ApiClusterView, ApiStatus } from '../../../client/types.ts';
 import { changeAuth, ENABLE, rootUser } from '../../server/testing/test-users.ts';
@@ -54,6 +57,21 @@ test('the cluster view includes every member, even an unreachable one', async (t
   assert.deepEqual([members[2]?.status, members[2]?.client_url], [undefined, gone]);
   assert.match(members[2].error, /ECONNREFUSED/);
   assert.equal(members[3]?.error, 'not connected yet');
+});
+
+test('the cluster view marks a member that denies access to its status', async (t) => {
+  const denying = createServer((_, response) => response.writeHead(401, { connection: 'close' }).end());
+  await once(denying.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => denying.close());
+  const { url, member } = await startTestApi(t, {
+    limits: { viewIntervalMs: 10 },
+    statusOf: (clientUrl) => statusOverHttp(() => null)(clientUrl, 60_000),
+  });
+  introduce(member, { 1: undefined, 2: `http://127.0.0.1:${(denying.address() as AddressInfo).port}` });
+  const events = await readEvents(t, `${url}/v1/events`);
+  let members = membersOf(await events.next());
+  while (members[1]?.error === undefined) members = membersOf(await events.next());
+  assert.equal(members[1].is_denied, true);
 });
 
 test('member events are sent immediately', async (t) => {

@@ -3,8 +3,10 @@
  * The browser therefore needs to reach only one member (for example through kubectl port-forward), and no member has to
  * allow cross-origin reads. All viewers share one polling loop, which runs only while there are viewers.
  */
+
 import { setTimeout } from 'node:timers/promises';
 import type { ApiClusterView, ApiMemberView, ApiStatus } from '../../../client/types.ts';
+import { StatusDenied } from './status-over-http.ts';
 
 /**
  * Timeout of a status request. It exceeds the polling interval, so that a slow member is not reported as unreachable.
@@ -17,7 +19,7 @@ export class ClusterView {
   readonly #intervalMs: number;
   readonly #viewers = new Set<(view: ApiClusterView) => void>();
   /** The last response or error from each other member, keyed by client URL. */
-  readonly #responses = new Map<string, { status: ApiStatus } | { error: string }>();
+  readonly #responses = new Map<string, { status: ApiStatus } | { error: string; is_denied?: true }>();
   readonly #inFlight = new Map<string, Promise<void>>();
   /** Client URLs of the other members, from this member's last status. */
   #others: readonly string[] = [];
@@ -88,7 +90,10 @@ export class ClusterView {
       .then(
         (status) => void this.#responses.set(clientUrl, { status }),
         (error: unknown) =>
-          void this.#responses.set(clientUrl, { error: error instanceof Error ? error.message : String(error) }),
+          void this.#responses.set(clientUrl, {
+            error: error instanceof Error ? error.message : String(error),
+            ...(error instanceof StatusDenied && { is_denied: true }),
+          }),
       )
       .finally(() => this.#inFlight.delete(clientUrl));
     this.#inFlight.set(clientUrl, request);

@@ -6,6 +6,9 @@ import type { ApiStatus } from '../../../client/types.ts';
 
 const maxStatusBytes = 1024 * 1024;
 
+/** The member is reachable, but requires other credentials. */
+export class StatusDenied extends Error {}
+
 /**
  * @param tls a function that returns the CA and client certificate if the client ports use TLS. It is called for each
  * request, because the files can change.
@@ -35,7 +38,11 @@ export function statusOverHttp(
       if (sizeBytes > maxStatusBytes) throw new Error(`${url.href} returned a response that is too large for a status`);
       chunks.push(chunk);
     }
-    if (response.statusCode !== 200) throw new Error(`${url.href} returned HTTP ${response.statusCode}`);
+    const { statusCode } = response;
+    if (statusCode !== 200) {
+      const message = `${url.href} returned HTTP ${statusCode}`;
+      throw statusCode === 401 || statusCode === 403 ? new StatusDenied(message) : new Error(message);
+    }
     return JSON.parse(Buffer.concat(chunks).toString('utf8')) as ApiStatus;
   };
 }

@@ -6,7 +6,7 @@
 import { permissionMessage } from '../../etcd/proto/permission.ts';
 import { FORMAT } from '../../formats/data-formats.ts';
 import { isRoot, type Need, needsOf, permits } from '../../store/auth/authorization.ts';
-import { applyAuthChange } from '../../store/auth/change.ts';
+import { AUTH_STATE_TOO_LARGE, applyAuthChange } from '../../store/auth/change.ts';
 import type { AuthChange, AuthState, Permission } from '../../store/auth/state.ts';
 import { isEmpty } from '../../store/key-range.ts';
 import type { LeaseId, Txn, TxnOperation } from '../../store/types.ts';
@@ -43,7 +43,7 @@ export class ReplayedAuth {
     const change = staysPasswordless ? { ...requested, passwordHash: null } : requested;
     const next = applyAuthChange(state, change, FORMAT);
     if ('kind' in next) {
-      if (next.message.startsWith('too many')) throw new NotReplayable(`it creates ${next.message}`);
+      if (next === AUTH_STATE_TOO_LARGE) throw new NotReplayable(`it creates ${next.message}`);
       return;
     }
     if (change.kind === 'AddUser' && change.passwordHash === null) this.#passwordless.add(change.name);

@@ -42,7 +42,14 @@ export type Imported = {
   readonly members: readonly InitialMember[];
 };
 
-export type ImportStatus = Importing | Imported | { readonly kind: 'Unavailable'; readonly reason: string };
+type Unavailable = {
+  readonly kind: 'Unavailable';
+  readonly reason: string;
+  /** Set by the inquiring member if etcd responds at the address. It is never sent. */
+  readonly isEtcd?: true;
+};
+
+export type ImportStatus = Importing | Imported | Unavailable;
 
 /**
  * Whether a peer's connections to this member work too. Without them it could not vote, so a fence would be in vain.

@@ -9,11 +9,11 @@ import { type ImportQuestion, type ImportStatus, importStatusSchema } from './me
 
 export type PeerReport = { readonly address: string; readonly status: ImportStatus };
 
-const RUNS_ETCD = 'it still runs etcd';
+const RUNS_ETCD: ImportStatus = { kind: 'Unavailable', reason: 'it still runs etcd', isEtcd: true };
 /** How long the first decision waits for a member, so that it does not pass over one that is present. */
 const FIRST_RESPONSE_MS = 1000;
 
-export const runsEtcd = (status: ImportStatus): boolean => status.kind === 'Unavailable' && status.reason === RUNS_ETCD;
+export const runsEtcd = (status: ImportStatus): boolean => status.kind === 'Unavailable' && status.isEtcd === true;
 
 /**
  * etcd ignores `--initial-cluster` once it has data, so that list can still have `http` for a peer that has changed to
@@ -64,7 +64,9 @@ export class PeerPoller {
     const status =
       outcome.kind === 'Answered'
         ? await this.#statusFrom(outcome.response, address)
-        : unavailable(outcome.kind === 'Etcd' ? RUNS_ETCD : outcome.reason);
+        : outcome.kind === 'Etcd'
+          ? RUNS_ETCD
+          : unavailable(outcome.reason);
     this.#inFlight.delete(address);
     this.#latest.set(address, status);
     return status;

@@ -10,6 +10,8 @@ import { type AuthChange, type AuthState, byName, type Permission, ROOT, type Ro
  * memory.
  */
 const MAX_STATE_CHARACTERS = 4 << 20;
+/** The only refusal that etcd does not share. */
+export const AUTH_STATE_TOO_LARGE: Failed = refused('too many users and roles');
 
 export function applyAuthChange(state: AuthState, change: AuthChange, clusterFormat: number): AuthState | Failed {
   const changed = changeOf(state, change);
@@ -17,7 +19,7 @@ export function applyAuthChange(state: AuthState, change: AuthChange, clusterFor
   const revision = state.revision + 1;
   const isNoted = change.kind === 'Enable' && clusterFormat >= ENABLED_AT_FORMAT;
   const next = { ...state, ...changed, revision, ...(isNoted && { enabledAt: revision }) };
-  if (JSON.stringify(next).length > MAX_STATE_CHARACTERS) return refused('too many users and roles');
+  if (JSON.stringify(next).length > MAX_STATE_CHARACTERS) return AUTH_STATE_TOO_LARGE;
   return next;
 }
 
