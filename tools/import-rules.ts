@@ -204,6 +204,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/members/types.ts',
       'operator/observe/types.ts',
       'operator/observe/cluster-kind.ts',
+      'operator/observe/message-patterns.ts',
       'operator/observe/origin.ts',
       'operator/observe/ownership.ts',
       'client/',

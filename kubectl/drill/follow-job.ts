@@ -5,6 +5,7 @@ import { UserError } from '../../node/text/user-error.ts';
 import { commandContainer } from '../../operator/api/names.ts';
 import { type Pod, podKind } from '../../operator/kube/kinds.ts';
 import type { KubeApi, ObjectName, Stored } from '../../operator/kube/types.ts';
+import { says } from '../../operator/observe/message-patterns.ts';
 import { Warnings } from '../../operator/observe/warning-events.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import { podLog } from '../access/pod-logs.ts';
@@ -44,7 +45,7 @@ async function throwIfRefused(
   { namespace, name, uid }: ObjectName & { readonly uid: string },
 ): Promise<void> {
   const warnings = await new Warnings(api, { wallMs: Date.now }).of({ namespace, by: { uid } });
-  const refusal = warnings.find((warning) => /is forbidden|is invalid|denied/.test(warning));
+  const refusal = warnings.find(({ note }) => says(note, 'Rejection'))?.message;
   if (refusal !== undefined) throw new UserError(`Kubernetes refuses the pod of Job ${name}: ${refusal}`);
 }
 

@@ -2,6 +2,7 @@
  * Determines what a RaftCluster would look like after a change, using a server-side dry run that applies the API
  * server's defaults and validation rules.
  */
+
 import { parseAllDocuments } from 'yaml';
 import { readInput } from '../../cli/terminal/input.ts';
 import { UserError } from '../../node/text/user-error.ts';
@@ -11,6 +12,7 @@ import { isKubeError } from '../../operator/kube/errors.ts';
 import { collectionPath, objectPath } from '../../operator/kube/paths.ts';
 import type { Stored } from '../../operator/kube/types.ts';
 import { type RaftClusterObject, raftClusterKind } from '../../operator/observe/cluster-kind.ts';
+import { says } from '../../operator/observe/message-patterns.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -107,7 +109,7 @@ async function orLocally(
     return (await tried) as Stored<RaftClusterObject>;
   } catch (error) {
     // A rejection by an admission policy is also "forbidden", but that is a real result and not a missing permission.
-    if (isKubeError(error, 'Forbidden') && /cannot (?:patch|create) resource/.test(error.message)) return local;
+    if (isKubeError(error, 'Forbidden') && says(error.message, 'WriteNotPermitted')) return local;
     throw error;
   }
 }

@@ -5,6 +5,7 @@
 
 import { reasonOf } from '../../operator/api/plan-text.ts';
 import { wholeSentence } from '../../operator/api/sentence.ts';
+import { NOT_PARTICIPATING } from '../../operator/api/stored-phrases.ts';
 import type { Condition, ConditionType, RaftCluster } from '../../operator/api/types.ts';
 import { formatAge } from '../duration.ts';
 
@@ -92,7 +93,7 @@ function isConsequence(
   causes: readonly string[],
 ): boolean {
   if (reason === 'VolumePending') return causes.some((cause) => message.endsWith(wholeSentence(cause)));
-  if (reason === 'MembersBroken' && message.endsWith('not participating.')) {
+  if (reason === 'MembersBroken' && message.endsWith(NOT_PARTICIPATING)) {
     const named = new Set(causes.flatMap((cause) => cause.split(/[\s:,;]/)));
     return (cluster.status.members ?? []).every(({ name, ready }) => ready || named.has(name));
   }

@@ -5,6 +5,7 @@ import type { ApiStatus } from '../../client/types.ts';
 import type { MemberStatus } from '../../operator/api/types.ts';
 import { decide } from '../../operator/decide/decide.ts';
 import { viewOf } from '../../operator/decide/view/cluster-view.ts';
+import { classifyUnschedulable } from '../../operator/observe/pod-causes.ts';
 import type { Observed, PodView, Slot, VolumeView } from '../../operator/observe/types.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import {
@@ -94,7 +95,7 @@ function linesWith(
 test('the status of a cluster that is forming or down omits what follows from that', () => {
   const blank = { phase: 'Pending', isBlank: true, incarnation: null, clusterId: null, memberId: null } as const;
   const volume = { ...blank, storageClass: { name: 'standrad', isMissing: true } };
-  const unscheduled = { phase: 'Pending', node: null, unschedulable: 'unbound claims' } as const;
+  const unscheduled = { phase: 'Pending', node: null, unschedulable: classifyUnschedulable('unbound claims') } as const;
   const crashing = { waitingReason: 'CrashLoopBackOff', exitMessage: 'no space left' };
   const forming = linesWith(unscheduled, volume, false, 20);
   assert.match(forming.splice(2, 1)[0]!, /^blocked {2}StorageClass standrad does not exist: /);

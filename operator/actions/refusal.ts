@@ -1,8 +1,10 @@
 /** Identifies write failures that are specific to one object, and advises the user on them. Pure. */
+
 import type { RefusedWrite } from '../api/refused-write.ts';
 import { stableMessage } from '../api/stable-message.ts';
 import { isKubeError } from '../kube/errors.ts';
 import type { KubeErrorCode } from '../kube/types.ts';
+import { says } from '../observe/message-patterns.ts';
 import { NameTaken } from './children.ts';
 import { objectOf, type ResourceWrite } from './resource-writes.ts';
 
@@ -25,9 +27,9 @@ export function isRefusal(error: unknown): boolean {
 export function adviceOn(error: unknown): string | null {
   if (error instanceof NameTaken) return 'The operator retries automatically.';
   if (!isKubeError(error)) return null;
-  if (/more than one PodDisruptionBudget/.test(error.message))
+  if (says(error.message, 'SeveralBudgets'))
     return "Delete your own PodDisruptionBudget for these pods, or narrow its selector. The operator's budget protects the quorum.";
-  if (error.code === 'ServerError' && !/webhook/i.test(error.message))
+  if (error.code === 'ServerError' && !says(error.message, 'Webhook'))
     return 'If this persists, check the API server. The operator retries automatically.';
   return advices[error.code] ?? null;
 }

@@ -1,7 +1,9 @@
 /** Tests that work which Kubernetes refuses does not stop unrelated work, and that the conditions name it. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConditionType, RaftClusterSpecInput } from '../api/types.ts';
+import { warnRefused } from '../observe/testing/warnings.ts';
 import type { BlockedAction, Observed, Slot } from '../observe/types.ts';
 import { statusOf } from '../status/status-of.ts';
 import {
@@ -149,7 +151,10 @@ test('a volume is not deleted based on an annotation that could not be updated',
 });
 
 test('a pod that a LimitRange refuses is named in Degraded, and does not delay authentication', () => {
-  const observed = running({ authentication: 'Enabled' }, [2, { pod: null, report: null, warning: podRefusal }]);
+  const observed = running({ authentication: 'Enabled' }, [
+    2,
+    { pod: null, report: null, warning: warnRefused(podRefusal) },
+  ]);
   const { reason, message } = conditionFor(observed, 'Degraded');
   assert.equal(reason, 'PodRefused');
   assert.ok(message.includes(podRefusal), message);
@@ -178,7 +183,10 @@ test("a rollout continues while a new member's claim is refused, but not while i
       cluster: { ...observed.cluster, status },
       configuration: configurationOf(3),
       sets: { Voters: { ...votersSet, replicas: 4 }, Readers: null },
-      slots: [...observed.slots, slotOf(3, { pod: null, volume, report: null, warning: 'exceeded quota' })],
+      slots: [
+        ...observed.slots,
+        slotOf(3, { pod: null, volume, report: null, warning: warnRefused('exceeded quota') }),
+      ],
     });
   };
   assert.equal(kindWith(null), 'EvictPod');

@@ -74,6 +74,9 @@ test("other containers are not blamed for the member's own failure", () => {
 
 test('the plan names a sidecar that takes a healthy member out of the Service', () => {
   const containerProblem = diagnosis({}, { member: running, agent: { ...running, ready: false } });
-  const slots = ledSlots([2, { pod: podOf(2, { isReady: false, containerProblem }) }]);
+  const slots = ledSlots([
+    2,
+    { pod: podOf(2, { isReady: false, containerProblem: { cause: 'Starting', message: containerProblem } }) },
+  ]);
   assert.equal(decide(viewOf(settledOf({}, {}, { slots }))).plan.reason, 'container agent of pod db-2 is not ready');
 });

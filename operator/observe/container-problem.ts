@@ -1,15 +1,17 @@
 /** Explains how a sidecar or an injected container keeps a pod from starting or from becoming ready. */
+
 import { isImagePullFailure } from '../api/image-pull.ts';
 import { memberContainer } from '../api/names.ts';
 import { fetchContainer } from '../api/restore.ts';
 import { stableMessage } from '../api/stable-message.ts';
 import type { Pod } from '../kube/kinds.ts';
+import type { ContainerProblem } from './types.ts';
 
 type ContainerStatus = NonNullable<NonNullable<Pod['status']>['containerStatuses']>[number];
 
 const MAX_MESSAGE_LENGTH = 300;
 
-export function containerProblemOf({ metadata, spec, status }: Pod): string | undefined {
+export function containerProblemOf({ metadata, spec, status }: Pod): ContainerProblem | undefined {
   const { initContainerStatuses = [], containerStatuses = [] } = status ?? {};
   const member = containerStatuses.find(({ name }) => name === memberContainer);
   // If the member itself fails, its neighbors probably fail as a result.
@@ -20,12 +22,13 @@ export function containerProblemOf({ metadata, spec, status }: Pod): string | un
     const init = spec?.initContainers?.find((one) => one.name === name);
     const subject = `${init === undefined ? '' : 'init '}container ${name} of pod ${metadata?.name}`;
     const failure = failureOf(container);
-    if (failure !== null) return `${subject} ${failure}`;
+    if (failure !== null) return { cause: 'Failing', message: `${subject} ${failure}` };
     if (state?.running === undefined) continue;
     // An init container with a restart policy is a sidecar, which only has to start.
-    if (init !== undefined && init.restartPolicy === undefined) return `${subject} has not finished`;
+    if (init !== undefined && init.restartPolicy === undefined)
+      return { cause: 'Starting', message: `${subject} has not finished` };
     if (!ready && (member?.ready === true || (init !== undefined && started === false)))
-      return `${subject} is not ready`;
+      return { cause: 'Starting', message: `${subject} is not ready` };
   }
   return undefined;
 }

@@ -3,10 +3,12 @@
  * it. Also finds the nodes that those voters could move to. This module checks every placement constraint except
  * capacity, which only the scheduler knows.
  */
+
 import type { ApiMember } from '../../client/types.ts';
 import type { RaftClusterSpec } from '../api/types.ts';
 import type { Node, PersistentVolume } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
+import { isSelected, isTolerated, selects, type Toleration } from './node-constraints.ts';
 import { nodeView } from './pod-view.ts';
 import type { CriticalNode, Slot } from './types.ts';
 
@@ -42,11 +44,10 @@ export function nodesFor(
   taken: ReadonlySet<string>,
   disk: PersistentVolume | null,
 ): readonly string[] {
-  const { defaults, affinity, nodeSelector = {}, tolerations = [] } = scheduling;
+  const { defaults, affinity, tolerations = [] } = scheduling;
   // Move no voter if the spec does not ask to spread the members, because the user may want them colocated.
   if (disk === null || defaults === 'None' || affinity?.podAffinity !== undefined) return [];
   if (affinity?.podAntiAffinity !== undefined) return [];
-  const required = affinity?.nodeAffinity?.['requiredDuringSchedulingIgnoredDuringExecution'] as Selector | undefined;
   return nodes
     .filter((node) => {
       const { isReady, isCordoned } = nodeView(node.metadata.name, node);
@@ -56,60 +57,9 @@ export function nodesFor(
         !isCordoned &&
         !taken.has(node.metadata.name) &&
         (node.spec?.taints ?? []).every((taint) => isTolerated(taint, tolerations as readonly Toleration[])) &&
-        Object.entries(nodeSelector).every(([key, value]) => labels[key] === value) &&
-        selects(required, labels) &&
+        isSelected(node, scheduling) &&
         selects(disk.spec?.nodeAffinity?.required, labels)
       );
     })
     .map(({ metadata }) => metadata.name);
-}
-
-type Taint = { readonly key: string; readonly value?: string; readonly effect: string };
-type Toleration = {
-  readonly key?: string;
-  readonly operator?: string;
-  readonly value?: string;
-  readonly effect?: string;
-};
-
-function isTolerated(taint: Taint, tolerations: readonly Toleration[]): boolean {
-  if (taint.effect === 'PreferNoSchedule') return true;
-  return tolerations.some(
-    ({ key, operator, value, effect }) =>
-      (effect === undefined || effect === '' || effect === taint.effect) &&
-      (key === undefined || key === '' || key === taint.key) &&
-      (operator === 'Exists' || (value ?? '') === (taint.value ?? '')),
-  );
-}
-
-type Expression = { readonly key: string; readonly operator: string; readonly values?: readonly string[] };
-type Term = { readonly matchExpressions?: readonly Expression[]; readonly matchFields?: readonly unknown[] };
-type Selector = { readonly nodeSelectorTerms: readonly Term[] };
-
-/**
- * Whether a node selector matches these labels, as in the scheduler. Numeric and field comparisons are not supported
- * and never match.
- */
-function selects(selector: Selector | undefined, labels: Readonly<Record<string, string>>): boolean {
-  if (selector === undefined) return true;
-  return selector.nodeSelectorTerms.some(
-    ({ matchExpressions = [], matchFields = [] }) =>
-      matchFields.length === 0 && matchExpressions.every((expression) => holds(expression, labels)),
-  );
-}
-
-function holds({ key, operator, values = [] }: Expression, labels: Readonly<Record<string, string>>): boolean {
-  const value = labels[key];
-  switch (operator) {
-    case 'In':
-      return value !== undefined && values.includes(value);
-    case 'NotIn':
-      return value === undefined || !values.includes(value);
-    case 'Exists':
-      return value !== undefined;
-    case 'DoesNotExist':
-      return value === undefined;
-    default:
-      return false;
-  }
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nodeOfDisk } from './disk.ts';
+import { isStranded, nodeOfDisk } from './disk.ts';
 
 type Expressions = readonly { key: string; operator: string; values?: string[] }[];
 
@@ -25,4 +25,26 @@ test('a zonal, regional, unconstrained or multi-node disk counts as a network di
   assert.equal(boundBy([within('kubernetes.io/hostname', 'n1')], [within('kubernetes.io/hostname', 'n2')]), null);
   assert.equal(boundBy([within('kubernetes.io/hostname', 'n1', 'n2')]), null);
   assert.equal(nodeOfDisk({ apiVersion: 'v1', kind: 'PersistentVolume', spec: {} }), null);
+});
+
+test('a disk is stranded only if the Node objects show that its zone has no ready node', () => {
+  const node = (zone: string, status: string, spec = {}) => ({
+    metadata: { name: zone, labels: { zone } },
+    spec,
+    status: { conditions: [{ type: 'Ready', status }] },
+  });
+  const isStrandedAmong = (nodes: readonly object[], expression = within('zone', 'a')) => {
+    const required = { nodeSelectorTerms: [{ matchExpressions: [expression] }] };
+    return isStranded(
+      { apiVersion: 'v1', kind: 'PersistentVolume', spec: { nodeAffinity: { required } } },
+      nodes as never,
+    );
+  };
+  const elsewhere = node('b', 'True');
+  assert.equal(isStrandedAmong([elsewhere]), true);
+  assert.equal(isStrandedAmong([elsewhere, node('a', 'Unknown')]), true);
+  assert.equal(isStrandedAmong([elsewhere, node('a', 'True', { unschedulable: true })]), false);
+  assert.equal(isStrandedAmong([]), false, 'the operator may not read nodes');
+  assert.equal(isStrandedAmong([elsewhere], within('beta-zone', 'b')), false);
+  assert.equal(isStrandedAmong([elsewhere], { ...within('zone', '1'), operator: 'Gt' }), false);
 });

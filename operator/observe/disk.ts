@@ -2,7 +2,10 @@
  * Locates the disk of a volume from its PersistentVolume. The claim is unreliable: it names the node for which the disk
  * was provisioned, even after a network disk has moved.
  */
-import type { PersistentVolume } from '../kube/kinds.ts';
+import type { Node, PersistentVolume } from '../kube/kinds.ts';
+import type { Stored } from '../kube/types.ts';
+import { selects } from './node-constraints.ts';
+import { nodeView } from './pod-view.ts';
 
 export type NodeLabel = { readonly key: string; readonly value: string };
 
@@ -20,4 +23,21 @@ export function nodeOfDisk({ spec }: PersistentVolume): NodeLabel | null {
   const [value, ...more] = label?.values ?? [];
   if (label === undefined || value === undefined || others.length + more.length > 0) return null;
   return { key: label.key, value };
+}
+
+/**
+ * Whether the Node objects prove that no ready node can attach the disk. A full, tainted or cordoned node can.
+ * @param nodes empty if the operator may not read them
+ */
+export function isStranded({ spec }: PersistentVolume, nodes: readonly Stored<Node>[]): boolean {
+  const required = spec?.nodeAffinity?.required;
+  if (required === undefined) return false;
+  // A label that no node has proves nothing. For example, the scheduler translates the beta zone label of an old disk.
+  const isInUse = (key: string): boolean => nodes.some(({ metadata }) => metadata.labels?.[key] !== undefined);
+  const isUnderstood = required.nodeSelectorTerms.every(
+    ({ matchExpressions = [], matchFields = [] }) =>
+      matchFields.length === 0 && matchExpressions.every(({ key, operator }) => operator === 'In' && isInUse(key)),
+  );
+  const candidates = nodes.filter(({ metadata }) => selects(required, metadata.labels ?? {}));
+  return isUnderstood && !candidates.some((node) => nodeView(node.metadata.name, node).isReady);
 }

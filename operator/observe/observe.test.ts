@@ -7,6 +7,7 @@ import type { Members } from '../members/types.ts';
 import { readCluster } from './cluster-kind.ts';
 import { type ObserverParts, observe } from './observe.ts';
 import type { Source } from './source.ts';
+import { createEvent } from './testing/warnings.ts';
 import type { WarningsOf } from './warning-events.ts';
 
 const name = { namespace: 'ns', name: 'db' };
@@ -47,6 +48,7 @@ function source(change: object = {}): Source {
       spec: { unschedulable: true },
       status: { conditions: [{ type: 'Ready', status: 'True' }] },
     },
+    nodes: [],
     nodesWith: [],
     persistentVolume: 'NotKnown',
     storageClass: { metadata: meta('fast'), allowVolumeExpansion: true },
@@ -147,13 +149,16 @@ test('the node of a local disk is checked for an unschedulable pod', async () =>
   assert.deepEqual(await diskOf({ pods: [homeless] }), inNode(true));
   assert.deepEqual(await diskOf({ pods: [homeless], nodesWith: [{ metadata: meta('n1') }] }), inNode(false));
   assert.deepEqual(await diskOf({ pods: [homeless], nodesWith: 'NotKnown' }), inNode(false));
+  const nodes = [{ metadata: meta('n1', { labels: { [expression.key]: 'n1' } }) }];
+  assert.deepEqual(await diskOf({ pods: [homeless], nodes, nodesWith: nodes }), { ...inNode(false), isStranded: true });
   assert.deepEqual(await diskOf({ pods: [pod(0)] }), inNode(false));
   assert.deepEqual(await diskOf({ persistentVolume: 'Absent' }), { kind: 'NotKnown' });
 });
 
 /** Fakes Kubernetes warnings for the objects with these UIDs, or for `ReplicaSets`. */
 function warningOf(warnings: Readonly<Record<string, readonly string[]>>): ObserverParts {
-  const warningsOf: WarningsOf = async ({ by }) => warnings[by === 'ReplicaSets' ? by : by.uid] ?? [];
+  const warningsOf: WarningsOf = async ({ by }) =>
+    (warnings[by === 'ReplicaSets' ? by : by.uid] ?? []).map((note) => createEvent('Failed', note));
   return { ...parts(wellMembers), clock: { wallMs: () => Date.parse('2026-01-01T00:01:00Z') }, warningsOf };
 }
 
@@ -166,7 +171,7 @@ test('a missing member gets the warning of its pod or its StatefulSet', async ()
   });
   const warningsWith = async (first: object) => {
     const observed = await observe(name, source({ pods: [first], claims: [] }), warned);
-    return observed?.slots.map(({ warning }) => warning);
+    return observed?.slots.map(({ warning }) => warning?.message);
   };
   assert.deepEqual(await warningsWith(pod(0, 'Pending')), [secret, quota]);
   assert.deepEqual(await warningsWith(pod(0)), [undefined, quota], 'a pod that runs is past its warnings');

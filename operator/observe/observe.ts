@@ -13,12 +13,14 @@ import type { ObjectName, Stored } from '../kube/types.ts';
 import type { Members } from '../members/types.ts';
 import { readCluster } from './cluster-kind.ts';
 import { crowdedNode, nodesFor } from './critical-node.ts';
-import { type NodeLabel, nodeOfDisk } from './disk.ts';
+import { isStranded, type NodeLabel, nodeOfDisk } from './disk.ts';
 import { comparisonOf } from './hash-check.ts';
 import { importBlockers } from './import-blockers.ts';
+import { splitWords } from './message-patterns.ts';
 import { originOf } from './origin.ts';
 import { rollingElsewhere } from './other-rollouts.ts';
 import { isDetachedFrom, orphansDetachedObjects } from './ownership.ts';
+import { classifyRefusal, explainPending, findDeploymentRefusal } from './pod-causes.ts';
 import { nodeView, podView } from './pod-view.ts';
 import { queryMembers, readConfiguration } from './query-members.ts';
 import { restorerPod, restorerView } from './restorer-view.ts';
@@ -32,6 +34,7 @@ import type {
   MonitoringContext,
   Observed,
   PodView,
+  PodWarning,
   RestorerView,
   SetView,
   Slot,
@@ -90,7 +93,11 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     Readers: await viewSet(statefulSets, cluster, 'Readers', source),
   };
   const members = await parts.membersOf(cluster);
-  const responded = await queryMembers(members, slotsOf(cluster, { sets, pods: podViews, volumes: volumeViews }));
+  const responded = await queryMembers(
+    members,
+    slotsOf(cluster, { sets, pods: podViews, volumes: volumeViews }),
+    cluster.spec.tls.client.mode !== 'Disabled',
+  );
   const nowMs = parts.clock.wallMs();
   const slots = await Promise.all(
     responded.map(async (slot): Promise<Slot> => {
@@ -136,22 +143,21 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
 
 /** Why a pod does not start or is not created, if the pod's own status does not say. */
 async function warningOf(
-  { pod, name, ordinal }: Slot,
+  { pod, volume, name, ordinal }: Slot,
   set: SetView | null,
   { nowMs, namespace }: { readonly nowMs: number; readonly namespace: string },
   warningsOf: WarningsOf,
-): Promise<string | undefined> {
+): Promise<PodWarning | undefined> {
   if (pod === null) {
     if (set === null || set.isTerminating || ordinal < set.start || ordinal >= set.start + set.replicas)
       return undefined;
     const warnings = await warningsOf({ namespace, by: { uid: set.uid } });
-    return warnings.findLast((warning) => warning.split(/[\s"]/).includes(name));
+    const refusal = warnings.findLast(({ note }) => splitWords(note).includes(name));
+    return refusal && classifyRefusal(refusal);
   }
   const isExplained = pod.unschedulable !== null || pod.waitingReason !== null || pod.deletionDueMs !== null;
   if (pod.phase !== 'Pending' || isExplained || nowMs - pod.createdMs < STARTS_WITHIN_MS) return undefined;
-  const warnings = await warningsOf({ namespace, by: { uid: pod.uid } });
-  // A volume is attached, and then mounted. Only the latest step's warning still applies.
-  return warnings.findLast((warning) => warning.includes('for volume "')) ?? warnings[0];
+  return explainPending(await warningsOf({ namespace, by: { uid: pod.uid } }), volume?.diskName);
 }
 
 /**
@@ -168,8 +174,8 @@ async function viewRestorer(
   if (archiveToRestore(cluster) === null || (view !== null && view.kind !== 'Starting')) return view;
   const pod = restorerPod(pods);
   const warnings = await warningsOf({ namespace, by: pod === undefined ? 'ReplicaSets' : { uid: pod.metadata.uid } });
-  const problem = warnings.find((warning) => pod !== undefined || warning.includes(`"${restorerName(name)}-`));
-  return problem === undefined ? view : { kind: 'Failed', problem };
+  const warning = pod === undefined ? findDeploymentRefusal(warnings, restorerName(name)) : warnings[0];
+  return warning === undefined ? view : { kind: 'Failed', problem: warning.message };
 }
 
 async function viewPods(pods: readonly Stored<Pod>[], nodeOf: Source['node']): Promise<ReadonlyMap<string, PodView>> {
@@ -254,9 +260,10 @@ async function diskOf(
   const disk = spec?.volumeName === undefined ? 'Absent' : await source.persistentVolume(spec.volumeName);
   if (disk === 'Absent' || disk === 'NotKnown') return { kind: 'NotKnown' };
   const label = nodeOfDisk(disk);
-  if (label === null) return { kind: 'OnNetwork' };
   const isWaitedFor = pods.some((pod) => volumeName(pod.metadata.name) === metadata.name && !pod.spec?.nodeName);
-  return { kind: 'InNode', node: label.value, isNodeGone: isWaitedFor && (await areGone(label, source)) };
+  const reach = isWaitedFor && isStranded(disk, await source.nodes()) ? ({ isStranded: true } as const) : {};
+  if (label === null) return { kind: 'OnNetwork', ...reach };
+  return { kind: 'InNode', node: label.value, isNodeGone: isWaitedFor && (await areGone(label, source)), ...reach };
 }
 
 async function areGone(label: NodeLabel, source: Source): Promise<boolean> {

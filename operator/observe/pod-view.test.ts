@@ -39,3 +39,11 @@ test('the out-of-service taint counts only while the node is not ready', () => {
   assert.equal(isOut('True'), false);
   assert.equal(isOut('Unknown'), true);
 });
+
+test('an exit for lack of file permissions is told from other exits', () => {
+  const exitWith = (message: string) => {
+    const containerStatuses = [{ name: 'member', state: { terminated: { exitCode: 1, message } } }];
+    return podView({ metadata: {}, status: { containerStatuses } } as never, 'NotKnown').lacksFileAccess;
+  };
+  assert.deepEqual([exitWith('EACCES: permission denied'), exitWith('ENOENT: no such file')], [true, undefined]);
+});

@@ -8,6 +8,8 @@ import type { Node, Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
 import { containerProblemOf } from './container-problem.ts';
 import { fetchedSnapshot } from './fetched-snapshot.ts';
+import { says } from './message-patterns.ts';
+import { classifyUnschedulable } from './pod-causes.ts';
 import { advancedMsOf } from './pod-start.ts';
 import type { NodeView, PodView } from './types.ts';
 
@@ -55,6 +57,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     ...(container?.image === undefined || container.image === image ? {} : { rewrittenImage: container.image }),
     ...(oomKilledMs === null ? {} : { oomKilledMs }),
     ...(exitMessage === '' ? {} : { exitMessage }),
+    ...(says(exitMessage, 'FileAccessDenied') ? { lacksFileAccess: true } : {}),
     ...(containerProblem === undefined ? {} : { containerProblem }),
     phase: phaseOf(status?.phase),
     isReady: ready?.status === 'True',
@@ -66,7 +69,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     waitingReason: waiting === 'ErrImagePull' ? 'ImagePullBackOff' : (waiting ?? null),
     unschedulable:
       scheduled?.status === 'False'
-        ? (scheduled.message ?? scheduled.reason ?? 'no node is available for the pod')
+        ? classifyUnschedulable(scheduled.message ?? scheduled.reason ?? 'no node is available for the pod')
         : null,
     node: spec?.nodeName === undefined ? null : nodeView(spec.nodeName, node),
     roleLabel: metadata.labels?.[labels.role] ?? null,

@@ -1,19 +1,24 @@
 /** Queries all members concurrently for their status, and one of them for the Raft configuration. */
+import { classifyConnectionError } from '../../client/connection-errors.ts';
 import type { ApiCluster, ApiStatus } from '../../client/types.ts';
 import type { Members } from '../members/types.ts';
 import type { EmptySlot } from './slots.ts';
 import type { MemberReport, Slot } from './types.ts';
 
-export async function queryMembers(members: Members, slots: readonly EmptySlot[]): Promise<readonly Slot[]> {
+export async function queryMembers(
+  members: Members,
+  slots: readonly EmptySlot[],
+  usesTls: boolean,
+): Promise<readonly Slot[]> {
   return Promise.all(
     slots.map(async (slot) => ({
       ...slot,
-      report: slot.pod?.phase === 'Running' ? await queryMember(members, slot.name) : null,
+      report: slot.pod?.phase === 'Running' ? await queryMember(members, slot.name, usesTls) : null,
     })),
   );
 }
 
-export async function queryMember(members: Members, name: string): Promise<MemberReport> {
+export async function queryMember(members: Members, name: string, usesTls = false): Promise<MemberReport> {
   try {
     const status = await members.status(name);
     if (status.name === name) return { kind: 'Answered', status };
@@ -22,7 +27,9 @@ export async function queryMember(members: Members, name: string): Promise<Membe
   } catch (error) {
     if (await members.isOpening(name))
       return { kind: 'Unreachable', error: 'it is still opening its data', isOpening: true };
-    return { kind: 'Unreachable', error: (error as Error).message };
+    const cause = classifyConnectionError(error);
+    const isTlsFailure = cause === 'Certificate' || (cause === 'Closed' && usesTls);
+    return { kind: 'Unreachable', error: (error as Error).message, ...(isTlsFailure && { tlsFailure: cause }) };
   }
 }
 

@@ -23,7 +23,7 @@ function readTest(...statuses: object[]) {
   const cluster = clusterOf({}, { rollout: { revision: 'r', testingSince: '2030-01-01T00:00:00Z' } });
   const job = { metadata: { name: 'db-test-r', uid: 'job' } } as Stored<Job>;
   const api = { list: async () => ({ items: [pod] }) } as unknown as KubeApi;
-  return readTemplateTest(cluster, api, { get: () => job }, async () => []);
+  return readTemplateTest(cluster, api, { get: () => job }, async () => [], null);
 }
 
 test('a stand-in with too few resources does not fail the test', async () => {

@@ -1,13 +1,24 @@
 /** Reads the progress of the Job that tests a pod template. Its pod lacks the cluster's label, so no cache has it. */
+
 import { memberContainer, templateTest, templateTestLabels } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
-import { type Job, type Pod, podKind } from '../kube/kinds.ts';
+import { type Job, type Node, type Pod, podKind } from '../kube/kinds.ts';
 import type { Cache, KubeApi, Stored } from '../kube/types.ts';
+import { replaceName } from './message-patterns.ts';
+import { isSelected } from './node-constraints.ts';
+import { classifyRefusal, classifyStartFailure } from './pod-causes.ts';
 import { podView } from './pod-view.ts';
 import { checkStandIns } from './stand-ins.ts';
-import type { TemplateTest } from './types.ts';
-import type { WarningsOf } from './warning-events.ts';
+import type { PodWarning, SchedulingCause, TemplateTest, Unschedulable } from './types.ts';
+import type { WarningEvent, WarningsOf } from './warning-events.ts';
+
+/** The scheduler checks these only for nodes that the pod selects. A member frees its own place when it restarts. */
+const crowdingCauses: readonly SchedulingCause[] = ['InsufficientResources', 'TooManyPods', 'AntiAffinity'];
+const templateErrors: readonly PodWarning['cause'][] = ['MissingObject', 'MissingVolumeSource', 'MissingRuntime'];
+
+/** Null if the operator may not read nodes. */
+type Nodes = Pick<Cache<Node>, 'list'> | null;
 
 /** @throws KubeError */
 export async function readTemplateTest(
@@ -15,6 +26,7 @@ export async function readTemplateTest(
   api: Pick<KubeApi, 'list'>,
   jobs: Pick<Cache<Job>, 'get'>,
   warningsOf: WarningsOf,
+  nodes: Nodes,
 ): Promise<TemplateTest> {
   const job = rollout?.testingSince === undefined ? null : jobs.get(namespace, templateTest(name, rollout.revision));
   if (job === null) return { kind: 'NoPod' };
@@ -27,18 +39,23 @@ export async function readTemplateTest(
     ({ metadata, status }) => controllerOf(metadata)?.uid === job.metadata.uid && status?.phase !== 'Failed',
   );
   const warnings = await warningsOf({ namespace, by: { uid: (pod ?? job).metadata.uid } });
-  return keepWording(judgeTest(job.metadata.name, pod, warnings), failedTemplate?.message ?? '');
+  return keepWording(judgeTest(job.metadata.name, pod, warnings, nodes), failedTemplate?.message ?? '');
 }
 
 /** Each attempt to create the pod uses another name, which must not change the status. */
 function keepWording(test: TemplateTest, reported: string): TemplateTest {
-  const omitName = (message: string): string => message.replace(/pods "[^"]*"/, '');
+  const omitName = (message: string): string => replaceName(message, 'NamedPod', '');
   return test.kind === 'Failing' && omitName(test.message) === omitName(reported)
     ? { ...test, message: reported }
     : test;
 }
 
-function judgeTest(job: string, pod: Stored<Pod> | undefined, warnings: readonly string[]): TemplateTest {
+function judgeTest(
+  job: string,
+  pod: Stored<Pod> | undefined,
+  warnings: readonly WarningEvent[],
+  nodes: Nodes,
+): TemplateTest {
   const fail = (reason: string, cause: string): TemplateTest => ({
     kind: 'Failing',
     reason,
@@ -47,7 +64,8 @@ function judgeTest(job: string, pod: Stored<Pod> | undefined, warnings: readonly
   if (pod === undefined) {
     const refusal = warnings.at(-1);
     if (refusal === undefined) return { kind: 'NoPod' };
-    return refusal.includes('exceeded quota') ? { kind: 'NoCapacity' } : fail('PodRefused', `is refused: ${refusal}`);
+    const { cause, message } = classifyRefusal(refusal);
+    return cause === 'QuotaExceeded' ? { kind: 'NoCapacity' } : fail('PodRefused', `is refused: ${message}`);
   }
   // An injected sidecar may keep the Job from completing.
   const container = pod.status?.containerStatuses?.find(({ name }) => name === memberContainer);
@@ -56,14 +74,20 @@ function judgeTest(job: string, pod: Stored<Pod> | undefined, warnings: readonly
   if (standIns !== null) return standIns;
   const { unschedulable, waitingReason, exitMessage, containerProblem, image } = podView(pod, 'NotKnown');
   if (unschedulable !== null)
-    return /Insufficient|Too many pods|anti-affinity|were unschedulable/.test(unschedulable)
+    return lacksRoom(pod, unschedulable, nodes)
       ? { kind: 'NoCapacity' }
-      : fail('Unschedulable', `cannot be scheduled: ${unschedulable}`);
+      : fail('Unschedulable', `cannot be scheduled: ${unschedulable.message}`);
   const detail = waitingReason?.startsWith('Create') ? container?.state?.waiting?.message : exitMessage;
   if (waitingReason !== null)
-    return fail(waitingReason, `cannot run image ${image}: ${detail ?? containerProblem ?? waitingReason}`);
-  const failure = warnings.find((warning) =>
-    /MountVolume.*(?:not found|non-existent)|no runtime for|runtime handler/.test(warning),
-  );
-  return failure === undefined ? { kind: 'Running' } : fail('PodPending', `cannot start: ${failure}`);
+    return fail(waitingReason, `cannot run image ${image}: ${detail ?? containerProblem?.message ?? waitingReason}`);
+  const failure = warnings.find((warning) => templateErrors.includes(classifyStartFailure(warning)));
+  return failure === undefined ? { kind: 'Running' } : fail('PodPending', `cannot start: ${failure.message}`);
+}
+
+/** Whether a node suits the pod, but is full or cordoned. */
+function lacksRoom({ spec }: Pod, { causes }: Unschedulable, nodes: Nodes): boolean {
+  if (causes.some((cause) => crowdingCauses.includes(cause))) return true;
+  // The scheduler checks for a cordon first, so it also lists cordoned nodes that a mistyped selector excludes.
+  if (nodes === null) return causes.includes('Cordoned') && !causes.includes('NodeSelector');
+  return nodes.list().some((node) => node.spec?.unschedulable === true && isSelected(node, spec ?? {}));
 }

@@ -189,13 +189,74 @@ export type Slot = {
   /** The member's own report; null if there is no pod to query. */
   readonly report: MemberReport | null;
   /** The Kubernetes warning that explains why the pod was not created or started. */
-  readonly warning?: string;
+  readonly warning?: PodWarning;
 };
+
+export type PodWarning = {
+  /**
+   * For a pod that was not created:
+   * - `QuotaExceeded`: a ResourceQuota has no room for the pod or its claim.
+   * - `ClaimRefused`, `PodRefused`: the API server rejects that object for another reason.
+   *
+   * For a pod that does not start:
+   * - `DiskAttach`, `DiskMount`: that step fails for the member's own disk. No other cause counts against the disk.
+   * - `StorageDriver`: the disk's CSI driver is missing, down or misconfigured.
+   * - `MissingObject`: a Secret, a ConfigMap or one of their keys does not exist.
+   * - `MissingVolumeSource`: another volume refers to something that does not exist, such as a SecretProviderClass.
+   * - `MissingRuntime`: the node lacks the handler of the runtime class.
+   */
+  readonly cause:
+    | 'QuotaExceeded'
+    | 'ClaimRefused'
+    | 'PodRefused'
+    | 'DiskAttach'
+    | 'DiskMount'
+    | 'StorageDriver'
+    | 'MissingObject'
+    | 'MissingVolumeSource'
+    | 'MissingRuntime'
+    | 'Unknown';
+  readonly message: string;
+  /** When Kubernetes first reported this cause. */
+  readonly sinceMs: number;
+};
+
+/** Why the scheduler rejects a node. Taints are omitted, because most clusters have tainted nodes at all times. */
+export type SchedulingCause =
+  | 'InsufficientResources'
+  | 'TooManyPods'
+  | 'HostPortTaken'
+  | 'AntiAffinity'
+  | 'TopologySpread'
+  | 'NodeSelector'
+  | 'Cordoned'
+  | 'UnboundClaim';
+
+export type Unschedulable = {
+  /** Each applies to at least one node. Empty if the cause is unknown. */
+  readonly causes: readonly SchedulingCause[];
+  readonly message: string;
+};
+
+export type ContainerProblem = {
+  /** A `Starting` container runs, but has not finished or is not ready. */
+  readonly cause: 'Failing' | 'Starting';
+  /** A phrase that names the container and its pod. */
+  readonly message: string;
+};
+
+/** `Closed`: the member closed a TLS connection without a response, as it does for a rejected client certificate. */
+export type TlsFailure = 'Certificate' | 'Closed';
 
 export type MemberReport =
   | { readonly kind: 'Answered'; readonly status: ApiStatus }
   /** The member does not respond. `isOpening`: its health port reports that it is still opening its data. */
-  | { readonly kind: 'Unreachable'; readonly error: string; readonly isOpening?: true };
+  | {
+      readonly kind: 'Unreachable';
+      readonly error: string;
+      readonly isOpening?: true;
+      readonly tlsFailure?: TlsFailure;
+    };
 
 export type PodView = {
   readonly name: string;
@@ -223,8 +284,10 @@ export type PodView = {
   readonly oomKilledMs?: number;
   /** The error with which the member's container exited, unless it is running again. */
   readonly exitMessage?: string;
-  /** How another container keeps the pod from starting or from becoming ready, as a phrase that names both. */
-  readonly containerProblem?: string;
+  /** Set if that error is a lack of file permissions. */
+  readonly lacksFileAccess?: true;
+  /** How another container keeps the pod from starting or from becoming ready. */
+  readonly containerProblem?: ContainerProblem;
   readonly phase: 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown';
   readonly isReady: boolean;
   readonly readyChangedMs: number | null;
@@ -233,8 +296,8 @@ export type PodView = {
   readonly deletionDueMs: number | null;
   /** Why the member's container is waiting, such as ImagePullBackOff or CrashLoopBackOff; null if it is not. */
   readonly waitingReason: string | null;
-  /** The scheduler's message if the pod is unschedulable; null otherwise. */
-  readonly unschedulable: string | null;
+  /** Null unless the scheduler has rejected the pod. */
+  readonly unschedulable: Unschedulable | null;
   readonly node: NodeView | null;
   /** `voter` or `learner` as the PodDisruptionBudget counts it; null on a new pod. */
   readonly roleLabel: string | null;
@@ -271,17 +334,21 @@ export type NodeView = {
   readonly isCordoned: boolean;
 };
 
-/** The location of a volume's disk. */
+/**
+ * The location of a volume's disk. `isStranded`: the Node objects show that no ready node can attach the disk, as in a
+ * zone outage. It is reported only while the volume's pod is unscheduled.
+ */
 export type Disk =
   /** The disk is not provisioned yet, or the operator may not read PersistentVolumes. */
   | { readonly kind: 'NotKnown' }
   /** Any node, or any node in the disk's zone, can attach the disk. */
-  | { readonly kind: 'OnNetwork' }
+  | { readonly kind: 'OnNetwork'; readonly isStranded?: true }
   | {
       readonly kind: 'InNode';
       readonly node: string;
       /** Whether the disk's node is missing or out of service. Reported only while the volume's pod is unscheduled. */
       readonly isNodeGone: boolean;
+      readonly isStranded?: true;
     };
 
 export type VolumeView = {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeError } from '../kube/errors.ts';
 import type { KubeApi, Scope } from '../kube/types.ts';
-import { Warnings } from './warning-events.ts';
+import { type Warned, Warnings } from './warning-events.ts';
 
 const nowMs = Date.parse('2026-01-02T12:00:00Z');
 const minutesAgo = (minutes: number): string => new Date(nowMs - minutes * 60_000).toISOString();
@@ -14,7 +14,8 @@ function reading(respond: () => readonly object[]) {
     asked.push(scope);
     return { items: respond(), resourceVersion: '1' };
   };
-  const warnings = new Warnings({ list } as unknown as Pick<KubeApi, 'list'>, { wallMs: () => clock.ms });
+  const reader = new Warnings({ list } as unknown as Pick<KubeApi, 'list'>, { wallMs: () => clock.ms });
+  const warnings = { of: async (object: Warned) => (await reader.of(object)).map(({ message }) => message) };
   return { asked, warnings, clock };
 }
 

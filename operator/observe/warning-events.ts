@@ -9,6 +9,7 @@ import { stableMessage } from '../api/stable-message.ts';
 import { isKubeError } from '../kube/errors.ts';
 import { type Event, eventKind } from '../kube/kinds.ts';
 import type { KubeApi, Stored } from '../kube/types.ts';
+import { findName, replaceName } from './message-patterns.ts';
 
 export type Warned = {
   readonly namespace: string;
@@ -19,8 +20,18 @@ export type Warned = {
   readonly by: { readonly uid: string } | 'ReplicaSets';
 };
 
+export type WarningEvent = {
+  readonly reason: string;
+  /** The original text, for classification. */
+  readonly note: string;
+  /** The text for the status, without the parts that differ between attempts. */
+  readonly message: string;
+  readonly firstMs: number;
+  readonly lastMs: number;
+};
+
 /** The current warnings, oldest first, so that a new warning does not change the first entry. */
-export type WarningsOf = (object: Warned) => Promise<readonly string[]>;
+export type WarningsOf = (object: Warned) => Promise<readonly WarningEvent[]>;
 
 /** How long a result is cached. The cache is needed because a cluster with a missing pod is reconciled frequently. */
 const GOOD_FOR_MS = 10_000;
@@ -33,7 +44,7 @@ const GIVEN_WITHIN_MS = 20 * 60_000;
 export class Warnings {
   readonly #api: Pick<KubeApi, 'list'>;
   readonly #clock: Pick<Clock, 'wallMs'>;
-  readonly #responses = new Map<string, { readonly atMs: number; readonly notes: Promise<readonly string[]> }>();
+  readonly #responses = new Map<string, { readonly atMs: number; readonly events: Promise<readonly WarningEvent[]> }>();
 
   constructor(api: Pick<KubeApi, 'list'>, clock: Pick<Clock, 'wallMs'>) {
     this.#api = api;
@@ -46,14 +57,14 @@ export class Warnings {
     const fieldSelector = by === 'ReplicaSets' ? 'type=Warning,regarding.kind=ReplicaSet' : `regarding.uid=${by.uid}`;
     const key = `${namespace} ${fieldSelector}`;
     const known = this.#responses.get(key);
-    if (known !== undefined) return known.notes;
-    const notes = this.#read(namespace, fieldSelector, nowMs);
-    this.#responses.set(key, { atMs: nowMs, notes });
-    return notes;
+    if (known !== undefined) return known.events;
+    const events = this.#read(namespace, fieldSelector, nowMs);
+    this.#responses.set(key, { atMs: nowMs, events });
+    return events;
   };
 
   /** Returns no warnings if events cannot be read. A missing explanation must not fail a reconciliation. */
-  async #read(namespace: string, fieldSelector: string, nowMs: number): Promise<readonly string[]> {
+  async #read(namespace: string, fieldSelector: string, nowMs: number): Promise<readonly WarningEvent[]> {
     try {
       const { items } = await this.#api.list(eventKind, { namespace, fieldSelector });
       return (
@@ -63,7 +74,8 @@ export class Warnings {
           .filter(({ reason }) => reason !== 'FailedScheduling')
           .filter((event) => nowMs - lastMs(event) < GIVEN_WITHIN_MS)
           .toSorted((a, b) => firstMs(a) - firstMs(b))
-          .flatMap(({ note }) => (note ? [stableWarning(note)] : []))
+          .filter(({ note }) => note)
+          .map(readWarning)
       );
     } catch (error) {
       if (isKubeError(error)) return [];
@@ -79,15 +91,18 @@ export class Warnings {
 function dropResolvedVolumeWarnings(events: readonly Stored<Event>[]): Stored<Event>[] {
   const laterSteps = events.filter(({ reason }) => /^(FailedCreatePodSandBox|Pulling|Pulled)$/.test(reason ?? ''));
   const mountedMs = Math.max(0, ...laterSteps.map(lastMs));
-  return events.filter(
-    (event) => !/^Failed(Mount|AttachVolume)$/.test(event.reason ?? '') || lastMs(event) > mountedMs,
-  );
+  return events.filter((event) => !isVolumeFailure(event) || lastMs(event) > mountedMs);
 }
 
-/** Keeps the name of the volume, which often contains a UID, because it tells the member's disk from other volumes. */
-function stableWarning(note: string): string {
-  const volume = /for volume "[^"]+"/;
-  return stableMessage(note).replace(volume, (masked) => volume.exec(note)?.[0] ?? masked);
+export function isVolumeFailure({ reason }: Pick<Event, 'reason'>): boolean {
+  return reason === 'FailedMount' || reason === 'FailedAttachVolume';
+}
+
+function readWarning(event: Stored<Event>): WarningEvent {
+  const { reason = '', note = '' } = event;
+  // A volume's name often contains a UID. It is kept, because the user needs it to find the disk.
+  const message = replaceName(stableMessage(note), 'NamedVolume', findName(note, 'NamedVolume') ?? '');
+  return { reason, note, message, firstMs: firstMs(event), lastMs: lastMs(event) };
 }
 
 function firstMs({ metadata }: Stored<Event>): number {

@@ -80,7 +80,8 @@ export class Reconciler {
       observer: {
         ...parts.observer,
         warningsOf: warnings.of,
-        readTemplateTest: jobs && ((cluster) => readTemplateTest(cluster, parts.api, jobs, warnings.of)),
+        readTemplateTest:
+          jobs && ((cluster) => readTemplateTest(cluster, parts.api, jobs, warnings.of, parts.caches.nodes)),
       },
     };
     this.#cached = cacheSource(parts.caches);

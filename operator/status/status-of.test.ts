@@ -6,6 +6,7 @@ import type { Condition, ConditionType, RaftClusterStatus } from '../api/types.t
 import { decide } from '../decide/decide.ts';
 import type { Decision } from '../decide/types.ts';
 import { viewOf } from '../decide/view/cluster-view.ts';
+import { classifyUnschedulable } from '../observe/pod-causes.ts';
 import type { Observed, Slot, VolumeView } from '../observe/types.ts';
 import { statusOf } from './status-of.ts';
 import {
@@ -759,7 +760,12 @@ test('members whose version contradicts the spec are not up to date', () => {
 
 test('the reason why a pod does not run is reported first, with the relevant spec field', () => {
   const errorMessage = '0/3 nodes are available: 3 Insufficient memory.';
-  const pod = podOf(2, { node: null, phase: 'Pending', isReady: false, unschedulable: errorMessage });
+  const pod = podOf(2, {
+    node: null,
+    phase: 'Pending',
+    isReady: false,
+    unschedulable: classifyUnschedulable(errorMessage),
+  });
   const silent = { ...peerOf(3), state: 'Probe' as const, last_contact_ms: null };
   const leader = reportedStatusOf(0, { peers: [peerOf(2), silent], last_index: 9 });
   const outdated = { pod: podOf(0, { templateHash: 'before' }), report: { kind: 'Answered', status: leader } } as const;

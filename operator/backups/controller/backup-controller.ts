@@ -154,8 +154,8 @@ export class BackupController {
    */
   async #explained(namespace: string, job: BackupJob): Promise<BackupJob> {
     if (job.hasStarted || job.waitingFor !== null || job.outcome !== null) return job;
-    const [warning = null] = await this.#warnings.of({ namespace, by: { uid: job.newestUid } });
-    return { ...job, waitingFor: warning };
+    const [warning] = await this.#warnings.of({ namespace, by: { uid: job.newestUid } });
+    return { ...job, waitingFor: warning?.message ?? null };
   }
 
   async #podsOf(namespace: string, run: string): Promise<readonly Pod[]> {

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { RaftCluster } from '../../api/types.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { KubeApi } from '../../kube/types.ts';
+import { createEvent } from '../../observe/testing/warnings.ts';
 import type { Warned } from '../../observe/warning-events.ts';
 import { clusterOf } from '../../status/testing/healthy.ts';
 import { timelineEvent, withArchive } from '../archive-summary.ts';
@@ -31,7 +32,7 @@ async function reported({ pods, warnings = [], readiness }: Responses) {
     { api: { list } as unknown as KubeApi, deployments: null, fetch },
     async ({ by }) => {
       asked.push(by);
-      return warnings;
+      return warnings.map((note) => createEvent('Failed', note));
     },
   );
   return { message: state?.message, asked };

@@ -6,6 +6,7 @@ import type { RaftCluster } from '../../api/types.ts';
 import { type Deployment, type Pod, podKind } from '../../kube/kinds.ts';
 import type { Cache, KubeApi } from '../../kube/types.ts';
 import { whyNotReady } from '../../observe/backup-runs.ts';
+import { findDeploymentRefusal } from '../../observe/pod-causes.ts';
 import type { WarningsOf } from '../../observe/warning-events.ts';
 import { archiverPort } from '../../resources/log-archiver.ts';
 import type { ArchiveState } from '../archive-summary.ts';
@@ -37,14 +38,14 @@ export async function logArchiveStatus(
   if ((deployments?.get(namespace, name)?.status?.availableReplicas ?? 0) > 0) return stateWhileReady(health?.timeline);
   if (pod === undefined) {
     const warnings = await warningsOf({ namespace, by: 'ReplicaSets' });
-    const refusal = warnings.find((warning) => warning.includes(`"${name}-`));
+    const refusal = findDeploymentRefusal(warnings, name)?.message;
     return { archived: false, message: refusal ?? 'the archiver pod does not exist yet' };
   }
   const why = health?.problem ?? whyNotReady(pod);
   if (why !== null || pod.status?.phase !== 'Pending')
     return { archived: false, message: why ?? 'the archiver pod is not ready yet' };
   const [warning] = await warningsOf({ namespace, by: pod.metadata });
-  return { archived: false, message: warning ?? 'the archiver pod has not started yet' };
+  return { archived: false, message: warning?.message ?? 'the archiver pod has not started yet' };
 }
 
 function stateWhileReady(reported: ArchiverHealth['timeline']): ArchiveState {

@@ -1,7 +1,10 @@
 /** Tests each refusal at its boundary, with proposals that no rule would make. decide.test.ts searches for harm. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
+import { classifyUnschedulable } from '../../observe/pod-causes.ts';
+import { warnRefused } from '../../observe/testing/warnings.ts';
 import type { Observed, Slot } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import {
@@ -143,10 +146,15 @@ test('a failed template outlasts its pod, until it changes or a pod becomes read
     return statusOf(view, decide(view), view.status).failedTemplate;
   };
   const old = { 0: outdated(0), 1: outdated(1) };
-  const pending = podOf(2, { isReady: false, phase: 'Pending', node: null, unschedulable: 'Insufficient cpu' });
+  const pending = podOf(2, {
+    isReady: false,
+    phase: 'Pending',
+    node: null,
+    unschedulable: classifyUnschedulable('Insufficient cpu'),
+  });
   const failedTemplate = remembered(cluster(3, { ...old, 2: { pod: pending, report: null } }));
   assert.equal(failedTemplate?.reason, 'Unschedulable');
-  const refused = { pod: null, report: null, warning: 'exceeded quota' };
+  const refused = { pod: null, report: null, warning: warnRefused('exceeded quota') };
   assert.equal(remembered(cluster(3, { ...old, 2: refused }))?.reason, 'PodRefused');
   assert.equal(remembered(cluster(3, { ...old, 2: down(2) })), undefined, 'the pod is still starting');
 
@@ -225,14 +233,17 @@ test('raising the start ordinal stops no member', () => {
 });
 
 test('a member that only the operator cannot reach is not replaced', () => {
-  const unreachable = (contactMs: number, error = 'timed out') => {
+  const unreachable = (
+    contactMs: number,
+    failure: { error: string; tlsFailure?: 'Certificate' } = { error: 'timed out' },
+  ) => {
     const status = reportedStatusOf(0, {
       peers: [peerOf(2), { ...peerOf(3), last_contact_ms: contactMs }],
       last_index: 9,
     });
     const changes: Changes = {
       0: { report: { kind: 'Answered', status } },
-      2: { pod: podOf(2, { createdMs: 0 }), report: { kind: 'Unreachable', error } },
+      2: { pod: podOf(2, { createdMs: 0 }), report: { kind: 'Unreachable', ...failure } },
     };
     return cluster(
       3,
@@ -243,7 +254,10 @@ test('a member that only the operator cannot reach is not replaced', () => {
   };
   assert.match(verdict(unreachable(9_999), remove(2)), /a new volume would not help/);
   assert.equal(verdict(unreachable(10_000), remove(2)), 'allowed');
-  assert.match(verdict(unreachable(10_000, 'certificate has expired'), remove(2)), /TLS handshake.*has expired/);
+  assert.match(
+    verdict(unreachable(10_000, { error: 'certificate has expired', tlsFailure: 'Certificate' }), remove(2)),
+    /TLS handshake.*has expired/,
+  );
 });
 
 test('a budget protects a terminating last copy at any size, and a refused hibernation stays available', () => {

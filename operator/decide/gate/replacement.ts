@@ -16,8 +16,15 @@ import {
 } from '../view/connectivity.ts';
 import { failedTemplateAdvice, findDirectFailure, isTemplateRuledOut } from '../view/failed-template.ts';
 import { isKeptFromRunning, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
-import { findDiskFailure, isDiskAtFault } from '../view/mount-failure.ts';
-import { eventsOfSet, fileRestoreBlocker, nodeFencingAdvice, whyUnresponsive } from '../view/pod-diagnosis.ts';
+import { awaitsDisk, isDiskAtFault } from '../view/mount-failure.ts';
+import {
+  eventsOfSet,
+  fileRestoreBlocker,
+  hasUnknownCause,
+  lostDiskAdvice,
+  nodeFencingAdvice,
+  whyUnresponsive,
+} from '../view/pod-diagnosis.ts';
 import { needsTrials, runsProvenTemplate } from '../view/proven-template.ts';
 
 type Verdict =
@@ -100,7 +107,7 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
     const advice = volume.isLabelled ? '' : `; ${label}`;
     return {
       kind: 'Leave',
-      why: `${unavailable} because it has no pod (${instance.warning ?? eventsOfSet(instance.name)})${advice}`,
+      why: `${unavailable} because it has no pod (${instance.warning?.message ?? eventsOfSet(instance.name)})${advice}`,
     };
   }
   if (pod.node === null) return assessUnscheduled(view, instance, unavailable);
@@ -120,10 +127,15 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
   }
   // A pod that has not started has not read its volume. A late initial member, which fetches a snapshot, has no data.
   const isVolumeUntried = pod.phase === 'Pending' && pod.snapshot === null && !isDiskAtFault(view, instance);
-  if (isVolumeUntried || isKeptFromRunning(view, instance)) return { kind: 'Await', why: whyUnresponsive(instance) };
+  if (isVolumeUntried || isKeptFromRunning(view, instance)) return { kind: 'Await', why: explainWait(instance) };
   const doubt = templateDoubt(view, instance);
   if (doubt !== null) return { kind: 'Leave', why: `${unavailable}, but ${doubt}` };
   return { kind: 'Replace', why: `${unavailable}${pod.waitingReason === null ? '' : ` (${pod.waitingReason})`}` };
+}
+
+function explainWait(instance: Instance): string {
+  const why = whyUnresponsive(instance);
+  return hasUnknownCause(instance) ? `${why}; ${lostDiskAdvice(instance)}` : why;
 }
 
 /** Why a pod template, rather than the volume, may keep the member down; null if the templates are ruled out. */
@@ -131,7 +143,7 @@ function templateDoubt(view: ClusterView, instance: Instance): string | null {
   const { pod, set } = instance;
   if (isTemplateRuledOut(view, instance)) return null;
   if (needsTrials(view, set)) {
-    const hasNoRepair = instance.isOpening || findDiskFailure(instance) !== null;
+    const hasNoRepair = instance.isOpening || awaitsDisk(instance);
     return hasNoRepair && runsProvenTemplate(view, instance)
       ? null
       : 'it must fail with both the new and the proven pod template first';
@@ -152,18 +164,12 @@ function templateDoubt(view: ClusterView, instance: Instance): string | null {
  * deleted node can register again with its disk intact, so the node must first be gone for `notReadyAfterSeconds`.
  */
 function assessUnscheduled(view: ClusterView, instance: Instance, unavailable: string): Verdict {
-  const { name, volume } = instance;
-  const why = whyUnresponsive(instance);
-  if (volume === null || volume.disk.kind === 'OnNetwork') return { kind: 'Await', why };
+  const { name, pod, volume } = instance;
+  const why = explainWait(instance);
+  if (volume?.disk.kind !== 'InNode') return { kind: 'Await', why };
   const { disk } = volume;
-  if (disk.kind === 'NotKnown') {
-    return {
-      kind: 'Await',
-      why: `${why}; if its disk is lost, delete its PersistentVolumeClaim ${volume.name} and its pod`,
-    };
-  }
   if (!disk.isNodeGone) {
-    const advice = /anti-affinity/.test(why)
+    const advice = pod?.unschedulable?.causes.includes('AntiAffinity')
       ? `; if another member has taken that node, delete PersistentVolumeClaim ${volume.name} and pod ${name}`
       : '';
     return { kind: 'Await', why: `${why}; its disk is local to node ${disk.node}${advice}` };

@@ -2,7 +2,7 @@
 import { isLeaving } from '../../api/deletion.ts';
 import type { Action } from '../types.ts';
 import { type ClusterView, healthyVotersExcept, type Instance, instancesOf, quorumOf } from '../view/cluster-view.ts';
-import { hasCertificateError, isCutOff, presumeVoters } from '../view/connectivity.ts';
+import { hasCertificateError, isElectionStuck, presumeVoters } from '../view/connectivity.ts';
 import { failedTemplateAdvice, findDirectFailure } from '../view/failed-template.ts';
 import { awaitsNewTemplate } from '../view/held-template.ts';
 import { endangeredData, holdsVoterData, lastCopyAdvice, losesDataWithPod } from '../view/last-copy.ts';
@@ -24,7 +24,7 @@ function memberBlocker(view: ClusterView, instance: Instance): string | null {
   const { pod, status, member } = instance;
   const isListed = view.configuration === null ? view.status.hasFormed === true : member !== null;
   if (!isListed || pod?.node?.isOutOfService === true || status?.state === 'Parked') return null;
-  if (isCutOff(view, instance)) return crashBlocker(view);
+  if (isElectionStuck(view, instance)) return crashBlocker(view);
   if (status !== null || pod?.isReady === true) return serviceBlocker(view, instance);
   return pod?.phase === 'Running' ? crashBlocker(view) : null;
 }

@@ -95,7 +95,10 @@ test('a member that missed the import is replaced only if its volume has no data
   };
   const decideWith = (change: Partial<Slot>) =>
     decide(viewOf(settledOf(spec, {}, { configuration, slots: ledSlots([2, { volume: etcdVolume(2), ...change }]) })));
-  const failing = decideWith({ report: null, pod: podOf(2, { isReady: false, exitMessage: 'EACCES' }) });
+  const failing = decideWith({
+    report: null,
+    pod: podOf(2, { isReady: false, exitMessage: 'EACCES', lacksFileAccess: true }),
+  });
   assert.equal(failing.action, null);
   assert.match(failing.plan.reason, /db-2 exited \(check spec.podSecurityContext\)/);
   assert.partialDeepStrictEqual(decideWith({ report: emptyReport(2) }).action, {

@@ -63,6 +63,6 @@ export function importState(instance: Instance): string {
   }
   if (isOpening) return `${name} is importing or waiting for other members: see its log`;
   if (pod?.exitMessage === undefined) return whyUnresponsive(instance);
-  const field = /EACCES|EPERM/.test(pod.exitMessage) ? 'spec.podSecurityContext' : 'spec.bootstrap.etcd.dataDirectory';
+  const field = pod.lacksFileAccess ? 'spec.podSecurityContext' : 'spec.bootstrap.etcd.dataDirectory';
   return `${name} exited (check ${field}): ${pod.exitMessage}`;
 }

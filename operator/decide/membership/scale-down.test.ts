@@ -1,6 +1,8 @@
 /** Tests when a healthy member is removed to free capacity. decide.test.ts checks that this never breaks quorum. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { classifyUnschedulable } from '../../observe/pod-causes.ts';
 import type { PodView, Slot } from '../../observe/types.ts';
 import {
   configurationOf,
@@ -35,19 +37,20 @@ test('a healthy member is removed early if a remaining member is unschedulable',
   const { action, plan } = shrinking({ unschedulable: null });
   assert.equal(action, null);
   assert.match(plan.blockers.join(), /db-4 is not removed yet: the remaining voter db-1 must be healthy first/);
-  const next = shrinking({ unschedulable: NO_CAPACITY }).action;
+  const next = shrinking({ unschedulable: classifyUnschedulable(NO_CAPACITY) }).action;
   assert.ok(next?.kind === 'Record' && next.status.leaving?.name === 'db-4');
 });
 
 test('no member is removed for a pod that capacity would not help or that has waited only briefly', () => {
-  const isWaited = (unschedulable: string, minutes: number) => shrinking({ unschedulable }, 5, minutes).action === null;
+  const isWaited = (message: string, minutes: number) =>
+    shrinking({ unschedulable: classifyUnschedulable(message) }, 5, minutes).action === null;
   assert.ok(isWaited('1 node(s) were unschedulable, 3 node(s) had volume node affinity conflict', 10));
   assert.ok(isWaited(NO_CAPACITY, 1), 'a new node may come');
   assert.equal(isWaited(NO_CAPACITY, 10), false);
 });
 
 test('the next removal waits until the previous pod has freed its capacity', () => {
-  const { action, plan } = shrinking({ unschedulable: NO_CAPACITY }, 4);
+  const { action, plan } = shrinking({ unschedulable: classifyUnschedulable(NO_CAPACITY) }, 4);
   assert.equal(action, null);
   assert.match(plan.blockers.join(), /db-3 is not removed yet: the remaining voter db-1/);
 });

@@ -1,7 +1,10 @@
 /** Tests when a lost member is replaced. decide.test.ts checks that replacement preserves the invariants. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
+import { classifyUnschedulable } from '../../observe/pod-causes.ts';
+import { warnPending } from '../../observe/testing/warnings.ts';
 import type { Observed, Slot, VolumeView } from '../../observe/types.ts';
 import {
   ledSlots,
@@ -83,19 +86,31 @@ test('the timer restarts when the node returns or the pod advances', () => {
 test('a member that has not started is replaced only if its own disk cannot be mounted', () => {
   const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending' });
   assert.equal(replaced(losing({ pod }, 60)), null);
-  assert.equal(replaced(losing({ pod, warning: 'Failed to create pod sandbox' }, 60)), null);
-  const warning = 'MountVolume.MountDevice failed for volume "pvc-1": bad superblock';
+  assert.equal(
+    replaced(losing({ pod, warning: warnPending('FailedCreatePodSandBox', 'Failed to create pod sandbox') }, 60)),
+    null,
+  );
+  const warning = warnPending('FailedMount', 'MountVolume.MountDevice failed for volume "pvc-1": bad superblock');
   assert.equal(replaced(losing({ pod, warning }, 60)), 'db-2');
-  assert.equal(replaced(losing({ pod: { ...pod, containerProblem: 'container vault fails' }, warning }, 60)), null);
+  assert.equal(
+    replaced(
+      losing(
+        { pod: { ...pod, containerProblem: { cause: 'Failing', message: 'container vault fails' } as const }, warning },
+        60,
+      ),
+    ),
+    null,
+  );
 });
 
 test('a warning counts against the volume that it names, after a forced detachment, and never for a missing driver', () => {
   const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending' });
-  const after = (minutes: number, warning: string) => replaced(losing({ pod, warning }, minutes));
+  const after = (minutes: number, note: string, reason = 'FailedMount') =>
+    replaced(losing({ pod, warning: warnPending(reason, note) }, minutes));
   assert.equal(after(6, 'MountVolume.SetUp failed for volume "pvc-1" : no such directory'), 'db-2');
   assert.equal(after(60, 'MountVolume.MountDevice failed for volume "pvc-10" : bad superblock'), null);
-  assert.equal(after(14, 'Multi-Attach error for volume "pvc-1"'), null);
-  assert.equal(after(15, 'Multi-Attach error for volume "pvc-1"'), 'db-2');
+  assert.equal(after(14, 'Waiting for detach for volume "pvc-1"', 'FailedAttachVolume'), null);
+  assert.equal(after(15, 'Waiting for detach for volume "pvc-1"', 'FailedAttachVolume'), 'db-2');
   assert.equal(
     after(
       60,
@@ -143,7 +158,14 @@ test('a member is not replaced if a new volume would not help, and the plan says
       /^pod db-2 cannot pull image quorate:1\.0\.0: ImagePullBackOff/,
     ],
     [
-      { pod: podOf(2, { isReady: false, createdMs: 0, node: null, unschedulable: '0/3 nodes have memory' }) },
+      {
+        pod: podOf(2, {
+          isReady: false,
+          createdMs: 0,
+          node: null,
+          unschedulable: classifyUnschedulable('0/3 nodes have memory'),
+        }),
+      },
       /^pod db-2 cannot be scheduled: 0\/3 nodes have memory/,
     ],
     [
@@ -176,7 +198,7 @@ const homeless = podOf(2, {
   isReady: false,
   createdMs: 0,
   node: null,
-  unschedulable: '0/3 nodes: volume node affinity',
+  unschedulable: classifyUnschedulable('0/3 nodes: volume node affinity'),
 });
 const withDisk = (disk: VolumeView['disk'], diskLostSince?: string): Observed => {
   const lost = { name: 'db-2', role: 'Follower' as const, ready: false, lostSince: minutesAgo(60) };
@@ -187,7 +209,7 @@ const withDisk = (disk: VolumeView['disk'], diskLostSince?: string): Observed =>
 test('a network disk or an unknown disk is kept, however long its pod is unschedulable', () => {
   assert.match(
     whyNot(withDisk({ kind: 'OnNetwork' })),
-    /^pod db-2 cannot be scheduled: 0\/3 nodes: volume node affinity$/,
+    /^pod db-2 cannot be scheduled: 0\/3 nodes: volume node affinity; fix the cause/,
   );
   assert.match(
     whyNot(withDisk({ kind: 'NotKnown' })),
@@ -212,11 +234,19 @@ test('a member that is parked as ForeignCluster keeps its volume, even if the cl
   assert.match(whyNot({ ...listed, configuration: { ...configuration, members } }), /is retained: delete it/);
 });
 
-test('a host name that contains "certificate" is no certificate error', () => {
-  for (const host of ['db-2.db-peers.certificates.svc', 'certificate-2.certificate-peers.certificate.svc']) {
-    const report = { kind: 'Unreachable', error: `cannot reach http://${host}:2379: connection refused` } as const;
-    assert.equal(replaced(losing({ ...crashing, report }, 60)), 'db-2');
-  }
+test('a mount error after a long wait for the attachment gets two minutes to pass', () => {
+  const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending' });
+  const note = 'MountVolume.MountDevice failed for volume "pvc-1" : no device yet';
+  const after = (seconds: number) =>
+    replaced(losing({ pod, warning: warnPending('FailedMount', note, startMs - seconds * 1000) }, 9));
+  assert.deepEqual([after(119), after(120)], [null, 'db-2']);
+});
+
+test('an unknown warning about the disk is quoted with advice, and the member keeps its volume', () => {
+  const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending' });
+  const observed = losing({ pod, warning: warnPending('VolumeWarmingUp', 'Copying blocks for volume "pvc-1"') }, 600);
+  assert.equal(replaced(observed), null);
+  assert.match(whyNot(observed), /Copying blocks.*if its disk is lost, delete its PersistentVolumeClaim data-db-2/);
 });
 
 test('a member keeps its volume while the storage driver is down or lacks its Secret', () => {
@@ -226,7 +256,12 @@ test('a member keeps its volume while the storage driver is down or lacks its Se
     'fetching NodePublishSecretRef storage/key failed: secrets "key" not found',
   ])
     assert.equal(
-      replaced(losing({ pod, warning: `MountVolume.SetUp failed for volume "pvc-1" : ${cause}` }, 60)),
+      replaced(
+        losing(
+          { pod, warning: warnPending('FailedMount', `MountVolume.SetUp failed for volume "pvc-1" : ${cause}`) },
+          60,
+        ),
+      ),
       null,
     );
 });

@@ -1,9 +1,11 @@
 /** Tests how long the operator waits after a quorum loss. decide.test.ts covers the steps after the offer. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ParkedReason } from '../../../client/types.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
-import type { Slot } from '../../observe/types.ts';
+import { classifyUnschedulable } from '../../observe/pod-causes.ts';
+import type { Disk, Slot } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import {
   clusterId,
@@ -21,12 +23,16 @@ import type { Decision } from '../types.ts';
 import { viewOf } from '../view/cluster-view.ts';
 
 /** The decision when db-1 and db-2 of three members have been unavailable for this many minutes. */
-function afterMinutes(minutes: number, change: Partial<Slot>): Decision {
+function afterMinutes(minutes: number, change: Partial<Slot>, disk: Disk = { kind: 'OnNetwork' }): Decision {
   const lostSince = new Date(startMs - minutes * 60_000).toISOString();
   const status = reportedStatusOf(0, { role: 'Follower', members: [...configurationOf(3).members], config_index: 9 });
   const { leader: _, ...leaderless } = status;
   const unavailable = (ordinal: number): Slot =>
-    slotOf(ordinal, { pod: podOf(ordinal, { isReady: false, createdMs: 0 }), ...change });
+    slotOf(ordinal, {
+      pod: podOf(ordinal, { isReady: false, createdMs: 0 }),
+      volume: volumeOf(ordinal, { disk }),
+      ...change,
+    });
   const members = ['db-1', 'db-2'].map((name) => ({ name, role: 'Follower' as const, ready: false, lostSince }));
   const slots = [slotOf(0, { report: { kind: 'Answered', status: leaderless } }), unavailable(1), unavailable(2)];
   return decide(viewOf(settledOf({}, { members }, { slots, configuration: null, configurationError: 'no leader' })));
@@ -38,6 +44,39 @@ const isOffered = ({ action }: Decision): boolean =>
 test('members that are unresponsive beyond the threshold are declared lost', () => {
   assert.equal(isOffered(afterMinutes(4, { report: null })), false);
   assert.equal(isOffered(afterMinutes(6, { report: null })), true);
+});
+
+function unscheduled(message: string | null): Partial<Slot> {
+  const unschedulable = message === null ? null : classifyUnschedulable(message);
+  return { pod: podOf(1, { isReady: false, createdMs: 0, phase: 'Pending', node: null, unschedulable }), report: null };
+}
+
+test('unscheduled voters get an offer only if no ready node can attach their disks, whatever the scheduler says', () => {
+  for (const message of [
+    '1 node(s) had untolerated taint {node-role.kubernetes.io/control-plane: }, 3 Insufficient memory',
+    '1 Insufficient memory, 2 node(s) had volume node affinity conflict',
+    '3 Too many pods',
+    'no luck',
+    null,
+  ]) {
+    assert.equal(isOffered(afterMinutes(600, unscheduled(message))), false, String(message));
+    assert.equal(isOffered(afterMinutes(6, unscheduled(message), { kind: 'OnNetwork', isStranded: true })), true);
+  }
+});
+
+test('if the cause or the location of the disks is unknown, the plan explains the manual step instead of an offer', () => {
+  for (const [decision, quote] of [
+    [afterMinutes(600, unscheduled('no luck')), /no luck/],
+    [afterMinutes(600, unscheduled('1 Insufficient cpu'), { kind: 'NotKnown' }), /Insufficient cpu/],
+    [afterMinutes(600, { pod: null, report: null }), /check the events of StatefulSet db/],
+  ] as const) {
+    assert.equal(decision.action, null);
+    assert.match(String(decision.plan.blockers), quote);
+    assert.match(
+      String(decision.plan.blockers),
+      /if its disk is lost, delete its PersistentVolumeClaim data-db-2 and its pod/,
+    );
+  }
 });
 
 test('if failing pods broke the quorum, the plan and conditions explain why they fail', () => {

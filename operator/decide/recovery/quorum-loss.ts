@@ -17,13 +17,20 @@ import {
   isoTime,
   quorumOf,
 } from '../view/cluster-view.ts';
-import { certificateAdvice, hasCertificateError, isCutOff } from '../view/connectivity.ts';
+import { certificateAdvice, hasCertificateError, isElectionStuck } from '../view/connectivity.ts';
 import { digest } from '../view/digest.ts';
 import { isTemplateRuledOut } from '../view/failed-template.ts';
 import { holdsVoterData } from '../view/last-copy.ts';
 import { isKeptFromRunning, isOnLostNode, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
 import { isDiskAtFault } from '../view/mount-failure.ts';
-import { fileRestoreBlocker, nodeFencingAdvice, problemsOf } from '../view/pod-diagnosis.ts';
+import {
+  fileRestoreBlocker,
+  hasUnknownCause,
+  lostDiskAdvice,
+  nodeFencingAdvice,
+  problemsOf,
+  whyUnresponsive,
+} from '../view/pod-diagnosis.ts';
 import { movedClusterAdvice, movedClusterReason, originalLocation } from './moved-cluster.ts';
 import { startMembersWithData } from './start-members-with-data.ts';
 
@@ -100,7 +107,7 @@ export const quorumLoss: Rule = (view) => {
 };
 
 function peerAdvice(view: ClusterView): readonly string[] {
-  if (!view.instances.some((instance) => isCutOff(view, instance))) return [];
+  if (!view.instances.some((instance) => isElectionStuck(view, instance))) return [];
   const { mode, secretName = tlsSecret(view.cluster.metadata.name, 'peer') } = view.spec.tls.peer;
   const certificate =
     mode === 'Disabled' ? '' : `an expired or untrusted peer certificate (Secret ${secretName}), and for `;
@@ -130,24 +137,41 @@ function whyDataReturns(view: ClusterView, name: string): string | null {
   if (hasCertificateError(instance)) return certificateAdvice(instance);
   if (instance.status?.reason === 'NewerFormat')
     return `the data of ${name} is intact, but its image is too old for it: upgrade the operator, or set spec.image to a newer image`;
-  const advice = `the data of ${name} is intact: fix the cause, or revert the last change of the spec`;
-  return fileRestoreBlocker(view, instance) ?? (isOnlyPodBroken(view, instance) ? advice : null);
+  return fileRestoreBlocker(view, instance) ?? (isOnlyPodBroken(view, instance) ? brokenPodAdvice(instance) : null);
 }
 
-/** Whether a member still has its volume, and does not respond for a reason that another spec may remove. */
+function brokenPodAdvice(instance: Instance): string {
+  const { name, pod } = instance;
+  if (!hasUnknownCause(instance))
+    return `the data of ${name} is intact: fix the cause, or revert the last change of the spec`;
+  const state = pod === null ? whyUnresponsive(instance) : `${name} may return with its data`;
+  return `${state}: ${lostDiskAdvice(instance)}`;
+}
+
+/** Whether an unresponsive member still has its volume, and no known cause counts against that volume. */
 function isOnlyPodBroken(view: ClusterView, instance: Instance): boolean {
   const { pod, volume, status, warning } = instance;
   if (status !== null || !holdsVoterData(view, instance) || volume?.isTerminating === true) return false;
-  if (pod === null) return warning !== null;
+  // A pod that an interrupted recovery has stopped does not return. Any other only waits for its StatefulSet.
+  if (pod === null) return warning !== null || isRequested(view, instance);
+  // The scheduler's message cannot tell a dead zone from a full one, because it also lists unrelated nodes.
+  if (pod.node === null && !hasStrandedDisk(instance)) return true;
   if (pod.phase === 'Pending' && pod.node !== null && pod.snapshot === null) return !isDiskAtFault(view, instance);
   const responding = view.instances.filter((other) => other.set === instance.set && hasData(other.status));
   const isTemplateSuspect =
     !isTemplateRuledOut(view, instance) &&
     responding.length > 0 &&
     responding.every((other) => other.pod?.templateHash !== pod.templateHash);
-  // The scheduler mentions volumes or taints if the disk's zone or node is down. No spec changes that.
-  const isTooLarge = /Insufficient/.test(pod.unschedulable ?? '') && !/volume|taint/i.test(pod.unschedulable ?? '');
-  return isTemplateSuspect || isTooLarge || isKeptFromRunning(view, instance);
+  return isTemplateSuspect || isKeptFromRunning(view, instance);
+}
+
+function isRequested({ sets }: ClusterView, { set, ordinal }: Instance): boolean {
+  const { start = 0, replicas = 0 } = sets[set] ?? {};
+  return ordinal >= start && ordinal < start + replicas;
+}
+
+function hasStrandedDisk({ volume }: Instance): boolean {
+  return volume !== null && volume.disk.kind !== 'NotKnown' && volume.disk.isStranded === true;
 }
 
 function damageOf(view: ClusterView, name: string): string | null {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { classifyUnschedulable } from '../../observe/pod-causes.ts';
 import type { PodView } from '../../observe/types.ts';
 import { ledSlots, podOf, settledOf, startMs, volumeOf } from '../../status/testing/healthy.ts';
 import { decide } from '../decide.ts';
@@ -9,7 +10,7 @@ const unscheduled: Partial<PodView> = {
   isReady: false,
   phase: 'Pending',
   node: null,
-  unschedulable: 'persistentvolumeclaim "data-db-2" not found',
+  unschedulable: classifyUnschedulable('persistentvolumeclaim "data-db-2" not found'),
 };
 const actionFor = (pod: Partial<PodView>, volume = null as ReturnType<typeof volumeOf> | null) =>
   decide(

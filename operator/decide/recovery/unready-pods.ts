@@ -4,6 +4,8 @@ import { firstOf, note, type Rule, skip } from '../rule.ts';
 export const unreadyPods: Rule = ({ instances }) =>
   firstOf(
     instances.map(({ isHealthy, pod }) =>
-      isHealthy && pod?.isReady === false && pod.containerProblem !== undefined ? note(pod.containerProblem) : skip,
+      isHealthy && pod?.isReady === false && pod.containerProblem !== undefined
+        ? note(pod.containerProblem.message)
+        : skip,
     ),
   );

@@ -5,7 +5,7 @@
 
 import { action, firstOf, note, type Outcome, type Rule, skip } from '../rule.ts';
 import { type ClusterView, type Instance, isEmpty, ref } from '../view/cluster-view.ts';
-import { hasCertificateError, isCutOff } from '../view/connectivity.ts';
+import { hasCertificateError, isElectionStuck } from '../view/connectivity.ts';
 import { canBeUpdated, needsRepair } from '../view/held-template.ts';
 import { fileRestoreBlocker } from '../view/pod-diagnosis.ts';
 import { findProvenTemplate } from '../view/proven-template.ts';
@@ -45,7 +45,7 @@ function replaceIfBroken(view: ClusterView, instance: Instance): Outcome {
 function isBroken(view: ClusterView, instance: Instance): boolean {
   const { pod, status, set } = instance;
   if (readRollout(view).kind === 'Repair') return needsRepair(view, instance);
-  if (!pod!.isReady) return status === null || status.state === 'Parked' || isCutOff(view, instance);
+  if (!pod!.isReady) return status === null || status.state === 'Parked' || isElectionStuck(view, instance);
   // The user has reverted an edit whose pod is ready, but does not respond to the operator.
   const hasAbandonedTemplate = pod!.templateHash !== (findProvenTemplate(view, set)?.hash ?? pod!.templateHash);
   return (hasAbandonedTemplate || hasCertificateError(instance)) && isOverdue(view, instance);

@@ -5,7 +5,7 @@
 import { firstOf, type Outcome } from '../rule.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { isSetInSync } from '../view/held-template.ts';
-import { findDiskFailure } from '../view/mount-failure.ts';
+import { isMountOverdue } from '../view/mount-failure.ts';
 import { runsNewTemplate } from '../view/proven-template.ts';
 import { diagnoseStart, isOverdue } from '../view/start-delay.ts';
 import { findOtherVoterDown } from './obstacles.ts';
@@ -27,7 +27,7 @@ function needsRevert(view: ClusterView, instance: Instance): boolean {
   if (delay === null) return false;
   if (isOverdue(view, instance)) return true;
   // Only the proven template shows whether the disk is broken, or a setting such as fsGroup.
-  if (findDiskFailure(instance) === 'Mount') return true;
+  if (isMountOverdue(view, instance)) return true;
   // A member that is opening its data would only have to start over.
   if (instance.isOpening) return false;
   // With a second voter down, the quorum cannot wait for a slow image pull.

@@ -51,7 +51,11 @@ function stepOf({ action }: Decision): string {
 }
 
 test('a corrected spec restarts the pods whose sidecars crash, although they never become ready', () => {
-  const crashing = { ...before, isReady: false, containerProblem: 'container proxy fails' };
+  const crashing = {
+    ...before,
+    isReady: false,
+    containerProblem: { cause: 'Failing', message: 'container proxy fails' } as const,
+  };
   const step = (...pods: Partial<PodView>[]) => stepOf(rolling(pods, {}, spentBudget));
   assert.equal(step(done, crashing, done), 'DeletePod db-1');
   assert.equal(step(crashing, crashing, crashing), 'DeletePod db-2');

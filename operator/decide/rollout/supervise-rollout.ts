@@ -5,7 +5,7 @@
 import { isImagePullFailure } from '../../api/image-pull.ts';
 import { firstOf, type Outcome, type Rule, skip } from '../rule.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
-import { findDiskFailure } from '../view/mount-failure.ts';
+import { awaitsDisk } from '../view/mount-failure.ts';
 import { runsNewTemplate } from '../view/proven-template.ts';
 import { type BetweenAttempts, type History, readRollout } from '../view/rollout-state.ts';
 import { diagnoseStart, isOverdue } from '../view/start-delay.ts';
@@ -48,7 +48,7 @@ function showsTemplateFailure(view: ClusterView, { failedRepair }: History, inst
   // A missing image fails every member, whatever the state of this one.
   if (isImagePullFailure(pod.waitingReason ?? '')) return true;
   // The member was down before, has never run, or has a bad disk, so it may fail with every template.
-  if (failedRepair !== null || volume?.clusterId == null || findDiskFailure(instance) !== null) return false;
+  if (failedRepair !== null || volume?.clusterId == null || awaitsDisk(instance)) return false;
   if (!runsNewTemplate(view, instance)) return false;
   return diagnoseStart(view, instance)?.kind === 'Error' || isOverdue(view, instance);
 }

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Rollout } from '../../api/status.ts';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
+import { classifyUnschedulable } from '../../observe/pod-causes.ts';
+import { warnPending, warnRefused } from '../../observe/testing/warnings.ts';
 import type { Observed, PodView, Slot } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import {
@@ -92,7 +94,11 @@ function reconcile({ voters = 3, slots = {}, rollout, spec, status, set, observe
 const trial = { member: 'db-2', since: ago(9000) };
 const holdingNew = { templateHash: 'now' };
 const crashing = { waitingReason: 'CrashLoopBackOff' };
-const unschedulable = { phase: 'Pending', node: null, unschedulable: 'Insufficient cpu' } as const;
+const unschedulable = {
+  phase: 'Pending',
+  node: null,
+  unschedulable: classifyUnschedulable('Insufficient cpu'),
+} as const;
 const failedTemplate = { hash: 'now', reason: 'Unschedulable', message: 'Insufficient cpu' };
 const failed = (retryInSeconds: number): Situation => ({
   rollout: { failures: 1, retryAt: ago(-retryInSeconds) },
@@ -306,7 +312,9 @@ test('a corrected Secret reaches one pod at a time, although no quorum responds'
     ...down(ordinal, 'old', 60),
     report: { kind: 'Answered', status: reportedStatusOf(ordinal, { leader: 0 }) },
   }));
-  const clients = withoutQuorum(() => ({ report: { kind: 'Unreachable', error: 'certificate has expired' } }));
+  const clients = withoutQuorum(() => ({
+    report: { kind: 'Unreachable', error: 'certificate has expired', tlsFailure: 'Certificate' },
+  }));
   for (const [expired, step] of [
     [peers, 'DeletePod db-0'],
     [clients, 'EvictPod db-0'],
@@ -356,9 +364,30 @@ test('a trial fails if no scheduler handles its pod', () => {
   assert.match(status.failedTemplate!.message, /schedulerName/);
 });
 
+/** A pod with the new template that waited a minute for its disk, and has failed to mount it for this long. */
+function failMount(ordinal: number, seconds: number): Partial<Slot> {
+  const note = 'MountVolume.SetUp failed for volume "pvc-1" : applyFSGroup failed';
+  return {
+    ...down(ordinal, 'now', 60 + seconds, { phase: 'Pending' }),
+    warning: warnPending('FailedMount', note, startMs - seconds * 1000),
+  };
+}
+
+test('a trial tolerates mount errors for two minutes', () => {
+  assert.equal(reconcile({ rollout: { trial }, slots: { 2: failMount(2, 119) } }).step, 'Wait');
+});
+
+test('a missing key of a Secret fails a trial after 30 s', () => {
+  const warning = warnPending(
+    'FailedMount',
+    'MountVolume.SetUp failed for volume "ca" : references non-existent secret key: ca.crt',
+  );
+  const slots = { 2: { ...down(2, 'now', 30, { phase: 'Pending' }), warning } };
+  assert.equal(reconcile({ rollout: { trial }, slots }).step, 'TrialFailed db-2');
+});
+
 test('a volume that fails in two trials counts against the template', () => {
-  const warning = 'MountVolume.SetUp failed for volume "pvc-1" : applyFSGroup failed';
-  const slots = { 2: { ...down(2, 'now', 20, { phase: 'Pending' }), warning } };
+  const slots = { 2: failMount(2, 120) };
   const first = reconcile({ rollout: { trial }, slots });
   assert.equal(first.step, 'TrialInterrupted db');
   assert.equal(reconcile({ rollout: { ...first.status.rollout, trial }, slots }).step, 'TrialFailed db-2');
@@ -400,17 +429,18 @@ test('a container that has exited is an error before the kubelet reports a crash
 });
 
 test('with one or two voters, a mount failure that lasts 30 s fails the first trial', () => {
-  const warning = 'MountVolume.SetUp failed for volume "pvc-1" : applyFSGroup failed';
   for (const voters of [1, 2]) {
     const after = (seconds: number) =>
       reconcile({
         voters,
         rollout: { trial: { ...trial, member: 'db-0' } },
-        slots: [{ ...down(0, 'now', seconds, { phase: 'Pending' }), warning }],
+        slots: [failMount(0, seconds)],
         observed: { configuration: null },
       });
     assert.deepEqual([after(29).step, after(30).step], ['Wait', 'TrialFailed db-0']);
     assert.match(after(30).status.failedTemplate!.message, /applyFSGroup/);
+    const reverting = { voters, ...failed(60), slots: [failMount(0, 30)], observed: { configuration: null } };
+    assert.equal(reconcile(reverting).step, 'DeletePod db-0');
   }
 });
 
@@ -421,7 +451,9 @@ test('a resize during a halted rollout restarts the member with the proven templ
   assert.match(plan.reason, /the volume was expanded/);
 });
 
-const expired = { report: { kind: 'Unreachable', error: 'certificate has expired' } } as const;
+const expired = {
+  report: { kind: 'Unreachable', error: 'certificate has expired', tlsFailure: 'Certificate' },
+} as const;
 
 /** Reconciles during a repair of five voters that serve with an expired client certificate, except for `slots`. */
 function repairFive(slots: Situation['slots'], { rollout, observed }: Situation = {}) {
@@ -492,7 +524,7 @@ test('with one or two serving voters, only an edit repeats a failed repair', () 
 
 test('Degraded names the rejected pod of a test, a trial or a repair', () => {
   const warning = 'pods "db-2" is forbidden: maximum memory usage per Container is 1Gi';
-  const refused = { 2: { pod: null, report: null, warning } };
+  const refused = { 2: { pod: null, report: null, warning: warnRefused(warning) } };
   const afterTrial = reconcile({ slots: refused, rollout: { trial }, set: holdingNew }).status;
   const afterRepair = reconcile({
     slots: refused,

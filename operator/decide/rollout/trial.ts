@@ -4,8 +4,8 @@ import { type ClusterView, type Instance, instanceNamed } from '../view/cluster-
 import { toleratesRestart } from '../view/connectivity.ts';
 import { describeFailure } from '../view/failed-template.ts';
 import { isInRollout } from '../view/held-template.ts';
-import { isOnLostNode, runnableSinceMs } from '../view/lost-members.ts';
-import { findDiskFailure } from '../view/mount-failure.ts';
+import { isOnLostNode } from '../view/lost-members.ts';
+import { isMountOverdue } from '../view/mount-failure.ts';
 import { isServing, needsTrials, remainingReadyMs, runsNewTemplate } from '../view/proven-template.ts';
 import type { StateOf } from '../view/rollout-state.ts';
 import { diagnoseStart, isOverdue } from '../view/start-delay.ts';
@@ -13,9 +13,6 @@ import { areMembersStopping, findOtherVoterDown } from './obstacles.ts';
 import { excuseTrial, failTemplate, interruptAttempt, passTrial } from './transitions.ts';
 
 type Trial = StateOf<'Trial'>;
-
-/** A cluster that does not retry gives the kubelet this long to overcome a mount failure. */
-const ONLY_MOUNT_ATTEMPT_MS = 30_000;
 
 export function checkTrial(view: ClusterView, trial: Trial): Outcome {
   const subject = instanceNamed(view, trial.member);
@@ -40,10 +37,7 @@ function checkNodeAndVolume(view: ClusterView, trial: Trial, subject: Instance):
   const why = `the node or the volume of ${subject.name} has failed`;
   if (!runsNewTemplate(view, subject)) return interruptAttempt(view, trial, why);
   // The only voter cannot mount its disk. Telling a bad disk from a bad template would require a second outage.
-  if (isOutageByMount(view, subject)) {
-    const waitedMs = view.nowMs - runnableSinceMs(subject.pod!);
-    return waitedMs >= ONLY_MOUNT_ATTEMPT_MS ? failTemplate(view, trial, subject) : null;
-  }
+  if (isOutageByMount(view, subject)) return failTemplate(view, trial, subject);
   // A template can break a mount or damage data too, so only the first such fault passes as a coincidence.
   return trial.history.failures === 0 ? excuseTrial(view, trial, why) : failTemplate(view, trial, subject);
 }
@@ -52,12 +46,12 @@ function hasOwnFault(view: ClusterView, instance: Instance): boolean {
   const { status, member, differs } = instance;
   const hasLostData = status?.state === 'Parked' && status.reason !== 'NewerFormat';
   const isRemoved = view.configuration !== null && member === null;
-  return hasLostData || isRemoved || differs || isOnLostNode(instance) || findDiskFailure(instance) === 'Mount';
+  return hasLostData || isRemoved || differs || isOnLostNode(instance) || isMountOverdue(view, instance);
 }
 
 function isOutageByMount(view: ClusterView, subject: Instance): boolean {
   if (subject.set !== 'Voters' || toleratesRestart(view)) return false;
-  return findDiskFailure(subject) === 'Mount' && !isOnLostNode(subject);
+  return isMountOverdue(view, subject) && !isOnLostNode(subject);
 }
 
 /** The subject's old pod still exists. `rollingUpdate` restarts it once the StatefulSet holds the new template. */

@@ -220,9 +220,16 @@ function podView(world: World, name: string): PodView | null {
     readyChangedMs: NOW_MS - HOUR_MS,
     createdMs: pod.isRecent === 'Created' ? NOW_MS : NOW_MS - 2 * HOUR_MS,
     deletionDueMs: pod.phase === 'Terminating' ? NOW_MS : null,
-    ...(isBlocked ? { foreignInitContainer: 'injected', containerProblem: 'an injected container fails' } : {}),
+    ...(isBlocked
+      ? {
+          foreignInitContainer: 'injected',
+          containerProblem: { cause: 'Failing', message: 'an injected container fails' } as const,
+        }
+      : {}),
     waitingReason: isUnschedulable ? null : waitingReasonOf(pod),
-    unschedulable: isUnschedulable ? '0/5 nodes are available: 5 Insufficient cpu' : null,
+    unschedulable: isUnschedulable
+      ? { causes: ['InsufficientResources'], message: '0/5 nodes are available: 5 Insufficient cpu' }
+      : null,
     node: isUnschedulable ? null : node,
     roleLabel: pod.role,
     snapshot: null,

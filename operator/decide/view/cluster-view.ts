@@ -6,7 +6,7 @@
 import type { ApiCluster, ApiMember, ApiStatus } from '../../../client/types.ts';
 import { parsePodName, peerService, podHost, ports, type SetName } from '../../api/names.ts';
 import type { RaftCluster, RaftClusterSpec, RaftClusterStatus } from '../../api/types.ts';
-import type { Observed, PodView, SetView, VolumeView } from '../../observe/types.ts';
+import type { Observed, PodView, PodWarning, SetView, TlsFailure, VolumeView } from '../../observe/types.ts';
 
 /**
  * A slot and the member of the same name in the Raft configuration. A slot is one StatefulSet ordinal with its pod and
@@ -27,8 +27,9 @@ export type Instance = {
    */
   readonly status: ApiStatus | null;
   readonly error: string | null;
+  readonly tlsFailure: TlsFailure | null;
   /** The Kubernetes warning that explains why the pod was not created or started. */
-  readonly warning: string | null;
+  readonly warning: PodWarning | null;
   /** Whether the member is running and still opening its data. */
   readonly isOpening: boolean;
   /**
@@ -263,7 +264,22 @@ function instanceOf(slot: Observed['slots'][number]): BareInstance {
   const error = report?.kind === 'Unreachable' ? report.error : null;
   const isOpening = report?.kind === 'Unreachable' && report.isOpening === true;
   const incarnation = status === null || status.incarnation === '' ? marked : status.incarnation;
-  return { set, ordinal, name, peerAddress, pod, volume, reported, status, error, warning, isOpening, incarnation };
+  const tlsFailure = report?.kind === 'Unreachable' ? (report.tlsFailure ?? null) : null;
+  return {
+    set,
+    ordinal,
+    name,
+    peerAddress,
+    pod,
+    volume,
+    reported,
+    status,
+    error,
+    tlsFailure,
+    warning,
+    isOpening,
+    incarnation,
+  };
 }
 
 /** Instances for members of the Raft configuration that have no slot: no pod, no volume and no StatefulSet ordinal. */
@@ -280,6 +296,7 @@ function instancesWithoutSlot({ cluster, configuration, slots }: Observed): read
       reported: null,
       status: null,
       error: null,
+      tlsFailure: null,
       warning: null,
       isOpening: false,
     };

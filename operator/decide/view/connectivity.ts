@@ -25,7 +25,7 @@ export function toleratesRestart(view: ClusterView): boolean {
 }
 
 /** Whether the member is unready although enough voters have been running for long enough to elect a leader. */
-export function isCutOff(view: ClusterView, { pod, status }: Instance): boolean {
+export function isElectionStuck(view: ClusterView, { pod, status }: Instance): boolean {
   if (view.configuration !== null || pod === null || pod.isReady || status?.state !== 'Member') return false;
   const voters = presumeVoters(view);
   const isRestarting = (voter: Instance): boolean =>
@@ -40,12 +40,10 @@ export function isCutOff(view: ClusterView, { pod, status }: Instance): boolean 
 }
 
 /** Whether the member's client port accepts connections, but the TLS handshake with the operator fails. */
-export function hasCertificateError({ error, pod }: Instance): boolean {
-  if (error === null || pod?.deletionDueMs !== null) return false;
-  // The error may contain the member's host name, in which the word means nothing.
-  if (!/(?:^| )certificate(?![\w.-])/i.test(error)) return false;
+export function hasCertificateError({ tlsFailure, pod }: Instance): boolean {
+  if (tlsFailure === null || pod?.deletionDueMs !== null) return false;
   // A member that rejects the operator's certificate closes the connection, but so does one that crashes.
-  return pod.isReady || !error.includes('closed the connection');
+  return pod.isReady || tlsFailure === 'Certificate';
 }
 
 export function certificateAdvice({ name, error }: Instance): string {

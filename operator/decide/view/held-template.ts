@@ -1,9 +1,9 @@
 /** Determines which pod template each StatefulSet should hold now, and which pods a restart would therefore change. */
 import type { SetName } from '../../api/names.ts';
 import { type ClusterView, type Instance, instancesOf } from './cluster-view.ts';
-import { hasCertificateError, isCutOff, toleratesRestart } from './connectivity.ts';
+import { hasCertificateError, isElectionStuck, toleratesRestart } from './connectivity.ts';
 import { isOnLostNode } from './lost-members.ts';
-import { findDiskFailure } from './mount-failure.ts';
+import { awaitsDisk } from './mount-failure.ts';
 import { fileRestoreBlocker, lacksCapacity } from './pod-diagnosis.ts';
 import { findProvenTemplate, needsTrials, runsNewTemplate } from './proven-template.ts';
 import { readRollout } from './rollout-state.ts';
@@ -63,7 +63,7 @@ export function needsRepair(view: ClusterView, instance: Instance): boolean {
   // A restart cancels an image pull, which a template that has already failed does not justify.
   if (delay.kind === 'Loading' && backoff !== null) return isOverdue(view, instance);
   const timeoutMs = delay.kind === 'Error' ? REPAIR_ERROR_AFTER_MS : RECOVERY_TIMEOUT_MS;
-  return isCutOff(view, instance) || delay.elapsedMs >= timeoutMs;
+  return isElectionStuck(view, instance) || delay.elapsedMs >= timeoutMs;
 }
 
 function isRepairable(view: ClusterView, instance: Instance): boolean {
@@ -75,7 +75,7 @@ function isRepairable(view: ClusterView, instance: Instance): boolean {
   // A scale-down or a replacement is about to delete the pod.
   if (!isNeeded(view, instance) || view.status.replacing?.name === name) return false;
   // No template fixes a disk, and a restart would abort a restore of its files.
-  return findDiskFailure(instance) === null && fileRestoreBlocker(view, instance) === null;
+  return !awaitsDisk(instance) && fileRestoreBlocker(view, instance) === null;
 }
 
 /** Whether one of at most two voters serves behind a certificate error. Only an edit repeats its repair. */
@@ -87,7 +87,7 @@ export function isRepairAnOutage(view: ClusterView, instance: Instance): boolean
 /** False for a pod that is about to be removed, and for an additional one that lacks capacity. */
 export function isNeeded(view: ClusterView, { pod, volume, member, isWanted, warning }: Instance): boolean {
   if (view.configuration === null) return isWanted || (pod !== null && volume?.clusterId != null);
-  const hasNoCapacity = pod === null ? /exceeded quota/.test(warning ?? '') : lacksCapacity(pod);
+  const hasNoCapacity = pod === null ? warning?.cause === 'QuotaExceeded' : lacksCapacity(pod);
   return isWanted && !(member === null && hasNoCapacity && toleratesRestart(view));
 }
 

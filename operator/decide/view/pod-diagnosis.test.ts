@@ -1,6 +1,8 @@
 /** Tests the diagnosis of a pod that does not start. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { warnPending, warnRefused } from '../../observe/testing/warnings.ts';
 import { clusterOf, observedOf, podOf, slotOf, votersSet } from '../../status/testing/healthy.ts';
 import { decide } from '../decide.ts';
 import { viewOf } from './cluster-view.ts';
@@ -36,8 +38,12 @@ test('a Kubernetes warning is quoted directly instead of pointing to events', ()
     observedOf({
       configuration: null,
       slots: [
-        slotOf(0, { pod: null, report: null, warning: warnings[0]! }),
-        slotOf(1, { pod: podOf(1, { phase: 'Pending', isReady: false }), report: null, warning: warnings[1]! }),
+        slotOf(0, { pod: null, report: null, warning: warnRefused(warnings[0]!) }),
+        slotOf(1, {
+          pod: podOf(1, { phase: 'Pending', isReady: false }),
+          report: null,
+          warning: warnPending('FailedMount', warnings[1]!),
+        }),
       ],
     }),
   );

@@ -5,23 +5,26 @@
  */
 
 import { isImagePullFailure } from '../../api/image-pull.ts';
-import { memberContainer } from '../../api/names.ts';
+import { memberContainer, volumeName } from '../../api/names.ts';
 import { listed } from '../../api/sentence.ts';
-import type { NodeView, PodView, VolumeView } from '../../observe/types.ts';
+import { POD_REFUSED } from '../../api/stored-phrases.ts';
+import type { NodeView, PodView, SchedulingCause, Unschedulable, VolumeView } from '../../observe/types.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
 
-/** Whether a message of `whyUnresponsive` reports that Kubernetes rejected the pod. */
-export function reportsRefusedPod(message: string): boolean {
-  return /^pod \S+ does not exist yet: /.test(message);
+/** Whether the stored message of a failed repair reports that Kubernetes rejected the pod of a member. */
+export function reportsRefusedPod({ instances }: ClusterView, message: string): boolean {
+  return instances.some(({ name }) => message.startsWith(`pod ${name}${POD_REFUSED}`));
 }
 
 export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'volume' | 'error' | 'warning'>): string {
   const { name, pod, volume, error, warning } = instance;
   if (pod === null)
-    return `pod ${name} does not exist yet${warning === null ? ` (${eventsOfSet(name)})` : `: ${warning}`}`;
+    return warning === null
+      ? `pod ${name} does not exist yet (${eventsOfSet(name)})`
+      : `pod ${name}${POD_REFUSED}${warning.message}`;
   const problem = storageClassProblem(volume) ?? causeIn(pod);
   if (problem !== null) return problem;
-  if (warning !== null) return `pod ${name} cannot start: ${warning}`;
+  if (warning !== null) return `pod ${name} cannot start: ${warning.message}`;
   if (pod.phase === 'Pending' && pod.node?.isReady === false) {
     return `pod ${name} cannot start: its node ${pod.node.name} is not ready`;
   }
@@ -36,7 +39,7 @@ export function awaitsScheduler({ pod, volume }: Instance): boolean {
 
 /** Whether the pod is waiting for a missing Secret or ConfigMap. A new volume would not fix that. */
 export function lacksObject({ warning }: Pick<Instance, 'warning'>): boolean {
-  return /\b(?:secret|configmap) "[^"]+" not found|non-existent config key/i.test(warning ?? '');
+  return warning?.cause === 'MissingObject';
 }
 
 /** Why no disk is provisioned for a claim. The text names no claim, because all claims share the problem. */
@@ -53,7 +56,7 @@ export function storageClassProblem(volume: VolumeView | null): string | null {
 
 /** Like `problemOf`, but includes states that may pass without intervention. */
 function causeIn(pod: PodView): string | null {
-  return problemOf(pod) ?? pod.containerProblem ?? exitOf(pod);
+  return problemOf(pod) ?? pod.containerProblem?.message ?? exitOf(pod);
 }
 
 function exitOf({ name, exitMessage }: PodView): string | null {
@@ -63,9 +66,10 @@ function exitOf({ name, exitMessage }: PodView): string | null {
 /** The reason that Kubernetes gives for a pod not running, with the relevant spec fields; null if it gives none. */
 export function problemOf(pod: PodView): string | null {
   const { name, unschedulable, waitingReason } = pod;
-  if (unschedulable !== null) return `pod ${name} cannot be scheduled${fieldsIn(unschedulable)}: ${unschedulable}`;
+  if (unschedulable !== null)
+    return `pod ${name} cannot be scheduled${suggestFields(unschedulable)}: ${unschedulable.message}`;
   if (waitingReason === null) return null;
-  if (pod.containerProblem !== undefined) return pod.containerProblem;
+  if (pod.containerProblem !== undefined) return pod.containerProblem.message;
   if (isImagePullFailure(waitingReason)) return `pod ${name} cannot pull ${imageText(pod)}: ${waitingReason}`;
   if (waitingReason === 'CrashLoopBackOff' && pod.oomKilledMs !== undefined)
     return `pod ${name} keeps exceeding its memory limit (OOMKilled): raise spec.resources.limits.memory`;
@@ -89,18 +93,35 @@ export function problemsOf({ instances }: ClusterView, names: readonly string[])
  * drained node.
  */
 export function lacksCapacity({ unschedulable }: PodView): boolean {
-  return /Insufficient|anti-affinity|topology spread|Too many pods|free ports/.test(unschedulable ?? '');
+  return unschedulable?.causes.some((cause) => schedulingCauses[cause].isCapacity) ?? false;
 }
 
-const deciding: readonly (readonly [pattern: RegExp, field: string])[] = [
-  [/Insufficient (cpu|memory|ephemeral-storage)/, 'spec.resources'],
-  [/Pod's node affinity|anti-affinity|topology spread/, 'spec.scheduling'],
-  [/PersistentVolumeClaim|persistent volumes to bind/, 'spec.storage'],
-];
+const schedulingCauses: Readonly<Record<SchedulingCause, { readonly isCapacity: boolean; readonly field?: string }>> = {
+  InsufficientResources: { isCapacity: true, field: 'spec.resources' },
+  TooManyPods: { isCapacity: true },
+  HostPortTaken: { isCapacity: true },
+  AntiAffinity: { isCapacity: true, field: 'spec.scheduling' },
+  TopologySpread: { isCapacity: true, field: 'spec.scheduling' },
+  NodeSelector: { isCapacity: false, field: 'spec.scheduling' },
+  Cordoned: { isCapacity: false },
+  UnboundClaim: { isCapacity: false, field: 'spec.storage' },
+};
 
-function fieldsIn(schedulerMessage: string): string {
-  const fields = deciding.flatMap(([pattern, field]) => (pattern.test(schedulerMessage) ? [field] : []));
-  return fields.length === 0 ? '' : ` (check ${listed(fields)})`;
+function suggestFields({ causes }: Unschedulable): string {
+  const fields = new Set(causes.flatMap((cause) => schedulingCauses[cause].field ?? []));
+  return fields.size === 0 ? '' : ` (check ${listed([...fields])})`;
+}
+
+/** Whether the operator cannot tell why a pod does not exist or start, and so cannot rule out that its disk is lost. */
+export function hasUnknownCause({ pod, volume, warning }: Instance): boolean {
+  if (pod === null) return warning === null;
+  if (pod.unschedulable === null) return warning?.cause === 'Unknown';
+  return pod.unschedulable.causes.length === 0 || volume?.disk.kind === 'NotKnown';
+}
+
+/** How a person gives up a member that the operator keeps. */
+export function lostDiskAdvice({ name }: Instance): string {
+  return `fix the cause or, if its disk is lost, delete its PersistentVolumeClaim ${volumeName(name)} and its pod`;
 }
 
 /** @param pod the pod name, which ends in its ordinal */

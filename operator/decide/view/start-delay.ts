@@ -1,8 +1,11 @@
 /** Classifies why a member does not serve yet, as far as its pod template may be the cause, and how long that may take. */
+
+import type { PodView } from '../../observe/types.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
-import { isCutOff, isIsolated, toleratesRestart } from './connectivity.ts';
+import { isElectionStuck, isIsolated, toleratesRestart } from './connectivity.ts';
 import { isOnLostNode, runnableSinceMs } from './lost-members.ts';
 import { awaitsScheduler, lacksObject, problemOf } from './pod-diagnosis.ts';
+import { readRollout } from './rollout-state.ts';
 
 export type StartDelay = {
   /**
@@ -21,32 +24,54 @@ const ONLY_SCHEDULING_ATTEMPT_MS = 120_000;
 
 /** Null if the member serves, or if no template would change its state. */
 export function diagnoseStart(view: ClusterView, instance: Instance): StartDelay | null {
-  const { name, pod, volume, status, warning } = instance;
-  const since = (kind: StartDelay['kind'], ...timesMs: readonly number[]): StartDelay => ({
-    kind,
-    elapsedMs: view.nowMs - Math.max(...timesMs),
-  });
-  const lostSince = view.status.members?.find((member) => member.name === name)?.lostSince;
-  const lostMs = lostSince === undefined ? view.nowMs : Date.parse(lostSince);
-  if (pod === null) {
-    if (warning === null || volume === null) return null;
-    // The warning may be about the template that the StatefulSet held before the trial.
-    const trialMs = Date.parse(view.status.rollout?.trial?.since ?? '') || 0;
-    return since('Error', volume.clusterId === null ? 0 : lostMs, trialMs);
-  }
+  const { pod, status } = instance;
+  if (pod === null) return diagnoseMissingPod(view, instance);
   if (pod.deletionDueMs !== null || isOnLostNode(instance) || instance.differs) return null;
-  if (status?.state === 'Joining' && instance.isOutdated && isIsolated(view, instance))
-    return since('Silent', runnableSinceMs(pod));
-  if (status !== null && status.state !== 'Member')
-    return status.reason === 'NewerFormat' ? since('Error', pod.createdMs) : null;
-  if (pod.isReady) return status === null ? since('Silent', lostMs, runnableSinceMs(pod)) : null;
+  if (status !== null && status.state !== 'Member') return diagnoseNonMember(view, instance, pod);
+  if (!pod.isReady) return diagnoseUnreadyPod(view, instance, pod);
+  // The kubelet reaches the member, but the operator may not, for example because of a wrong client certificate.
+  return status === null ? delaySince(view, 'Silent', lostSinceMs(view, instance), runnableSinceMs(pod)) : null;
+}
+
+function diagnoseMissingPod(view: ClusterView, instance: Instance): StartDelay | null {
+  const { volume, warning } = instance;
+  if (warning === null || volume === null) return null;
+  // The warning may be about the template that the StatefulSet held before the trial.
+  const rollout = readRollout(view);
+  const trialMs = rollout.kind === 'Trial' || rollout.kind === 'Repair' ? rollout.sinceMs : 0;
+  return delaySince(view, 'Error', volume.clusterId === null ? 0 : lostSinceMs(view, instance), trialMs);
+}
+
+/** Diagnoses a member that is joining or parked. */
+function diagnoseNonMember(view: ClusterView, instance: Instance, pod: PodView): StartDelay | null {
+  const { status, isOutdated } = instance;
+  // An outdated pod may mount a peer certificate that the leader rejects.
+  if (status?.state === 'Joining' && isOutdated && isIsolated(view, instance))
+    return delaySince(view, 'Silent', runnableSinceMs(pod));
+  return status?.reason === 'NewerFormat' ? delaySince(view, 'Error', pod.createdMs) : null;
+}
+
+function diagnoseUnreadyPod(view: ClusterView, instance: Instance, pod: PodView): StartDelay | null {
   const unreadyMs = Math.max(pod.createdMs, pod.readyChangedMs ?? 0, pod.node?.readySinceMs ?? 0);
-  const hasFailingContainer = pod.containerProblem !== undefined && !/not (finished|ready)$/.test(pod.containerProblem);
-  // The kubelet often shows a crash loop as a terminated container, without a waiting reason.
-  if (pod.exitMessage !== undefined && status === null && !instance.isOpening) return since('Error', unreadyMs);
-  if (problemOf(pod) !== null || hasFailingContainer || lacksObject(instance)) return since('Error', unreadyMs);
+  if (reportsError(instance, pod)) return delaySince(view, 'Error', unreadyMs);
   const kind = classifyWait(view, instance);
-  return kind === null ? null : since(kind, unreadyMs, runnableSinceMs(pod));
+  return kind === null ? null : delaySince(view, kind, unreadyMs, runnableSinceMs(pod));
+}
+
+function reportsError(instance: Instance, pod: PodView): boolean {
+  // The kubelet often shows a crash loop as a terminated container, without a waiting reason.
+  if (pod.exitMessage !== undefined && instance.status === null && !instance.isOpening) return true;
+  return problemOf(pod) !== null || pod.containerProblem?.cause === 'Failing' || lacksObject(instance);
+}
+
+/** A delay that began at the latest of these times. */
+function delaySince({ nowMs }: ClusterView, kind: StartDelay['kind'], ...timesMs: readonly number[]): StartDelay {
+  return { kind, elapsedMs: nowMs - Math.max(...timesMs) };
+}
+
+function lostSinceMs({ status, nowMs }: ClusterView, { name }: Instance): number {
+  const lostSince = status.members?.find((member) => member.name === name)?.lostSince;
+  return lostSince === undefined ? nowMs : Date.parse(lostSince);
 }
 
 function classifyWait(view: ClusterView, instance: Instance): StartDelay['kind'] | null {
@@ -55,7 +80,7 @@ function classifyWait(view: ClusterView, instance: Instance): StartDelay['kind']
   if (awaitsScheduler(instance)) return 'Silent';
   if (pod?.phase === 'Pending') return warning === null && pod.containerProblem === undefined ? 'Loading' : 'Busy';
   if (status === null) return 'Silent';
-  if (view.configuration === null) return isCutOff(view, instance) ? 'Silent' : null;
+  if (view.configuration === null) return isElectionStuck(view, instance) ? 'Silent' : null;
   return (status.leader ?? 0) === 0 ? 'Silent' : 'Busy';
 }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { annotations, labels } from '../../api/names.ts';
 import { finalizer } from '../../api/types.ts';
+import { classifyUnschedulable } from '../../observe/pod-causes.ts';
 import type { SetView } from '../../observe/types.ts';
 import { volumeView } from '../../observe/volume-view.ts';
 import { clusterOf, observedOf, podOf, slotOf, votersSet } from '../../status/testing/healthy.ts';
@@ -25,7 +26,12 @@ function decideWith({ marks, spec, status }: Claim, set: Partial<SetView> = {}) 
   };
   const claim = { metadata, spec: { storageClassName: 'standrad', ...spec }, status };
   const volume = volumeView(claim as never, cluster, 'Absent', { kind: 'NotKnown' });
-  const pod = podOf(0, { phase: 'Pending', isReady: false, node: null, unschedulable: 'unbound claims' });
+  const pod = podOf(0, {
+    phase: 'Pending',
+    isReady: false,
+    node: null,
+    unschedulable: classifyUnschedulable('unbound claims'),
+  });
   const sets = { Voters: { ...votersSet, replicas: 1, ...set }, Readers: null };
   const slots = [slotOf(0, { pod, volume, report: null })];
   return decide(viewOf(observedOf({ cluster, configuration: null, sets, slots })));

@@ -40,11 +40,12 @@ function withAdvice(action: BlockedAction): string {
 function refusedPods({ view }: Facts): readonly Finding[] {
   return view.instances.flatMap(({ name, pod, warning }) => {
     if (pod !== null || warning === null) return [];
-    const claimAdvice = /PVC|persistentvolumeclaim/i.test(warning)
-      ? ' If claims need a label, set spec.storage.claimLabels, and delete the StatefulSet with --cascade=orphan.'
-      : '';
+    const claimAdvice =
+      warning.cause === 'ClaimRefused'
+        ? ' If claims need a label, set spec.storage.claimLabels, and delete the StatefulSet with --cascade=orphan.'
+        : '';
     const advice = `${REFUSED_POD_ADVICE}${claimAdvice}`;
-    return [yes('PodRefused', `${sentence(`Kubernetes cannot create pod ${name}: ${warning}`)} ${advice}`)];
+    return [yes('PodRefused', `${sentence(`Kubernetes cannot create pod ${name}: ${warning.message}`)} ${advice}`)];
   });
 }
 
@@ -54,10 +55,10 @@ function refusedTemplate({ view, rollout, failedTemplate }: Facts): readonly Fin
   const repairFailure = rollout.history.failedRepair?.message ?? '';
   const refusals = [
     ...(failedTemplate?.reason === 'PodRefused' ? [failedTemplate.message] : []),
-    ...(reportsRefusedPod(repairFailure) ? [repairFailure] : []),
+    ...(reportsRefusedPod(view, repairFailure) ? [repairFailure] : []),
   ];
   const isShown = (refusal: string): boolean =>
-    view.instances.some(({ pod, warning }) => pod === null && warning !== null && refusal.includes(warning));
+    view.instances.some(({ pod, warning }) => pod === null && warning !== null && refusal.includes(warning.message));
   return refusals
     .filter((refusal) => !isShown(refusal))
     .map((refusal) =>

@@ -88,10 +88,13 @@ function hasNotStarted({ cluster, previous }: Facts, { following, replication }:
   );
 }
 
+/** Released members report a replication problem only as text, which may end with this advice. */
+const RELEASED_FLAG_ADVICE = /: [^:]*--source-.*$/;
+
 /** Replaces advice about the flags of `quorate follow`, which a RaftCluster cannot set. */
 function inSpecTerms(problem: string): string {
   return problem.replace(
-    /: [^:]*--source-.*$/,
+    RELEASED_FLAG_ADVICE,
     ': in spec.bootstrap.follow, check rootPasswordSecretRef, or the keys username, password and token of the Secret in secretName',
   );
 }

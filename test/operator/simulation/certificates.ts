@@ -48,11 +48,11 @@ export function missingSecretWarning(store: ObjectStore, pod: Fields): string | 
   return null;
 }
 
-/** The error of Node.js when a client verifies a server; null if it succeeds or the server has no certificate. */
+/** The error code of Node.js when a client verifies a server; null if it succeeds or the server has no certificate. */
 export function verificationError(client: Certificate | null, server: Certificate | null): string | null {
   if (server === null) return null;
-  if (client?.trusted.includes(server.issuer) !== true) return 'unable to verify the first certificate';
-  return server.isExpired ? 'certificate has expired' : null;
+  if (client?.trusted.includes(server.issuer) !== true) return 'UNABLE_TO_VERIFY_LEAF_SIGNATURE';
+  return server.isExpired ? 'CERT_HAS_EXPIRED' : null;
 }
 
 export function canPeer(a: Certificate | null, b: Certificate | null): boolean {

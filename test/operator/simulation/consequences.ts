@@ -1,12 +1,12 @@
 /** Judges each reconciliation by its consequences, with the invariants of the model checker. */
 import type { ApiMember } from '../../../client/types.ts';
 import { annotations, volumeName } from '../../../operator/api/names.ts';
-import { harmDone, isWanted, type Outlook } from '../../../operator/decide/testing/consequences.ts';
+import { harmDone, isQuorum, isWanted, type Outlook } from '../../../operator/decide/testing/consequences.ts';
 import { BROKEN, CRASHING } from './images.ts';
 import type { ModelMembers } from './model-members.ts';
 import { isTooLarge, type Nodes } from './nodes.ts';
 import type { Live, ObjectStore } from './object-store.ts';
-import { podImage } from './pods.ts';
+import { findClaim, podImage } from './pods.ts';
 import { RetryChecker } from './retry-checker.ts';
 import { NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts';
 
@@ -67,8 +67,21 @@ export class Consequences {
       return [
         ...harmDone(before, after, { isHibernating, isTemplateFailed: this.#failedTemplate !== null }),
         ...(isHibernating ? [] : this.#retries.check(before, after)),
+        ...this.#checkOffer(quorumRecovery?.nonce, before),
       ];
     };
+  }
+
+  /** A recovery loses writes, so it must not be offered while a quorum of intact disks is within reach. */
+  #checkOffer(previousNonce: string | undefined, outlook: Outlook): readonly string[] {
+    const offer = this.#cluster.status().quorumRecovery;
+    if (offer?.step !== 'Offered' || offer.nonce === previousNonce) return [];
+    const reachable = outlook.durable.filter((name) =>
+      this.#nodes.canReachDisk(findClaim(this.#store, name)!, this.#store.get('Pod', NAMESPACE, name)),
+    );
+    return isQuorum(reachable, outlook)
+      ? [`a recovery is offered although the disks of ${reachable.join(', ')} are intact`]
+      : [];
   }
 
   #watchTemplate(): void {

@@ -15,7 +15,7 @@ import { type Nodes, nodeOf } from './nodes.ts';
 import { copy, type Fields, type Live, type ObjectStore } from './object-store.ts';
 import { hasSnapshot, memberPods, podImage, podStatus } from './pods.ts';
 import type { Policies } from './policies.ts';
-import { recordWarning } from './warning-events.ts';
+import { recordEvent } from './warning-events.ts';
 import type { World } from './world.ts';
 
 export class Controllers {
@@ -167,7 +167,7 @@ export class Controllers {
   #warn(set: Live, pod: string, refusal: string | null): boolean {
     if (refusal === null) return false;
     const note = `create Pod ${pod} in StatefulSet ${set.metadata.name} failed error: ${refusal}`;
-    recordWarning(this.#store, set, note, this.#nowIso());
+    recordEvent(this.#store, set, { reason: 'FailedCreate', note }, this.#nowIso());
     return true;
   }
 
@@ -194,7 +194,13 @@ export class Controllers {
     }
     if (pod !== undefined) return;
     const refusal = this.#policies.refusalOfPod(podName, template.spec);
-    if (refusal !== null) return recordWarning(this.#store, job, `Error creating: ${refusal}`, this.#nowIso());
+    if (refusal !== null)
+      return recordEvent(
+        this.#store,
+        job,
+        { reason: 'FailedCreate', note: `Error creating: ${refusal}` },
+        this.#nowIso(),
+      );
     const jobLabels = { 'batch.kubernetes.io/job-name': name, 'batch.kubernetes.io/controller-uid': uid };
     this.#store.create({
       apiVersion: 'v1',

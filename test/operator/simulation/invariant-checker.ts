@@ -186,9 +186,8 @@ export class InvariantChecker {
       return null;
     const pods = this.#store.list('Pod').filter(({ metadata }) => voters.includes(metadata.name));
     const byNode = Map.groupBy(pods, nodeOf);
-    const running = this.#store.list('Node').filter(({ metadata }) => this.#nodes.isUp(metadata.name)).length;
     // Of four voters on three nodes, two must share one.
-    if (byNode.size === running) return null;
+    if (byNode.size === this.#nodes.countWorkers()) return null;
     for (const [node, there] of byNode) {
       if (voters.length - there.length <= voters.length / 2)
         return `in the steady state, quorum depends on node ${node}`;

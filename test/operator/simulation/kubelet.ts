@@ -6,7 +6,7 @@ import { nodeOf } from './nodes.ts';
 import type { Fields, Live } from './object-store.ts';
 import { findClaim, isMemberPod, podImage, podSpec, podStatus } from './pods.ts';
 import { INJECTED } from './policies.ts';
-import { hasBackedOff, recordWarning } from './warning-events.ts';
+import { hasBackedOff, type PodEvent, recordEvent } from './warning-events.ts';
 import type { World } from './world.ts';
 
 /** A pod with this annotation stays in its init container, as it does while Velero restores its files. */
@@ -21,6 +21,7 @@ export class Kubelet {
   readonly #world: World;
   readonly #nowIso: () => string;
   readonly #nodesWithSlowImage = new Set<string>();
+  readonly #podsAwaitingVolume = new Set<string>();
 
   constructor(world: World, nowIso: () => string) {
     this.#world = world;
@@ -48,9 +49,12 @@ export class Kubelet {
   #start(pod: Live): void {
     const warning = this.#mount(pod);
     if (warning !== null) {
-      recordWarning(this.#world.store, pod, warning, this.#nowIso());
+      this.#podsAwaitingVolume.add(pod.metadata.uid);
+      recordEvent(this.#world.store, pod, warning, this.#nowIso());
       return this.#wait(pod, 'ContainerCreating');
     }
+    if (this.#podsAwaitingVolume.delete(pod.metadata.uid))
+      recordEvent(this.#world.store, pod, { reason: 'Pulling', note: 'Pulling image' }, this.#nowIso());
     const { initContainers = [], containers } = podSpec(pod);
     const { injection } = this.#world.policies;
     if (injection !== null && initContainers[0]?.name === INJECTED) {
@@ -69,15 +73,17 @@ export class Kubelet {
   }
 
   /** @returns the warning about a volume that cannot be mounted, or null */
-  #mount(pod: Live): string | null {
+  #mount(pod: Live): PodEvent | null {
     const { store, nodes } = this.#world;
     const claim = findClaim(store, pod.metadata.name);
-    if (claim === null) return missingSecretWarning(store, pod);
+    const failMount = (note: string | null): PodEvent | null =>
+      note === null ? null : { reason: 'FailedMount', note };
+    if (claim === null) return failMount(missingSecretWarning(store, pod));
     const { volumeName } = claim['spec'] as { volumeName: string };
     const unmountable = `MountVolume.SetUp failed for volume "${volumeName}" : mount failed: can't read superblock`;
     return (
-      nodes.attach(volumeName, nodeOf(pod)) ??
-      (this.#diskFault(pod) === 'Unmountable' ? unmountable : missingSecretWarning(store, pod))
+      nodes.attach(volumeName, pod) ??
+      failMount(this.#diskFault(pod) === 'Unmountable' ? unmountable : missingSecretWarning(store, pod))
     );
   }
 

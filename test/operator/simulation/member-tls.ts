@@ -19,7 +19,10 @@ export function withHandshakes(
   }
   async function connect(names: readonly string[]): Promise<readonly string[]> {
     const errors = await Promise.all(names.map(handshake));
-    if (!errors.includes(null)) throw new QuorateError('unreachable', errors[0] ?? 'no response');
+    if (!errors.includes(null)) {
+      const cause = Object.assign(new Error('the certificate is rejected'), { code: errors[0] });
+      throw new QuorateError('unreachable', `${cause.message} (${cause.code})`, { cause });
+    }
     return names.filter((_, index) => errors[index] === null);
   }
   const toOne =

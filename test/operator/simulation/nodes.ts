@@ -2,8 +2,11 @@
 
 import { labels } from '../../../operator/api/names.ts';
 import { TOO_MANY_CPUS } from '../../../operator/decide/testing/world.ts';
+import type { DiskDelays } from './disk-delays.ts';
 import type { Fields, Live, ObjectStore } from './object-store.ts';
 import { findClaim, isMemberPod, memberPods, podSpec } from './pods.ts';
+import type { PodEvent } from './warning-events.ts';
+import { type Wording, wordings } from './wording.ts';
 
 const ZONES = 3;
 /** How long a disk stays attached to a node that disappeared without unmounting it, as in Kubernetes. */
@@ -11,6 +14,8 @@ const FORCED_DETACH_MS = 360_000;
 /** Every node has this label, but pods that select it are scheduled only `LATE_POOL_MS` after the first one asks. */
 export const LATE_POOL = { pool: 'late' };
 const LATE_POOL_MS = 720_000;
+/** The label of the nodes that are added during a run. */
+export const NEW_POOL = { generation: 'new' };
 /** How long a Node object must be missing before its pods are deleted, as in Kubernetes. */
 export const QUARANTINE_MS = 40_000;
 
@@ -20,10 +25,17 @@ export type DiskKind = 'Local' | 'Zonal' | 'Anywhere';
 /** A `Missing` node has lost only its Node object. A `Deleted` one has also stopped. */
 type Fault = 'Silent' | 'OutOfService' | 'Missing' | 'Deleted' | 'TaintedAlive' | 'Full' | 'NoDriver';
 
+/** As on kubeadm and kind, this node is always tainted, so every message of the scheduler mentions a taint. */
+const CONTROL_PLANE = 'control-plane';
+const controlPlaneTaint = { key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' };
+
+const outOfService = 'node.kubernetes.io/out-of-service';
 const hostname = 'kubernetes.io/hostname';
 const zone = 'topology.kubernetes.io/zone';
 
 export class Nodes {
+  wording: Wording = wordings['1.37'];
+  readonly diskDelays: DiskDelays;
   readonly #store: ObjectStore;
   readonly #disks: DiskKind;
   readonly #nowMs: () => number;
@@ -33,11 +45,23 @@ export class Nodes {
   readonly #attachments = new Map<string, string>();
   #latePoolDueMs = Number.POSITIVE_INFINITY;
 
-  constructor(store: ObjectStore, disks: DiskKind, nowMs: () => number) {
+  constructor(store: ObjectStore, disks: DiskKind, diskDelays: DiskDelays, nowMs: () => number) {
     this.#store = store;
     this.#disks = disks;
     this.#nowMs = nowMs;
+    this.diskDelays = diskDelays;
+    store.create({
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name: CONTROL_PLANE, labels: { [hostname]: CONTROL_PLANE } },
+      spec: { taints: [controlPlaneTaint] },
+      status: { conditions: [{ type: 'Ready', status: 'True' }] },
+    });
     this.step();
+  }
+
+  get areDisksLocal(): boolean {
+    return this.#disks === 'Local';
   }
 
   get areDisksMovable(): boolean {
@@ -89,15 +113,41 @@ export class Nodes {
     );
   }
 
-  /** @returns the warning if the node cannot attach the disk yet, or null */
-  attach(disk: string, node: string): string | null {
-    const previous = this.#faults.get(this.#attachments.get(disk) ?? '');
-    if (previous?.fault === 'Deleted' && this.#nowMs() - previous.sinceMs < QUARANTINE_MS + FORCED_DETACH_MS)
-      return `Multi-Attach error for volume "${disk}" Volume is already exclusively attached to one node and can't be attached to another`;
+  /** @returns the warning if the pod's node cannot attach or mount the disk yet, or null */
+  attach(disk: string, pod: Live): PodEvent | null {
+    const node = nodeOf(pod);
+    const previous = this.#attachments.get(disk) ?? node;
+    const detaching: PodEvent = { reason: 'FailedAttachVolume', note: this.wording.detaching(disk) };
+    const failMount = (error: string): PodEvent => ({
+      reason: 'FailedMount',
+      note: `MountVolume.MountDevice failed for volume "${disk}" : ${error}`,
+    });
+    const broken = this.#faults.get(previous);
+    if (broken?.fault === 'Deleted' && this.#nowMs() - broken.sinceMs < QUARANTINE_MS + FORCED_DETACH_MS)
+      return detaching;
     if (this.faultOf(node) === 'NoDriver')
-      return `MountVolume.MountDevice failed for volume "${disk}" : kubernetes.io/csi: attacher.MountDevice failed to create newCsiDriverClient: driver name disk.example not found in the list of registered CSI drivers`;
+      return failMount(
+        'kubernetes.io/csi: attacher.MountDevice failed to create newCsiDriverClient: driver name disk.example not found in the list of registered CSI drivers',
+      );
+    const step = this.diskDelays.advance(pod.metadata.uid, previous !== node);
+    if (step === 'Attach') return detaching;
     this.#attachments.set(disk, node);
-    return null;
+    return step === null ? null : failMount('rpc error: code = Internal desc = the device does not exist yet');
+  }
+
+  /** Whether the nodes let a member reach its disk: the node of its pod is ready, or else a node near the disk. */
+  canReachDisk(claim: Live, pod: Live | null): boolean {
+    const node = pod === null ? '' : nodeOf(pod);
+    const candidates = node === '' ? this.#names.filter((one) => this.#isNear(one, claim)) : [node];
+    return candidates.some((name) => {
+      const status = this.#store.get('Node', '', name)?.['status'] as { conditions: Fields[] } | undefined;
+      return status?.conditions[0]?.['status'] === 'True';
+    });
+  }
+
+  /** The registered, running nodes that are meant for members. */
+  countWorkers(): number {
+    return this.#names.filter((name) => this.#store.get('Node', '', name) !== null && this.isUp(name)).length;
   }
 
   /** Whether the node's kubelet and pods are running. Deleting only the Node object does not stop them. */
@@ -118,6 +168,7 @@ export class Nodes {
   }
 
   step(): void {
+    this.diskDelays.beginStep();
     for (const name of this.#names) this.#node(name);
     for (const pod of this.#store.list('Pod')) this.#collect(pod);
   }
@@ -149,23 +200,28 @@ export class Nodes {
   /** Why the node accepts no pod with this claim, in the scheduler's words. */
   #nodeRefusal(node: string, claim: Live | null): string | null {
     const fault = this.faultOf(node);
-    if (fault === 'Full') return 'Insufficient memory';
-    if (fault !== null && fault !== 'NoDriver') return 'node(s) had untolerated taint(s)';
+    if (fault === 'Full') return this.wording.memory;
+    if (fault !== null && fault !== 'NoDriver')
+      return this.wording.taint(fault === 'Silent' ? 'node.kubernetes.io/unreachable' : outOfService);
+    return this.#isNear(node, claim) ? null : this.wording.diskLocation;
+  }
+
+  #isNear(node: string, claim: Live | null): boolean {
     const home = claim === null || this.areDisksMovable ? null : this.#nodeWithDisk(claim);
-    const isNear = home === null || (this.#disks === 'Local' ? home === node : zoneName(home) === zoneName(node));
-    return isNear ? null : 'node(s) had volume node affinity conflict';
+    return home === null || (this.#disks === 'Local' ? home === node : zoneName(home) === zoneName(node));
   }
 
   /** Why the pod's own spec keeps it off the node. */
   #podRefusal(node: string, pod: Live): string | null {
-    if (isTooLarge(pod)) return 'Insufficient cpu';
-    if (wantsLatePool(pod) && this.#nowMs() < this.#latePoolDueMs)
-      return "node(s) didn't match Pod's node affinity/selector";
+    if (node === CONTROL_PLANE) return this.wording.taint(controlPlaneTaint.key);
+    if (podSpec(pod).nodeSelector?.['generation'] === NEW_POOL.generation && !isNew(node)) return this.wording.selector;
+    if (isTooLarge(pod)) return this.wording.cpu;
+    if (wantsLatePool(pod) && this.#nowMs() < this.#latePoolDueMs) return this.wording.selector;
     const siblings = this.#podsOn(node).filter(
       ({ metadata }) => metadata.labels?.[labels.set] === pod.metadata.labels?.[labels.set],
     );
-    if (siblings.length > 0 && needsOwnNode(pod)) return "node(s) didn't match pod anti-affinity rules";
-    return siblings.some(needsOwnNode) ? "node(s) didn't satisfy existing pods anti-affinity rules" : null;
+    if (siblings.length > 0 && needsOwnNode(pod)) return this.wording.ownAntiAffinity;
+    return siblings.some(needsOwnNode) ? this.wording.otherAntiAffinity : null;
   }
 
   #refuse({ metadata: { namespace = '', name } }: Live, message: string): void {
@@ -192,11 +248,14 @@ export class Nodes {
       return;
     }
     if (this.#store.get('Node', '', name) === null) {
-      const metadata = { name, labels: { [hostname]: name, [zone]: zoneName(name), ...LATE_POOL } };
+      const metadata = {
+        name,
+        labels: { [hostname]: name, [zone]: zoneName(name), ...LATE_POOL, ...(isNew(name) && NEW_POOL) },
+      };
       this.#store.create({ apiVersion: 'v1', kind: 'Node', metadata, spec: {}, status: {} });
     }
     const isTainted = fault === 'OutOfService' || fault === 'TaintedAlive';
-    const taint = { key: 'node.kubernetes.io/out-of-service', value: 'nodeshutdown', effect: 'NoExecute' };
+    const taint = { key: outOfService, value: 'nodeshutdown', effect: 'NoExecute' };
     const status = this.isUp(name) ? 'True' : 'Unknown';
     const { conditions: [before] = [] } = this.#store.get('Node', '', name)!['status'] as { conditions?: Fields[] };
     const lastTransitionTime =
@@ -266,6 +325,10 @@ function wantsLatePool(pod: Live): boolean {
 
 function lacksNodeObject(fault: Fault | null): boolean {
   return fault === 'Missing' || fault === 'Deleted';
+}
+
+function isNew(node: string): boolean {
+  return nodeIndex(node) >= ZONES;
 }
 
 function nodeIndex(node: string): number {

@@ -22,6 +22,7 @@ import type { AdminStage } from './administrator/stage.ts';
 import { type TaskName, taskNames, tasks } from './administrator/tasks.ts';
 import { Consequences } from './consequences.ts';
 import { Controllers } from './controllers.ts';
+import { DiskDelays } from './disk-delays.ts';
 import {
   bytesOf,
   capacityOf,
@@ -50,6 +51,7 @@ import { mustReachSpec } from './progress/progress-checker.ts';
 import { type Admission, type Fault, FaultInjector, SimApi } from './sim-api.ts';
 import type { StaleCache } from './stale-cache.ts';
 import { FORMER, KEY, NAME, NAMESPACE, StoredCluster } from './stored-cluster.ts';
+import { wordings } from './wording.ts';
 
 const START_MS = Date.UTC(2030, 0, 1);
 /** The number of steps with faults and spec changes. */
@@ -73,6 +75,12 @@ const SECOND_EVERY = 4;
 const CLOSED_EVERY = 5;
 /** One in this many runs that end healthy combines disruptions, instead of a random task. */
 const DISRUPTED_EVERY = 2;
+/** In one in this many runs, mounts also fail briefly for disks that stay on their node. */
+const MOUNT_ERRORS_EVERY = 4;
+/** Gives the disks their own random sequence, so that their delays do not shift the other choices of a seed. */
+const DISK_SALT = 0x5eed_d15c;
+/** The seeds use these in turn. */
+const WORDINGS = ['1.30', '1.37', '1.37', 'Unknown', '1.30', 'Unknown', '1.37', '1.30', '1.37'] as const;
 /** The runs with quotas, LimitRanges, webhooks and OOM kills, and those among them whose images a webhook rewrites. */
 const hasPolicies = (seed: number): boolean => seed % 5 === 2 || seed % 10 === 4;
 const hasMirror = (seed: number): boolean => seed % 10 === 4;
@@ -124,7 +132,7 @@ export async function simulate(
   }: Options = {},
 ): Promise<string> {
   try {
-    const run = new Run(seeded(seed), { decide, statusOf, mutated, trace });
+    const run = new Run(seed, { decide, statusOf, mutated, trace });
     if (task === 'endureLastingFaults') prepareForLastingFaults(run.stage());
     if (task !== undefined) return await run.administer(task);
     if (seed % SECOND_EVERY === 0) run.installSecond();
@@ -143,7 +151,7 @@ export async function simulate(
       await run.administer(seed % DISRUPTED_EVERY === 0 ? 'combineDisruptions' : undefined);
     if (decide === realDecide && hasLastingFaults(seed)) {
       trace.push('a new cluster starts');
-      const next = new Run(seeded(seed), { decide, statusOf, mutated, trace });
+      const next = new Run(seed, { decide, statusOf, mutated, trace });
       prepareForLastingFaults(next.stage());
       await next.administer('endureLastingFaults');
     }
@@ -156,11 +164,7 @@ export async function simulate(
 /** A RaftCluster that the operator has not seen yet, for scripted tests. Nothing in its world is random. */
 export function createStage(createReconciler?: CreateReconciler): AdminStage {
   const mutated: Admission['mutated'] = (_, written) => written;
-  return new Run(
-    () => 0.5,
-    { decide: realDecide, statusOf: realStatusOf, mutated, trace: [] },
-    createReconciler,
-  ).stage();
+  return new Run(null, { decide: realDecide, statusOf: realStatusOf, mutated, trace: [] }, createReconciler).stage();
 }
 
 type CreateReconciler = (parts: ReconcilerParts) => Pick<Reconciler, 'reconcile'>;
@@ -213,17 +217,27 @@ class Run {
 
   readonly #awaitedGrowths = new Set<string>();
 
+  /** @param seed null for a world without randomness */
   constructor(
-    random: () => number,
+    seed: number | null,
     { decide, statusOf, mutated, trace }: Required<Omit<Options, 'withPolicies' | 'task'>>,
     createReconciler: CreateReconciler = (parts) => new Reconciler(parts),
   ) {
     this.#createReconciler = createReconciler;
     this.#statusOf = statusOf;
     this.#trace = trace;
-    this.#random = random;
+    const createRandom = (salt: number) => (seed === null ? () => 0.5 : seeded(seed ^ salt));
+    this.#random = createRandom(0);
     this.#decide = decide;
-    this.#nodes = new Nodes(this.#store, this.#pick(['Local', 'Zonal', 'Anywhere']), () => START_MS + this.#nowMs);
+    const diskDelays = new DiskDelays(createRandom(DISK_SALT), () => this.#nowMs);
+    if (seed !== null && seed % MOUNT_ERRORS_EVERY === 0) diskDelays.mountErrorRates.stayed = 0.3;
+    this.#nodes = new Nodes(
+      this.#store,
+      this.#pick(['Local', 'Zonal', 'Anywhere']),
+      diskDelays,
+      () => START_MS + this.#nowMs,
+    );
+    if (seed !== null) this.#nodes.wording = wordings[WORDINGS[seed % WORDINGS.length]!];
     this.#checker = new InvariantChecker(this.#cluster, this.#store, this.#members, this.#nodes);
     this.#consequences = new Consequences(this.#cluster, this.#store, this.#members, this.#nodes, () => this.#nowMs);
     this.#mutated = mutated;
@@ -543,7 +557,7 @@ class Run {
       await this.#reconcile();
       this.#check();
       const isStill = injector.writes === writes && this.#store.state === before;
-      still = isStill ? still + 1 : 0;
+      still = isStill && !this.#nodes.diskDelays.isAnyPending ? still + 1 : 0;
       if (
         isStill &&
         this.#refused.size === 0 &&
@@ -584,6 +598,7 @@ class Run {
   }
 
   async #reconcile(): Promise<void> {
+    this.#endDiskDelays();
     const process = this.#leader();
     process.leadership.validUntilMs = this.#nowMs + LEASE_MS;
     const before = process.injector.writes;
@@ -615,7 +630,13 @@ class Run {
     }
   }
 
+  /** The kubelets keep working while the clock jumps. Otherwise a brief mount error would last for the whole jump. */
+  #endDiskDelays(): void {
+    if (this.#nodes.diskDelays.isAnyOver) this.#world();
+  }
+
   async #reconcileSecond(process: Process): Promise<void> {
+    this.#endDiskDelays();
     process.leadership.validUntilMs = this.#nowMs + LEASE_MS;
     for (const cache of process.caches) if (this.#random() < 0.4) cache.catchUp();
     const inCharge = this.#inCharge();

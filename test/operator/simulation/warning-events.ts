@@ -1,4 +1,4 @@
-/** Records the warning events of Kubernetes' controllers. */
+/** Records the warning events of Kubernetes' controllers, and the event that ends a mount failure. */
 import type { Live, ObjectStore } from './object-store.ts';
 
 /** How often a warning event is repeated, and a container in a crash loop restarted. */
@@ -8,8 +8,13 @@ export function hasBackedOff(sinceIso: string, nowIso: string): boolean {
   return Date.parse(nowIso) - Date.parse(sinceIso) >= BACKOFF_MS;
 }
 
+export type PodEvent = {
+  readonly reason: 'FailedCreate' | 'FailedAttachVolume' | 'FailedMount' | 'Pulling';
+  readonly note: string;
+};
+
 /** As in Kubernetes, each message has its own event, which outlives the problem. */
-export function recordWarning(store: ObjectStore, { metadata }: Live, note: string, nowIso: string): void {
+export function recordEvent(store: ObjectStore, { metadata }: Live, { reason, note }: PodEvent, nowIso: string): void {
   const { namespace = '', uid } = metadata;
   const name = `${uid}.${note}`;
   const event = store.get('Event', namespace, name);
@@ -18,7 +23,8 @@ export function recordWarning(store: ObjectStore, { metadata }: Live, note: stri
       apiVersion: 'events.k8s.io/v1',
       kind: 'Event',
       metadata: { namespace, name },
-      type: 'Warning',
+      type: reason === 'Pulling' ? 'Normal' : 'Warning',
+      reason,
       regarding: { uid },
       note,
       deprecatedLastTimestamp: nowIso,

@@ -9,7 +9,7 @@ import { decide } from '../../../../operator/decide/decide.ts';
 import { bugs as modelBugs } from '../../../../operator/decide/testing/injected-bugs.ts';
 import { viewOf } from '../../../../operator/decide/view/cluster-view.ts';
 import type { ObjectMeta } from '../../../../operator/kube/types.ts';
-import type { Observed } from '../../../../operator/observe/types.ts';
+import type { Observed, Slot } from '../../../../operator/observe/types.ts';
 import { statusOf } from '../../../../operator/status/status-of.ts';
 import { type Options, simulate } from '../run.ts';
 import { KEY } from '../stored-cluster.ts';
@@ -38,6 +38,23 @@ function seeingIn(part: 'pod' | 'volume', fields: (observed: Observed) => object
     ),
   }));
 }
+
+/** An operator that sees the returned fields in each slot. */
+function seeingSlots(distort: (slot: Slot) => Partial<Slot> | undefined): Options {
+  return seeing(({ slots }) => ({ slots: slots.map((slot) => ({ ...slot, ...distort(slot) })) }));
+}
+
+const readsAttachmentFromText = seeingSlots(({ warning }) =>
+  warning?.cause === 'DiskAttach' && !warning.message.includes('Attach')
+    ? { warning: { ...warning, cause: 'DiskMount', sinceMs: 0 } }
+    : undefined,
+);
+
+const readsDeadZoneFromText = seeingSlots(({ pod, volume }) =>
+  volume !== null && pod?.unschedulable?.message.includes('taint')
+    ? { volume: { ...volume, disk: { kind: 'OnNetwork', isStranded: true } } }
+    : undefined,
+);
 
 const keepsOwnerReferences: Options = {
   mutated: (kind, written) => {
@@ -97,9 +114,22 @@ const bugs: readonly (readonly [name: string, task: TaskName, bug: Options, prob
   [
     'waits for a disk that cannot be mounted',
     'endureLastingFaults',
-    seeingIn('volume', () => ({ diskName: undefined })),
+    seeingSlots(({ warning }) => warning && { warning: { ...warning, cause: 'Unknown' } }),
     /no progress.*MountVolume.SetUp/,
   ],
+  [
+    'takes "Waiting for detach" for a mount failure',
+    'changeNodePool',
+    readsAttachmentFromText,
+    /a healthy disk ends a trial/,
+  ],
+  [
+    'takes the first mount error as final',
+    'changeNodePool',
+    seeingSlots(({ warning }) => warning && { warning: { ...warning, sinceMs: 0 } }),
+    /a healthy disk ends a trial/,
+  ],
+  ['takes any taint for a dead zone', 'fillNodes', readsDeadZoneFromText, /a recovery is offered although/],
   ['does not wait for restored objects', 'restoreNamespace', ignoresRestore, /displaces the original|just restored/],
   ['bootstraps a restored RaftCluster', 'restoreVolumesLate', ignoresRestore, /starts on empty volumes/],
   [

@@ -4,6 +4,7 @@ import { endureLastingFaults } from '../progress/lasting-faults.ts';
 import { deleteInForeground, reuseClaimName } from './deletions.ts';
 import { damageMajority, rollBackOneDisk } from './disks.ts';
 import { abandonBadEdit, combineDisruptions } from './disruptions.ts';
+import { changeNodePool, fillNodes } from './node-pools.ts';
 import { cloneCluster, restoreNamespace, restoreVolumesLate } from './restores.ts';
 import { requireAuthentication, rollOperatorBack } from './settings.ts';
 import type { AdminStage } from './stage.ts';
@@ -21,6 +22,8 @@ export const taskNames = [
   'combineDisruptions',
   'abandonBadEdit',
   'endureLastingFaults',
+  'changeNodePool',
+  'fillNodes',
 ] as const;
 
 export type TaskName = (typeof taskNames)[number];
@@ -38,4 +41,6 @@ export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<voi
   combineDisruptions,
   abandonBadEdit,
   endureLastingFaults,
+  changeNodePool,
+  fillNodes,
 };

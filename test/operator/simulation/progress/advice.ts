@@ -38,7 +38,7 @@ const advice: Readonly<Record<Obstacle, Advice>> = {
   'Insufficient capacity': { pattern: /(exceeded quota|cannot be scheduled)/, follow: makeRoom },
   'Spec that cannot run': {
     pattern:
-      /ImagePullBackOff|exec format error|Insufficient cpu|exceeded quota|no PriorityClass|secret "\S+" not found|certificate/,
+      /ImagePullBackOff|exec format error|Insufficient cpu|short of processors|exceeded quota|no PriorityClass|secret "\S+" not found|certificate/,
     follow: revertTemplate,
   },
   'Failed trial with one or two voters': {

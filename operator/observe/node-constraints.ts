@@ -1,0 +1,66 @@
+/** Evaluates node selectors, affinities and tolerations against Node objects, as the scheduler does. */
+import type { Node } from '../kube/kinds.ts';
+
+/** The fields of a pod spec or of `spec.scheduling` that select nodes. */
+type NodeChoice = {
+  readonly nodeSelector?: Readonly<Record<string, string>> | undefined;
+  readonly affinity?:
+    | { readonly nodeAffinity?: { readonly requiredDuringSchedulingIgnoredDuringExecution?: unknown } | undefined }
+    | undefined;
+};
+
+export function isSelected({ metadata }: Node, { nodeSelector = {}, affinity }: NodeChoice): boolean {
+  const labels = metadata?.labels ?? {};
+  const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution as Selector | undefined;
+  return Object.entries(nodeSelector).every(([key, value]) => labels[key] === value) && selects(required, labels);
+}
+
+type Taint = { readonly key: string; readonly value?: string; readonly effect: string };
+export type Toleration = {
+  readonly key?: string;
+  readonly operator?: string;
+  readonly value?: string;
+  readonly effect?: string;
+};
+
+export function isTolerated(taint: Taint, tolerations: readonly Toleration[]): boolean {
+  if (taint.effect === 'PreferNoSchedule') return true;
+  return tolerations.some(
+    ({ key, operator, value, effect }) =>
+      (effect === undefined || effect === '' || effect === taint.effect) &&
+      (key === undefined || key === '' || key === taint.key) &&
+      (operator === 'Exists' || (value ?? '') === (taint.value ?? '')),
+  );
+}
+
+type Expression = { readonly key: string; readonly operator: string; readonly values?: readonly string[] };
+type Term = { readonly matchExpressions?: readonly Expression[]; readonly matchFields?: readonly unknown[] };
+type Selector = { readonly nodeSelectorTerms: readonly Term[] };
+
+/**
+ * Whether a node selector matches these labels, as in the scheduler. Numeric and field comparisons are not supported
+ * and never match.
+ */
+export function selects(selector: Selector | undefined, labels: Readonly<Record<string, string>>): boolean {
+  if (selector === undefined) return true;
+  return selector.nodeSelectorTerms.some(
+    ({ matchExpressions = [], matchFields = [] }) =>
+      matchFields.length === 0 && matchExpressions.every((expression) => holds(expression, labels)),
+  );
+}
+
+function holds({ key, operator, values = [] }: Expression, labels: Readonly<Record<string, string>>): boolean {
+  const value = labels[key];
+  switch (operator) {
+    case 'In':
+      return value !== undefined && values.includes(value);
+    case 'NotIn':
+      return value === undefined || !values.includes(value);
+    case 'Exists':
+      return value !== undefined;
+    case 'DoesNotExist':
+      return value === undefined;
+    default:
+      return false;
+  }
+}

@@ -1,0 +1,17 @@
+/** Builds warnings from the messages of Kubernetes, with the real classification. */
+import { classifyRefusal, explainPending } from '../pod-causes.ts';
+import type { PodWarning } from '../types.ts';
+import type { WarningEvent } from '../warning-events.ts';
+
+export function createEvent(reason: string, note: string, firstMs = 0, lastMs = firstMs): WarningEvent {
+  return { reason, note, message: note, firstMs, lastMs };
+}
+
+/** The warning of a pod whose disk is `pvc-1`. */
+export function warnPending(reason: string, note: string, sinceMs = 0): PodWarning {
+  return explainPending([createEvent(reason, note, sinceMs)], 'pvc-1')!;
+}
+
+export function warnRefused(note: string): PodWarning {
+  return classifyRefusal(createEvent('FailedCreate', note));
+}
