@@ -3,6 +3,8 @@ import { leaderOf } from './members.js';
 
 /** A member counts as reachable through the leader if the leader has heard from it within this time. */
 const recentMs = 2000;
+/** Behind a Service, the view may come from a member before 0.6.0, which sends this text instead of `is_denied`. */
+const releasedDenial = /returned HTTP 40[13]$/;
 
 /** @returns {{ level: 'good' | 'warning' | 'bad', text: string, isStale: boolean }} */
 export function healthOf(/** @type {import('./members.js').ClusterView} */ view) {
@@ -12,7 +14,8 @@ export function healthOf(/** @type {import('./members.js').ClusterView} */ view)
   const peers = leaderOf(view)?.status?.peers ?? [];
   const unreachable = view.members.filter(({ id, error, is_denied }) => {
     const hasRecentContact = peers.some((peer) => peer.id === id && (peer.last_contact_ms ?? recentMs) < recentMs);
-    return error !== undefined && !is_denied && !hasRecentContact;
+    const isDenied = is_denied ?? releasedDenial.test(error ?? '');
+    return error !== undefined && !isDenied && !hasRecentContact;
   });
   const statuses = view.members.flatMap(({ status }) => status ?? []);
   const parked = statuses.filter(({ state }) => state === 'Parked');
