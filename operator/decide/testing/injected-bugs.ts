@@ -186,7 +186,7 @@ export const bugs: readonly Bug[] = [
       seeingPods(({ containerProblem, ...pod }) =>
         containerProblem === undefined ? pod : { ...pod, phase: 'Running' },
       ),
-    caught: /a new volume cannot help|a revert would help/,
+    caught: /a new volume cannot help|recovery is offered although/,
   },
   {
     name: 'offers a recovery for members that only have a broken pod',
@@ -196,7 +196,7 @@ export const bugs: readonly Bug[] = [
           ? { ...slot, volume: { ...slot.volume, phase: 'Lost' } }
           : slot,
       ),
-    caught: /a revert would help/,
+    caught: /recovery is offered although/,
   },
   {
     name: 'repeats an action forever',
