@@ -180,7 +180,7 @@ export const bugs: readonly Bug[] = [
     find: '(voter) => voter === core.id || (leader.peers.get(voter)?.readCounter ?? 0) >= round.counter,',
     replace: '() => true,',
     seeds: 400,
-    lastFoundBy: 55,
+    lastFoundBy: 89,
   },
   {
     name: 'executes an idempotent request twice',

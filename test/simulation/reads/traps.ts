@@ -74,11 +74,15 @@ export const TRAPS: Readonly<Record<TrapName, () => Promise<void>>> = {
     await read(scene, follower);
   }),
   'a delayed request': trap(3, async (scene, leader, follower) => {
+    await scene.propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
+    await scene.until('all members have the lease', () => scene.isSettled());
     const requests = hold(scene, leader, ({ kind }) => kind === 'ReadIndexRequest');
     void read(scene, follower);
     await scene.until('the request', () => requests.length > 0);
     await writeWithout(scene, [leader]);
+    const renewal = scene.ask(leader, (member) => member.keepAlive(7n, OPTIONS));
     await readDuring(scene, leader, requests);
+    assert.ok('code' in (await renewal), 'a deposed leader renewed a lease');
   }),
   'a delayed response': trap(3, async (scene, leader, follower) => {
     const response = await holdResponse(scene, follower);
