@@ -43,7 +43,7 @@ export const bugs: readonly Bug[] = [
     find: 'vote: hardState.term >= base.term ? hardState.vote : NO_MEMBER,',
     replace: 'vote: NO_MEMBER,',
     seeds: 400,
-    lastFoundBy: 96,
+    lastFoundBy: 43,
   },
   {
     name: "commits an old term's entry directly",
@@ -107,7 +107,7 @@ export const bugs: readonly Bug[] = [
     find: 'const coveredIndex = appliedIndex();\n    await flush();',
     replace: 'await flush();\n    const coveredIndex = appliedIndex();',
     seeds: 200,
-    lastFoundBy: 98,
+    lastFoundBy: 38,
   },
   {
     name: 'truncates applied entries without a flush',
@@ -316,7 +316,7 @@ export const bugs: readonly Bug[] = [
     find: 'return !hasQuorum(next, (voter) => !informed.has(voter));',
     replace: 'return next !== null;',
     seeds: 400,
-    lastFoundBy: 53,
+    lastFoundBy: 107,
   },
   {
     name: 'skips the first revision of a resumed watch',
