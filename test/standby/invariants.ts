@@ -172,7 +172,7 @@ export class Invariants {
       this.#world.fail(`${site.name} reports that it is in sync, but has other users than its source`);
     }
     for (const [id, ttlSeconds] of since[0]!.leases) {
-      if (since.every(({ leases }) => leases.has(id)) && own.leases.get(id) !== ttlSeconds) {
+      if (since.every(({ leases }) => leases.get(id) === ttlSeconds) && own.leases.get(id) !== ttlSeconds) {
         this.#world.fail(`${site.name} reports that it is in sync, but lacks lease ${id} of its source`);
       }
     }

@@ -18,7 +18,7 @@ export const bugs: readonly Bug[] = [
     replace: 'await connection.range({ from: Buffer.from([0]), to: null, limit: 1, keysOnly: true, revision });',
     finds: /never had these keys|lacks keys/,
     seeds: 500,
-    lastFoundBy: 6,
+    lastFoundBy: 7,
   },
   {
     name: 'reports a resumed copy as in sync without comparing it',
@@ -82,7 +82,7 @@ export const bugs: readonly Bug[] = [
     replace: 'false',
     finds: /erases acknowledged writes/,
     seeds: 500,
-    lastFoundBy: 1,
+    lastFoundBy: 117,
   },
   {
     name: 'refuses every failback after a failover',
@@ -91,7 +91,7 @@ export const bugs: readonly Bug[] = [
     replace: 'if (promotion.forced) {',
     finds: /refused without a reason/,
     seeds: 500,
-    lastFoundBy: 1,
+    lastFoundBy: 134,
   },
   {
     name: 'counts the lost revisions without comparing the keys',
@@ -100,7 +100,7 @@ export const bugs: readonly Bug[] = [
     replace: 'void (',
     finds: /misreports the loss/,
     seeds: 500,
-    lastFoundBy: 1,
+    lastFoundBy: 24,
   },
   {
     name: 'cannot fence the source after a rollback of the standby',
@@ -109,7 +109,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /failover could not be completed/,
     seeds: 500,
-    lastFoundBy: 1,
+    lastFoundBy: 44,
   },
   {
     name: 'reports that it is in sync with a source that was replaced',
@@ -118,7 +118,7 @@ export const bugs: readonly Bug[] = [
     replace: "{ kind: 'Current' }",
     finds: /lacks older writes/,
     seeds: 500,
-    lastFoundBy: 1,
+    lastFoundBy: 6,
   },
   {
     name: 'lifts the fence although the promotion may have happened',
@@ -145,7 +145,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /never had these keys/,
     seeds: 100,
-    lastFoundBy: 7,
+    lastFoundBy: 1,
   },
   {
     name: 'promotes the standby without the last leases',
