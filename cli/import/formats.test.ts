@@ -103,6 +103,7 @@ test('ambiguous and unsupported input is rejected with its cause', async () => {
     ['a: #fff\nb: 1', /'#' starts a comment/],
     ['a: &Xy7\nb: 1', /'&' starts an anchor/],
     ['a: !vault x', /tag/],
+    ['a: !!omap [x: 1]', /'a' has a YAML tag/],
     ['a: &a {b: *a}', /alias without an earlier anchor/],
     ['a: {{ x }}', /quote|no value/],
     ['a:\n\u00a0 b: 1', /invisible character/],

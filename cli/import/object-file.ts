@@ -45,7 +45,13 @@ class ObjectReader {
 
   read(): Entry[] {
     // The failsafe schema reads every scalar as text. The library's check for unique names takes quadratic time.
-    const options = { schema: 'failsafe', uniqueKeys: false, prettyErrors: false, lineCounter: this.#lines };
+    const options = {
+      schema: 'failsafe',
+      resolveKnownTags: false,
+      uniqueKeys: false,
+      prettyErrors: false,
+      lineCounter: this.#lines,
+    };
     for (const { errors, contents } of parseAllDocuments(this.#text, options)) {
       // Later syntax errors are usually consequences of the first.
       const [error] = errors;
