@@ -93,6 +93,8 @@ type Limits = {
 /** What is known from a call's attempts so far. This persists across a token refresh, which restarts the attempts. */
 type Findings = { hasResponse: boolean; mayHaveHappened: boolean };
 
+type Probe = { readonly askedAtMs: number; readonly isAlive: Promise<boolean>; isPending: boolean };
+
 /** `isLeaving`: the responding member is shutting down. */
 type Attempt<T> = ({ readonly value: T } | Failure) & { readonly isLeaving: boolean };
 
@@ -118,7 +120,7 @@ export class Caller {
   /** Detected on first use, because the detection makes Node.js load its `fetch`. */
   #cacheOption: CacheOption | undefined;
   /** The time and result of each endpoint's last liveness probe. */
-  readonly #probes = new Map<string, { readonly askedAtMs: number; readonly isAlive: Promise<boolean> }>();
+  readonly #probes = new Map<string, Probe>();
 
   constructor(options: CallerOptions) {
     this.endpoints = options.endpoints;
@@ -136,13 +138,16 @@ export class Caller {
     if (at === this.#preferred) this.#preferred = (at + 1) % this.endpoints.length;
   }
 
-  /** Probes whether the member responds at all. Watches that ask within `ALIVE_MS` share one probe. */
-  isAlive(endpoint: string): Promise<boolean> {
+  /** Probes whether the member responds at all. Callers share a probe that is pending or younger than `maxAgeMs`. */
+  isAlive(endpoint: string, maxAgeMs: number = ALIVE_MS): Promise<boolean> {
     const nowMs = performance.now();
     const last = this.#probes.get(endpoint);
-    if (last !== undefined && nowMs - last.askedAtMs < ALIVE_MS) return last.isAlive;
-    const isAlive = this.#sendProbe(endpoint);
-    this.#probes.set(endpoint, { askedAtMs: nowMs, isAlive });
+    if (last !== undefined && nowMs - last.askedAtMs < (last.isPending ? ALIVE_MS : maxAgeMs)) return last.isAlive;
+    const isAlive = this.#sendProbe(endpoint).finally(() => {
+      probe.isPending = false;
+    });
+    const probe: Probe = { askedAtMs: nowMs, isAlive, isPending: true };
+    this.#probes.set(endpoint, probe);
     return isAlive;
   }
 
@@ -195,7 +200,10 @@ export class Caller {
       const endpoint = this.endpoints[at]!;
       // Allow at least 1 ms, because a backoff may have overrun and left no time for the last attempt.
       const budgetMs = Math.max(1, Math.min(longestMs, limits.deadlineMs - performance.now()));
-      const timer = new AttemptTimer({ budgetMs, idleMs: longestMs, cutoffMs });
+      // A slow transfer must also leave one attempt for each untried endpoint, whose link may be faster.
+      const untriedCount = request.isRepeatable ? this.endpoints.length - attempts : 0;
+      const reservedMs = untriedCount > 0 && Number.isFinite(cutoffMs) ? untriedCount * longestMs : 0;
+      const timer = new AttemptTimer({ budgetMs, idleMs: longestMs, cutoffMs: cutoffMs - reservedMs });
       const result = await this.#attempt(endpoint, request, signal, timer, read);
       if (result.isLeaving) this.#preferred = (at + 1) % this.endpoints.length;
       else if ('value' in result) this.#preferred = at;
@@ -273,7 +281,7 @@ export class Caller {
       signal: timer.controller.signal,
     });
     if (body === null || body.length < LARGE_BODY_BYTES) return sending;
-    const isMemberAlive = () => this.isAlive(endpoint);
+    const isMemberAlive = (maxAgeMs: number) => this.isAlive(endpoint, maxAgeMs);
     return this.#uplink.supervise(sending, timer, {
       sizeBytes: body.length,
       isRepeatable: request.isRepeatable,

@@ -347,7 +347,9 @@ export class Client {
   /** Renews a lease once. @throws {QuorateError} `lease_not_found` */
   async keepAlive(id: string, options: CallOptions = {}): Promise<{ ttlSeconds: number }> {
     const request: Request = { method: 'POST', path: `${leasePath(id)}/keepalive`, isRepeatable: true, mayWait: true };
-    return { ttlSeconds: (await this.#caller.json<ApiKeepAliveResponse>(request, options)).ttl_seconds };
+    // Progress must not extend a renewal, because its timeout is how a holder notices that the lease has expired.
+    const read = (response: Response) => response.json() as Promise<ApiKeepAliveResponse>;
+    return { ttlSeconds: (await this.#caller.call(request, options, read)).ttl_seconds };
   }
 
   /** Revokes a lease and deletes its keys in one revision. @throws {QuorateError} `lease_not_found` */

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { createClient } from './client.ts';
@@ -103,4 +104,32 @@ test('an upload to a silent member gets no more time', async (t) => {
 test('an upload on a dead connection ends although probes succeed', async (t) => {
   const { client, settle } = connect(t, upload(FOREVER_MS));
   await assert.rejects(settle(client.put('a', LARGE_VALUE)), /the transfer stalled/);
+});
+
+test('a member that falls silent during an upload is left one attempt timeout after its last response', async (t) => {
+  const silentFromMs = 2000;
+  const { client, settle } = connect(t, async ({ pathname }, wait) => {
+    if (pathname !== '/livez' || performance.now() > silentFromMs) await wait(FOREVER_MS);
+    return new Response();
+  });
+  await assert.rejects(settle(client.put('a', LARGE_VALUE, { idempotencyKey: null })), /the transfer stalled/);
+  assert.equal(performance.now(), silentFromMs + 5000);
+});
+
+test("slow members leave enough of the user's timeout to try the others", async (t) => {
+  const link: Link = (url, wait) => trickle(url.host === 'c' ? 'ok' : 'x'.repeat(60))(url, wait);
+  const endpoints = ['http://a', 'http://b', 'http://c'];
+  const { client, settle, retriesAtMs } = connect(t, link, { endpoints, timeoutMs: 30_000 });
+  assert.equal((await settle(client.get('a')))?.value, 'ok');
+  assert.deepEqual(retriesAtMs, [20_000, 25_000]);
+});
+
+test('a slow renewal does not delay the report of a lost lease', async (t) => {
+  const lease = { id: '1', ttl_seconds: 6 };
+  const link: Link = async (url, wait) =>
+    url.pathname.endsWith('/keepalive') ? trickle(JSON.stringify(lease))(url, wait) : Response.json(lease);
+  const { client, settle } = connect(t, link, { timeoutExcludesTransfers: true });
+  const { lost } = await client.holdLease(6);
+  await settle(once(lost, 'abort'));
+  assert.ok(performance.now() <= 6000 + STEP_MS, `reported at ${performance.now()} ms on the simulated clock`);
 });

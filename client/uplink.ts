@@ -16,7 +16,7 @@ const PROBE_INTERVAL_MS = 250;
 export type Upload = {
   readonly sizeBytes: number;
   readonly isRepeatable: boolean;
-  readonly isMemberAlive: () => Promise<boolean>;
+  readonly isMemberAlive: (maxAgeMs: number) => Promise<boolean>;
 };
 
 export class Uplink {
@@ -31,7 +31,8 @@ export class Uplink {
     let wasAlive = false;
     const probe = async () => {
       if (!isSlow() || elapsedMs() > upload.sizeBytes / SLOWEST_BYTES_PER_MS) return;
-      wasAlive = await upload.isMemberAlive();
+      // An older result would extend the attempt after the member has fallen silent.
+      wasAlive = await upload.isMemberAlive(PROBE_INTERVAL_MS);
       if (wasAlive && mayExtend) timer.extend();
     };
     const probing = setInterval(() => void probe(), PROBE_INTERVAL_MS);
