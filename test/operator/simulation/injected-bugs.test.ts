@@ -40,7 +40,7 @@ test('detects an injected bug: treats every unschedulable disk as lost with its 
   };
   await assert.rejects(async () => {
     for (let seed = 1; seed <= 100; seed++) await simulate(seed, { decide: takesAllForLocal });
-  }, /its disk is intact/);
+  }, /its disk is intact|the disks of .* are intact/);
 });
 
 test('detects an injected bug: leaves a quorum on one node', async () => {
