@@ -54,8 +54,9 @@ export function afterAction(now: Observed, action: Action): Observed | null {
     case 'PodStopped':
       return withSlots(now, (slot) => (slot.name === effect.name ? { ...slot, pod: null, report: null } : slot));
     case 'LeftServices':
+      // No time passes in a forecast, so the pod has already been unready long enough for its clients to move.
       return withSlots(now, (slot) =>
-        slot.name !== effect.name || slot.pod === null ? slot : { ...slot, pod: { ...slot.pod, isReady: false } },
+        slot.name !== effect.name || slot.pod === null ? slot : { ...slot, pod: { ...slot.pod, isReady: false, readyChangedMs: 0 } },
       );
     case 'ClusterGone':
     case 'QuorumRecovered':

@@ -223,7 +223,7 @@ test('scaling from five to three waits for a remaining member that is down, and 
   assert.deepEqual(left, ['c-0', 'c-1', 'c-2']);
 });
 
-test('a healthy member leaves the Services before its removal, with a timeout of 15 s', () => {
+test('a healthy member leaves the Services before its removal', () => {
   const world = withSpec(three, { replicas: 1 });
   const kinds: string[] = [];
   const spy: Decide = (view) => {
@@ -235,15 +235,6 @@ test('a healthy member leaves the Services before its removal, with a timeout of
   };
   untilQuiet(world, spy, []);
   assert.deepEqual(kinds, ['c-2 leaves', 'c-2 is removed', 'c-1 leaves', 'c-1 is removed']);
-
-  const stubborn = withSpec(three, { replicas: 1 });
-  const { incarnation } = stubborn.rafts[stubborn.status.clusterID ?? '']!.members[2]!;
-  stubborn.status.target = { replicas: 1, readReplicas: 0, generation: 1 };
-  const observed = observeWorld(stubborn);
-  const since = new Date(observed.nowMs - 15_000).toISOString();
-  const status = { ...observed.cluster.status, leaving: { name: 'c-2', incarnation, since } };
-  const { action } = decide(viewOf({ ...observed, cluster: { ...observed.cluster, status } }));
-  assert.equal(action?.kind, 'RemoveMember');
 });
 
 test('external scale-down of a StatefulSet is reverted even without quorum', () => {

@@ -20,3 +20,9 @@ test('a persistently stale view counts as a failure until a reconciliation compl
   requeueBackoff.completed();
   assert.deepEqual(tenTimes(), Array(10).fill(200));
 });
+
+test('a drain is renewed without a backoff', () => {
+  const backoff = new RequeueBackoff();
+  const delaysMs = Array.from({ length: 10 }, () => backoff.afterAction({ kind: 'LeaveServices', slot: 'db-3' }));
+  assert.equal(Math.max(...delaysMs), 1000);
+});

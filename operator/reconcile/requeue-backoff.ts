@@ -6,6 +6,8 @@ import { backoffMs } from '../../node/runtime/backoff.ts';
 import type { Action } from '../decide/types.ts';
 
 const BACKOFF = { minMs: 250, maxMs: 10_000 };
+/** A drain is repeated on purpose, and would expire during a backoff. */
+const DRAIN_RENEWAL_MS = 1000;
 /** The requeue delay after a stale view, which gives the cache time to catch up. */
 export const STALE_VIEW_MS = 200;
 /** The maximum number of consecutive stale views. A cache that merely lags catches up before this limit. */
@@ -22,7 +24,8 @@ export class RequeueBackoff {
     const text = JSON.stringify(action);
     const times = this.#last?.action === text ? this.#last.times + 1 : 1;
     this.#last = { action: text, times };
-    return times === 1 ? 0 : backoffMs(BACKOFF, times - 1);
+    if (times === 1) return 0;
+    return action.kind === 'LeaveServices' ? DRAIN_RENEWAL_MS : backoffMs(BACKOFF, times - 1);
   }
 
   /** How many times in a row the last action was performed on identical objects. */

@@ -1,5 +1,4 @@
-/** Tests when a healthy member is removed to free capacity. decide.test.ts checks that this never breaks quorum. */
-
+/** Tests when a healthy member is removed. decide.test.ts checks that this never breaks quorum. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { classifyUnschedulable } from '../../observe/pod-causes.ts';
@@ -15,7 +14,7 @@ import {
   votersSet,
 } from '../../status/testing/healthy.ts';
 import { decide } from '../decide.ts';
-import { viewOf } from '../view/cluster-view.ts';
+import { isoTime, viewOf } from '../view/cluster-view.ts';
 
 const NO_CAPACITY = '0/4 nodes are available: 4 Insufficient cpu';
 
@@ -53,4 +52,43 @@ test('the next removal waits until the previous pod has freed its capacity', () 
   const { action, plan } = shrinking({ unschedulable: classifyUnschedulable(NO_CAPACITY) }, 4);
   assert.equal(action, null);
   assert.match(plan.blockers.join(), /db-3 is not removed yet: the remaining voter db-1/);
+});
+
+/** The next action of a scale-down from four to three. @param drainedMs the age of `status.leaving`; null for none */
+function nextAction(pod: Partial<PodView>, drainedMs: number | null) {
+  const leader = reportedStatusOf(0, { peers: [2, 3, 4].map(peerOf), last_index: 9 });
+  const slots = [
+    slotOf(0, { report: { kind: 'Answered', status: leader } }),
+    slotOf(1),
+    slotOf(2),
+    slotOf(3, { pod: podOf(3, pod) }),
+  ];
+  const configuration = configurationOf(4);
+  const { name, incarnation } = configuration.members[3]!;
+  const status = drainedMs === null ? {} : { leaving: { name, incarnation, since: isoTime(startMs - drainedMs) } };
+  const sets = { Voters: { ...votersSet, replicas: 4 }, Readers: null };
+  return decide(viewOf(settledOf({}, status, { slots, sets, configuration, nowMs: startMs }))).action?.kind;
+}
+
+const unreadyFor = (durationMs: number) => ({ isReady: false, readyChangedMs: startMs - durationMs });
+
+test('the drain continues for six seconds after the pod has left the Services', () => {
+  assert.equal(nextAction(unreadyFor(5_999), 10_000), 'LeaveServices');
+  assert.equal(nextAction(unreadyFor(6_000), 10_000), 'RemoveMember');
+});
+
+test('the drain ends after 20 s if the pod stays ready, or if the clock of its node is ahead', () => {
+  for (const pod of [{ isReady: true }, unreadyFor(-3_600_000)]) {
+    assert.equal(nextAction(pod, 19_000), 'LeaveServices');
+    assert.equal(nextAction(pod, 20_000), 'RemoveMember');
+  }
+});
+
+test('a pod that has just missed a probe is drained, and one that has long been unready is not', () => {
+  assert.equal(nextAction(unreadyFor(1_000), null), 'Record');
+  assert.equal(nextAction(unreadyFor(30_000), null), 'RemoveMember');
+});
+
+test('the drain of an interrupted scale-down starts again', () => {
+  assert.equal(nextAction({ isReady: true }, 60_000), 'Record');
 });

@@ -20,10 +20,17 @@ import { removeMember } from './remove-member.ts';
 import { transferLeadership } from './transfer-leadership.ts';
 
 /**
- * How long to wait for a member to leave the Services. A kubelet detects an unready pod within four seconds. If the pod
- * is still ready after this timeout, the kubelet is assumed not to be probing it.
+ * How long clients get to move once the pod is unready. A client can return until every node has updated its Service
+ * rules, and the member then serves it for three seconds before moving it again.
  */
-const LEAVING_MS = 15_000;
+const MOVING_MS = 6_000;
+/**
+ * The limit of the whole wait. A kubelet detects an unready pod within four seconds, so the limit matters only if the
+ * kubelet is not probing the pod, or if its clock is ahead.
+ */
+const LEAVING_MS = 20_000;
+/** An older `status.leaving` is from an interrupted scale-down, and the member has accepted clients since. */
+const INTERRUPTED_MS = 60_000;
 
 export const scaleDown: Rule<ConfiguredView> = (view) =>
   firstOf(
@@ -49,17 +56,21 @@ function remove(view: ConfiguredView, victim: Instance): Outcome {
 }
 
 /**
- * Takes a member out of the Services before removing it, so that no client request goes unanswered. Returns null once
- * no Service routes to the member or the timeout has expired.
+ * Drains a member before its removal, so that no client request fails. The action repeats, because a drain expires.
+ * Returns null once the clients have had time to move, or the timeout has expired.
  */
 function leaveServices(view: ClusterView, { name, pod }: Instance, { incarnation }: ApiMember): Outcome | null {
-  if (pod === null || !pod.isReady || pod.deletionDueMs !== null) return null;
+  if (pod?.phase !== 'Running' || pod.deletionDueMs !== null) return null;
+  if (!pod.isReady && view.nowMs - (pod.readyChangedMs ?? pod.createdMs) >= MOVING_MS) return null;
   const { leaving } = view.status;
-  if (leaving?.incarnation !== incarnation) {
+  const waitedMs = leaving?.incarnation === incarnation ? view.nowMs - Date.parse(leaving.since) : null;
+  // A new drain would replace the error of a failing removal in the status.
+  const isRemovalFailing = view.observed.blocked.some(({ kind }) => kind === 'RemoveMember');
+  if (waitedMs === null || (waitedMs >= INTERRUPTED_MS && !isRemovalFailing)) {
     const message = `Removing ${name} from the Services before the scale-down`;
     const since = isoTime(view.nowMs);
     return record({ leaving: { name, incarnation, since } }, 'Normal', 'LeavingServices', message, name);
   }
-  if (view.nowMs - Date.parse(leaving.since) >= LEAVING_MS) return null;
+  if (waitedMs >= LEAVING_MS) return null;
   return action({ kind: 'LeaveServices', slot: name }, name, 'the cluster is scaling down');
 }
