@@ -10,9 +10,11 @@ import { decide } from './decide/decide.ts';
 import type { Events } from './kube/events.ts';
 import type { KubeApi, Leadership, Random } from './kube/types.ts';
 import { WorkQueue } from './kube/work-queue.ts';
+import { announceQuorum } from './reconcile/announce-quorum.ts';
 import { ClusterMemories } from './reconcile/cluster-memory.ts';
-import { LeaderPoller } from './reconcile/leader-poller.ts';
 import { MemberAccess } from './reconcile/member-access.ts';
+import { MemberPoller } from './reconcile/member-poller.ts';
+import { pollLeader } from './reconcile/poll-leader.ts';
 import { Reconciler } from './reconcile/reconciler.ts';
 import { templateHash } from './resources/pod-template.ts';
 import { statusOf } from './status/status-of.ts';
@@ -52,7 +54,7 @@ const PASSWORD_BYTES = 32;
 export class Operator {
   readonly #parts: OperatorParts;
   readonly #access: MemberAccess;
-  readonly #leaderPoller: LeaderPoller;
+  readonly #memberPoller: MemberPoller;
   readonly #queue: WorkQueue;
   readonly #backupQueue: WorkQueue;
   readonly #userQueue: WorkQueue;
@@ -115,13 +117,11 @@ export class Operator {
       newPassword: () => randomBytes(PASSWORD_BYTES).toString('base64url'),
     });
     this.#userQueue = new WorkQueue({ worker: (key) => userController.reconcile(key), workers: 1, clock, random });
-    this.#leaderPoller = new LeaderPoller({
+    this.#memberPoller = new MemberPoller({
       clock,
       caches,
-      memories,
-      membersOf,
       isLeader,
-      changed: (key) => this.#changed(key),
+      polls: [pollLeader({ memories, membersOf, changed: (key) => this.#changed(key) }), announceQuorum(membersOf)],
     });
     onClusterChange(caches, (key) => this.#changed(key));
     onBackupChange(caches, (key) => {
@@ -148,12 +148,12 @@ export class Operator {
     }
     // A RaftUser whose RaftCluster does not exist needs a status too.
     for (const user of this.#parts.caches.users?.list() ?? []) this.#userQueue.add(clusterKeyOf(user));
-    this.#leaderPoller.start();
+    this.#memberPoller.start();
   }
 
   /** Stops acting, and resolves when the last reconciliation has finished. */
   async stop(): Promise<void> {
-    this.#leaderPoller.stop();
+    this.#memberPoller.stop();
     await Promise.all([this.#queue.shutDown(), this.#backupQueue.shutDown(), this.#userQueue.shutDown()]);
     await this.#access.close();
   }

@@ -84,6 +84,7 @@ export function httpMembers(options: HttpMembersOptions): Members {
       const response = await fetch(url, { signal: AbortSignal.timeout(HOOK_DEADLINE_MS) }).catch(() => null);
       await response?.body?.cancel();
     },
+    quorumElsewhere: (name) => call([name], LOCAL_DEADLINE_MS, (client, signal) => client.quorumElsewhere({ signal })),
     addMember: (names, member) =>
       call(names, CHANGE_DEADLINE_MS, (client, signal) => client.addMember(member, { signal })),
     promote: (names, id, expected) =>

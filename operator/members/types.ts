@@ -40,10 +40,15 @@ export interface Members {
    */
   stopTogether(name: string): Promise<void>;
   /**
-   * Makes the member unready for ten seconds. Services stop routing to it, and it closes each connection after the
-   * response. Never rejects, because a member can be removed without this step, although less gracefully.
+   * Makes the member unready for ten seconds. Services stop routing to it, and it moves its clients to other
+   * members. Never rejects, because a member can be removed without this step, although less gracefully.
    */
   leaveServices(name: string): Promise<void>;
+  /**
+   * Reports that a quorum serves without this member. For the next ten seconds, the member moves its clients if it is
+   * cut off, stalled or parked. Versions before 0.6.0 reject the call.
+   */
+  quorumElsewhere(name: string): Promise<void>;
   transferLeader(names: readonly string[], to: number): Promise<void>;
   users(names: readonly string[]): Users;
 }

@@ -34,7 +34,7 @@ export class ClusterMemory {
   } | null = null;
   /** Caches the certificates from user-provided Secrets, which no watch cache contains, by the Secret's name. */
   readonly userTls = new Map<string, { readonly tls: MemberTls | null; readonly untilMs: number }>();
-  /** The last result that the `LeaderPoller` got from a member; null before the first poll. */
+  /** The last result that `pollLeader` got from a member; null before the first poll. */
   lastPollResult: string | null = null;
 
   constructor(random: Random) {

@@ -235,6 +235,7 @@ export class ModelMembers {
           directory.grant = { clusterId: record.cluster_id, id: record.member_id };
         }),
       stopTogether: async () => undefined,
+      quorumElsewhere: async () => undefined,
       leaveServices: async (name) => void this.#left.set(name, STEPS_UNREADY),
       recover: (name, record) => injector(() => this.#recover(name, record.cluster_id)),
       addMember: (names, { name, peer_address, incarnation, expected_config_index }) =>
