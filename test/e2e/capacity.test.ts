@@ -1,11 +1,15 @@
-/** Tests that additional pods that lack capacity block neither a rollout nor a drain. */
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"]}
+
+/** Tests that additional pods that lack capacity block no rollout, drain or application. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Application } from './application.ts';
 import {
   changeSpec,
   createCluster,
   evict,
   isSettled,
+  memberStatus,
   podUids,
   startTraffic,
   untilCluster,
@@ -48,4 +52,17 @@ test('a scale-out that fits its quota only with smaller pods finishes', async (t
   await changeSpec(cluster, { replicas: 5, resources: { requests: { cpu: '100m' } } });
   await isSettled(cluster, 360_000);
   await traffic.verify();
+});
+
+test('a learner serves an application while the third voter lacks capacity', async (t) => {
+  const cluster = await useNamespace(t);
+  const { kubectl } = cluster;
+  await createCluster(cluster, { replicas: 1 });
+  await kubectl.run(['create', 'quota', 'claims', '--hard=persistentvolumeclaims=2']);
+  await changeSpec(cluster, { replicas: 3 });
+  // The application starts once the Service has a second endpoint.
+  const application = await Application.start(cluster, { members: 2 });
+  await application.assertUndisturbed();
+  const { members = [] } = await memberStatus(cluster, 'db-0');
+  assert.deepEqual(members.map(({ role }) => role).sort(), ['Learner', 'Voter']);
 });

@@ -1,7 +1,8 @@
-// @test {"runsAlone": true}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"], "runsAlone": true}
 
-/** Tests that any single node can be drained without losing quorum. */
+/** Tests that any single node can be drained without losing quorum or disturbing an application. */
 import { test } from 'node:test';
+import { Application } from './application.ts';
 import { drain } from './drain.ts';
 import {
   createCluster,
@@ -17,12 +18,14 @@ test('each node is drained in turn', async (t) => {
   const cluster = await useNamespace(t);
   await createCluster(cluster, { replicas: 3 });
   const traffic = await startTraffic(cluster);
+  const application = await Application.start(cluster);
   for (const node of await nodesOf(cluster)) {
     const beganMs = Date.now();
     await drain(t, cluster.kubectl, node);
     await cluster.kubectl.run(['uncordon', node]);
     await isSettled(cluster);
     reportGap('drain of a node', await traffic.longestGap(beganMs));
+    await application.assertUndisturbed();
   }
   await traffic.verify();
 });

@@ -9,8 +9,8 @@ import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { loadEtcdImage } from './etcd-image.ts';
 import { Application } from './etcd-migration/application.ts';
 import { EtcdSet, type Layout } from './etcd-migration/etcd-set.ts';
-import { loadUpstreamImage } from './etcd-migration/upstream-image.ts';
 import { eventually, type KubeJson } from './kubectl.ts';
+import { loadProgramImage } from './program-image.ts';
 import {
   changeSpec,
   isSettled,
@@ -24,7 +24,7 @@ import { runShell } from './shell.ts';
 
 type Migration = RaftClusterUnderTest & { readonly etcd: EtcdSet; readonly app: Application };
 
-const upstreamImage = await loadUpstreamImage();
+const upstreamImage = await loadProgramImage('etcd');
 const compatibleImage = await loadEtcdImage();
 const tls = { client: { mode: 'Secret', secretName: 'server-tls', clientCertificates: 'Required' } } as const;
 

@@ -1,8 +1,9 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "node-faults"], "runsAlone": true}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go", "node-faults"], "runsAlone": true}
 
 /** Tests a node that loses power or network. These tests run only if a node fault command is configured. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { Application } from './application.ts';
 import { drain } from './drain.ts';
 import { e2eSetting } from './environment.ts';
 import { command, eventually, Kubectl } from './kubectl.ts';
@@ -15,7 +16,7 @@ import {
   startTraffic,
   useNamespace,
 } from './raft-cluster.ts';
-import { reportGap } from './report.ts';
+import { report, reportGap } from './report.ts';
 
 for (const { fault, repair, what } of [
   { fault: 'stop', repair: 'start', what: 'power' },
@@ -29,11 +30,15 @@ for (const { fault, repair, what } of [
     const node = await nodeOf(cluster, leader);
     await moveDnsOff(t, cluster, node);
     const traffic = await startTraffic(cluster, { node: await otherNode(cluster, node) });
+    const application = await Application.start(cluster, { node: await otherNode(cluster, node) });
     const beganMs = Date.now();
     const repairNode = await breakNode(t, faults, fault, repair, node);
     await traffic.keepsRevisions(60_000);
     await eventually('the node to be missed', 120_000, async () => !(await isNodeReady(cluster, node)));
     reportGap(`the leader's node without ${what}`, await traffic.longestGap(beganMs));
+    // A node without a network closes no connection, so only the keepalives move its clients.
+    const gapsMs = (await application.untilServed()).map(({ longestPutGapMs }) => longestPutGapMs);
+    report(`the leader's node without ${what}: longest gap between an etcd client's puts`, `${Math.max(...gapsMs)} ms`);
     await repairNode();
     await eventually('the node to be back', 120_000, () => isNodeReady(cluster, node));
     await isSettled(cluster, 300_000);

@@ -1,6 +1,9 @@
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"]}
+
 /** Tests changes that cause a rolling update, and changes that must not. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Application } from './application.ts';
 import { eventually } from './kubectl.ts';
 import {
   changeSpec,
@@ -55,4 +58,15 @@ test('restartedAt restarts all pods, and paused restarts none', async (t) => {
     return pod !== null && pod.metadata.uid !== first?.metadata.uid;
   });
   await isSettled(cluster);
+});
+
+test('an application does not notice a rollout with read replicas, or their removal', async (t) => {
+  const cluster = await useNamespace(t);
+  await createCluster(cluster, { replicas: 3, readReplicas: 2, updateStrategy: { minReadySeconds: 1 } });
+  const application = await Application.start(cluster, { members: 5 });
+  for (const change of [{ restartedAt: new Date().toISOString() }, { readReplicas: 0 }]) {
+    await changeSpec(cluster, change);
+    await isSettled(cluster, 360_000);
+    await application.assertUndisturbed();
+  }
 });

@@ -1,0 +1,29 @@
+package main
+
+import (
+	"os"
+	"time"
+
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+// connect uses the variables of a RaftUser's Secret. docs/kubernetes/connect-an-application.md quotes it.
+func connect() (*clientv3.Client, error) {
+	config := clientv3.Config{
+		Endpoints:            []string{os.Getenv("ETCDCTL_ENDPOINTS")},
+		Username:             os.Getenv("ETCDCTL_USER"),
+		Password:             os.Getenv("ETCDCTL_PASSWORD"),
+		DialTimeout:          10 * time.Second,
+		DialKeepAliveTime:    10 * time.Second,
+		DialKeepAliveTimeout: 5 * time.Second,
+		PermitWithoutStream:  true,
+	}
+	if ca := os.Getenv("ETCDCTL_CACERT"); ca != "" {
+		var err error
+		if config.TLS, err = (transport.TLSInfo{TrustedCAFile: ca}).ClientConfig(); err != nil {
+			return nil, err
+		}
+	}
+	return clientv3.New(config)
+}
