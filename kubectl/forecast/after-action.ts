@@ -56,7 +56,9 @@ export function afterAction(now: Observed, action: Action): Observed | null {
     case 'LeftServices':
       // No time passes in a forecast, so the pod has already been unready long enough for its clients to move.
       return withSlots(now, (slot) =>
-        slot.name !== effect.name || slot.pod === null ? slot : { ...slot, pod: { ...slot.pod, isReady: false, readyChangedMs: 0 } },
+        slot.name !== effect.name || slot.pod === null
+          ? slot
+          : { ...slot, pod: { ...slot.pod, isReady: false, readyChangedMs: 0 } },
       );
     case 'ClusterGone':
     case 'QuorumRecovered':

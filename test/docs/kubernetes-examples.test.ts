@@ -62,3 +62,9 @@ test('a cluster works in a namespace that denies all ingress and egress', () => 
   const shop: Pod = { namespace: 'elsewhere', labels: {} };
   assert.ok(!passes(policies, member, shop, 80), 'the model lets all pass');
 });
+
+test("the manual's clientv3 settings are those of the end-to-end tests", () => {
+  const read = (file: string) => readFileSync(path.join(root, file), 'utf8');
+  const quoted = /```go\n(.+?)```/s.exec(read('docs/kubernetes/connect-an-application.md'))![1]!;
+  assert.ok(read('test/etcd/clientv3/application/config.go').includes(quoted));
+});
