@@ -18,6 +18,7 @@ import { reflected } from '../../proto/reflected.ts';
 import { whileCallLasts, write } from '../write.ts';
 import { decoyUserFor } from './decoy-user.ts';
 import { hashPassword, isPassword } from './password.ts';
+import { RecentLogins } from './recent-logins.ts';
 
 type HeaderOnly = { readonly header: HeaderMessage };
 type Named = { readonly name: string };
@@ -177,16 +178,25 @@ function read<Request extends object>(
 function authenticate(etcd: EtcdContext): Method {
   const request = reflected<Named & { password: string }>('etcdserverpb.AuthenticateRequest');
   const response = reflected<HeaderOnly & { token: string }>('etcdserverpb.AuthenticateResponse');
+  const recent = new RecentLogins();
   return unary(request.decode, response.encode, async ({ name, password }, call) => {
     await etcd.tokens.prepare?.();
     if (!(await presentState(etcd, call)).isEnabled) throw etcdError('authNotEnabled');
-    const token = await call.request.runIn(etcd.member.admission.logins, () => logIn(etcd, name, password, call));
+    const token = await call.request.runIn(etcd.member.admission.logins, () =>
+      logIn(etcd, recent, name, password, call),
+    );
     return { header: headerMessage(etcd.header()), token };
   });
 }
 
 /** Verifies a password, and returns a token. */
-async function logIn(etcd: EtcdContext, name: string, password: string, call: Call): Promise<string> {
+async function logIn(
+  etcd: EtcdContext,
+  recent: RecentLogins,
+  name: string,
+  password: string,
+  call: Call,
+): Promise<string> {
   // The users may have changed while the login was queued.
   const state = etcd.member.auth();
   if (!state.isEnabled) throw etcdError('authNotEnabled');
@@ -194,9 +204,11 @@ async function logIn(etcd: EtcdContext, name: string, password: string, call: Ca
   // For an unknown user, verify the password against a decoy hash, so that the response time does not reveal which
   // users exist (see decoy-user.ts). For the same reason, look up the decoy for existing users too.
   const decoy = decoyUserFor(name, state);
-  const isRight = await isPassword(password, user?.passwordHash ?? decoy);
-  // A match with the decoy's password must not authenticate.
-  if (!isRight || user === undefined || user.passwordHash === null) {
+  const storedHash = user?.passwordHash ?? null;
+  // A match with the decoy's password must neither authenticate nor speed up the next attempt.
+  const isValid = async () => (await isPassword(password, storedHash ?? decoy)) && storedHash !== null;
+  const isRight = await recent.verify({ name, password, storedHash }, isValid);
+  if (!isRight || user === undefined) {
     const reason = user === undefined ? 'unknown user' : 'wrong password';
     call.request.authFailure = { kind: 'Login', user: name, reason };
     throw etcdError('authFailed');

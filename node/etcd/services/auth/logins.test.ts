@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHook } from 'node:async_hooks';
 import test from 'node:test';
 import { until } from '../../../../test/harness/until.ts';
 import { logAuthFailures } from '../../../server/auth/failure-log.ts';
@@ -50,4 +51,20 @@ test('failed logins and rejected tokens are logged at a limited rate, without se
   );
   for (const { client, user } of lines) assert.match(`${user} ${client}`, /^app 127\.0\.0\.1:\d+$/);
   assert.doesNotMatch(JSON.stringify(lines), /secret/);
+});
+
+test('a burst of identical logins costs one password hash, and a password change applies immediately', async (t) => {
+  const etcd = await enableAuth(t);
+  await etcd.asRoot('UserAdd', 'AuthUserAddRequest', APP);
+  let hashes = 0;
+  const hook = createHook({
+    init: (_id, type) => {
+      if (type === 'SCRYPTREQUEST') hashes += 1;
+    },
+  }).enable();
+  t.after(() => hook.disable());
+  await Promise.all(Array.from({ length: 10 }, () => etcd.client.call(PATH, TYPES, APP)));
+  assert.equal(hashes, 1);
+  await etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', { ...APP, password: 'new' });
+  await assert.rejects(etcd.client.call(PATH, TYPES, APP), /authentication failed/);
 });
