@@ -44,7 +44,9 @@ export function createEtcdApi(
     if (kind === 'Bidi' || kind === 'Pipelined') member.admission.clients.admitStream(call.request.client);
     if (kind !== 'Unary') trackIfMovable(call, mover);
     if (call.metadata('hasleader') !== 'true') return;
-    leader.assertLeader();
+    // The clients of a stopping leader reopen their streams here while its successor is elected. After `no leader`,
+    // clientv3 would close them for good.
+    leader.assertLeader({ toleratesElection: kind !== 'Unary' && !etcd.hasEtcdFlags });
     if (kind !== 'Unary') leader.watch(call);
   };
   const grpc = new GrpcServer({

@@ -15,8 +15,9 @@ export class LeaderMonitor {
   }
 
   /** @throws GrpcError, RequestError when there is no leader */
-  assertLeader(): void {
-    if (this.#member.position().leader === 0 || this.#member.outage() !== null) throw etcdError('noLeader');
+  assertLeader({ toleratesElection }: { readonly toleratesElection: boolean }): void {
+    const isElecting = this.#member.position().leader === 0;
+    if ((isElecting && !toleratesElection) || this.#member.outage() !== null) throw etcdError('noLeader');
   }
 
   /** Monitors a streaming call until it ends. */

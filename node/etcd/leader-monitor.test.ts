@@ -1,0 +1,37 @@
+/** Calls that require a leader and arrive during an election or a leadership transfer. */
+import assert from 'node:assert/strict';
+import test, { type TestContext } from 'node:test';
+import { startTestEtcd } from './testing/start-test-etcd.ts';
+
+const key = Buffer.from('k');
+const HAS_LEADER = { hasleader: 'true' };
+const NO_LEADER = 'etcdserver: no leader';
+
+async function watchDuringElection(t: TestContext, options: Parameters<typeof startTestEtcd>[1]) {
+  const etcd = await startTestEtcd(t, options);
+  const { position } = etcd.member;
+  etcd.member.position = () => ({ ...position(), leader: 0 });
+  const types = ['etcdserverpb.WatchRequest', 'etcdserverpb.WatchResponse'] as const;
+  const watch = etcd.client.open('/etcdserverpb.Watch/Watch', types, HAS_LEADER);
+  watch.send({ create_request: { key } });
+  return { ...etcd, watch };
+}
+
+test('a watch opens during an election, and ends if no leader emerges', async (t) => {
+  const { member, watch } = await watchDuringElection(t, { electionTimeoutMs: 20 });
+  assert.equal((await watch.next())['created'], true);
+  member.isLeaderLost = true;
+  assert.equal((await watch.ended).message, NO_LEADER);
+});
+
+test('a unary call fails immediately during an election', async (t) => {
+  const { post } = await watchDuringElection(t, {});
+  const response = await post('/v3/kv/range', { key: 'aw==' }, { 'grpc-metadata-hasleader': 'true' });
+  assert.equal(response.status, 503);
+});
+
+test('quorate etcd rejects the watch, as etcd does', async (t) => {
+  const reconfiguration = { strictReconfigCheck: true, maxLearners: 1, connectedMs: () => null };
+  const { watch } = await watchDuringElection(t, { reconfiguration });
+  assert.equal((await watch.ended).message, NO_LEADER);
+});
