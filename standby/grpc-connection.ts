@@ -179,8 +179,8 @@ export class GrpcConnection {
    * Makes a plain GET request on this connection. Returns null if the server rejects it.
    * @throws GrpcError `Unavailable`
    */
-  async get(path: string, timeoutMs: number): Promise<string | null> {
-    const stream = this.#request({ ':method': 'GET', ':path': path });
+  async get(path: string, timeoutMs: number, credentials: Headers = {}): Promise<string | null> {
+    const stream = this.#request({ ':method': 'GET', ':path': path, ...credentials });
     stream.on('error', () => undefined);
     const timeout = new AbortController();
     const { signal } = timeout;

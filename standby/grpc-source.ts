@@ -161,9 +161,8 @@ class MemberConnection implements SourceConnection {
   }
 
   async role(): Promise<SourceRole | null> {
-    // The status is local. After a linearizable read, this member has applied every earlier change.
-    await this.position();
-    const body = await this.#get('/v1/status');
+    // The token can expire between its renewal and its use.
+    const body = (await this.#readStatus()) ?? (await this.#readStatus());
     if (body === null) return null;
     const { following = null, replication } = parseStatus(body);
     return { source: following, ...(replication && { replication }) };
@@ -252,8 +251,17 @@ class MemberConnection implements SourceConnection {
     this.#grpc.close();
   }
 
-  #get(path: string): Promise<string | null> {
-    return this.#grpc.get(path, TIMEOUT_MS).catch((error: unknown) => Promise.reject(translated(error)));
+  /** `quorate etcd` shows its status only to users. */
+  async #readStatus(): Promise<string | null> {
+    // The status is local. After a linearizable read, this member has applied every earlier change. The read also
+    // renews an expired token.
+    await this.position();
+    const { token } = await this.#loggedIn();
+    return this.#get('/v1/status', token === undefined ? {} : { authorization: `Bearer ${token}` });
+  }
+
+  #get(path: string, credentials: Headers = {}): Promise<string | null> {
+    return this.#grpc.get(path, TIMEOUT_MS, credentials).catch((error: unknown) => Promise.reject(translated(error)));
   }
 
   async #saveSnapshot(path: string, signal: AbortSignal): Promise<void> {

@@ -105,6 +105,8 @@ async function serve(
     }
     if (route.access === 'Administrator') await assertAdministrator(exchange);
     else if (route.access === 'Open' && method === 'GET') await recognizeAdministrator(exchange);
+    // Only etcd's rules protect the status.
+    else if (authorize !== undefined && route.path === '/v1/status') await recognizeAdministrator(exchange);
     authorize?.(exchange, route);
     if (route.access !== 'Probe' && !route.isDiagnostic) exchange.admit();
     await handler(exchange, parameters);
