@@ -3,6 +3,7 @@
  * revisions do not make that safe: a cluster that was rolled back reuses them for other writes.
  */
 import type { ApiFollowed } from '../client/types.ts';
+import { NO_AUTH } from '../node/store/auth/state.ts';
 import { REVISION_GAP } from '../node/store/initial-state.ts';
 import { replicationOf } from './cluster.ts';
 import { compareKeys } from './compare.ts';
@@ -18,7 +19,7 @@ export type FormerPrimary = {
   readonly id: string;
   readonly own: ApiFollowed;
   readonly sourceRevision: number;
-  /** The source's state, or null for an etcd. */
+  /** The source's state, or null if it is an etcd or denies access. */
   readonly source: ApiFollowed | null;
 };
 
@@ -68,7 +69,7 @@ export async function verifyFailback(session: Session, { id, source }: FormerPri
   const { initial: own, revision } = session;
   const promotion = source?.replication?.promotion;
   const gap = promotion?.source === id && promotion.forced ? REVISION_GAP : 0;
-  const evidence = await compareWithSuccessor(session, revision + gap).catch((error: unknown) => {
+  const isCompared = await compareWithSuccessor(session, revision + gap).catch((error: unknown) => {
     if (!(error instanceof HistoriesDiffer)) throw error;
     throw new FollowError(
       `this cluster's keys are not those with which the source took over (${error.message}), so one of the two was restored or rolled back. ` +
@@ -76,37 +77,36 @@ export async function verifyFailback(session: Session, { id, source }: FormerPri
     );
   });
   if (!isFailbackApproved(own)) {
-    if (evidence === 'None')
-      throw unverifiable(revision, 'the source has compacted the revision at which it took over');
+    if (!isCompared) throw unverifiable(revision, 'the source has compacted the revision at which it took over');
+    if (source === null && own.auth_revision !== NO_AUTH.revision)
+      throw unverifiable(revision, "comparing their users requires the source's admin token (--source-token-file)");
     if (source !== null && !hasUsersOf(own, source)) throw unverifiable(revision, 'their users or roles differ');
   }
-  return evidence === 'AllKeys' && gap === 0;
+  return isCompared && gap === 0;
 }
 
 /**
  * @param promotedRevision the source's revision that holds exactly the keys with which it was promoted
- * @returns the part of this cluster's data that was found on the source
+ * @returns false if the source has compacted that revision
  * @throws HistoriesDiffer, SourceCompacted
  */
-async function compareWithSuccessor(
-  session: Session,
-  promotedRevision: number,
-): Promise<'AllKeys' | 'LastWrite' | 'None'> {
+async function compareWithSuccessor(session: Session, promotedRevision: number): Promise<boolean> {
   const { connection, signal, revision } = session;
   const { standby } = session.context;
   const { revision: current } = await connection.position();
   if (current < promotedRevision) throw new HistoriesDiffer(`the source is only at revision ${current}`);
   try {
     await compareKeys({ standby, connection, signal }, revision, promotedRevision);
-    return 'AllKeys';
+    return true;
   } catch (error) {
     if (!(error instanceof SourceCompacted)) throw error;
   }
+  // The current keys can reveal another history, but cannot rule one out: after a rollback, clients can repeat a write.
   const newest = new NewestWrite();
   for await (const _ of vanishedKeys(standby, connection, revision, current, (pair) => newest.add(pair)))
     signal.throwIfAborted();
-  // An older put proves nothing about the deletes after it.
-  return newest.revision === revision && (await newest.isOnSource(session, current)) ? 'LastWrite' : 'None';
+  if (newest.revision === revision) await newest.isOnSource(session, current);
+  return false;
 }
 
 function unverifiable(revision: number, why: string): ConsentRequired {

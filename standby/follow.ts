@@ -271,8 +271,11 @@ class Follower {
   /** Like `#establish`, for a fenced former primary. */
   async #failBack(session: Session, fenced: FormerPrimary): Promise<boolean> {
     const canWatch = await verifyFailback(session, fenced);
-    await session.trustProcess();
+    // Trusting the process replaces the approval, which a retry needs for as long as the cluster is fenced.
+    const isApproved = isFailbackApproved(session.initial);
+    if (!isApproved) await session.trustProcess();
     await session.change({ kind: 'Resume' });
+    if (isApproved) await session.trustProcess();
     if (!canWatch) await this.#copyAgain(session, true);
     return canWatch;
   }
@@ -308,7 +311,8 @@ function chooseRetryDelayMs(error: unknown, mode: FollowOptions['mode']): number
 
 /** Whether a copy may overwrite the standby's keys without further proof that the source has not been restored. */
 function mayOverwrite(standby: ApiFollowed, verdict: Continuity): boolean {
-  if (replicationOf(standby).state === 'Fenced') return isFailbackApproved(standby);
+  if (isFailbackApproved(standby)) return true;
+  if (replicationOf(standby).state === 'Fenced') return false;
   return verdict === 'Continues' || replicationOf(standby).may_recopy === true;
 }
 

@@ -1,5 +1,6 @@
 /** A site as a source: the etcd v3 API as a process sees it. */
 
+import { QuorateError } from '../../client/errors.ts';
 import type { ApiUsers } from '../../client/types.ts';
 import { followedToJson } from '../../node/http-api/json/replication-json.ts';
 import { StoreError } from '../../node/store/errors.ts';
@@ -15,8 +16,10 @@ import { ALL_KEYS, type Site } from './site.ts';
 
 /** @param onAlarm called after an alarm has changed */
 export function sourceAt(process: Process, site: Site, onAlarm: () => void): Source {
+  const admin = httpApi(process, site);
+  const deny = () => Promise.reject(new QuorateError('unauthenticated', 'this call requires the admin token'));
   return {
-    admin: httpApi(process, site),
+    admin: site.isAdminTokenKnown ? admin : { ...admin, followed: deny },
     usesClientCertificate: false,
     async connect() {
       const connection = connectionTo(process, site, onAlarm);

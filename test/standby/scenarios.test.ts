@@ -438,18 +438,19 @@ for (const by of ['switchover', 'failover'] as const) {
     }));
 }
 
-test('a source that returns after a compaction fails back without consent if its last write is unchanged', () =>
+test('a failback does not take an equal last write for an equal history', () =>
   scenario('Quorate', async (scene) => {
     const { a, b, commands } = scene;
-    await scene.put(a, 'counter', 'last');
-    await scene.sync(a, b);
-    a.isUp = false;
-    const failover = commands.failOver(a, b, false);
-    await scene.until(() => b.isWritable);
+    await scene.put(a, 'counter');
+    const volumes = await a.backUp();
+    await scene.put(a, 'counter', 'leader');
+    await scene.promote('switchover');
     await scene.putAndCompact(b, 'counter');
-    a.isUp = true;
-    assert.equal(await scene.errorOf(failover), 'none');
-    await scene.sync(b, a);
+    await scene.rollBack(volumes);
+    await scene.put(a, 'order', 'leader');
+    await scene.promote('failover');
+    assert.match(await scene.errorOf(commands.follow(b, a, 'Switch')), /cannot verify.*--allow-recopy/);
+    assert.deepEqual(keysOf(a), ['counter', 'leader', 'order']);
   }));
 
 test('a failback does not take equal auth revisions for equal users', () =>
@@ -463,8 +464,26 @@ test('a failback does not take equal auth revisions for equal users', () =>
     await scene.addRole(a, 'only-here');
     await scene.promote('failover');
     assert.match(await scene.errorOf(commands.follow(b, a, 'Switch')), /users or roles differ.*--allow-recopy/);
-    assert.equal(a.now.users, 'only-here');
+    b.isAdminTokenKnown = false;
+    assert.match(await scene.errorOf(commands.follow(b, a, 'Switch')), /cannot verify.*--source-token-file/);
+    assert.deepEqual([a.state, a.now.users], ['Fenced', 'only-here']);
   }));
+
+test('a late failback needs no consent if it is killed after any of its first changes', async () => {
+  for (const changes of [1, 2, 3]) {
+    await scenario('Quorate', async (scene) => {
+      const { a, b, commands, world } = scene;
+      await scene.put(a, 'counter');
+      await scene.promote('switchover');
+      await scene.putAndCompact(b, 'counter');
+      const lastIndex = a.store.appliedIndex + changes;
+      const first = commands.follow(b, a, 'Follow');
+      while (a.store.appliedIndex < lastIndex) await world.sleep(1);
+      commands.kill(first);
+      assert.equal(await scene.errorOf(commands.follow(b, a, 'Switch')), 'none');
+    });
+  }
+});
 
 for (const kind of ['Etcd', 'Quorate'] as const) {
   for (const when of ['before', 'after']) {

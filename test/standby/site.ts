@@ -52,6 +52,8 @@ export class Site {
   isUpgraded = true;
   /** False for a server that does not report when it started. */
   hasMetrics = true;
+  /** False if the commands that use this site as their source lack its admin token. */
+  isAdminTokenKnown = true;
   /** Rises at each restart, which breaks all connections. */
   generation = 0;
   incarnation = 0;
