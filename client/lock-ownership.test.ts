@@ -73,7 +73,7 @@ test('the final read and the release share one second, and the result stands if 
     time.advance(stepMs);
     await setImmediate();
   }
-  assert.equal(await Promise.race([result, 'still waiting']), 'done');
+  assert.equal(await Promise.race([result, Promise.resolve('still waiting')]), 'done');
   assert.equal(fetch.mock.calls.at(-1)?.arguments[1]?.method, 'DELETE');
 });
 

@@ -290,7 +290,6 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/api/',
       'operator/telemetry/metrics.ts',
       'cli/compile-cache.ts',
-      'cli/memory-flags.ts',
       'cli/etcd/',
       'cli/program.ts',
       'kubectl/program.ts',

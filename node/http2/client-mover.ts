@@ -7,7 +7,7 @@
  * 3. The watch and keep-alive streams of that connection end. All other calls finish normally.
  */
 import type { Duplex } from 'node:stream';
-import type { Clock, Timer } from '../runtime/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 import type { Log } from '../runtime/log.ts';
 import type { Connection } from './connection.ts';
 import { MOVE_POLICIES, type MoveCause, type MovePolicy } from './move-policies.ts';
@@ -51,7 +51,7 @@ export class ClientMover {
   readonly #connections = new Map<Duplex, ClientConnection>();
   #episode: { readonly cause: MoveCause; readonly sinceMs: number; isLogged: boolean } | null = null;
   #quorumReportedMs = Number.NEGATIVE_INFINITY;
-  #timer: Timer | null = null;
+  #isCheckScheduled = false;
 
   constructor(options: ClientMoverOptions) {
     this.#options = options;
@@ -95,15 +95,16 @@ export class ClientMover {
     if (socket.destroyed) return connection;
     this.#connections.set(socket, connection);
     socket.once('close', () => this.#connections.delete(socket));
-    this.#timer ??= clock.after(CHECK_INTERVAL_MS, this.#check);
+    if (!this.#isCheckScheduled) clock.after(CHECK_INTERVAL_MS, this.#check);
+    this.#isCheckScheduled = true;
     return connection;
   }
 
   readonly #check = (): void => {
     const policy = this.#duePolicy();
     const hasMore = policy !== null && this.#moveBatch(policy);
-    const isIdle = this.#connections.size === 0 && this.#episode === null;
-    this.#timer = isIdle ? null : this.#options.clock.after(hasMore ? 1 : CHECK_INTERVAL_MS, this.#check);
+    this.#isCheckScheduled = this.#connections.size > 0 || this.#episode !== null;
+    if (this.#isCheckScheduled) this.#options.clock.after(hasMore ? 1 : CHECK_INTERVAL_MS, this.#check);
   };
 
   /** The policy to apply now, or null if the clients stay. */

@@ -152,13 +152,13 @@ function diskParts(
 
 function consensusParts(
   given: ComponentDependencies,
-  { log, state, space, scrubber }: DiskParts,
+  disk: DiskParts,
   atStart: StateAtStart,
   loop: ComponentEvents,
 ): ConsensusParts {
   const { clusterId, id, directory, network, clock, random, options, observer, callHandlers, refused } = given;
   const { electionTimeoutMs } = options.timing;
-  const { maxLogBytes, logTailBytes, maxAwaitedLogBytes } = options.limits;
+  const { log, state, space, scrubber } = disk;
   const schedule = (): void => loop.schedule();
   const fatal = (error: unknown): void => loop.fatal(error);
 
@@ -169,22 +169,8 @@ function consensusParts(
     },
     atStart.raft,
   );
-  const truncator = new LogTruncator(
-    {
-      raft,
-      maxLogBytes,
-      logTailBytes,
-      maxAwaitedLogBytes,
-      isAwaited: (index): boolean => snapshots.isAwaited(index),
-      appliedIndex: () => state.appliedIndex,
-      storeBytes: async () => (await directory.engine?.sizeBytes()) ?? 0,
-      isSpaceLow: () => space.isLow,
-      flush: () => state.flush(),
-      truncatePrefix: (base) => log.truncatePrefix(base),
-      fatal,
-    },
-    atStart.raft.entries,
-  );
+  const isAwaited = (index: number): boolean => snapshots.isAwaited(index);
+  const truncator = createTruncator(given, disk, atStart, { raft, isAwaited, fatal });
   const timings = new ReplicationTimings(clock, observer);
   const peers = new Peers(id, options.clientUrl, network, clock, timings, electionTimeoutMs);
   const backpressure = new LagBackpressure({
@@ -274,6 +260,35 @@ function consensusParts(
     schedule,
   });
   return { raft, truncator, timings, peers, calls, backpressure, leader, progress, snapshots, forks, connections };
+}
+
+function createTruncator(
+  { directory, options }: ComponentDependencies,
+  { log, state, space }: DiskParts,
+  atStart: StateAtStart,
+  {
+    raft,
+    isAwaited,
+    fatal,
+  }: { raft: RaftCore; isAwaited: (index: number) => boolean; fatal: (error: unknown) => void },
+): LogTruncator {
+  const { maxLogBytes, logTailBytes, maxAwaitedLogBytes } = options.limits;
+  return new LogTruncator(
+    {
+      raft,
+      maxLogBytes,
+      logTailBytes,
+      maxAwaitedLogBytes,
+      isAwaited,
+      appliedIndex: () => state.appliedIndex,
+      storeBytes: async () => (await directory.engine?.sizeBytes()) ?? 0,
+      isSpaceLow: () => space.isLow,
+      flush: () => state.flush(),
+      truncatePrefix: (base) => log.truncatePrefix(base),
+      fatal,
+    },
+    atStart.raft.entries,
+  );
 }
 
 function requestParts(

@@ -74,12 +74,7 @@ export async function startClientPort({
   const rules = etcdAccess && (await import('./etcd-access.ts')).etcdRules(etcdAccess, member, config.requestTimeoutMs);
   const caFile = config.clientTls?.caFile ?? null;
   const readiness = (): ApiReadiness => drain.readiness(member.readiness());
-  const cause = (): MoveCause | null => {
-    if (drain.isOn) return 'Draining';
-    // etcd keeps the clients of a member that is cut off.
-    return mode.etcdFlags === null ? member.outage() : null;
-  };
-  const mover = new ClientMover({ cause, clock: systemClock, log });
+  const mover = new ClientMover({ cause: () => findMoveCause(drain, mode, member), clock: systemClock, log });
   const disk = () => diskSizeOf(resolve(config.dataDir));
   const shownMetrics = httpMetrics(metrics, {
     status: () => member.status(),
@@ -178,6 +173,12 @@ export async function startClientPort({
         log('warn', 'client_tls_refused', { ...refusal, reason: refusal.reason.replace('--client-tls-ca', caFlag) }),
     },
   });
+}
+
+function findMoveCause(drain: Drain, mode: StartMode, member: LocalMember): MoveCause | null {
+  if (drain.isOn) return 'Draining';
+  // etcd keeps the clients of a member that is cut off.
+  return mode.etcdFlags === null ? member.outage() : null;
 }
 
 function apiLimits(config: Config): ApiLimits {

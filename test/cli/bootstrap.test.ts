@@ -148,11 +148,12 @@ test('--join finishes after a restart, and leaves a deliberate learner alone', a
   await one.status(isMember);
   const roles = async () => (await one.client.cluster()).members.map(({ name, role }) => `${name} ${role}`).sort();
   await using refusing = await FakeMember.start(failure(401, 'unauthenticated'));
-  await using neverPromoting = await FakeMember.start(async (response, asked) => {
+  await using neverPromoting = await FakeMember.start((response, asked) => {
     const { method, path, body } = asked;
     if (path.endsWith('/promote')) return failure(409, 'learner_not_in_sync')(response, asked);
-    const relayed = await fetch(one.endpoint + path, { method, body: body || null });
-    json(relayed.status, (await relayed.json()) as object)(response, asked);
+    fetch(one.endpoint + path, { method, body: body || null })
+      .then(async (relayed) => json(relayed.status, (await relayed.json()) as object)(response, asked))
+      .catch(() => response.destroy());
   });
   {
     await using _interrupted = two.start(`--join=${neverPromoting.url}`);
