@@ -20,7 +20,7 @@ export class DistanceMeter {
     this.#roundMs = roundMs;
   }
 
-  /** The estimates for the connected peers. */
+  /** An estimate outlives its connection, because the peer may reconnect under load. */
   get roundTripsMs(): ReadonlyMap<MemberId, number> {
     return this.#roundTripsMs;
   }
@@ -34,8 +34,10 @@ export class DistanceMeter {
     this.#totalBytes = totalBytes;
     this.#roundTripsMs = new Map();
     for (const { id, leastRoundTripMs: sampleMs } of links) {
-      if (sampleMs !== null)
-        this.#roundTripsMs.set(id, isQuiet ? sampleMs : Math.min(sampleMs, previous.get(id) ?? sampleMs));
+      const knownMs = previous.get(id) ?? sampleMs;
+      if (knownMs === null) continue;
+      const latestMs = sampleMs ?? knownMs;
+      this.#roundTripsMs.set(id, isQuiet ? latestMs : Math.min(latestMs, knownMs));
     }
   }
 }

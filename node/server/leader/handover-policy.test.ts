@@ -91,8 +91,11 @@ test('CPU load, pauses and bulk traffic can lower the estimate of a distance, bu
   assert.equal(estimate(3, busy), 3);
   assert.equal(estimate(1, busy), 1);
   assert.deepEqual([estimate(80, busy), estimate(80, starved), estimate(80, quiet, 1e6)], [1, 1, 1]);
+  estimate(null, busy);
+  assert.equal(estimate(80, busy), 1, 'the peer reconnected under load');
   assert.equal(estimate(80, quiet), 80);
-  assert.equal(estimate(null, quiet), undefined);
+  meter.endRound([], quiet);
+  assert.equal(meter.roundTripsMs.size, 0);
 });
 
 test('the nearest quorum determines whether a leader is distant', () => {
