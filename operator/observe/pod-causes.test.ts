@@ -81,11 +81,11 @@ test('a mount failure lasts from its first event, even if each attempt has anoth
 });
 
 test('a mount error that has passed does not take the blame for a Secret that is still missing', () => {
-  const secret = createEvent(
-    'FailedMount',
-    'MountVolume.SetUp failed for volume "ca" : secret "ca" not found',
-    0,
-    250_000,
-  );
-  assert.equal(explainPending([secret, mountError('no device yet', 10_000)], 'pvc-1')?.cause, 'MissingObject');
+  const note = 'MountVolume.SetUp failed for volume "ca" : secret "ca" not found';
+  for (const lastMs of [64_000, 128_000, 250_000]) {
+    const secret = createEvent('FailedMount', note, 0, lastMs);
+    assert.equal(explainPending([secret, mountError('no device yet', 10_000)], 'pvc-1')?.cause, 'MissingObject');
+  }
+  const resolved = createEvent('FailedMount', note, 0, 64_000);
+  assert.equal(explainPending([resolved, mountError('bad superblock', 250_000)], 'pvc-1')?.cause, 'DiskMount');
 });

@@ -43,8 +43,11 @@ export function explainPending(events: readonly WarningEvent[], disk: string | u
   const latestMs = Math.max(...ofVolumes.map(({ lastMs }) => lastMs));
   const recurring = ofVolumes.filter(({ lastMs }) => latestMs - lastMs <= VOLUME_RETRY_MS);
   // A volume is attached, and then mounted. Only the latest step's warning still applies.
-  const current = recurring.at(-1) ?? events[0];
-  if (current === undefined) return undefined;
+  const latest = recurring.at(-1) ?? events[0];
+  if (latest === undefined) return undefined;
+  // A mount error may have passed since its last event, and a new disk would not start a pod that lacks a Secret.
+  const missing = recurring.find((event) => classifyStartFailure(event, disk) === 'MissingObject');
+  const current = classifyStartFailure(latest, disk) === 'DiskMount' ? (missing ?? latest) : latest;
   const cause = classifyStartFailure(current, disk);
   // A driver that puts a request ID into its error causes a new event for each attempt.
   const first = events.find((event) => classifyStartFailure(event, disk) === cause) ?? current;
