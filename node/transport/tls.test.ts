@@ -11,7 +11,7 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { until } from '../../test/harness/until.ts';
 import { parseAddress } from './address.ts';
 import { type Ca, issue, knowsRejectedAddress, makeCa, makeTlsPaths, replaceFile } from './testing/certificates.ts';
-import { call, ended, linkAll, startMember, startRelay, type TestMember } from './testing/members.ts';
+import { call, callsFrom, ended, linkAll, startMember, startRelay, type TestMember } from './testing/members.ts';
 import { ReloadingTls, type TlsFiles } from './tls.ts';
 
 const SILENT = () => {};
@@ -25,6 +25,19 @@ test('members with certificates from the same CA connect', async (t) => {
   await until(() => two.member.frames.length === 1);
   const [{ frame }] = two.member.frames as [TestMember['frames'][number]];
   assert.ok(frame.kind === 'ForwardedProposals' && data.equals(frame.proposals[0]!.data));
+});
+
+test('an express connection uses TLS, like its stream', async (t) => {
+  const issuingCa = await makeCa('quorate test');
+  const [one, two] = [await secureMember(t, 1, issuingCa), await secureMember(t, 2, issuingCa)];
+  await linkAll([one.member, two.member]);
+  const text = 'x'.repeat(100_000);
+  one.member.network.send(2, call(1, text));
+  one.member.network.send(2, call(2, text), true);
+  await until('both calls and one copy', () => two.member.network.peers()[0]!.bytesReceived > 3 * text.length);
+  one.member.network.send(2, call(3));
+  await until(() => callsFrom(two.member, 1).includes(3));
+  assert.deepEqual(callsFrom(two.member, 1), [2, 1, 3]);
 });
 
 test('both sides trust an intermediate CA without its root', async (t) => {
