@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { EntryKind } from '../../node/raft/types.ts';
@@ -115,6 +115,21 @@ test('returns no earlier state in place of a damaged backup, but names the revis
   await corrupt(newest);
   for (const to of [LATEST, newest.revision, new Date(Date.now() + 1000)])
     await assert.rejects(restoreTo(to), new RegExp(`${newest.id} is damaged.* restore revision ${left} with --to`));
+  assert.equal((await restoreTo(left)).isTarget, true);
+});
+
+test('a corrupt log object fails the restore, which names the revision that is left', async (t) => {
+  const { take, pathOf, applyAndArchive, corrupt, restoreTo } = await damageableBackups(t);
+  const intact = await take();
+  await applyAndArchive(put('a', '1'));
+  await applyAndArchive(put('a', '2'));
+  const log = join(pathOf(intact), '../../log');
+  await writeFile(join(log, (await readdir(log)).sort().at(-1)!), '');
+  const left = intact.revision + 1;
+  const advice = new RegExp(`entries: .*restore revision ${left} with --to`);
+  await assert.rejects(restoreTo(LATEST), advice);
+  await corrupt(await take());
+  await assert.rejects(restoreTo(LATEST), advice);
   assert.equal((await restoreTo(left)).isTarget, true);
 });
 
