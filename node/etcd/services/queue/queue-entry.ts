@@ -68,14 +68,14 @@ export async function waitForHead(
 ): Promise<number | null> {
   for (;;) {
     const older = await oldestOrNewest(etcd, prefix, call, { descending: true, maxCreateRevision: revision - 1 });
+    const own = await etcd
+      .memberOf(call)
+      .range(rangeOf({ key, rangeEnd: null }), { timeoutMs: call.timeoutMs, consistency: 'linearizable' });
+    if (own.items[0]?.createRevision !== revision) return null;
     const next = older.items[0];
-    if (next === undefined) break;
-    await waitUntilDeleted(etcd, next.key, older.revision, call);
+    if (next === undefined) return own.revision;
+    await waitUntilAnyDeleted(etcd, [next.key, key], older.revision, call);
   }
-  const own = await etcd
-    .memberOf(call)
-    .range(rangeOf({ key, rangeEnd: null }), { timeoutMs: call.timeoutMs, consistency: 'linearizable' });
-  return own.items[0]?.createRevision === revision ? own.revision : null;
 }
 
 /** The key at the head of the queue. */
@@ -136,8 +136,28 @@ function oldestOrNewest(
   );
 }
 
-async function waitUntilDeleted(etcd: EtcdContext, key: Buffer, readAt: number, call: Call): Promise<void> {
-  const { signal } = call;
+async function waitUntilAnyDeleted(
+  etcd: EtcdContext,
+  keys: readonly Buffer[],
+  readAt: number,
+  call: Call,
+): Promise<void> {
+  const settled = new AbortController();
+  const signal = AbortSignal.any([call.signal, settled.signal]);
+  try {
+    await Promise.race(keys.map((key) => waitUntilDeleted(etcd, key, readAt, call, signal)));
+  } finally {
+    settled.abort();
+  }
+}
+
+async function waitUntilDeleted(
+  etcd: EtcdContext,
+  key: Buffer,
+  readAt: number,
+  call: Call,
+  signal: AbortSignal,
+): Promise<void> {
   const watch = await etcd.memberOf(call).watch({
     account: etcd.member.admission.watches.newAccount(call.request.client),
     key,

@@ -104,7 +104,7 @@ for (const [service, method, message] of [
   ['lock.Lock', 'Lock', 'mutex: session is expired'],
   ['election.Election', 'Campaign', 'election: not leader'],
 ] as const) {
-  test(`${method} fails for a waiter whose lease has ended, and succeeds for the next one`, async (t) => {
+  test(`${method} fails as soon as a waiter's lease ends, and succeeds for the next one`, async (t) => {
     const etcd = await startTestEtcd(t);
     const leases = [await lease(etcd), await lease(etcd), await lease(etcd)];
     const calls: GrpcStream[] = [];
@@ -112,9 +112,13 @@ for (const [service, method, message] of [
       calls.push(ask(etcd, service, method, { name, lease: id }));
       await until(async () => (await keys(etcd)).length === calls.length);
     }
-    for (const ID of [leases[1], leases[0]]) await etcd.call('Lease/LeaseRevoke', 'LeaseRevokeRequest', { ID });
+    await etcd.call('Lease/LeaseRevoke', 'LeaseRevokeRequest', { ID: leases[1] });
+    await until('the expired waiter has failed', () => calls[1]!.http2.closed);
     const expired = await calls[1]!.ended;
     assert.deepEqual([expired.code, expired.message], [2, message]);
+    assert.deepEqual(calls[2]!.replies, []);
+    await etcd.call('Lease/LeaseRevoke', 'LeaseRevokeRequest', { ID: leases[0] });
     assert.equal((await calls[2]!.ended).code, 0);
+    await until(() => etcd.member.watchesOpen === 0);
   });
 }
