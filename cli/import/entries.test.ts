@@ -51,6 +51,7 @@ test('a mistake is reported with its position', async () => {
     ['{"key":"a","value":"b","value_base64":"Yw=="}', /not both/],
     [ETCD.replace('YS8y', 'a b'), /f, line 1, entry 2: 'key' is not base64/],
     ['[{"key":"YQ==","value":"YQ=="}]', /entry 1: 'flags' is missing.* add "flags": 0/],
+    ['[{"Key":"a","Flags":0,"Value":"YQ=="}]', /entry 1: .*Consul's HTTP API.*key: \.Key/],
     [`${ITEMS}"text"`, /expected an object/],
     [Buffer.from('\n\n{"key":"a","value":"grüße"}', 'latin1'), /f, line 3: the text is not valid UTF-8/],
     [EXPORT.replace(':1,', ':2,'), /newer version/],

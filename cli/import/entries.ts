@@ -120,6 +120,12 @@ class RecordConverter {
   }
 
   #readConsul(fields: JsonFields, place: JsonRecord['place']): Omit<Entry, 'position'> {
+    if (!('flags' in fields) && 'Key' in fields && 'Flags' in fields) {
+      this.#abort(
+        "the entries have the fields of Consul's HTTP API: use consul kv export, or filter the file with " +
+          'jq \'.[] | {key: .Key, value_base64: (.Value // "")}\'. If the values are text, replace value_base64 with value',
+      );
+    }
     // Only Consul's field tells that the keys of an array are text and its values are base64.
     if (!('flags' in fields)) {
       this.#abort(
