@@ -239,6 +239,19 @@ test('--resume continues a killed run, but only on the same code and with the sa
   assert.match(resume().lines[0]!, /^0 of 3 files/);
 });
 
+test('--resume does not trust a file that passed after an edit during the run', () => {
+  using cache = makeTree({});
+  using tree = makeTree({
+    'data.txt': 'committed',
+    'node/a.test.ts': `import fs from 'node:fs'; test('edits', () => fs.writeFileSync('data.txt', 'edited'));`,
+  });
+  const resume = () => runIn(tree.path, { XDG_CACHE_HOME: cache.path }, ['node', '--resume']);
+  commitAll(tree.path);
+  assert.equal(resume().status, 0);
+  writeFileSync(path.join(tree.path, 'data.txt'), 'committed');
+  assert.deepEqual(listFilesRun(resume().lines), ['a']);
+});
+
 test('after a commit that changes only Markdown, --resume repeats only the tests that read it', () => {
   using cache = makeTree({});
   using tree = makeTree({

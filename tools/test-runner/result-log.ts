@@ -9,11 +9,13 @@ import type { FileResult } from './run-files.ts';
 import { listTestVariables } from './test-variables.ts';
 
 export class ResultLog {
+  readonly #commit: string;
   readonly #treeHash: string;
   readonly #treeHashWithoutMarkdown: string;
 
   /** @param entries the mode, hash and path of each committed file */
-  private constructor(entries: readonly string[]) {
+  private constructor(commit: string, entries: readonly string[]) {
+    this.#commit = commit;
     const digest = (included: readonly string[]): string =>
       hash('sha256', JSON.stringify([included, listTestVariables(process.env)]));
     this.#treeHash = digest(entries);
@@ -23,9 +25,11 @@ export class ResultLog {
   /** @returns null unless the tree is exactly a commit */
   static open(): ResultLog | null {
     if (!existsSync('.git')) return null;
-    const entries = git('ls-tree', '-r', '-z', 'HEAD');
+    const commit = git('rev-parse', 'HEAD');
+    if (commit === null) return null;
+    const entries = git('ls-tree', '-r', '-z', commit);
     if (entries === null || git('status', '--porcelain', '--untracked-files=normal') !== '') return null;
-    return new ResultLog(entries.split('\0'));
+    return new ResultLog(commit, entries.split('\0'));
   }
 
   /** The file's latest result. */
@@ -40,6 +44,7 @@ export class ResultLog {
 
   write(result: FileResult): void {
     try {
+      if (this.#hasChangedFor(result.file)) return;
       const location = this.#locate(result.file);
       mkdirSync(path.dirname(location), { recursive: true });
       writeFileSync(location, JSON.stringify(result));
@@ -47,6 +52,11 @@ export class ResultLog {
       // A container's user may have no home directory. That must not fail the tests.
       console.error(`cannot record the result for --resume; set XDG_CACHE_HOME: ${(error as Error).message}`);
     }
+  }
+
+  /** After an edit or a checkout during the run, a result says nothing about the commit. */
+  #hasChangedFor(file: string): boolean {
+    return git('diff', '--quiet', this.#commit, '--', readsMarkdown(file) ? '.' : ':!*.md') === null;
   }
 
   #locate(file: string): string {
