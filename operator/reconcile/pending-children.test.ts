@@ -5,8 +5,9 @@ import { finalizer, orphanFinalizer, type RaftClusterSpecInput } from '../api/ty
 import type { OperatorCaches } from '../cache/caches.ts';
 import { serviceKind } from '../kube/kinds.ts';
 import { childMeta } from '../resources/child-meta.ts';
-import { clusterOf, observedOf } from '../status/testing/healthy.ts';
-import { pendingProtection } from './pending-children.ts';
+import { templateTestJob } from '../resources/template-test-job.ts';
+import { clusterOf, decisionOf, observedOf } from '../status/testing/healthy.ts';
+import { pendingChildren, pendingProtection } from './pending-children.ts';
 
 function protectionWrites(spec: RaftClusterSpecInput, services: string[], finalizers = [finalizer]): string[] {
   const given = clusterOf(spec);
@@ -39,4 +40,22 @@ test('deletion protection detaches the objects of a paused cluster, except the d
 test('nothing is written during a pause without protection, or while Kubernetes orphans the objects', () => {
   assert.deepEqual(protectionWrites({ paused: true }, ['db']), []);
   assert.deepEqual(protectionWrites(pausedAndProtected, ['db'], [finalizer, orphanFinalizer]), []);
+});
+
+test('an orphaned test Job is deleted only by a RaftCluster of the same name', () => {
+  const cluster = clusterOf({});
+  const { desired } = decisionOf();
+  const orphans = ['db', 'other'].map((name) => ({
+    ...templateTestJob({ ...cluster, metadata: { ...cluster.metadata, name } }, desired, 'old'),
+    metadata: { name: `${name}-test` },
+  }));
+  const caches = {
+    backups: { jobs: { list: () => orphans } },
+    pods: { get: () => null },
+    monitoring: [],
+  } as unknown as OperatorCaches;
+  const deleted = pendingChildren(observedOf({ cluster }), desired, [], caches, 'quorate-system')
+    .filter(({ verb }) => verb === 'Delete')
+    .map(({ object }) => object.metadata.name);
+  assert.deepEqual(deleted, ['db-test']);
 });

@@ -6,10 +6,14 @@ import { test } from 'node:test';
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { Decision } from '../decide/types.ts';
 import { KubeError } from '../kube/errors.ts';
+import type { Pod } from '../kube/kinds.ts';
+import type { Stored } from '../kube/types.ts';
+import { cacheSource, freshSource, type Source } from '../observe/source.ts';
 import { decisionOf, settledOf } from '../status/testing/healthy.ts';
 import { createLog } from '../telemetry/logging.ts';
 import { createOperatorMetrics } from '../telemetry/metrics.ts';
 import { ClusterMemories } from './cluster-memory.ts';
+import { evaluate } from './evaluate.ts';
 import { Reconciler, type ReconcilerParts } from './reconciler.ts';
 
 const inCharge = { name: 'quorate-system/quorate-operator' };
@@ -196,4 +200,32 @@ test('a RaftCluster managed by another operator gets only a liveness challenge',
   const reconciler = new Reconciler({ ...parts, operatorName: 'elsewhere/quorate-operator' });
   assert.deepEqual(await reconciler.reconcile('apps/db'), { againAfterMs: 180_000 });
   assert.deepEqual(written, [{ operator: { other: { name: 'elsewhere/quorate-operator', answered: false } } }]);
+});
+
+test('a refusal is remembered while only the cache lacks the StatefulSet of a pod', async () => {
+  const parts = partsOf(
+    [],
+    () => undefined,
+    () => ({}),
+  );
+  const owner = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: 'set-uid', controller: true };
+  const metadata = { name: 'db-0', uid: 'pod-uid', resourceVersion: '1' };
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, ownerReferences: [owner] } };
+  const pods = async () => [pod as Stored<Pod>];
+  const observer = { ...parts.observer, warningsOf: async () => [] };
+  const memory = parts.memories.of('apps/db');
+  const refusal = {
+    kind: 'DeletePod',
+    task: 'delete pod db-0',
+    cause: 'Refused',
+    problem: 'denied',
+    advice: null,
+  } as const;
+  memory.blockedActions.note({ kind: 'DeletePod', pod: metadata }, refusal, 0);
+  const countRefusalsAfter = async (source: Source): Promise<number> => {
+    await evaluate({ namespace: 'apps', name: 'db' }, { ...source, pods }, memory, { ...parts, observer });
+    return memory.blockedActions.all.length;
+  };
+  assert.equal(await countRefusalsAfter(cacheSource(parts.caches)), 1);
+  assert.equal(await countRefusalsAfter(freshSource(parts.api, parts.caches)), 0);
 });

@@ -8,6 +8,7 @@ import type { Observed, PodView, Slot } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import {
   configurationOf,
+  memberOf,
   peerOf,
   podOf,
   reportedStatusOf,
@@ -451,6 +452,21 @@ test('a resize during a halted rollout restarts the member with the proven templ
   assert.match(plan.reason, /the volume was expanded/);
 });
 
+test('a rollout includes a surplus voter whose successor lacks capacity', () => {
+  const peers = [1, 2, 4].map((id) => peerOf(id));
+  const serving = (ordinal: number): Slot =>
+    slotOf(ordinal, {
+      pod: pod(ordinal, 'old', 9000),
+      report: { kind: 'Answered', status: reportedStatusOf(ordinal, { peers, last_index: 9 }) },
+    });
+  const volume = volumeOf(2, { clusterId: null, memberId: null, incarnation: null });
+  const slots = [serving(0), serving(1), slotOf(2, { ...down(2, 'old', 400, unschedulable), volume }), serving(3)];
+  const configuration = { ...configurationOf(3), members: [0, 1, 3].map((ordinal) => memberOf(ordinal)) };
+  const scaleIn = { status: { members: [] }, set: { replicas: 4, ...holdingNew }, observed: { slots, configuration } };
+  assert.equal(reconcile({ ...scaleIn, set: { replicas: 4 } }).step, 'TrialStarted db-3');
+  assert.equal(reconcile({ ...scaleIn, rollout: { trial: { ...trial, member: 'db-3' } } }).step, 'EvictPod db-3');
+});
+
 const expired = {
   report: { kind: 'Unreachable', error: 'certificate has expired', tlsFailure: 'Certificate' },
 } as const;
@@ -477,6 +493,23 @@ test('a repair stops no serving member while its first pod is starting or failin
   ])
     assert.partialDeepStrictEqual(repairFive({ 0: first }), { step: 'Wait', held: 'old' });
   assert.equal(repairFive({ 0: down(0, 'now', 30, crashing) }).step, 'RepairFailed db');
+});
+
+test('a failing repair of one of two voters spares the other, which has become unready without its quorum', () => {
+  const { step, held } = reconcile({
+    voters: 2,
+    slots: [down(0, 'now', 20, crashing), { ...down(1, 'old', 400), ...expired }],
+    rollout: { trial: { repairing: ['db-0', 'db-1'], since: ago(60) } },
+    set: holdingNew,
+    observed: { configuration: null },
+  });
+  assert.deepEqual([step, held], ['Wait', 'old']);
+});
+
+test('a retried repair begins with a member that has a certificate error, even if it is unready', () => {
+  const failedRepair = { failures: 1, retryAt: ago(0), message: 'EIO' };
+  const slots = [down(0, 'old', 400, crashing), { ...down(1, 'old', 400), ...expired }];
+  assert.equal(repairFive(slots, { rollout: { failedRepair } }).step, 'DeletePod db-1');
 });
 
 test('a failed repair of serving members continues the delays of the failed trials', () => {
