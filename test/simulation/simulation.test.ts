@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertSeedsPass } from './passing-seeds.ts';
+import { assertSeedsPass, listFirstSeeds } from './passing-seeds.ts';
 import { simulate } from './simulate.ts';
 
 test('runs of the same seed are identical, and runs of different seeds are not', async () => {
@@ -15,5 +15,5 @@ test('runs of the same seed are identical, and runs of different seeds are not',
 });
 
 test('50 seeds keep the invariants, and every cluster recovers after the faults', async () => {
-  await assertSeedsPass(50);
+  await assertSeedsPass(listFirstSeeds(50));
 });

@@ -3,10 +3,10 @@
 import { test } from 'node:test';
 import { assertFound } from '../bugs/assert-found.ts';
 import type { Bug } from '../bugs/table.ts';
-import { assertSeedsPass } from '../passing-seeds.ts';
+import { assertSeedsPass, listFirstSeeds } from '../passing-seeds.ts';
 
 test('in 10 seeds, a healthy quorum serves its clients beside permanently faulty members', async () => {
-  await assertSeedsPass(10, 'Liveness');
+  await assertSeedsPass(listFirstSeeds(10), 'Liveness');
 });
 
 const bugs: readonly Bug[] = [

@@ -1,0 +1,117 @@
+/**
+ * Every seed that has failed, with the fault that it found. CI runs them all.
+ *
+ * Any change to a simulation or to the simulated code can make a seed miss its fault. A fault in the product
+ * therefore also needs a scripted test.
+ */
+import type { Subject } from './batch.ts';
+
+type Failure = {
+  readonly seeds: readonly number[];
+  readonly fault: string;
+  /** The test file that scripts the fault, or null if the fault is unknown or was in the simulation itself. */
+  readonly scenario: string | null;
+};
+
+export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
+  Members: [
+    {
+      seeds: [34],
+      fault: 'A progress response overtook the cancellation of a watch.',
+      scenario: 'node/etcd/services/watch/replies.test.ts',
+    },
+    {
+      seeds: [179],
+      fault: 'A leader kept offering a snapshot that the follower already had.',
+      scenario: 'test/simulation/slow-snapshot.test.ts',
+    },
+    {
+      seeds: [266],
+      fault: 'Two large deletes in one transaction left keys counted.',
+      scenario: 'node/store/execute/large-delete.test.ts',
+    },
+    { seeds: [4036], fault: 'A watcher paused after each batch, and never caught up.', scenario: null },
+    {
+      seeds: [8313],
+      fault: 'A backup or hash got an internal error from a stopping member.',
+      scenario: 'test/simulation/snapshot-reads.test.ts',
+    },
+    { seeds: [11462], fault: 'A membership change relied on a voter that had just been wiped.', scenario: null },
+    { seeds: [15182], fault: 'A restore requested a revision after the end of the archive.', scenario: null },
+    { seeds: [20141], fault: 'The cause was not recorded.', scenario: null },
+    { seeds: [1300053], fault: 'A checker rejected a late acknowledgment from an earlier term.', scenario: null },
+    { seeds: [7300497], fault: 'The bootstrap kept calling a member that had lost its disk.', scenario: null },
+  ],
+  Liveness: [
+    {
+      seeds: [880309],
+      fault: 'A follower that heard the leader but could not reach it froze its watches.',
+      scenario: 'test/simulation/outages.test.ts',
+    },
+  ],
+  Operator: [
+    {
+      seeds: [73],
+      fault: 'A StatefulSet without its label made the operator forget refusals.',
+      scenario: 'operator/reconcile/reconciler.test.ts',
+    },
+    {
+      seeds: [114],
+      fault: 'The test Job of an earlier RaftCluster was never deleted.',
+      scenario: 'operator/reconcile/pending-children.test.ts',
+    },
+    {
+      seeds: [179],
+      fault: 'A scale-in and a rollout waited for each other.',
+      scenario: 'operator/decide/rollout/trial.test.ts',
+    },
+    {
+      seeds: [217],
+      fault: 'A repair with a broken image restarted serving voters.',
+      scenario: 'operator/decide/rollout/trial.test.ts',
+    },
+    {
+      seeds: [271],
+      fault: 'A failing repair of one of two voters also restarted the other.',
+      scenario: 'operator/decide/rollout/trial.test.ts',
+    },
+    { seeds: [330], fault: 'A checker counted an empty initial member as a copy.', scenario: null },
+    { seeds: [1008, 1106, 2443], fault: 'The run did not wait for a second volume expansion.', scenario: null },
+    {
+      seeds: [1565],
+      fault: "A condition gave wrong advice about a new member's small volume.",
+      scenario: 'operator/status/status-of.test.ts',
+    },
+    {
+      seeds: [3951],
+      fault: 'A scale-out waited for the deletion of a volume that it did not need.',
+      scenario: 'operator/decide/membership/target-size.test.ts',
+    },
+    { seeds: [5465], fault: 'A checker confused the writes of two operator processes.', scenario: null },
+    {
+      seeds: [20301, 23118],
+      fault: 'Quorum loss was not reported if the only data was damaged.',
+      scenario: 'operator/decide/recovery/quorum-loss.test.ts',
+    },
+    {
+      seeds: [22772],
+      fault: 'Volumes that no member had used hid a quorum loss.',
+      scenario: 'operator/decide/recovery/quorum-loss.test.ts',
+    },
+    {
+      seeds: [23325],
+      fault: 'A pod held a deleted volume, so no new member could join.',
+      scenario: 'operator/decide/volumes/terminating-volumes.test.ts',
+    },
+  ],
+  Backups: [],
+  Standby: [
+    { seeds: [521], fault: 'The run idled without store maintenance.', scenario: null },
+    { seeds: [1461], fault: 'The run waited for a copy that needed consent.', scenario: null },
+    {
+      seeds: [3602],
+      fault: 'A failback took equal revisions for equal data.',
+      scenario: 'test/standby/scenarios.test.ts',
+    },
+  ],
+};
