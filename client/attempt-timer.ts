@@ -5,8 +5,8 @@ import { LONGEST_TIMER_MS } from './wait.ts';
 export type AttemptTimes = {
   /** The time until the first progress. */
   readonly budgetMs: number;
-  /** The time after each progress. */
-  readonly idleMs: number;
+  /** The time after each progress, or null if progress does not extend the attempt. */
+  readonly idleMs: number | null;
   /** No progress extends the attempt beyond this time of `performance.now()`. */
   readonly cutoffMs: number;
 };
@@ -34,6 +34,7 @@ export class AttemptTimer {
 
   /** Records the arrival of a part of the response. */
   noteData(): void {
+    if (this.times.idleMs === null) return;
     this.#progressMs = performance.now();
     this.#firstDataMs ??= this.#progressMs;
     this.transferMs = this.#progressMs - this.#firstDataMs;
@@ -48,11 +49,11 @@ export class AttemptTimer {
   }
 
   #expire(why: string): void {
-    if (this.#progressMs === null) {
+    const { idleMs, cutoffMs } = this.times;
+    if (this.#progressMs === null || idleMs === null) {
       this.controller.abort(new Error(why));
       return;
     }
-    const { idleMs, cutoffMs } = this.times;
     this.wasCutOff = cutoffMs < this.#progressMs + idleMs;
     const leftMs = Math.min(this.#progressMs + idleMs, cutoffMs) - performance.now();
     const next = this.wasCutOff

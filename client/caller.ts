@@ -66,8 +66,8 @@ export type CallerOptions = {
   /** The source of tokens. Null if the client sends no token, or a fixed one in `headers`. */
   readonly credentials: Credentials | null;
   readonly timeoutMs: number;
-  /** Whether the client's timeout, and a call's own, also cover the time that a transfer takes. */
-  readonly coversTransfers: { readonly client: boolean; readonly call: boolean };
+  /** Whether the client's timeout, a call's own, and the attempt timeout also cover the time that a transfer takes. */
+  readonly coversTransfers: { readonly client: boolean; readonly call: boolean; readonly attempt: boolean };
   /** The time after which a call fails if no member has responded at all. */
   readonly silenceTimeoutMs: number;
   readonly attemptTimeoutMs: number;
@@ -194,6 +194,8 @@ export class Caller {
     // it.
     const shareMs = request.isRepeatable ? timeoutMs / this.endpoints.length : timeoutMs;
     const longestMs = Math.min(request.attemptTimeoutMs ?? this.#options.attemptTimeoutMs, shareMs);
+    const isAttemptBounded = this.#options.coversTransfers.attempt && request.isTimeoutDefault !== true;
+    const idleMs = isAttemptBounded ? null : longestMs;
     const reasons = new Map<string, QuorateError>();
     for (let attempts = 1, at = this.#preferred; ; attempts++, at = (at + 1) % this.endpoints.length) {
       signal?.throwIfAborted();
@@ -203,7 +205,7 @@ export class Caller {
       // A slow transfer must also leave one attempt for each untried endpoint, whose link may be faster.
       const untriedCount = request.isRepeatable ? this.endpoints.length - attempts : 0;
       const reservedMs = untriedCount > 0 && Number.isFinite(cutoffMs) ? untriedCount * longestMs : 0;
-      const timer = new AttemptTimer({ budgetMs, idleMs: longestMs, cutoffMs: cutoffMs - reservedMs });
+      const timer = new AttemptTimer({ budgetMs, idleMs, cutoffMs: cutoffMs - reservedMs });
       const result = await this.#attempt(endpoint, request, signal, timer, read);
       if (result.isLeaving) this.#preferred = (at + 1) % this.endpoints.length;
       else if ('value' in result) this.#preferred = at;
@@ -235,7 +237,7 @@ export class Caller {
   async #sendProbe(endpoint: string): Promise<boolean> {
     const request = { method: 'GET', path: '/livez', isRepeatable: true } as const;
     const budgetMs = Math.min(ALIVE_MS, this.#options.attemptTimeoutMs);
-    const timer = new AttemptTimer({ budgetMs, idleMs: budgetMs, cutoffMs: Number.POSITIVE_INFINITY });
+    const timer = new AttemptTimer({ budgetMs, idleMs: null, cutoffMs: Number.POSITIVE_INFINITY });
     const result = await this.#attempt(endpoint, request, undefined, timer, (response) => response.text());
     return 'value' in result || result.error.code !== 'unreachable';
   }
@@ -280,7 +282,7 @@ export class Caller {
       ...this.#cacheOption,
       signal: timer.controller.signal,
     });
-    if (body === null || body.length < LARGE_BODY_BYTES) return sending;
+    if (body === null || body.length < LARGE_BODY_BYTES || timer.times.idleMs === null) return sending;
     const isMemberAlive = (maxAgeMs: number) => this.isAlive(endpoint, maxAgeMs);
     return this.#uplink.supervise(sending, timer, {
       sizeBytes: body.length,

@@ -25,7 +25,11 @@ export function createCaller(options: ClientOptions): Caller {
     headers: {},
     credentials: null,
     timeoutMs,
-    coversTransfers: { client: isStrict && options.timeoutMs !== undefined, call: isStrict },
+    coversTransfers: {
+      client: isStrict && options.timeoutMs !== undefined,
+      call: isStrict,
+      attempt: isStrict && options.attemptTimeoutMs !== undefined && options.isAttemptTimeoutDefault !== true,
+    },
     silenceTimeoutMs: options.timeoutMs ?? SILENCE_TIMEOUT_MS,
     attemptTimeoutMs,
     fetch: options.fetch ?? globalThis.fetch.bind(globalThis),

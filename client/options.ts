@@ -28,15 +28,17 @@ export type ClientOptions = {
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * Makes a `timeoutMs` that you set, here or on a call, behave like the default: it does not end a transfer that makes
-   * progress. Use this to fail quickly during an outage, but not on a slow link.
+   * Makes a `timeoutMs` or `attemptTimeoutMs` that you set behave like the default: it does not end a transfer that
+   * makes progress. Use this to fail quickly during an outage, but not on a slow link.
    */
   readonly timeoutExcludesTransfers?: boolean | undefined;
   /**
-   * How long one attempt at one member may go without progress. Default: 5,000 ms. For a retryable request, this is at
-   * most `timeoutMs` divided by the number of endpoints, so that one hung member cannot use up the call's timeout.
+   * The timeout of one attempt at one member. Default: 5,000 ms without progress. For a retryable request, this is
+   * at most `timeoutMs` divided by the number of endpoints, so that one hung member cannot use up the call's timeout.
    */
   readonly attemptTimeoutMs?: number | undefined;
+  /** @internal `attemptTimeoutMs` is a program's default and not its user's choice, so it does not end a transfer. */
+  readonly isAttemptTimeoutDefault?: boolean | undefined;
   /** How long this client's lock calls tolerate failing requests. See `LockOptions`. Default: no limit. */
   readonly lockOutageTimeoutMs?: number | undefined;
   /**
@@ -58,6 +60,7 @@ export const clientOptions: Kinds<ClientOptions> = {
   timeoutMs: duration,
   timeoutExcludesTransfers: flag,
   attemptTimeoutMs: duration,
+  isAttemptTimeoutDefault: flag,
   lockOutageTimeoutMs: duration,
   fetch: callback,
   onRetry: callback,

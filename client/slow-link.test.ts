@@ -77,6 +77,22 @@ test("the user's timeout ends a transfer", async (t) => {
   assert.equal(performance.now(), 32_000);
 });
 
+test("the user's attempt timeout ends a download and an upload", async (t) => {
+  const link: Link = (url, wait) => (url.pathname.endsWith('/a') ? trickle('x'.repeat(8)) : upload(8000))(url, wait);
+  const { client, settle, retriesAtMs } = connect(t, link, { attemptTimeoutMs: 3000 });
+  await assert.rejects(settle(client.put('b', LARGE_VALUE, { idempotencyKey: null })), /no response within 3000 ms/);
+  await assert.rejects(settle(client.get('a')), /no response within 3000 ms/);
+  assert.equal(retriesAtMs[0], 6000);
+  assert.ok(performance.now() <= 16_000 + STEP_MS, 'no attempt starts more than ten seconds into the call');
+});
+
+for (const option of ['timeoutExcludesTransfers', 'isAttemptTimeoutDefault']) {
+  test(`with ${option}, a transfer outlasts the attempt timeout`, async (t) => {
+    const { client, settle } = connect(t, trickle('slowly'), { attemptTimeoutMs: 3000, [option]: true });
+    assert.equal((await settle(client.get('a')))?.value, 'slowly');
+  });
+}
+
 test('a stalled response is retried after the attempt timeout, even if its transfer outlasted the call timeout', async (t) => {
   const links = [trickle('x'.repeat(30), 22), trickle('ok')];
   const options = { timeoutMs: 10_000, timeoutExcludesTransfers: true };

@@ -34,6 +34,7 @@ export async function withClient<T>(
       timeoutMs: Math.min(TIMEOUT_MS, 2 * kubernetes.deadlineMs),
       timeoutExcludesTransfers: !kubernetes.isDeadlineFixed,
       attemptTimeoutMs: Math.min(ATTEMPT_TIMEOUT_MS, kubernetes.deadlineMs),
+      isAttemptTimeoutDefault: kubernetes.deadlineMs > ATTEMPT_TIMEOUT_MS,
       fetch: access.fetch,
     });
     return await work(client, names);
