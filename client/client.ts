@@ -9,7 +9,7 @@ import {
   timeOfDay,
   wholeNumber,
 } from './arguments.ts';
-import { type Bytes, keyPath, setParameter, toBytes } from './bytes.ts';
+import { type Bytes, keyPath, setParameter, toBytes, toText } from './bytes.ts';
 import { detectCacheOption } from './caching.ts';
 import { type Caller, type CallOptions, callOptions, type Request } from './caller.ts';
 import { createCaller } from './create-caller.ts';
@@ -35,6 +35,7 @@ import {
   type WriteOptions,
   writeOptions,
 } from './options.ts';
+import { getOwnDeletions } from './own-deletions.ts';
 import { readReadiness } from './readiness.ts';
 import {
   conditions,
@@ -190,6 +191,7 @@ export class Client {
     if (options.prev === true) query.set('prev', 'true');
     const headers = conditions(options);
     const request = { method: 'PUT', path, query, headers, body: toBytes(value), takes: putOptions } as const;
+    getOwnDeletions(this).note(toText(key), 'Put');
     return putResponse(await write<ApiPutResponse>(this.#caller, request, options));
   }
 
@@ -203,7 +205,9 @@ export class Client {
     if (options.prev === true) query.set('prev', 'true');
     const headers = conditions(options);
     const request = { method: 'DELETE', path, query, headers, takes: deleteOptions } as const;
-    return deleteResponse(await write<ApiDeleteResponse>(this.#caller, request, options));
+    const response = await write<ApiDeleteResponse>(this.#caller, request, options);
+    if (response.deleted > 0) getOwnDeletions(this).note(toText(key), 'Delete');
+    return deleteResponse(response);
   }
 
   /**
@@ -293,9 +297,10 @@ export class Client {
    * @throws {QuorateError} `duplicate_key` if one branch writes a key twice
    */
   async txn(transaction: ApiTxn, options: WriteOptions = {}): Promise<TxnResponse> {
-    return txnResponse(
-      await write<ApiTxnResponse>(this.#caller, { method: 'POST', path: '/v1/txn', body: transaction }, options),
-    );
+    const request = { method: 'POST', path: '/v1/txn', body: transaction } as const;
+    const response = await write<ApiTxnResponse>(this.#caller, request, options);
+    getOwnDeletions(this).noteTxn(transaction, response);
+    return txnResponse(response);
   }
 
   // Watches

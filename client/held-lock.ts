@@ -5,6 +5,7 @@ import { QuorateError } from './errors.ts';
 import type { HeldLease } from './lease.ts';
 import { getMonitor } from './lock-monitor.ts';
 import { isQueued, keyLost, type Place } from './lock-queue.ts';
+import { getOwnDeletions } from './own-deletions.ts';
 import { getRequestQueue } from './request-queue.ts';
 import { waitFor } from './wait.ts';
 
@@ -42,6 +43,8 @@ export class HeldLock {
     const unlock = (options?: CallOptions) => this.#unlock(options);
     this.lock = { key: place.key, fence: place.createRevision, lost: this.#lost.signal, unlock };
     const { signal } = this.#monitoring;
+    getOwnDeletions(client).track(place.key);
+    signal.addEventListener('abort', () => getOwnDeletions(client).forget(place.key), { once: true });
     const report = (reason: unknown): void => {
       if (!signal.aborted) this.#lose(reason);
     };
@@ -61,9 +64,10 @@ export class HeldLock {
   async confirm(): Promise<void> {
     if (!this.#monitoring.signal.aborted) {
       this.#lease.throwIfLost();
+      const isReleased = getOwnDeletions(this.#client).has(this.#place.key);
       // The watch may occupy the connection that the read needs.
       this.#monitoring.abort();
-      if (await this.#isKeyGone()) this.#lose(keyLost(this.#place));
+      if (!isReleased && (await this.#isKeyGone())) this.#lose(keyLost(this.#place));
     }
     this.#lost.signal.throwIfAborted();
   }

@@ -20,6 +20,7 @@ import { isTransientError } from './retry.ts';
 import { FakeMember, failure, json } from './testing/fake-member.ts';
 import { mockTime } from './testing/mock-time.ts';
 import { pooledFetch } from './testing/pooled-fetch.ts';
+import { compare, operation } from './transaction.ts';
 
 const TTL_MS = 10_000;
 
@@ -35,7 +36,14 @@ async function startWithoutTimers(t: TestContext) {
 }
 
 test(`withLock rejects exactly if the lock was lost before the job returned (seed ${seed})`, async (t) => {
-  const { client, time } = await startWithoutTimers(t);
+  const { client, time, fetch } = await startWithoutTimers(t);
+  const rival = createClient({ endpoints: client.endpoints, fetch });
+  const commit = ({ key, fence }: Lock) =>
+    client.txn({
+      if: [compare.createRevision(key, '=', fence)],
+      then: [operation.put('result', '1'), operation.delete(key)],
+    });
+  const recreate = (lock: Lock) => rival.delete(lock.key).then(() => client.put(lock.key, ''));
   const random = randomFrom(seed);
   const leaseOf = ({ key }: Lock) => key.split('/')[1]!;
   const jobs: readonly (readonly [outcome: string, job: (lock: Lock) => unknown])[] = [
@@ -44,7 +52,16 @@ test(`withLock rejects exactly if the lock was lost before the job returned (see
     ['done', (lock) => lock.unlock().then(() => time.block(TTL_MS))],
     ['done', (lock) => void lock.unlock()],
     ['lease_lost', () => time.block((1 + random()) * TTL_MS)],
-    ['lease_lost', (lock) => client.delete(lock.key)],
+    ['done', (lock) => client.delete(lock.key)],
+    ['done', commit],
+    [
+      'done',
+      ({ key }) => client.txn({ if: [compare.absent(key)], else: [{ txn: { then: [operation.delete(key)] } }] }),
+    ],
+    ['lease_lost', (lock) => rival.delete(lock.key)],
+    ['lease_lost', (lock) => rival.delete(lock.key).then(() => client.delete(lock.key))],
+    ['lease_lost', (lock) => rival.delete(lock.key).then(() => commit(lock))],
+    ['lease_lost', (lock) => recreate(lock).then(() => client.delete(lock.key))],
     ['lease_lost', (lock) => client.revokeLease(leaseOf(lock))],
     ['lease_lost', (lock) => client.delete(lock.key).then(() => client.put(lock.key, '', { lease: leaseOf(lock) }))],
   ];
