@@ -15,7 +15,7 @@ import type { Method } from './grpc/method.ts';
 import { GrpcServer } from './grpc/server.ts';
 import { type Code, codeName } from './grpc/status.ts';
 import { holdCalls } from './hold-calls.ts';
-import { LeaderMonitor } from './leader-monitor.ts';
+import { LeaderMonitor, requiresLeader } from './leader-monitor.ts';
 import { allMethods } from './methods.ts';
 import { trackIfMovable } from './movable-calls.ts';
 
@@ -40,24 +40,25 @@ export function createEtcdApi(
     meter?.ended(path, code, seconds);
   };
   const leader = new LeaderMonitor(member, limits.electionTimeoutMs);
-  const before = (call: Call, kind: Method['kind']): void => {
+  const before = (call: Call, kind: Method['kind'], mayWait = kind !== 'Unary'): void => {
     if (kind === 'Bidi' || kind === 'Pipelined') member.admission.clients.admitStream(call.request.client);
     if (kind !== 'Unary') trackIfMovable(call, mover);
-    if (call.metadata('hasleader') !== 'true') return;
+    if (!requiresLeader(call)) return;
     // The clients of a stopping leader reopen their streams here while its successor is elected. After `no leader`,
     // clientv3 would close them for good.
-    leader.assertLeader({ toleratesElection: kind !== 'Unary' && !etcd.hasEtcdFlags });
+    leader.assertLeader({ toleratesElection: mayWait && !etcd.hasEtcdFlags });
     if (kind !== 'Unary') leader.watch(call);
   };
   const grpc = new GrpcServer({
-    methods,
+    // The gateway's unary calls do not wait, because Quorate's client relies on a prompt refusal to try another member.
+    methods: etcd.hasEtcdFlags ? methods : leader.holdDuringElections(methods),
     admission: member.admission,
     limits: {
       maxMessageBytes: limits.maxRequestBytes + GRPC_OVERHEAD_BYTES,
       maxCalls: limits.maxCalls,
       maxTimeoutMs: limits.requestTimeoutMs,
     },
-    before,
+    before: (call, kind) => before(call, kind, true),
     errorOf: (error, call) => errorOf(error, call, log),
     onStart,
     observe,

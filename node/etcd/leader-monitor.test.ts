@@ -1,6 +1,7 @@
 /** Calls that require a leader and arrive during an election or a leadership transfer. */
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
+import { Code } from './grpc/status.ts';
 import { startTestEtcd } from './testing/start-test-etcd.ts';
 
 const key = Buffer.from('k');
@@ -24,7 +25,7 @@ test('a watch opens during an election, and ends if no leader emerges', async (t
   assert.equal((await watch.ended).message, NO_LEADER);
 });
 
-test('a unary call fails immediately during an election', async (t) => {
+test('a unary call of the JSON gateway fails immediately during an election', async (t) => {
   const { post } = await watchDuringElection(t, {});
   const response = await post('/v3/kv/range', { key: 'aw==' }, { 'grpc-metadata-hasleader': 'true' });
   assert.equal(response.status, 503);
@@ -34,4 +35,31 @@ test('quorate etcd rejects the watch, as etcd does', async (t) => {
   const reconfiguration = { strictReconfigCheck: true, maxLearners: 1, connectedMs: () => null };
   const { watch } = await watchDuringElection(t, { reconfiguration });
   assert.equal((await watch.ended).message, NO_LEADER);
+});
+
+/** The member reports no leader the first `leaderlessCount` times that it is asked. */
+async function putDuringElection(t: TestContext, electionTimeoutMs: number, leaderlessCount: number, isOutage = false) {
+  const { member, client } = await startTestEtcd(t, { electionTimeoutMs });
+  const { position } = member;
+  let askedCount = 0;
+  member.position = () => ({ ...position(), ...(askedCount++ < leaderlessCount && { leader: 0 }) });
+  member.isLeaderLost = isOutage;
+  const put = client.open('/etcdserverpb.KV/Put', ['etcdserverpb.PutRequest', 'etcdserverpb.PutResponse'], HAS_LEADER);
+  put.send({ key });
+  put.end();
+  const { code, message } = await put.ended;
+  assert.equal(
+    member.calls.some(([name]) => name === 'propose'),
+    code === Code.Ok,
+  );
+  return code === Code.Ok ? 'OK' : message;
+}
+
+test('a unary gRPC call waits for the next leader', async (t) => {
+  assert.equal(await putDuringElection(t, 3_600_000, 5), 'OK');
+});
+
+test('a unary gRPC call fails without effect after an election timeout, and does not wait in an outage', async (t) => {
+  assert.equal(await putDuringElection(t, 20, Number.POSITIVE_INFINITY), NO_LEADER);
+  assert.equal(await putDuringElection(t, 3_600_000, 0, true), NO_LEADER);
 });

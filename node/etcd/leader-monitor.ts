@@ -1,13 +1,23 @@
-/** Ends streams that require a leader (`hasleader`) when the member loses its leader. */
+/** Rejects, holds or ends calls that require a leader (`hasleader`) while the member has none. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberInfo } from '../server/types.ts';
 import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
+import type { Method, Methods } from './grpc/method.ts';
+
+const ELECTION_POLL_MS = 10;
+
+export function requiresLeader(call: Call): boolean {
+  return call.metadata('hasleader') === 'true';
+}
 
 export class LeaderMonitor {
   readonly #member: MemberInfo;
   readonly #electionTimeoutMs: number;
   readonly #calls = new Set<Call>();
   #timer: NodeJS.Timeout | null = null;
+  /** Shared by all calls that wait for a leader. */
+  #election: Promise<void> | null = null;
 
   constructor(member: MemberInfo, electionTimeoutMs: number) {
     this.#member = member;
@@ -16,8 +26,7 @@ export class LeaderMonitor {
 
   /** @throws GrpcError, RequestError when there is no leader */
   assertLeader({ toleratesElection }: { readonly toleratesElection: boolean }): void {
-    const isElecting = this.#member.position().leader === 0;
-    if ((isElecting && !toleratesElection) || this.#member.outage() !== null) throw etcdError('noLeader');
+    if ((this.#isElecting() && !toleratesElection) || this.#member.outage() !== null) throw etcdError('noLeader');
   }
 
   /** Monitors a streaming call until it ends. */
@@ -25,6 +34,40 @@ export class LeaderMonitor {
     this.#calls.add(call);
     this.#timer ??= setInterval(() => this.#checkLeader(), this.#electionTimeoutMs).unref();
     call.onAbort(() => this.#leave(call));
+  }
+
+  /** Makes unary calls that require a leader wait for up to one election timeout, which also bounds a transfer. */
+  holdDuringElections(methods: Methods): Methods {
+    const hold = (method: Method): Method =>
+      method.kind !== 'Unary'
+        ? method
+        : {
+            kind: 'Unary',
+            run: (message, call) =>
+              requiresLeader(call) && this.#isElecting()
+                ? this.#awaitLeader(call).then(() => method.run(message, call))
+                : method.run(message, call),
+          };
+    return Object.fromEntries(Object.entries(methods).map(([path, method]) => [path, hold(method)]));
+  }
+
+  async #awaitLeader(call: Call): Promise<void> {
+    this.#election ??= this.#awaitElection().finally(() => {
+      this.#election = null;
+    });
+    await this.#election;
+    if (call.isOver || call.isPastDeadline) throw etcdError('noLeader');
+    this.assertLeader({ toleratesElection: false });
+  }
+
+  async #awaitElection(): Promise<void> {
+    const deadlineMs = performance.now() + this.#electionTimeoutMs;
+    while (this.#isElecting() && this.#member.outage() === null && performance.now() < deadlineMs)
+      await sleep(ELECTION_POLL_MS);
+  }
+
+  #isElecting(): boolean {
+    return this.#member.position().leader === 0;
   }
 
   #checkLeader(): void {
