@@ -36,7 +36,7 @@ function start() {
   return { clock, member, mover, logged, connect, connection, watch };
 }
 
-for (const cause of ['Draining', 'LeaderUnreachable', 'StorageStalled'] as const) {
+for (const cause of ['Draining', 'LeaderUnreachable', 'StorageStalled', 'Corrupt'] as const) {
   test(`${cause}: the member is unready first, then sends GOAWAY, and ends streams once the client has seen it`, () => {
     const { clock, member, logged, connection, watch } = start();
     const stream = watch(true);

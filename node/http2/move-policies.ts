@@ -1,6 +1,13 @@
 /** When and how a member moves its clients (client-mover.ts), for each cause. */
 
-export type MoveCause = 'Draining' | 'Removed' | 'LeaderUnreachable' | 'StorageStalled' | 'NoLeader' | 'Parked';
+export type MoveCause =
+  | 'Draining'
+  | 'Removed'
+  | 'LeaderUnreachable'
+  | 'StorageStalled'
+  | 'Corrupt'
+  | 'NoLeader'
+  | 'Parked';
 
 export type MovePolicy = {
   /** The time between turning unready and the first GOAWAY. */
@@ -21,9 +28,10 @@ export const MOVE_POLICIES: Readonly<Record<MoveCause, MovePolicy>> = {
   Draining: { delayMs: UNREADY_MS, needsQuorumReport: false, endsAllWatches: true },
   // Every call fails here, so a client has nothing to lose.
   Removed: { delayMs: 0, needsQuorumReport: false, endsAllWatches: true },
-  // These two hear a leader, which would have stepped down without a quorum.
+  // These three know a leader, which would have stepped down without a quorum.
   LeaderUnreachable: { delayMs: UNREADY_MS, needsQuorumReport: false, endsAllWatches: false },
   StorageStalled: { delayMs: UNREADY_MS, needsQuorumReport: false, endsAllWatches: false },
+  Corrupt: { delayMs: UNREADY_MS, needsQuorumReport: false, endsAllWatches: false },
   NoLeader: { delayMs: UNREADY_MS, needsQuorumReport: true, endsAllWatches: false },
   Parked: { delayMs: UNREADY_MS, needsQuorumReport: true, endsAllWatches: false },
 };

@@ -20,7 +20,6 @@ import { type ApiLimits, fixedApiLimits } from '../http-api/server/limits.ts';
 import { assertSameOrigin } from '../http-api/server/same-origin.ts';
 import { statusOverHttp } from '../http-api/server/status-over-http.ts';
 import { ClientMover } from '../http2/client-mover.ts';
-import type { MoveCause } from '../http2/move-policies.ts';
 import { Http2Server, type Http2Service, http2Limits } from '../http2/server.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { grpcMetrics, httpMetrics } from '../metrics/request-metrics.ts';
@@ -35,6 +34,7 @@ import type { LocalMember } from '../server/member.ts';
 import type { ReloadingTls } from '../transport/tls.ts';
 import type { Addresses } from './addresses.ts';
 import { startListeners } from './listeners.ts';
+import { findMoveCause } from './move-cause.ts';
 import type { StartMode } from './start-mode.ts';
 
 /** JSON is larger than the bytes that it carries, because of base64 and escapes. */
@@ -173,12 +173,6 @@ export async function startClientPort({
         log('warn', 'client_tls_refused', { ...refusal, reason: refusal.reason.replace('--client-tls-ca', caFlag) }),
     },
   });
-}
-
-function findMoveCause(drain: Drain, mode: StartMode, member: LocalMember): MoveCause | null {
-  if (drain.isOn) return 'Draining';
-  // etcd keeps the clients of a member that is cut off.
-  return mode.etcdFlags === null ? member.outage() : null;
 }
 
 function apiLimits(config: Config): ApiLimits {
