@@ -19,12 +19,19 @@ const STALLED_AFTER_MS = 60_000;
 
 /** @param role null if the source reports none, as etcd does */
 export async function readFreshness(
-  connection: Pick<SourceConnection, 'corruptAlarms'>,
+  connection: Pick<SourceConnection, 'corruptAlarms' | 'isFenced'>,
   role: SourceRole | null,
   standbyId: string,
   wallMs: number,
 ): Promise<Freshness> {
   if (role !== null) return judgeRole(role, standbyId, wallMs);
+  if (await connection.isFenced()) {
+    return {
+      kind: 'Outdated',
+      problem:
+        'the source is fenced, so the writes of its successor do not reach this standby. Make the source follow that cluster, or create a standby of that cluster',
+    };
+  }
   if ((await connection.corruptAlarms()).every((alarm) => isFenceFor(standbyId, alarm))) return { kind: 'Current' };
   return {
     kind: 'Outdated',

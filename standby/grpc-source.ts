@@ -78,6 +78,7 @@ const WATCH = method('Watch', 'Watch');
 const SNAPSHOT = method('Maintenance', 'Snapshot');
 const ALARM = method('Maintenance', 'Alarm');
 const LEASES = method('Lease', 'LeaseLeases');
+const KEEP_ALIVE = method('Lease', 'LeaseKeepAlive');
 const TIME_TO_LIVE = method('Lease', 'LeaseTimeToLive');
 const AUTH_STATUS = method('Auth', 'AuthStatus');
 const AUTHENTICATE = method('Auth', 'Authenticate');
@@ -139,6 +140,7 @@ class MemberConnection implements SourceConnection {
   readonly #options: GrpcSourceOptions;
   /** Shared by concurrent calls, so that an expired token causes one login. */
   #login: Promise<Headers> | null = null;
+  #isKnownEtcd = false;
 
   constructor(endpoint: string, grpc: GrpcConnection, options: GrpcSourceOptions) {
     this.#endpoint = endpoint;
@@ -153,11 +155,24 @@ class MemberConnection implements SourceConnection {
   }
 
   /**
-   * Checks `/version`, which Quorate serves on every client connection. A rejected request therefore means etcd, which
-   * serves no HTTP on this port if it has `--listen-client-http-urls`.
+   * Checks `/version`. An address that serves only gRPC, as with `--listen-client-http-urls`, is followed like an etcd.
    */
   async isQuorate(): Promise<boolean> {
-    return (await this.#get('/version'))?.includes('"quorate"') ?? false;
+    const isQuorate = (await this.#get('/version'))?.includes('"quorate"');
+    this.#isKnownEtcd = isQuorate === false;
+    return isQuorate === true;
+  }
+
+  async isFenced(): Promise<boolean> {
+    if (this.#isKnownEtcd) return false;
+    // This renews an expired token.
+    await this.position();
+    // A fence rejects every renewal. No lease has ID 0, so the call changes nothing. Its other failures must not stop
+    // replication, which does not need it.
+    return this.#grpc.call(KEEP_ALIVE, { ID: 0n }, await this.#loggedIn(), TIMEOUT_MS).then(
+      () => false,
+      (error: unknown) => classifyRefusal(error) === 'Fenced',
+    );
   }
 
   async role(): Promise<SourceRole | null> {

@@ -12,6 +12,7 @@ const HTTP_CAUSES = [
 /** etcd's API identifies its errors by their text (api/v3rpc/rpctypes/error.go). */
 const GRPC_CAUSES = [
   ['IncompleteCopy', REFUSAL_PHRASES.IncompleteCopy],
+  ['Fenced', REFUSAL_PHRASES.Fenced],
   ['Compacted', 'has been compacted'],
   ['AuthDisabled', 'authentication is not enabled'],
   ['WrongPassword', 'authentication failed'],

@@ -30,6 +30,8 @@ export type SourceConnection = {
    * not serve the HTTP API.
    */
   role(): Promise<SourceRole | null>;
+  /** Whether the source is known to be a fenced Quorate cluster. Unlike `role`, this needs only gRPC. */
+  isFenced(): Promise<boolean>;
   /** When the server process started, as opaque text. Null if the server does not report it. */
   startTime(): Promise<string | null>;
   authStatus(): Promise<AuthStatus>;

@@ -58,7 +58,7 @@ export class Warnings {
   unknownRole(): void {
     this.#once(
       'role',
-      "the source's address does not serve /v1/status, so the standby's lag will not show if the source is fenced or is itself behind: use an address that also serves the HTTP API",
+      "the source's address does not serve /v1/status, so the standby's lag will not show if the source is itself a standby that is behind: use an address that also serves the HTTP API",
     );
   }
 

@@ -42,6 +42,7 @@ function connectionTo(process: Process, site: Site, onAlarm: () => void): Source
   return {
     position: () => readCompleteCopy(() => ({ clusterId: site.id, revision: store.revision })),
     role: () => readCompleteCopy(() => followedToJson(store)),
+    isFenced: async () => site.kind === 'Quorate' && site.state === 'Fenced',
     isQuorate: async () => site.kind === 'Quorate',
     startTime: () => call(() => (site.hasMetrics ? String(generation) : null)),
     authStatus: () => call(() => ({ revision: store.auth.revision, isEnabled: store.auth.isEnabled })),

@@ -25,3 +25,8 @@ test('only the empty replay of a follower without a session resets the lag', () 
   lag.replayed(replayOf('c2', 5, 5));
   assert.equal(lag.behindMs(standby('Unverified', null)), 0);
 });
+
+test('a copy of unknown age has an infinite lag', () => {
+  const lag = new StandbyLag({ nowMs: () => 0, wallMs: () => 500_000 });
+  assert.equal(lag.behindMs(standby('Following', 0)), Number.POSITIVE_INFINITY);
+});

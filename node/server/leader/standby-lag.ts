@@ -39,7 +39,12 @@ export class StandbyLag {
     const { role } = replication;
     const nowMs = this.#clock.nowMs();
     const synced = 'synced' in role ? role.synced : null;
-    const knownMs = synced === null ? nowMs - this.#sinceMs : this.#clock.wallMs() - synced.wallMs;
+    const knownMs = synced === null ? nowMs - this.#sinceMs : this.#ageMs(synced.wallMs);
     return Math.max(0, Math.min(knownMs, nowMs - this.#reportedMs));
+  }
+
+  /** The time 0 marks a copy of an outdated source, which may lack writes of any age. */
+  #ageMs(syncedWallMs: number): number {
+    return syncedWallMs > 0 ? this.#clock.wallMs() - syncedWallMs : Number.POSITIVE_INFINITY;
   }
 }

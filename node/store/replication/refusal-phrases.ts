@@ -3,6 +3,7 @@
  * released members send them, and released commands look for them. Never reword them.
  */
 export const REFUSAL_PHRASES = {
+  Fenced: 'has taken over or is taking over',
   FenceLifted: 'has already been lifted',
   IncompleteCopy: 'this standby has no complete copy',
   /** Releases word this refusal differently, and share only this word. */

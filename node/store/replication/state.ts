@@ -3,7 +3,9 @@
  * directory, "follower" means the `quorate follow` process that does the copying, not a Raft follower. The state is
  * replicated, so it survives follower crashes and leader changes. transitions.ts defines how it changes.
  */
+
 import type { AuthState } from '../auth/state.ts';
+import { REFUSAL_PHRASES } from './refusal-phrases.ts';
 
 /** At `revision`, the standby matched its source. It had every write that the source made before `wallMs`. */
 export type SyncPoint = { readonly revision: number; readonly wallMs: number };
@@ -141,6 +143,6 @@ export function whyReadOnly(replication: Replication): string {
   const source = sourceOf(replication);
   if (source === null) return 'this cluster is a standby that has not reached its source yet, and accepts no writes';
   return replication.role.state === 'Fenced'
-    ? `this cluster follows cluster ${source}, which has taken over or is taking over: send writes there`
+    ? `this cluster follows cluster ${source}, which ${REFUSAL_PHRASES.Fenced}: send writes there`
     : `this cluster follows cluster ${source}: send writes there until this standby is promoted`;
 }
