@@ -84,7 +84,8 @@ export class BackupLoader {
     const revision = await replay(engine, new ArchivedLog(catalog), { index: damaged.index });
     const state = await lineageIn(engine);
     const isSameHistory = continuity(lineageOf(damaged), state.index, lastWriter(state)) !== 'Forked';
-    // Users and leases change without a new revision, so an equal revision suffices only if it is the target.
+    // Users and leases change without a new revision, so an equal revision suffices only if it is the target. `restore`
+    // then reports the shortfall.
     const isComplete = revision === damaged.revision && (state.index === damaged.index || revision === to);
     if (isSameHistory && isComplete) return;
     await this.assertNotPruned(base);

@@ -133,7 +133,7 @@ test('a corrupt log object fails the restore, which names the revision that is l
   assert.equal((await restoreTo(left)).isTarget, true);
 });
 
-test('a log that has the revision of a damaged backup, but not its last entry, restores only that revision', async (t) => {
+test('a log that has the revision of a damaged backup, but not its last entry, misses the target', async (t) => {
   const { subject, take, applyAndArchive, corrupt, restoreTo } = await damageableBackups(t);
   await take();
   await applyAndArchive(put('a', '1'));
@@ -141,7 +141,8 @@ test('a log that has the revision of a damaged backup, but not its last entry, r
   const newest = await take();
   await corrupt(newest);
   await assert.rejects(restoreTo(LATEST), new RegExp(`restore revision ${newest.revision} with --to`));
-  assert.equal((await restoreTo(newest.revision)).isTarget, true);
+  const { revision, isTarget } = await restoreTo(newest.revision);
+  assert.deepEqual([revision, isTarget], [newest.revision, false]);
 });
 
 test("does not rebuild a damaged backup from a clone's log", async (t) => {

@@ -35,7 +35,7 @@ type Reached = {
   readonly revision: number;
   /** False if the archive ends or has a gap before the target. */
   readonly isTarget: boolean;
-  /** Why a restore of the latest state ends before the newest archived write. */
+  /** Why the restore ends before the newest archived write, or before the backup of the requested revision. */
   readonly shortfall?: string | undefined;
 };
 
@@ -52,7 +52,11 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   const ids = await catalog.ids();
   const last = await archive.last();
   const isOfTime = to instanceof Date;
-  const reachedAt = async (revision: number, state: Lineage): Promise<Reached> => {
+  const reachedAt = async (record: BackupRecord, revision: number, state: Lineage): Promise<Reached> => {
+    if (state.index < record.index) {
+      const shortfall = `the archived log ends before the damaged backup ${record.id}, whose users, roles and leases may be newer`;
+      return { revision, isTarget: false, shortfall };
+    }
     if (to !== Number.POSITIVE_INFINITY) return { revision, isTarget: revision === to };
     // A backup ID starts with the revision.
     const later = ids.find((id) => Number.parseInt(id, 10) > revision);
@@ -60,7 +64,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     return { revision, isTarget: shortfall === undefined, shortfall };
   };
   if (!isOfTime && to >= newest.revision && last <= newest.index && (await loader.copy(newest, file))) {
-    return { record: newest, ...(await reachedAt(newest.revision, lineageOf(newest))), writtenAt: null };
+    return { record: newest, ...(await reachedAt(newest, newest.revision, lineageOf(newest))), writtenAt: null };
   }
   const dated = new Set(isOfTime ? datedBefore(records, to) : []);
   for (const record of isOfTime ? takenBefore(records, to) : [newestUpTo(records, to)]) {
@@ -72,7 +76,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
       }
       const reached = isOfTime
         ? await replayToTime(engine, archive, to, { base: record, lastBefore: [...dated][0]!, records })
-        : await reachedAt(await replay(engine, archive, { revision: to }), await lineageIn(engine));
+        : await reachedAt(record, await replay(engine, archive, { revision: to }), await lineageIn(engine));
       if (!reached.isTarget) await loader.assertNotPruned(base);
       if (isIncomplete((await readMeta(engine)).replication)) {
         throw new BackupError(

@@ -54,9 +54,11 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     // With --serve, nobody reads the warning that the target was missed. Fail instead, or a cluster would silently
     // bootstrap from the wrong revision.
     if (options.serve !== undefined && typeof options.to === 'number' && !restored.isTarget) {
-      throw new UserError(
-        `the backups cannot restore revision ${options.to}: the closest earlier revision is ${restored.revision}`,
-      );
+      const why =
+        restored.shortfall === undefined
+          ? `the closest earlier revision is ${restored.revision}`
+          : `${restored.shortfall}. Choose an earlier revision, or delete that backup's record`;
+      throw new UserError(`the backups cannot restore revision ${options.to}: ${why}`);
     }
     return restored;
   });
