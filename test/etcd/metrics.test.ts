@@ -1,7 +1,8 @@
 /** Compares the metrics of `quorate etcd` with those of the real etcd. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { CLI, etcdCommand } from '../harness/member-commands.ts';
+import { CLI } from '../../tools/test-runner/programs-under-test.ts';
+import { etcdCommand } from '../harness/member-commands.ts';
 import { makeClusterDirectory, ProcessCluster } from '../harness/process-cluster.ts';
 import { until } from '../harness/until.ts';
 

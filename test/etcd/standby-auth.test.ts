@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { AuthApi } from '../../client/auth-api.ts';
 import { createClient } from '../../client/index.ts';
+import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 import { start } from '../cli/testing/program.ts';
-import { CLI, etcdCommand } from '../harness/member-commands.ts';
+import { etcdCommand } from '../harness/member-commands.ts';
 import { makeClusterDirectory, ProcessCluster } from '../harness/process-cluster.ts';
 import { until } from '../harness/until.ts';
 

@@ -1,6 +1,7 @@
 /** A Quorate cluster of real processes that is bootstrapped and observed through the HTTP API. */
 import { type ApiStatus, type Client, createClient, formCluster } from '../../client/index.ts';
-import { CLI, quorateCommand } from './member-commands.ts';
+import { CLI } from '../../tools/test-runner/programs-under-test.ts';
+import { quorateCommand } from './member-commands.ts';
 import { type Member, makeClusterDirectory, ProcessCluster } from './process-cluster.ts';
 import { until } from './until.ts';
 

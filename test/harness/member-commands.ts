@@ -1,8 +1,6 @@
 /** The command lines that start a member of Quorate or of etcd on loopback. */
 import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 
-export { CLI };
-
 /** A program and its arguments. */
 export type CommandLine = readonly [string, ...string[]];
 

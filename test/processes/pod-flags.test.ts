@@ -10,7 +10,7 @@ import { quantityValue } from '../../operator/api/quantity.ts';
 import type { RaftClusterSpecInput } from '../../operator/api/spec.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
 import { clusterOf, desired } from '../../operator/resources/testing/specs.ts';
-import { CLI } from '../harness/member-commands.ts';
+import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 
 /** A process that re-executes itself emits no exit event, so this prints only the final flags. */
 const PRINT_FLAGS = "process.on('exit', () => console.log(JSON.stringify(process.execArgv)))";

@@ -6,9 +6,9 @@ import { execFile } from 'node:child_process';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { releases } from '../../tools/release/releases.ts';
+import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 import { etcdctl } from '../etcd/etcdctl.ts';
 import { Host } from '../etcd/import/host.ts';
-import { CLI } from '../harness/member-commands.ts';
 import { releasedTree } from './released-tree.ts';
 
 const OLD_CLI = `${await releasedTree(releases.find(({ version }) => version === '0.3.0')!)}/cli/main.ts`;

@@ -7,9 +7,9 @@ import { existsSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { releases } from '../../tools/release/releases.ts';
+import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 import { etcdctl } from '../etcd/etcdctl.ts';
 import { Host } from '../etcd/import/host.ts';
-import { CLI } from '../harness/member-commands.ts';
 import { until } from '../harness/until.ts';
 import { releasedTree } from './released-tree.ts';
 

@@ -5,7 +5,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { CLI } from '../../harness/member-commands.ts';
+import { CLI } from '../../../tools/test-runner/programs-under-test.ts';
 import { temporaryDirectory } from '../../harness/temporary-directory.ts';
 import { etcdctl } from '../etcdctl.ts';
 import { testsRealEtcd } from '../server-under-test.ts';

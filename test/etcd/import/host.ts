@@ -7,7 +7,8 @@ import { readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { tlsFetch } from '../../../client/tls.ts';
-import { CLI, type CommandLine, etcdCommand, type MemberSpec, quorateCommand } from '../../harness/member-commands.ts';
+import { CLI } from '../../../tools/test-runner/programs-under-test.ts';
+import { type CommandLine, etcdCommand, type MemberSpec, quorateCommand } from '../../harness/member-commands.ts';
 import { type Member, makeClusterDirectory, ProcessCluster } from '../../harness/process-cluster.ts';
 import { until } from '../../harness/until.ts';
 

@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { CLI } from '../../harness/member-commands.ts';
+import { CLI } from '../../../tools/test-runner/programs-under-test.ts';
 import { Cluster } from './cluster.ts';
 import type { EtcdTests, Verdict } from './etcd-tests.ts';
 import { type ModelRequest, persistedRequests, requestsOf, writeRequests } from './persisted-requests.ts';

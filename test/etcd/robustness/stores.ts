@@ -1,6 +1,7 @@
 /** The two stores that can be checked: Quorate, and etcd as a control. */
 import { join } from 'node:path';
-import { CLI, etcdCommand, quorateCommand } from '../../harness/member-commands.ts';
+import { CLI } from '../../../tools/test-runner/programs-under-test.ts';
+import { etcdCommand, quorateCommand } from '../../harness/member-commands.ts';
 import type { Launch } from '../../harness/process-cluster.ts';
 import type { Cluster } from './cluster.ts';
 import { persistedRequests, writeRequests } from './persisted-requests.ts';

@@ -1,7 +1,7 @@
 /** A sample of `npm run starting-states`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CLI } from '../../harness/member-commands.ts';
+import { CLI } from '../../../tools/test-runner/programs-under-test.ts';
 import { temporaryDirectory } from '../../harness/temporary-directory.ts';
 import { checkSeed } from './oracle.ts';
 import { describeState, generateState } from './state.ts';
