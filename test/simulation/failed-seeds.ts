@@ -38,7 +38,7 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
     },
     { seeds: [11462], fault: 'A membership change relied on a voter that had just been wiped.', scenario: null },
     { seeds: [15182], fault: 'A restore requested a revision after the end of the archive.', scenario: null },
-    { seeds: [20141], fault: 'The cause was not recorded.', scenario: null },
+    { seeds: [20141], fault: 'A learner never got in sync. The cause is unknown.', scenario: null },
     { seeds: [1300053], fault: 'A checker rejected a late acknowledgment from an earlier term.', scenario: null },
     { seeds: [7300497], fault: 'The bootstrap kept calling a member that had lost its disk.', scenario: null },
   ],
