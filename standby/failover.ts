@@ -176,7 +176,8 @@ async function fenceAndReport(
   const successor = await clusterIdOf(standby);
   // A rollback of the standby resets its attempt numbers, so the source may have seen and lifted higher ones.
   for (let { attempt } = promoted; ; attempt += 1) {
-    if ((await standby.followed()).source === sourceId)
+    const own = await standby.followed();
+    if (own.source === sourceId)
       throw new FollowError('the cluster follows its former source again, which was therefore not fenced');
     const target = { sourceId, successor, attempt };
     try {
@@ -186,7 +187,7 @@ async function fenceAndReport(
       if (!(error instanceof FenceOutdated)) throw error;
     }
     if (signal.aborted) return;
-    assertNotPromotedSince(await source.admin.followed(), successor, promoted);
+    assertNotPromotedSince(await source.admin.followed(), own, successor, promoted);
   }
   const { revision } = await connection.position();
   if (isQuorate && isReplicating(await source.admin.followed()))
@@ -206,13 +207,25 @@ function isReplicating(former: ApiFollowed): boolean {
 }
 
 /** A later failover in the opposite direction wins. Otherwise, the two commands would fence both clusters. */
-function assertNotPromotedSince(former: ApiFollowed, successor: string, { lastRevision }: Takeover): void {
+function assertNotPromotedSince(
+  former: ApiFollowed,
+  own: ApiFollowed,
+  successor: string,
+  { lastRevision }: Takeover,
+): void {
   const { promotion } = replicationOf(former);
   if (promotion?.source !== successor || !promotion.forced) return;
   if (promotion.last_revision !== null && (lastRevision === null || promotion.last_revision < lastRevision)) return;
+  // The promotion of a fenced cluster records no revision. Such failovers alternate, and each adds a gap to the
+  // revisions of its own cluster, so a cluster with more gaps was promoted last.
+  if (lastRevision === null && countGaps(own) > countGaps(former)) return;
   throw new FollowError(
     'the former source was promoted again by a later failover, and was not fenced. Both clusters accept writes: run this command with the two addresses swapped',
   );
+}
+
+function countGaps({ revision }: ApiFollowed): number {
+  return Math.floor(revision / REVISION_GAP);
 }
 
 function wrongCluster(found: string, sourceId: string, outcome: string): FollowError {

@@ -318,7 +318,7 @@ function mayOverwrite(standby: ApiFollowed, verdict: Continuity): boolean {
 
 function divergence(reason: string): FollowError {
   return new FollowError(
-    `the standby has diverged from the source: ${reason}. The source was probably restored from a backup, so the standby may hold the only copy of later writes. ` +
+    `the standby has diverged from the source: ${reason}. One of the two was probably restored from a backup, so the standby may hold the only copy of later writes. ` +
       'Copy what you need from it, and then follow with a new, empty cluster',
   );
 }

@@ -107,7 +107,18 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
   Backups: [],
   Standby: [
     { seeds: [521], fault: 'The run idled without store maintenance.', scenario: null },
+    { seeds: [1246, 4149], fault: 'A checker found no keys at a revision without events.', scenario: null },
     { seeds: [1461], fault: 'The run waited for a copy that needed consent.', scenario: null },
+    {
+      seeds: [1702, 3142, 3231],
+      fault: 'A checker denied that a rolled-back former primary had diverged.',
+      scenario: null,
+    },
+    {
+      seeds: [2036, 4307],
+      fault: 'A failover took an earlier one in the opposite direction for a later one, and did not fence.',
+      scenario: 'test/standby/scenarios.test.ts',
+    },
     {
       seeds: [3602],
       fault: 'A failback took equal revisions for equal data.',

@@ -119,10 +119,16 @@ export class Invariants {
     return hadState(this.other(site), moment) || (vouched !== undefined && hasSameKeys(vouched, moment));
   }
 
+  /** Whether the user consented to the failback of a rolled-back cluster, whose keys its successor never had. */
+  #hasFailedBackWithOtherHistory(site: Site): boolean {
+    const vouched = this.#vouchedFor.get(site);
+    return this.#consented.has(site) && vouched !== undefined && !hadState(this.other(site), vouched);
+  }
+
   #stateChanged(site: Site, from: Site['state'], change: ReplicationChange | null, previous: Moment): void {
     const world = this.#world;
     const source = this.other(site);
-    if (site.state === 'Diverged' && source.incarnation === 0)
+    if (site.state === 'Diverged' && source.incarnation === 0 && !this.#hasFailedBackWithOtherHistory(site))
       world.fail(`${site.name} reports a divergence that did not happen`);
     if (change?.kind === 'Promote' || change?.kind === 'FailOver')
       this.#promotedWith.set(site, from === 'Following' || from === 'Unverified' ? previous : null);
@@ -157,7 +163,8 @@ export class Invariants {
   #checkInSync(site: Site, revision: number, sinceMs: number): void {
     const since = this.other(site).momentsSince(sinceMs);
     const own = site.now;
-    const keys = site.moments.findLast((moment) => moment.revision === revision)?.keys;
+    // A failover of the source creates a revision without events, which the standby skips.
+    const keys = site.moments.findLast((moment) => moment.revision <= revision)?.keys;
     if (!since.some((moment) => moment.revision === revision && moment.keys === keys)) {
       this.#world.fail(`${site.name} reports that it is in sync at revision ${revision}, but lacks keys of its source`);
     }

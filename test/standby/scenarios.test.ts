@@ -372,6 +372,20 @@ test('a repeated failover does not fence a former source that a later failover h
     assert.ok(a.isWritable);
   }));
 
+test('the last of three alternating failovers wins, although a rollback has reset its attempt numbers', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    await rollBackStandbyAfterAbortedSwitchovers(scene);
+    await scene.promote('failover');
+    assert.equal(await scene.errorOf(commands.failOver(b, a, false)), 'none');
+    const last = commands.failOver(a, b, false);
+    await scene.until(() => b.isWritable);
+    commands.kill(last);
+    assert.match(await scene.errorOf(commands.failOver(b, a, false)), /promoted again by a later failover/);
+    await scene.promote('failover');
+    assert.deepEqual([a.state, b.state], ['Fenced', 'Promoted']);
+  }));
+
 test('a failover recommends a switchover if the source responds, and counts the revisions that it lost', () =>
   scenario('Quorate', async (scene) => {
     await scene.put(scene.a, 'base');
@@ -453,6 +467,23 @@ test('a failback does not take an equal last write for an equal history', () =>
     assert.deepEqual(keysOf(a), ['counter', 'leader', 'order']);
   }));
 
+test('a failback with consent keeps the keys if its copy reveals another history', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'counter');
+    const volumes = await a.backUp();
+    await scene.put(a, 'counter');
+    await scene.promote('switchover');
+    await scene.putAndCompact(b, 'other');
+    await scene.put(b, 'counter');
+    await scene.rollBack(volumes);
+    await scene.put(a, 'order');
+    await scene.promote('failover');
+    assert.equal(await scene.errorOf(commands.allowRecopy(b, a)), 'none');
+    assert.match(await scene.errorOf(commands.follow(b, a, 'Follow')), /has diverged.*"counter".*One of the two/);
+    assert.deepEqual([a.state, keysOf(a)], ['Diverged', ['counter', 'order']]);
+  }));
+
 test('a failback does not take equal auth revisions for equal users', () =>
   scenario('Quorate', async (scene) => {
     const { a, b, commands } = scene;
@@ -502,6 +533,19 @@ for (const kind of ['Etcd', 'Quorate'] as const) {
       }));
   }
 }
+
+test('a second standby follows its source across the revision gap of a failover', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, second, commands, world } = scene;
+    await scene.put(a, 'base');
+    commands.follow(a, second, 'Follow');
+    await scene.promote('switchover');
+    assert.equal(await scene.errorOf(commands.failOver(b, a, false)), 'none');
+    await world.sleep(20_000);
+    await scene.put(a, 'later');
+    await scene.until(() => followedToJson(second.store).replication?.synced?.revision === a.store.revision);
+    assert.equal(second.now.keys, a.now.keys);
+  }));
 
 test('a standby of a standby inherits its lag, and recovers with it', () =>
   scenario('Quorate', async (scene) => {
