@@ -60,7 +60,9 @@ describe("the members' dashboard", () => {
   for (const panel of new Set(queries.map((query) => query.panel))) {
     test(panel, async () => {
       for (const { expr, legend } of queries.filter((query) => query.panel === panel)) {
-        const samples = await until(`data for ${expr}`, () => dataOf(prometheus!, expr), { timeoutMs: 20_000 });
+        // A tile shows only the worst cluster, but must rank all of them.
+        const ranked = expr.replace(/^(topk|bottomk)\(1,/, `$1(${NAMESPACES.length},`);
+        const samples = await until(`data for ${expr}`, () => dataOf(prometheus!, ranked), { timeoutMs: 20_000 });
         const names = samples.map(({ metric }) => expandLegend(legend, metric));
         for (const name of names) assert.match(name, /^(shop|staging)\/db\b/, expr);
         assert.deepEqual(names, [...new Set(names)], `two series of ${expr} have the same legend`);
