@@ -35,6 +35,8 @@ const steps: Readonly<Record<string, Example | ((context: Context) => Promise<vo
   status: ['', /\nm1 .* Leader .* yes\n\nrevision 2\n$/],
   health: ['', /^m1 lives/],
   version: ['', /member +\d/],
+  'alarm list': ['', /no .*alarm/i],
+  'alarm disarm': ['', /no .*alarm/i],
   get: ['a/1', /^green$/],
   ls: ['', /^a\/\n$/],
   watch: ['a/1 --start-revision=1 --count=1', /^2\tput\ta\/1\tgreen/],

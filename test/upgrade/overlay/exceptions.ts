@@ -39,5 +39,11 @@ export const exceptionsByVersion: Readonly<Record<string, readonly Exception[]>>
       reason: 'RefusalNowSucceeds',
       change: "The release's manual lacks the new route `POST /v1/quorum-elsewhere`.",
     },
+    {
+      file: 'test/cli/member-kinds.test.ts',
+      test: 'every client command in the command table has a step',
+      reason: 'RefusalNowSucceeds',
+      change: 'The new command `quorate alarm` was unknown.',
+    },
   ],
 };
