@@ -492,7 +492,7 @@ export class LocalMember implements Member {
       const error = toRequestError(cause);
       if (error instanceof RequestError) throw error;
       const isReplaced = (): boolean => replica.state.store !== store || this.replica !== replica;
-      if (!(await this.#conditions.until(isReplaced, timeoutMs))) throw error;
+      if (!(await this.#conditions.until(isReplaced, timeoutMs))) throw replica.state.explainReadError(store, error);
       return asRequestErrors(() => read(this.#serving().state.servingStore()));
     }
   }

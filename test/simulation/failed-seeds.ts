@@ -30,6 +30,11 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
       fault: 'Two large deletes in one transaction left keys counted.',
       scenario: 'node/store/execute/large-delete.test.ts',
     },
+    {
+      seeds: [485],
+      fault: 'A read that timed out during a snapshot installation got an internal error.',
+      scenario: 'test/simulation/snapshot-reads.test.ts',
+    },
     { seeds: [4036], fault: 'A watcher paused after each batch, and never caught up.', scenario: null },
     {
       seeds: [8313],

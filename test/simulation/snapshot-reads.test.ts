@@ -10,11 +10,13 @@ import { scenario } from './scenario.ts';
 
 const TIMEOUT_MS = 5_000;
 
-test('reads succeed while a snapshot replaces the state that they read', () =>
+test('while a snapshot replaces the state, a read succeeds, or times out with a retryable error', () =>
   scenario({ founders: 3, machines: 3, maxLogBytes: 4_000 }, async (scene) => {
     const leader = scene.leader()!;
     const behind = scene.cluster.machines.find((machine) => machine !== leader)!;
     const others = scene.cluster.machines.filter((machine) => machine !== behind);
+    // A member that has never caught up rejects a read before it reaches the store.
+    await scene.ask(behind, (member) => member.caughtUp({ timeoutMs: TIMEOUT_MS }));
     for (const other of others) scene.cut(behind, other);
     const appliedBefore = behind.member!.replica!.state.store!.appliedIndex;
     for (let at = 0; leader.member!.replica!.raft.status().firstIndex <= appliedBefore + 1; at++) {
@@ -29,7 +31,16 @@ test('reads succeed while a snapshot replaces the state that they read', () =>
     scene.heal();
     await scene.until('the snapshot is being installed', () => behind.mirror.isInstalling);
     const reads: Promise<string>[] = [];
+    const impatientReads: Promise<unknown>[] = [];
     while (behind.mirror.isInstalling) {
+      const uncached = rangeOf(keysUnder(`p${impatientReads.length}/`));
+      const impatient = behind.member!.range(uncached, { timeoutMs: 0, consistency: 'serializable' });
+      impatientReads.push(
+        impatient.then(
+          () => 'answered',
+          (error) => `${error.code}: ${error.message}`,
+        ),
+      );
       for (const consistency of ['serializable', 'linearizable'] as const) {
         const read = scene.ask(behind, (member) =>
           member.range(rangeOf(ALL_KEYS), { timeoutMs: TIMEOUT_MS, consistency }),
@@ -40,6 +51,8 @@ test('reads succeed while a snapshot replaces the state that they read', () =>
     }
     assert.ok(reads.length > 0);
     assert.deepEqual([...new Set(await Promise.all(reads))], ['answered']);
+    const errors = (await Promise.all(impatientReads)).filter((outcome) => outcome !== 'answered');
+    assert.deepEqual([...new Set(errors)], ['not_ready: this member is installing a snapshot: use another member']);
     assert.ok(behind.member!.replica!.state.store!.appliedIndex > appliedBefore);
   }));
 

@@ -206,10 +206,15 @@ export class AppliedState {
     try {
       return await read(store);
     } catch (error) {
-      if (this.#isStopped) throw closed('Stopping');
-      if (this.#phase === 'Following' && this.store === store) throw error;
-      throw new RequestError('not_ready', 'this member is installing a snapshot: use another member');
+      throw this.explainReadError(store, error);
     }
+  }
+
+  /** Replaces the error of a read from `store` with a retryable one if a stop or a snapshot closed the engine. */
+  explainReadError(store: Store, error: unknown): unknown {
+    if (this.#isStopped) return closed('Stopping');
+    if (this.#phase === 'Following' && this.store === store) return error;
+    return new RequestError('not_ready', 'this member is installing a snapshot: use another member');
   }
 
   /**
