@@ -49,6 +49,11 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
   ],
   Liveness: [
     {
+      seeds: [408],
+      fault: "The snapshot transfer of a frozen former leader blocked the new leader's.",
+      scenario: 'node/server/snapshots/incoming-snapshots.test.ts',
+    },
+    {
       seeds: [880309],
       fault: 'A follower that heard the leader but could not reach it froze its watches.',
       scenario: 'test/simulation/outages.test.ts',

@@ -15,12 +15,15 @@ export type SnapshotInstaller = {
   offerToCore(from: MemberId, offer: SnapshotOffer): boolean;
 };
 
+/** @property isAwaitingSender false while the transfer uses the staging directory */
+type Transfer = { readonly term: number; readonly startedMs: number; isAwaitingSender: boolean };
+
 export class IncomingSnapshots {
   readonly #directory: DataDirectory;
   readonly #clock: Clock;
   readonly #observer: Observer;
   readonly #installer: SnapshotInstaller;
-  #isReceiving = false;
+  #transfer: Transfer | null = null;
   #staged: StagedSnapshot | null = null;
 
   constructor(directory: DataDirectory, clock: Clock, observer: Observer, installer: SnapshotInstaller) {
@@ -35,9 +38,12 @@ export class IncomingSnapshots {
    * leader retries.
    */
   async offered(from: MemberId, offer: SnapshotOffer): Promise<SnapshotReceiver | null> {
-    if (this.#isReceiving) return null;
-    this.#isReceiving = true;
-    const startedMs = this.#clock.nowMs();
+    const earlier = this.#transfer;
+    // A former leader that froze would block this member until its stream times out, although the quorum may need it.
+    if (earlier?.isAwaitingSender && earlier.term < offer.term) this.#end(earlier, 'Failed');
+    if (this.#transfer !== null) return null;
+    const transfer: Transfer = { term: offer.term, startedMs: this.#clock.nowMs(), isAwaitingSender: false };
+    this.#transfer = transfer;
     try {
       const snapshot = await this.#begin(offer);
       this.#observer.log('info', 'snapshot_receive_started', {
@@ -45,30 +51,30 @@ export class IncomingSnapshots {
         index: offer.header.index,
         first_chunk: snapshot.chunkCount,
       });
-      const finished = (outcome: 'Installed' | 'Failed'): void => {
-        this.#isReceiving = false;
-        this.#observer.snapshotReceived((this.#clock.nowMs() - startedMs) / 1000, outcome);
-      };
+      transfer.isAwaitingSender = true;
       return {
         firstChunk: snapshot.chunkCount,
         chunk: async (bytes) => {
+          this.#resume(transfer);
           await snapshot.write(bytes);
+          transfer.isAwaitingSender = true;
           this.#observer.snapshotBytes('received', bytes.length);
         },
         complete: async () => {
+          this.#resume(transfer);
           try {
             await snapshot.finish();
             await this.#install(from, offer, snapshot);
-            finished('Installed');
+            this.#end(transfer, 'Installed');
           } catch (error) {
-            finished('Failed');
+            this.#end(transfer, 'Failed');
             throw error;
           }
         },
-        aborted: () => finished('Failed'),
+        aborted: () => this.#end(transfer, 'Failed'),
       };
     } catch (error) {
-      this.#isReceiving = false;
+      this.#transfer = null;
       throw error;
     }
   }
@@ -83,6 +89,17 @@ export class IncomingSnapshots {
       throw new Error(`the core asked for a snapshot at ${index} that is not staged`);
     this.#staged = null;
     return staged;
+  }
+
+  #resume(transfer: Transfer): void {
+    if (this.#transfer !== transfer) throw new Error("a newer leader's snapshot has replaced this one");
+    transfer.isAwaitingSender = false;
+  }
+
+  #end(transfer: Transfer, outcome: 'Installed' | 'Failed'): void {
+    if (this.#transfer !== transfer) return;
+    this.#transfer = null;
+    this.#observer.snapshotReceived((this.#clock.nowMs() - transfer.startedMs) / 1000, outcome);
   }
 
   async #begin(offer: SnapshotOffer): Promise<IncomingSnapshot> {
