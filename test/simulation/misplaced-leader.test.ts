@@ -42,6 +42,19 @@ for (const size of [THREE, FIVE]) {
     }));
 }
 
+for (const position of [0, 1]) {
+  test(`a stopping leader does not choose follower ${position} in another region`, () =>
+    scenario(THREE, async (scene) => {
+      const leader = scene.leader()!;
+      const followers = scene.followers();
+      moveToOtherRegion(scene, followers[position]!);
+      await scene.sleep(ELECTION_TIMEOUT_MS);
+      await leader.stop();
+      await scene.until('a successor leads', () => followers.includes(scene.leader()!));
+      assert.equal(scene.leader()!.memberId, followers[1 - position]!.memberId);
+    }));
+}
+
 const BREAKS: Record<string, (scene: Scenario, leader: Machine, follower: Machine) => void> = {
   'in both directions': (scene, leader, follower) => scene.cut(leader, follower),
   'toward the leader': ({ cluster }, leader, follower) => cluster.network.block(follower.address, leader.address),

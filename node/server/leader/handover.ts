@@ -193,7 +193,7 @@ export class Handover {
     const status = raft.status();
     if (!corrupt.includes(status.id) || this.#round < tenure.nextCorruptRound) return;
     const peers = status.peers.filter(({ id, match }) => match >= commitIndex && !corrupt.includes(id));
-    const to = mostUpToDateVoter({ ...status, peers });
+    const to = mostUpToDateVoter({ ...status, peers }, this.#deps.peers.states());
     if (to === NO_MEMBER) return;
     const retryMs = CORRUPT_RETRY_ELECTION_TIMEOUTS * options.timing.electionTimeoutMs;
     tenure.nextCorruptRound = this.#round + retryMs / this.#roundMs;

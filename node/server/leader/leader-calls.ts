@@ -110,7 +110,7 @@ export class LeaderCalls {
     const replica = this.#deps.serving();
     if (!replica.leader.isSelf) throw replica.leader.notLeader();
     assertCurrent(replica.state.servingStore(), body.proposer);
-    const to = body.to ?? mostUpToDateVoter(replica.raft.status());
+    const to = body.to ?? mostUpToDateVoter(replica.raft.status(), replica.peers.states());
     if (to === replica.id) return to;
     const hasBegun = to !== NO_MEMBER && (await replica.leadership.transfer(to));
     if (!hasBegun && !replica.leader.isSelf) throw replica.leader.notLeader();
@@ -211,7 +211,6 @@ function leavesOut(change: MembershipChange, membership: Membership, id: number)
  * would have to transfer leadership again.
  */
 function successorFor(change: MembershipChange, replica: Replica): number {
-  const status = replica.raft.status();
-  if (change.kind !== 'ReplaceVoters') return mostUpToDateVoter(status);
-  return mostUpToDateVoter(status, (id) => change.voters.includes(id));
+  const remains = (id: number): boolean => change.kind !== 'ReplaceVoters' || change.voters.includes(id);
+  return mostUpToDateVoter(replica.raft.status(), replica.peers.states(), remains);
 }

@@ -16,11 +16,14 @@ export function transferLeadership(view: ClusterView, leader: Instance, reason: 
 
 /**
  * Chooses a healthy voter as the next leader. It prefers a voter that is not being removed and has an up-to-date pod,
- * so that leadership moves only once. Among those, it picks the one with the longest log.
+ * so that leadership moves only once. Among those, it picks the one with the longest log, and then the nearest. A
+ * distant leader would stay after a rollout, because members take a transfer for an administrator's choice.
  */
 function successorOf(view: ClusterView, leader: Instance): Instance | null {
   const peers = reportOfLeader(leader)?.peers ?? [];
   const matchOf = ({ member }: Instance): number => peers.find(({ id }) => id === member?.id)?.match ?? 0;
+  const roundTripMsTo = ({ member }: Instance): number =>
+    peers.find(({ id }) => id === member?.id)?.round_trip_ms ?? Number.MAX_VALUE;
   const score = (instance: Instance): number =>
     (instance.isWanted ? 4 : 0) + (instance.isOutdated ? 0 : 2) + (instance.pod?.node?.isCordoned === true ? 0 : 1);
   const candidates = view.instances.filter(
@@ -30,5 +33,6 @@ function successorOf(view: ClusterView, leader: Instance): Instance | null {
       instance.name !== leader.name &&
       instance.pod?.deletionDueMs === null,
   );
-  return candidates.sort((a, b) => score(b) - score(a) || matchOf(b) - matchOf(a))[0] ?? null;
+  candidates.sort((a, b) => score(b) - score(a) || matchOf(b) - matchOf(a) || roundTripMsTo(a) - roundTripMsTo(b));
+  return candidates[0] ?? null;
 }

@@ -35,6 +35,20 @@ test('followers are evicted from the highest ordinal down, and the leader last a
   assert.ok(third?.kind === 'TransferLeader' && third.toName !== 'db-0');
 });
 
+test('a rollout keeps the leadership in its region', () => {
+  for (const nearId of [2, 3]) {
+    const peers = [2, 3].map((id) => ({ ...peerOf(id), round_trip_ms: id === nearId ? 2 : 80 }));
+    const report = { kind: 'Answered', status: reportedStatusOf(0, { peers, last_index: 9 }) } as const;
+    const slots = ledSlots(
+      [0, { pod: podOf(0, before), report }],
+      [1, { pod: podOf(1, done) }],
+      [2, { pod: podOf(2, done) }],
+    );
+    const { action } = rolling([], {}, { slots });
+    assert.equal(action?.kind === 'TransferLeader' && action.to, nearId);
+  }
+});
+
 test('the next restart waits until the previous pod has been ready long enough', () => {
   const young: Partial<PodView> = { readyChangedMs: startMs - 2000 };
   const { action, plan, requeueAfterMs } = rolling([before, before, young]);
