@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
@@ -56,6 +56,18 @@ test('passed tests of all files are totaled in one plain line', () => {
   });
   assert.equal(last, '3 passed, 0 failed, 0 skipped');
   assert.equal(status, 0);
+});
+
+test('the cluster is stopped after the last file that needs it', () => {
+  using tree = makeTree({
+    'node/tests.json': '{"needs": ["kubernetes"]}',
+    'node/a.test.ts': `import fs from 'node:fs'; test('one', () => fs.appendFileSync('order', 'used '));`,
+    stop: '#!/bin/sh\nprintf stopped >> order',
+  });
+  chmodSync(path.join(tree.path, 'stop'), 0o755);
+  const env = { QUORATE_E2E_CONTEXT: 'unused', QUORATE_E2E_IMAGE: 'unused' };
+  assert.equal(runIn(tree.path, env, ['--stop-cluster', './stop', 'node']).status, 0);
+  assert.equal(readFileSync(path.join(tree.path, 'order'), 'utf8'), 'used stopped');
 });
 
 test('a failed test is reported once with its file and error, and fails the run', () => {

@@ -1,5 +1,7 @@
 /** The test runner behind `npm test` and the named suites. `npm test -- --help` lists its options. */
+import { execFile } from 'node:child_process';
 import path from 'node:path';
+import { promisify } from 'node:util';
 import { compileCacheDirectory } from '../cli/compile-cache.ts';
 import { checks, runChecks, shortSimulation } from './checks.ts';
 import { countWorkers, readCapacity } from './machine-capacity.ts';
@@ -115,7 +117,7 @@ function fail(message: string): never {
  * local test would get a sixth of a core. Two local workers therefore start only when a shared-cluster worker runs out
  * of files, and a third starts after the end-to-end tests.
  */
-async function runSchedule({ local, sharedCluster, exclusiveCluster, alone }: Schedule): Promise<void> {
+async function runSchedule({ local, sharedCluster, exclusiveCluster, apiServer, alone }: Schedule): Promise<void> {
   const runWorkers = async (queue: TestFile[], count: number): Promise<void> => {
     await Promise.all(Array.from({ length: count }, () => runQueue(queue)));
   };
@@ -133,8 +135,20 @@ async function runSchedule({ local, sharedCluster, exclusiveCluster, alone }: Sc
   await Promise.all([
     runWorkers(local, Math.max(0, LOCAL_WORKERS - 3)),
     sharedQueueDrained.promise.then(() => runWorkers(local, Math.min(2, LOCAL_WORKERS - 1))),
-    endToEnd.then(() => runWorkers(local, 1)),
+    endToEnd.then(async () => {
+      await runQueue(apiServer);
+      await stopCluster();
+      await runQueue(local);
+    }),
   ]);
+}
+
+/** Even an idle cluster on this machine takes CPU time from the remaining files. */
+async function stopCluster(): Promise<void> {
+  if (selection.stopClusterProgram === null) return;
+  await promisify(execFile)(selection.stopClusterProgram).catch(({ message }: Error) =>
+    console.error(`cannot stop the Kubernetes cluster, so the tests continue beside it: ${message}`),
+  );
 }
 
 /** Prints the summary and returns whether the run passed. */

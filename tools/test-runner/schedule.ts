@@ -2,12 +2,14 @@
 import type { TestFile } from './suites.ts';
 
 export type Schedule = {
-  /** Files that need no operator. Each uses its own ports and directories. */
+  /** Files that need no Kubernetes cluster. Each uses its own ports and directories. */
   readonly local: TestFile[];
   /** End-to-end files that share one operator. They spend most of their time waiting for Kubernetes. */
   readonly sharedCluster: TestFile[];
   /** End-to-end files that cordon or stop nodes, or replace the operator, and therefore run one at a time. */
   readonly exclusiveCluster: TestFile[];
+  /** Files that need the cluster's API server, but no operator. */
+  readonly apiServer: TestFile[];
   /** Files that have fixed time limits or modify the source tree. They run first, one at a time. */
   readonly alone: TestFile[];
 };
@@ -17,11 +19,12 @@ export function schedule(files: readonly TestFile[]): Schedule {
     local = [],
     sharedCluster = [],
     exclusiveCluster = [],
+    apiServer = [],
     alone = [],
   } = Object.groupBy(sortSlowestFirst(files), chooseQueue);
   // Image builds start last, so that they compete for CPU time with as few RaftClusters as possible.
   sharedCluster.sort((a, b) => Number(a.needs.includes('image-builder')) - Number(b.needs.includes('image-builder')));
-  return { local, sharedCluster, exclusiveCluster, alone };
+  return { local, sharedCluster, exclusiveCluster, apiServer, alone };
 }
 
 /** Deals the files out by duration, so that the shards take similar times. `number` starts at 1. */
@@ -29,9 +32,10 @@ export function takeShard(files: readonly TestFile[], number: number, count: num
   return sortSlowestFirst(files).filter((_, index) => index % count === number - 1);
 }
 
-function chooseQueue({ path, runsAlone }: TestFile): keyof Schedule {
+function chooseQueue({ path, needs, runsAlone }: TestFile): keyof Schedule {
   if (path.startsWith('test/e2e/')) return runsAlone ? 'exclusiveCluster' : 'sharedCluster';
-  return runsAlone ? 'alone' : 'local';
+  if (runsAlone) return 'alone';
+  return needs.includes('kubernetes') ? 'apiServer' : 'local';
 }
 
 /** A slow file that started late would be left running alone at the end. */

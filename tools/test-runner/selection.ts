@@ -17,7 +17,9 @@ Without arguments, runs the static checks and the core suite.
   --shard I/N   run part I of N; only part 1 runs the checks
   --record      write the durations of the passed files to test/durations.json
   --verbose     print every test, its output, and the slowest files
-  --list        print the selected files, and run nothing`;
+  --list        print the selected files, and run nothing
+  --stop-cluster PROGRAM
+                run this program after the last file that needs Kubernetes`;
 
 export type Selection = {
   readonly files: readonly TestFile[];
@@ -27,6 +29,7 @@ export type Selection = {
   readonly shouldRecord: boolean;
   readonly shouldList: boolean;
   readonly isVerbose: boolean;
+  readonly stopClusterProgram: string | null;
 };
 
 /** @throws {Error} with a message for the user if the arguments are invalid or select nothing */
@@ -43,6 +46,7 @@ export function select(args: readonly string[], all: readonly TestFile[]): Selec
       record: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
       verbose: { type: 'boolean', default: false },
+      'stop-cluster': { type: 'string' },
       shard: { type: 'string', default: '1/1' },
     },
   });
@@ -62,6 +66,7 @@ export function select(args: readonly string[], all: readonly TestFile[]): Selec
     shouldRecord: values.record,
     shouldList: values.list,
     isVerbose: values.verbose,
+    stopClusterProgram: values['stop-cluster'] ?? null,
   };
 }
 
