@@ -4,11 +4,12 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Host } from '../faults/hosts.ts';
-import { countDiskWork } from './disk-counters.ts';
+import { countDeviceWrites, countSyncs } from './disk-counters.ts';
 import { type Links, limitInbound, limitOutbound } from './links.ts';
 
 type Setup = {
   readonly quorate: string | null;
+  readonly directory: string;
   readonly links: Links;
   /** The winner of the first election. */
   readonly leader: Host;
@@ -81,17 +82,23 @@ export const CASES: Readonly<Record<string, (setup: Setup) => Promise<Results>>>
       'median put through two near members, 80 ms from the elected leader': format(medianOf(timesMs.flat()), 0, ' ms'),
     };
   },
-  cost: async ({ links, leader, durationMs }) => {
+  cost: async ({ directory, links, leader, followers, durationMs }) => {
     const intervalMs = 100;
     const puts = durationMs / intervalMs;
-    const { syncs, writtenBytes } = await countDiskWork(leader.member.pid!, async () => {
+    const write = async (): Promise<void> => {
       links.peerBytes = 0;
       for (let n = 0; n < puts; n++) await Promise.all([mustSucceed(put(leader, `key${n}`, 1000)), sleep(intervalMs)]);
-    });
+    };
+    const syncs = await countSyncs(leader.member.pid!, write);
+    const device = await countDeviceWrites(directory, write);
+    const copies = puts * (1 + followers.length);
     return {
       'peer traffic per put, at ten puts of 1 KB per second': format(links.peerBytes / puts / 1000, 1, ' KB'),
       "the leader's syncs per put": format(syncs / puts, 1),
-      "the leader's disk writes per put": format(writtenBytes / puts / 1000, 1, ' KB'),
+      'disk writes per put and member':
+        device === null
+          ? 'unknown: set TMPDIR to a directory on a block device'
+          : `${format(device.requests / copies, 1)}, with ${format(device.bytes / copies / 1000, 1, ' KB')}`,
     };
   },
 };

@@ -17,5 +17,5 @@ const server = quorate === null ? ['etcd'] : [process.execPath, quorate, 'etcd']
 const hosts = await startHosts(server, directory, (address) => links.openRelay(address));
 const leader = await findLeader(hosts);
 const followers = hosts.filter((host) => host !== leader) as [Host, Host];
-console.log(JSON.stringify(await CASES[name]!({ quorate, links, leader, followers, durationMs })));
+console.log(JSON.stringify(await CASES[name]!({ quorate, directory, links, leader, followers, durationMs })));
 process.exit();
