@@ -9,7 +9,7 @@ export function cleanUpOnExit(): void {
   // From now on, this process and its children create their temporary directories inside this one.
   process.env['TMPDIR'] = directory;
   process.once('exit', () => {
-    for (const pid of children()) process.kill(pid, 'SIGKILL');
+    for (const pid of listDescendants(process.pid)) kill(pid);
     // Retry, because a process that is being killed may still write a file into the directory.
     rmSync(directory, { recursive: true, force: true, maxRetries: 20 });
   });
@@ -18,13 +18,22 @@ export function cleanUpOnExit(): void {
   }
 }
 
-/** The running children of this process. Empty if the operating system does not report them. */
-function children(): number[] {
+function kill(pid: number): void {
   try {
-    return readFileSync(`/proc/${process.pid}/task/${process.pid}/children`, 'latin1')
+    process.kill(pid, 'SIGKILL');
+  } catch {
+    // It has exited with its parent.
+  }
+}
+
+/** The running descendants of a process. Empty if the operating system does not report them. */
+function listDescendants(pid: number): number[] {
+  try {
+    return readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1')
       .split(' ')
       .map(Number)
-      .filter(Boolean);
+      .filter(Boolean)
+      .flatMap((child) => [child, ...listDescendants(child)]);
   } catch {
     return [];
   }

@@ -3,8 +3,12 @@
  * the bottleneck. The load generator shares the machine with the members.
  */
 
+import { join } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
 import { parsePositive } from '../cli/terminal/values.ts';
+import { changedFiles, readCommit } from '../tools/release/commit.ts';
+import { cacheDirectory } from '../tools/test-runner/cache-directory.ts';
+import { measureMissing, PUBLISHED } from './all.ts';
 import { compareAllocations, MAX_GROWTH_PERCENT } from './allocations.ts';
 import { measureBackup, measureFollow } from './backup.ts';
 import { measureCaches } from './caches.ts';
@@ -33,6 +37,20 @@ program
   .option('--seconds <n>', 'duration of each workload', parsePositive, 5)
   .option('--only <names>', 'run only the workloads whose names contain this text', '')
   .action(({ seconds, only }: { seconds: number; only: string }) => measureLoads(seconds * 1000, only));
+
+program
+  .command('all')
+  .description('repeat the measurements of docs/reference/performance.md; run it again to resume')
+  .option('--out <directory>', 'directory for the results (default: a cache directory for this commit)')
+  .action(async ({ out }: { out?: string }) => {
+    requirePrograms('benchmark', 'iptables', 'tc', 'strace', 'kube-apiserver', 'kube-controller-manager');
+    if (out === undefined && changedFiles().length > 0)
+      program.error('error: the checkout has changes, but results are kept by commit: commit them, or pass --out');
+    const directory = out ?? join(cacheDirectory, 'benchmarks', readCommit().hash);
+    const failed = await measureMissing(import.meta.filename, PUBLISHED, directory);
+    console.log(`\nThe results are in ${directory}.`);
+    if (failed.length > 0) program.error(`error: ${failed.join(', ')} failed: fix the cause, and run this again`);
+  });
 
 program
   .command('etcd')
