@@ -482,7 +482,7 @@ export class LocalMember implements Member {
 
   /**
    * Reads from the store. If a snapshot replaces the state and closes the engine during the read, the read is retried
-   * on the new state.
+   * once on the new state.
    */
   async #readStore<T>(replica: Replica, { timeoutMs }: RequestOptions, read: (store: Store) => Promise<T>): Promise<T> {
     const store = replica.state.servingStore();
@@ -493,7 +493,7 @@ export class LocalMember implements Member {
       if (error instanceof RequestError) throw error;
       const isReplaced = (): boolean => replica.state.store !== store || this.replica !== replica;
       if (!(await this.#conditions.until(isReplaced, timeoutMs))) throw replica.state.explainReadError(store, error);
-      return asRequestErrors(() => read(this.#serving().state.servingStore()));
+      return this.#serving().state.readOnce((current) => asRequestErrors(() => read(current)));
     }
   }
 

@@ -3,32 +3,39 @@ import { test } from 'node:test';
 import type { LocalMember } from '../../node/server/member.ts';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { rangeOf } from '../../node/store/reads/range-of.ts';
+import { StoreReads } from '../../node/store/store-reads.ts';
+import type { Range } from '../../node/store/types.ts';
 import { keysUnder } from './actors/prefixes.ts';
 import { ALL_KEYS } from './actors/workload.ts';
 import { putOf } from './actors/writer.ts';
-import { scenario } from './scenario.ts';
+import type { Machine } from './machine/machine.ts';
+import { type Scenario, scenario } from './scenario.ts';
 
 const TIMEOUT_MS = 5_000;
+const SHORT_LOG = { founders: 3, machines: 3, maxLogBytes: 4_000 };
+
+/** A member that has never caught up rejects a read before it reaches the store. */
+async function findServingFollower(scene: Scenario): Promise<Machine> {
+  const follower = scene.followers()[0]!;
+  await scene.ask(follower, (member) => member.caughtUp({ timeoutMs: TIMEOUT_MS }));
+  return follower;
+}
+
+/** Partitions a follower until it needs a snapshot. */
+async function leaveBehindLog(scene: Scenario, follower: Machine): Promise<void> {
+  for (const other of scene.cluster.machines) if (other !== follower) scene.cut(follower, other);
+  const { raft } = scene.leader()!.member!.replica!;
+  const { lastIndex } = raft.status();
+  for (let at = lastIndex; raft.status().firstIndex <= lastIndex + 1; at++)
+    await scene.propose(putOf(`k${at % 5}`, `${at}${'.'.repeat(200)}`, 0n));
+  scene.heal();
+}
 
 test('while a snapshot replaces the state, a read succeeds, or times out with a retryable error', () =>
-  scenario({ founders: 3, machines: 3, maxLogBytes: 4_000 }, async (scene) => {
-    const leader = scene.leader()!;
-    const behind = scene.cluster.machines.find((machine) => machine !== leader)!;
-    const others = scene.cluster.machines.filter((machine) => machine !== behind);
-    // A member that has never caught up rejects a read before it reaches the store.
-    await scene.ask(behind, (member) => member.caughtUp({ timeoutMs: TIMEOUT_MS }));
-    for (const other of others) scene.cut(behind, other);
-    const appliedBefore = behind.member!.replica!.state.store!.appliedIndex;
-    for (let at = 0; leader.member!.replica!.raft.status().firstIndex <= appliedBefore + 1; at++) {
-      const written = await scene.ask(scene.leader() ?? leader, (member) =>
-        member.propose(putOf(`k${at % 5}`, `${at}${'.'.repeat(200)}`, 0n), {
-          timeoutMs: TIMEOUT_MS,
-          proposer: BY_MEMBER,
-        }),
-      );
-      assert.ok('response' in written, JSON.stringify(written));
-    }
-    scene.heal();
+  scenario(SHORT_LOG, async (scene) => {
+    const behind = await findServingFollower(scene);
+    const appliedBefore = behind.member!.replica!.state.appliedIndex;
+    await leaveBehindLog(scene, behind);
     await scene.until('the snapshot is being installed', () => behind.mirror.isInstalling);
     const reads: Promise<string>[] = [];
     const impatientReads: Promise<unknown>[] = [];
@@ -54,6 +61,23 @@ test('while a snapshot replaces the state, a read succeeds, or times out with a 
     const errors = (await Promise.all(impatientReads)).filter((outcome) => outcome !== 'answered');
     assert.deepEqual([...new Set(errors)], ['not_ready: this member is installing a snapshot: use another member']);
     assert.ok(behind.member!.replica!.state.store!.appliedIndex > appliedBefore);
+  }));
+
+test('a read fails with a retryable error if a second snapshot interrupts its retry', (t) =>
+  scenario(SHORT_LOG, async (scene) => {
+    const behind = await findServingFollower(scene);
+    const { state } = behind.member!.replica!;
+    const { range } = StoreReads.prototype;
+    const slowRange = t.mock.method(StoreReads.prototype, 'range', async function (this: StoreReads, keys: Range) {
+      await leaveBehindLog(scene, behind);
+      await scene.until('a snapshot has replaced the store', () => state.servingStore().reads !== this);
+      return range.call(this, keys);
+    });
+    const outcome = await scene.ask(behind, (member) =>
+      member.range(rangeOf(ALL_KEYS), { timeoutMs: TIMEOUT_MS, consistency: 'serializable' }),
+    );
+    assert.deepEqual(outcome, { code: 'not_ready' });
+    assert.equal(slowRange.mock.callCount(), 2);
   }));
 
 const askedOfAllKeys: Readonly<Record<string, (member: LocalMember) => Promise<unknown>>> = {

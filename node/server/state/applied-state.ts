@@ -161,7 +161,7 @@ export class AppliedState {
 
   /** See `Store.hash`. @throws RequestError */
   hash(revision: number, pause?: () => Promise<void>, request?: Pacer): Promise<StateHash> {
-    return this.#readWhole((store) => asRequestErrors(() => store.reads.hash(revision, pause, { request })));
+    return this.readOnce((store) => asRequestErrors(() => store.reads.hash(revision, pause, { request })));
   }
 
   /**
@@ -171,7 +171,7 @@ export class AppliedState {
    * higher, the header records it separately, as `dataFormat`.
    */
   openSnapshot(highestFormat: number): Promise<SnapshotSource> {
-    return this.#readWhole(() => this.#openSnapshot(highestFormat));
+    return this.readOnce(() => this.#openSnapshot(highestFormat));
   }
 
   async #openSnapshot(highestFormat: number): Promise<SnapshotSource> {
@@ -198,10 +198,10 @@ export class AppliedState {
   }
 
   /**
-   * Runs a read that can take minutes. A stop or a snapshot installation does not wait for it: the engine is closed,
+   * Runs a read without retrying it. A stop or a snapshot installation does not wait for it: the engine is closed,
    * and the caller gets an error that explains why.
    */
-  async #readWhole<T>(read: (store: Store) => Promise<T>): Promise<T> {
+  async readOnce<T>(read: (store: Store) => Promise<T>): Promise<T> {
     const store = this.servingStore();
     try {
       return await read(store);
