@@ -502,8 +502,8 @@ export class LocalMember implements Member {
   }
 
   /**
-   * Calls the leader. During a leader change, the called member may no longer lead. The call then had no effect and is
-   * retried on the next leader.
+   * Calls the leader. During a leader change, the called member may no longer lead. The call then had no effect or is
+   * safe to repeat, and is retried on the next leader.
    */
   async #callLeader<N extends CallName>(name: N, body: CallBody<N>, options: RequestOptions): Promise<CallResult<N>> {
     const replica = this.#serving();

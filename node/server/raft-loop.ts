@@ -135,7 +135,7 @@ export class RaftLoop implements ComponentEvents {
   }
 
   #observe(event: RaftEvent): void {
-    const { state, writes, leadership, timings, leader: knownLeader } = this.components;
+    const { state, writes, leadership, timings, calls, leader: knownLeader } = this.components;
     const { observer } = this.#deps;
     observer.raftEvent(event);
     if (event.kind === 'ElectionStarted' && event.reason === 'Transfer') this.components.handover.chosenFor(event.term);
@@ -150,6 +150,7 @@ export class RaftLoop implements ComponentEvents {
       leadership.roleChanged();
       timings.reset();
       knownLeader.notice();
+      if (knownLeader.isKnown) calls.leaderChanged(knownLeader.id);
       this.components.progress.checkLeader();
     }
     this.#events.raft(event);

@@ -130,3 +130,20 @@ test('a leader without a quorum renews no lease, because its successor would not
     for (const follower of scene.followers()) scene.cut(leader, follower);
     assert.deepEqual(await renew(), { code: 'no_leader' });
   }));
+
+test('calls that wait for a frozen leader move to its successor before the lease expires', () =>
+  scenario(SIZE, async (scene) => {
+    await scene.propose(GRANT);
+    const options = { timeoutMs: 20_000 };
+    scene.leader()!.process!.life.pause();
+    const outcomes = scene
+      .followers()
+      .map((machine) =>
+        Promise.all([
+          keepAlive(scene, machine),
+          scene.ask(machine, async (member) => (await member.timeToLive(7n, options)).lease.id),
+          scene.ask(machine, (member) => member.membersWithoutSpace(options)),
+        ]),
+      );
+    for (const outcome of outcomes) assert.deepEqual(await outcome, [RENEWED, { response: 7n }, { response: [] }]);
+  }));

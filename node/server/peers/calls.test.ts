@@ -78,6 +78,23 @@ test('a response to a call from before a restart is not matched to a new call', 
   assert.equal(await response, 5);
 });
 
+test('a new leader fails only the repeatable calls to other members', async () => {
+  const calls = new Calls(
+    () => 0,
+    () => {},
+    handlers,
+  );
+  const pending = [
+    calls.ask(PEER, 'leaseRemaining', { lease: '5' }, 1000),
+    calls.ask(3, 'leaseRemaining', { lease: '5' }, 1000),
+    calls.ask(PEER, 'transferLeader', { to: 3, timeoutMs: 1, proposer: BY_MEMBER }, 1000),
+  ];
+  calls.leaderChanged(3);
+  calls.expire(1000);
+  const codes = await Promise.all(pending.map((call) => call.catch((error: RequestError) => error.code)));
+  assert.deepEqual(codes, ['not_leader', 'timeout', 'timeout']);
+});
+
 test('closing fails pending calls and rejects new ones', async () => {
   const calls = new Calls(Math.random, () => {}, handlers);
   const open = calls.ask(PEER, 'hash', { revision: 1 }, 1000);

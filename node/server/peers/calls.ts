@@ -10,6 +10,7 @@ import {
   type CallName,
   type CallResult,
   callSchemas,
+  isRepeatableLeaderCall,
   isUrgentCall,
   type MemberCalls,
 } from './member-calls.ts';
@@ -63,6 +64,7 @@ type Send = (to: MemberId, frame: Call | CallReply, isUrgent: boolean) => void;
 
 type Waiting = {
   readonly to: MemberId;
+  readonly name: CallName;
   readonly deadlineMs: number;
   /** Receives the unparsed body of the reply. */
   readonly resolve: (body: unknown) => void;
@@ -97,7 +99,7 @@ export class Calls {
     if (this.#closed !== null) throw closed(this.#closed);
     const id = ++this.#lastId;
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
-    this.#waiting.set(id, { to, deadlineMs, resolve, reject });
+    this.#waiting.set(id, { to, name, deadlineMs, resolve, reject });
     this.#send(to, { kind: 'Call', id, method: name, body }, isUrgentCall(name));
     const what = `the response of member ${to} to '${name}'`;
     const { ok, error } = read(replySchema, await promise, what);
@@ -137,6 +139,18 @@ export class Calls {
       if (waiting.to !== from) continue;
       this.#waiting.delete(id);
       waiting.reject(new RequestError('outcome_unknown', `the connection to member ${from} broke before it responded`));
+    }
+  }
+
+  /**
+   * Fails the repeatable calls to former leaders, so that their callers retry. A frozen leader never responds, and its
+   * successor may expire a lease before the connection times out.
+   */
+  leaderChanged(leader: MemberId): void {
+    for (const [id, waiting] of this.#waiting) {
+      if (waiting.to === leader || !isRepeatableLeaderCall(waiting.name)) continue;
+      this.#waiting.delete(id);
+      waiting.reject(new RequestError('not_leader', `member ${leader} has replaced member ${waiting.to} as leader`));
     }
   }
 

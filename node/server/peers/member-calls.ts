@@ -77,6 +77,11 @@ export function isUrgentCall(name: string): boolean {
   return name === 'keepAlive' || name === 'keepAlives';
 }
 
+/** Whether a call is for the leader, and may be sent to its successor although the first attempt may still execute. */
+export function isRepeatableLeaderCall(name: CallName): boolean {
+  return name === 'keepAlive' || name === 'keepAlives' || name === 'leaseRemaining' || name === 'membersWithoutSpace';
+}
+
 const integer = z.int();
 const lease = z.string().regex(/^-?\d+$/);
 /** Releases up to 0.3.0 neither send nor read this field. Their members check a client before they make the call. */
