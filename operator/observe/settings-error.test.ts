@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { raftClusterSpec } from '../api/spec.ts';
 import { findSettingsError } from './settings-error.ts';
 
-function check(settings: Record<string, string>, config = {}, podTemplate = {}): string | undefined {
-  return findSettingsError(raftClusterSpec.parse({ config: { ...config, settings }, podTemplate }));
+function check(settings: Record<string, string>, config = {}): string | undefined {
+  return findSettingsError(raftClusterSpec.parse({ config: { ...config, settings } }));
 }
 
 test('each invalid setting is named with its value', () => {
@@ -25,8 +25,6 @@ test('a limit must hold the largest request', () => {
   assert.equal(check({ 'scrub-interval': '1h' }, { maxRequestSize: '64Mi' }), undefined);
 });
 
-test('a value that the member does not read is no error', () => {
+test('an empty value is no error', () => {
   assert.equal(check({ 'scrub-interval': '' }), undefined);
-  const env = [{ name: 'QUORATE_SCRUB_INTERVAL', value: '1h' }];
-  assert.equal(check({ 'scrub-interval': 'often' }, {}, { env }), undefined);
 });

@@ -1,6 +1,6 @@
 /** Checks `spec.config.settings` with the parser of the operator's own version of the member. */
 import { configSchema } from '../../node/config/config.ts';
-import { aboutSetting, type SettingName, settingNames, variableOf } from '../../node/config/settings.ts';
+import { aboutSetting, type SettingName, settingNames } from '../../node/config/settings.ts';
 import { quantityValue } from '../api/quantity.ts';
 import { withMemberUnit } from '../api/setting-units.ts';
 import type { RaftClusterSpec } from '../api/types.ts';
@@ -22,14 +22,13 @@ export function findSettingsError(spec: RaftClusterSpec): string | undefined {
   return problems.length === 0 ? undefined : problems.join('; ');
 }
 
-/** The member ignores an empty value, and never sees one that a variable in `podTemplate.env` overrides. */
-function readEffectiveSettings({ config, podTemplate }: RaftClusterSpec): ReadonlyMap<SettingName, string> {
+/** The member ignores an empty value. */
+function readEffectiveSettings({ config }: RaftClusterSpec): ReadonlyMap<SettingName, string> {
   return new Map(
     settingNames.flatMap((setting) => {
       const { flag } = aboutSetting(setting);
       const value = config.settings?.[flag] ?? '';
-      const isIgnored = value === '' || podTemplate.env.some(({ name }) => name === variableOf(flag));
-      return isIgnored ? [] : [[setting, value] as const];
+      return value === '' ? [] : [[setting, value] as const];
     }),
   );
 }

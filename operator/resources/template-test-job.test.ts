@@ -59,7 +59,7 @@ test('the test pod does not depend on the files that an init container writes', 
       ],
       volumeMounts,
       env: [
-        { name: 'NODE_OPTIONS', value: '--require /written/agent.js' },
+        { name: 'LD_PRELOAD', value: '/written/agent.so' },
         { name: 'ZONE', valueFrom: { fileKeyRef: { volumeName: 'written', path: 'env', key: 'ZONE' } } },
         { name: 'NODE_EXTRA_CA_CERTS', value: '/secret/ca.crt' },
       ],

@@ -63,7 +63,7 @@ function renderMember(real: Container, mountable: readonly Volume[]): Container 
   const { ports: _ports, lifecycle: _hooks, startupProbe: _startup, livenessProbe: _liveness, ...member } = real;
   const volumeMounts = real.volumeMounts!.filter((mount) => mountable.some(({ name }) => name === mount.name));
   const omitted = real.volumeMounts!.filter((mount) => !volumeMounts.includes(mount));
-  // An init container may provide a module that NODE_OPTIONS preloads, or the file of a `fileKeyRef`.
+  // An init container may provide a library that LD_PRELOAD names, or the file of a `fileKeyRef`.
   const env = real.env!.filter(
     ({ value, valueFrom }) =>
       valueFrom?.fileKeyRef === undefined && !omitted.some(({ mountPath }) => String(value).includes(mountPath)),
