@@ -5,6 +5,7 @@
 import { importingPods } from '../api/etcd-import.ts';
 import * as names from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
+import { withMemberUnit } from '../api/setting-units.ts';
 import type { RaftCluster, RaftClusterSpec } from '../api/types.ts';
 import type { Pod } from '../kube/kinds.ts';
 import { hashOf } from './hash.ts';
@@ -134,10 +135,12 @@ export function etcdMetricsVariable({
 }
 
 /** The optional settings of `spec.config` as environment variables, because an older image would reject an unknown flag. */
-export function configVariables({ config }: RaftClusterSpec): typeof podVariables {
+export function configVariables(cluster: RaftCluster, image: string): typeof podVariables {
+  const { config } = cluster.spec;
   // Sorted, because the order of the variables enters the template hash. The kubelet reads `$$` as a literal `$`.
   const further = Object.entries(config.settings ?? {})
     .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([flag, value]) => [flag, isIgnored(cluster, image, flag) ? value : withMemberUnit(value)] as const)
     .map(
       ([flag, value]) => [`QUORATE_${flag.toUpperCase().replaceAll('-', '_')}`, value.split('$').join('$$')] as const,
     );
@@ -147,6 +150,14 @@ export function configVariables({ config }: RaftClusterSpec): typeof podVariable
     QUORATE_AUTO_COMPACTION_REVISIONS: config.autoCompactionRetentionRevisions,
     ...Object.fromEntries(further),
   }).flatMap(([name, value]) => (value === undefined ? [] : [{ name, value: String(value) }]));
+}
+
+/**
+ * Operator 0.5.0 passed `512Mi` as written, which only members that lack the setting survived. Spelling it differently
+ * would restart them when the operator is upgraded.
+ */
+function isIgnored({ status }: RaftCluster, image: string, flag: string): boolean {
+  return flag === 'memory-limit' && image === status.lastGoodImage && /^0\.[12]\./.test(status.currentVersion ?? '');
 }
 
 /** `spec.bootstrap.etcd` as environment variables. They stay after the bootstrap, so that late members can join. */

@@ -1,7 +1,6 @@
 /** The pod template of a StatefulSet. */
 import * as names from '../api/names.ts';
 import { fetchContainer as fetchContainerName } from '../api/restore.ts';
-import { withMemberUnit } from '../api/setting-units.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { DesiredState } from '../decide/types.ts';
 import type { Container, PodSpec, StatefulSet } from '../kube/kinds.ts';
@@ -60,11 +59,7 @@ export function podTemplate(
   // An older image ignores the variable, but would reject an unknown flag.
   const auth = requiresAuth ? [{ name: 'QUORATE_REQUIRE_AUTH', value: 'true' }] : [];
   const etcdImport = set === 'Voters' ? etcdImportVariables(cluster) : [];
-  const template = templateWith(withMemberUnits(cluster), desired, set, restore, [
-    ...execVariables(cluster),
-    ...auth,
-    ...etcdImport,
-  ]);
+  const template = templateWith(cluster, desired, set, restore, [...execVariables(cluster), ...auth, ...etcdImport]);
   const hash = templateHash(cluster, desired, set);
   return {
     ...template,
@@ -80,16 +75,6 @@ export function podTemplate(
       },
     },
   };
-}
-
-/**
- * The hash covers the sizes as the user wrote them, as in 0.5.0. Otherwise, upgrading the operator would restart a
- * cluster whose pinned image ignores such a setting.
- */
-function withMemberUnits(cluster: RaftCluster): RaftCluster {
-  const { spec } = cluster;
-  const entries = Object.entries(spec.config.settings ?? {}).map(([flag, value]) => [flag, withMemberUnit(value)]);
-  return { ...cluster, spec: { ...spec, config: { ...spec.config, settings: Object.fromEntries(entries) } } };
 }
 
 function templateWith(
@@ -151,7 +136,7 @@ function memberContainer(
       ...logArchiveVariable(spec),
       ...adminCertificatesVariable(spec),
       ...etcdMetricsVariable(spec),
-      ...configVariables(spec),
+      ...configVariables(cluster, image),
       ...(spec.podTemplate.env as Variables),
     ],
     ports: [

@@ -95,10 +95,22 @@ test("a failing trial of the release ends with the release's proven template", a
   assert.deepEqual([readyReason(stage), memberPods(stage.store).map(podImage)], ['TemplateFailed', ['a', 'a', 'a']]);
 });
 
+test('a rollback of the operator keeps the proven template of a size in Mi', async () => {
+  const { stage, seen } = await startCluster({}, () => false);
+  seen.isUpgraded = true;
+  stage.editSpec({ config: { settings: { 'memory-limit': '512Mi' } } });
+  await stage.settle();
+  // The simulated members accept any value, so a trial would prove the release's template.
+  stage.editSpec({ updateStrategy: { type: 'Manual' } });
+  seen.isUpgraded = false;
+  await stage.settle();
+  assert.match(JSON.stringify(stage.store.list('StatefulSet')[0]!.metadata.annotations), /512MiB/);
+});
+
 const nodeSelectorTerms = [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' }] }];
 
 // An older image may ignore a setting, so a running cluster can have any value.
-for (const size of ['512MiB', '512Mi', 'lots']) {
+for (const size of ['512MiB', 'lots']) {
   test(`the upgrade restarts no member of a cluster that pins its image, with the setting ${size}`, async () => {
     const spec = {
       readReplicas: 1,
@@ -117,6 +129,6 @@ for (const size of ['512MiB', '512Mi', 'lots']) {
       [readyReason(stage), stage.cluster.status().plan?.action, seen.podUids.size],
       ['Healthy', 'Steady', 4],
     );
-    assert.deepEqual(JSON.parse(readSets()), JSON.parse(before.replaceAll('"value":"512Mi"', '"value":"512MiB"')));
+    assert.deepEqual(JSON.parse(readSets()), JSON.parse(before));
   });
 }
