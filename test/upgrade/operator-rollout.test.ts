@@ -10,7 +10,7 @@ import { KubeError } from '../../operator/kube/errors.ts';
 import { Reconciler, type ReconcilerParts } from '../../operator/reconcile/reconciler.ts';
 import { lastRelease } from '../../tools/release/releases.ts';
 import { LONG_MS, readyReason } from '../operator/simulation/administrator/stage.ts';
-import { CRASHING } from '../operator/simulation/images.ts';
+import { BROKEN, CRASHING } from '../operator/simulation/images.ts';
 import type { Fields } from '../operator/simulation/object-store.ts';
 import { memberPods, podImage } from '../operator/simulation/pods.ts';
 import { createStage } from '../operator/simulation/run.ts';
@@ -93,6 +93,18 @@ test("a failing trial of the release ends with the release's proven template", a
   if (stage.cluster.status().rollout?.trial !== undefined) await stage.settle(LONG_MS);
   assert.ok(seen.isUpgraded);
   assert.deepEqual([readyReason(stage), memberPods(stage.store).map(podImage)], ['TemplateFailed', ['a', 'a', 'a']]);
+});
+
+test('the only voter keeps running while the upgrade replaces a failing test Job', async () => {
+  const podTemplate = { initContainers: [{ name: 'prepare', image: 'prepare' }] };
+  const { stage, seen } = await startCluster({ replicas: 1, podTemplate }, () => false);
+  stage.editSpec({ image: BROKEN });
+  await stage.settle();
+  await stage.settle(LONG_MS);
+  seen.isUpgraded = true;
+  await stage.settle();
+  assert.deepEqual([readyReason(stage), seen.podUids.size], ['TemplateFailed', 1]);
+  assert.match(JSON.stringify(stage.store.list('Job')), /quorate-image-test/);
 });
 
 test('a rollback of the operator keeps the proven template of a size in Mi', async () => {

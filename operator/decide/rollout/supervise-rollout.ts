@@ -12,7 +12,7 @@ import { diagnoseStart, isOverdue } from '../view/start-delay.ts';
 import { areMembersStopping } from './obstacles.ts';
 import { checkRepair, considerRepair } from './repair.ts';
 import { revertMembers } from './revert-members.ts';
-import { failTemplate } from './transitions.ts';
+import { failTemplate, startTest } from './transitions.ts';
 import { checkTrial } from './trial.ts';
 
 export const superviseRollout: Rule = (view) => {
@@ -22,6 +22,7 @@ export const superviseRollout: Rule = (view) => {
       return skip;
     case 'Pending':
     case 'Testing': {
+      if (state.kind === 'Testing' && hasLostFailingTest(view)) return startTest(view, state);
       const witness = view.instances.find((instance) => showsTemplateFailure(view, state.history, instance));
       return witness === undefined ? recoverMembers(view, state) : failTemplate(view, state, witness);
     }
@@ -35,6 +36,14 @@ export const superviseRollout: Rule = (view) => {
       return checkRepair(view, state);
   }
 };
+
+/**
+ * A test has failed for an hour, and then a drain evicts its pod, or an operator upgrade replaces its Job. The next pod
+ * needs a new timeout, or the rollout would skip the test at once.
+ */
+function hasLostFailingTest({ observed, status }: ClusterView): boolean {
+  return observed.templateTest?.kind === 'NoPod' && status.failedTemplate !== undefined;
+}
 
 /** A member that is down with either template gets the other one. */
 function recoverMembers(view: ClusterView, state: BetweenAttempts): Outcome {
