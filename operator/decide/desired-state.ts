@@ -9,7 +9,7 @@ import { type ClusterView, endOfData, endOfMembers, pendingVoters, quorumOf, set
 import { hasCertificateError, presumeVoters } from './view/connectivity.ts';
 import { chooseTemplate } from './view/held-template.ts';
 import { endangeredData } from './view/last-copy.ts';
-import { findProvenTemplate } from './view/proven-template.ts';
+import { borrowsTemplate, findProvenTemplate } from './view/proven-template.ts';
 import { computeRevision, readRollout } from './view/rollout-state.ts';
 import { usableSize } from './volumes/foreign-volumes.ts';
 
@@ -43,7 +43,9 @@ function chooseTemplates(view: ClusterView): NonNullable<DesiredState['templates
   const choices = setNames.flatMap((set) => {
     const proven = findProvenTemplate(view, set);
     const holdsProven = chooseTemplate(view, set) !== view.observed.templateHashes[set];
-    return proven === null ? [] : [[set, { proven, holdsProven }] as const];
+    return proven === null
+      ? []
+      : [[set, { proven, holdsProven, ...(borrowsTemplate(view, set) && { isBorrowed: true }) }] as const];
   });
   return Object.fromEntries(choices);
 }

@@ -37,7 +37,12 @@ export type Plan = {
 };
 
 /** The template to save as proven, and whether the StatefulSet holds it instead of the new one. */
-export type TemplateChoice = { readonly proven: ProvenTemplate; readonly holdsProven: boolean };
+export type TemplateChoice = {
+  readonly proven: ProvenTemplate;
+  readonly holdsProven: boolean;
+  /** Set for read replicas if only the voters have proven the template. */
+  readonly isBorrowed?: boolean;
+};
 
 /** The inputs to the child objects other than the spec. */
 export type DesiredState = {

@@ -4,7 +4,7 @@ import { readRestartRequest } from '../api/restart-request.ts';
 import { readSavedTemplate } from '../api/saved-template.ts';
 import type { RaftClusterSpecInput } from '../api/types.ts';
 import { podTemplate, templateHash } from './pod-template.ts';
-import { renderTemplates } from './proven-template.ts';
+import { lendTemplates, renderTemplates } from './proven-template.ts';
 import { clusterOf, desired } from './testing/specs.ts';
 
 const live = { replicas: 3, start: 0, claimSize: '1Gi', claimOwnerUid: 'uid' };
@@ -44,4 +44,14 @@ test("Reloader's variable is kept as a restart request, and other additions are 
   const kept = renderTemplates(clusterOf(), render({}), { ...live, template }, undefined).template;
   assert.equal(readRestartRequest(kept), 'abc');
   assert.doesNotMatch(JSON.stringify(kept), /OTHER/);
+});
+
+test("a borrowed template equals the read replicas' own except for its hash, and is not saved", () => {
+  const cluster = clusterOf({ config: { logLevel: 'debug' } });
+  const borrowable = lendTemplates(cluster, { ...live, savedTemplate: render({}) });
+  const choice = { proven, holdsProven: true, isBorrowed: true };
+  const own = JSON.stringify(podTemplate(clusterOf(), desired, 'Readers'));
+  assert.deepEqual(renderTemplates(cluster, podTemplate(cluster, desired, 'Readers'), null, choice, borrowable), {
+    template: JSON.parse(own.replace(templateHash(clusterOf(), desired, 'Readers'), proven.hash)),
+  });
 });

@@ -2,12 +2,13 @@
  * Renders a StatefulSet's pod template together with the annotation that saves the proven one. One write carries both,
  * so a crash of the operator never leaves a new template without the proven one.
  */
-import { annotations, memberContainer } from '../api/names.ts';
+import { annotations, labels, memberContainer, setLabel } from '../api/names.ts';
 import { isReloaderVariable } from '../api/restart-request.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { TemplateChoice } from '../decide/types.ts';
 import type { Container } from '../kube/kinds.ts';
 import type { PodTemplate } from './pod-template.ts';
+import { rescheduleAsReader } from './scheduling.ts';
 import type { LiveSet } from './types.ts';
 
 /** Kubernetes allows 256 KiB for all annotations of an object. A larger template is rolled out without trials. */
@@ -15,15 +16,19 @@ const MAX_SAVED_BYTES = 200 * 1024;
 
 const unhashedVariable = /^QUORATE_(?:ENDPOINTS|CA|CERT|KEY|REQUIRE_AUTH|IMPORT_ETCD|IMPORT_ETCD_PEERS)$/;
 
-/** @param current the new template */
+/**
+ * @param current the new template
+ * @param borrowable the voters' templates, adapted to this StatefulSet
+ */
 export function renderTemplates(
   cluster: RaftCluster,
   current: PodTemplate,
   live: LiveSet | null,
   choice: TemplateChoice | undefined,
+  borrowable: readonly PodTemplate[] = [],
 ): { readonly template: PodTemplate; readonly annotations?: Readonly<Record<string, string>> } {
   const find = (hash: string): PodTemplate | undefined =>
-    [current, live?.savedTemplate, live?.template].find(
+    [current, live?.savedTemplate, ...borrowable, live?.template].find(
       (one) => one?.metadata?.annotations?.[annotations.templateHash] === hash,
     );
   const proven = choice && find(choice.proven.hash);
@@ -32,9 +37,21 @@ export function renderTemplates(
   const template = changeMember(held, ({ env = [] }) => ({
     env: [...env, ...requests.filter(({ name }) => !env.some((own) => own.name === name))],
   }));
+  // If no read replica fits with a borrowed template, the corrected spec must still apply to them directly.
+  if (choice?.isBorrowed) return { template };
   const saved = JSON.stringify({ ...choice?.proven, template: proven });
   if (proven === undefined || Buffer.byteLength(saved) > MAX_SAVED_BYTES) return { template };
   return { template, annotations: { [annotations.provenTemplate]: saved } };
+}
+
+/** The templates of the voters' StatefulSet, with the label and the placement of read replicas. They keep their hash. */
+export function lendTemplates(cluster: RaftCluster, voters: LiveSet | null): readonly PodTemplate[] {
+  return [voters?.savedTemplate, voters?.template]
+    .filter((template) => template !== undefined)
+    .map(({ metadata, spec }) => ({
+      metadata: { ...metadata, labels: { ...metadata?.labels, [labels.set]: setLabel('Readers') } },
+      spec: rescheduleAsReader(cluster, spec!),
+    }));
 }
 
 /** The parts that `templateHash` omits follow the spec in every template. Restart requests stay with their authors. */

@@ -1,4 +1,5 @@
 /** Where the scheduler may place the pods of a StatefulSet. */
+import { isDeepStrictEqual } from 'node:util';
 import { labels, type SetName, setLabel } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { PodSpec } from '../kube/kinds.ts';
@@ -19,6 +20,13 @@ export function scheduling(cluster: RaftCluster, set: SetName): Partial<PodSpec>
       : { tolerations: given.tolerations as NonNullable<PodSpec['tolerations']> }),
     ...podClasses(cluster),
   };
+}
+
+/** Makes a voter's pod avoid the read replicas instead of the voters. */
+export function rescheduleAsReader(cluster: RaftCluster, pod: PodSpec): PodSpec {
+  return JSON.parse(JSON.stringify(pod), (key, value) =>
+    key === 'matchLabels' && isDeepStrictEqual(value, podsOf(cluster, 'Voters')) ? podsOf(cluster, 'Readers') : value,
+  );
 }
 
 /** The priority class, runtime class and scheduler, which all pods of a cluster share. */

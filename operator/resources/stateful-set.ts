@@ -5,7 +5,7 @@ import type { DesiredState } from '../decide/types.ts';
 import type { StatefulSet } from '../kube/kinds.ts';
 import { childMeta, clusterLabels } from './child-meta.ts';
 import { podTemplate } from './pod-template.ts';
-import { renderTemplates } from './proven-template.ts';
+import { lendTemplates, renderTemplates } from './proven-template.ts';
 import type { LiveSet, ResourceContext } from './types.ts';
 
 type Spec = NonNullable<StatefulSet['spec']>;
@@ -23,6 +23,7 @@ export function statefulSet(
     podTemplate(cluster, desired, set),
     live,
     desired.templates?.[set],
+    set === 'Readers' ? lendTemplates(cluster, sets.Voters) : [],
   );
   const metadata = childMeta(cluster, names.setName(name, set), { [names.labels.set]: names.setLabel(set) });
   return {

@@ -29,7 +29,7 @@ export const superviseRollout: Rule = (view) => {
     case 'Backoff':
       return recoverMembers(view, state);
     case 'Invalid':
-      return areMembersStopping(view) ? skip : revertMembers(view);
+      return areMembersStopping(view) || view.spec.updateStrategy.type === 'Manual' ? skip : revertMembers(view);
     case 'Trial':
       return checkTrial(view, state);
     case 'Repair':

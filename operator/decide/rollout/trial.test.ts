@@ -237,6 +237,12 @@ test('invalid settings start no trial, test or repair, and do not delay healing'
   assert.equal(reconcile({ observed, slots: { 2: down(2, 'now', 400, crashing) } }).step, 'DeletePod db-2');
 });
 
+test('invalid settings delete no pod if updates are manual', () => {
+  const spec = { updateStrategy: { type: 'Manual' } } as const;
+  const { step, held } = reconcile({ spec, observed: { settingsError }, slots: { 2: down(2, 'now', 60, crashing) } });
+  assert.deepEqual([step, held], ['Wait', 'old']);
+});
+
 test('invalid settings also halt a rollout without a proven template', () => {
   const sets = { Voters: { ...votersSet, ...holdingNew }, Readers: null };
   assert.equal(reconcile({ observed: { sets } }).step, 'EvictPod db-2');
@@ -261,6 +267,9 @@ test("settings block only the operator's own version, and otherwise cause a warn
   assert.deepEqual(pinned({}, { version: '1.0.0' }), blocked);
   assert.deepEqual(pinned({ lastGoodImage: 'mirror', currentVersion: '0.9.0' }), warned);
   assert.deepEqual(pinned({ lastGoodImage: 'earlier', currentVersion: '1.0.0' }), warned);
+  const rejected = { hash: 'now', reason: 'InvalidSettings', message: settingsError };
+  assert.deepEqual(pinned({ failedTemplate: rejected }), blocked, 'the operator was upgraded since');
+  assert.deepEqual(pinned({ failedTemplate: { ...rejected, hash: 'earlier' } }), warned);
   assert.deepEqual(pinned({}, {}, { 2: { pod: pod(2, 'now', 60) } }), ['TrialStarted db-1', 'AsExpected']);
 });
 

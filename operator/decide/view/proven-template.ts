@@ -6,10 +6,20 @@
 import type { SetName } from '../../api/names.ts';
 import type { ProvenTemplate } from '../../observe/types.ts';
 import { type ClusterView, type Instance, instancesOf, quorumOf } from './cluster-view.ts';
+import { findInvalidSettings } from './invalid-settings.ts';
 import { dataFormatOf, otherVersion } from './upgrade-path.ts';
 
 /** Null if no template is known to run with the cluster's data. */
 export function findProvenTemplate(view: ClusterView, set: SetName): ProvenTemplate | null {
+  return findOwnTemplate(view, borrowsTemplate(view, set) ? 'Voters' : set);
+}
+
+/** The first read replicas usually start with the new template. If that is invalid, they get the voters' proven one. */
+export function borrowsTemplate(view: ClusterView, set: SetName): boolean {
+  return set === 'Readers' && findInvalidSettings(view) !== null && findOwnTemplate(view, set) === null;
+}
+
+function findOwnTemplate(view: ClusterView, set: SetName): ProvenTemplate | null {
   const live = view.sets[set];
   if (live === null) return null;
   // Without read replicas, no member could prove a new template for their StatefulSet.
@@ -19,7 +29,7 @@ export function findProvenTemplate(view: ClusterView, set: SetName): ProvenTempl
   const proven =
     prove(view, view.observed.templateHashes[set], settled, members.length) ??
     live.proven ??
-    // Operators before 0.5.0 saved no template, and may have left one that does not run.
+    // A borrowed template is not saved. Operators before 0.5.0 saved none, and may have left one that does not run.
     (live.snapshot === null ? prove(view, live.templateHash, members, quorumOf(members.length)) : null);
   return proven === null || isTooOldForData(view, set, proven) ? null : proven;
 }
@@ -50,7 +60,9 @@ function isTooOldForData(view: ClusterView, set: SetName, { hash, format }: Prov
 export function needsTrials(view: ClusterView, set: SetName): boolean {
   const { spec, status, instances, observed } = view;
   const hasData = status.hasFormed === true || instances.some(({ volume }) => volume?.clusterId != null);
-  if (spec.updateStrategy.type === 'Manual' || !hasData) return false;
+  // With manual updates, a drain or a scale-out must not give an invalid template to a pod either.
+  const isLeftToUser = spec.updateStrategy.type === 'Manual' && findInvalidSettings(view) === null;
+  if (isLeftToUser || !hasData) return false;
   const proven = findProvenTemplate(view, set);
   return proven !== null && proven.hash !== observed.templateHashes[set];
 }
