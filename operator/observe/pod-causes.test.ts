@@ -77,6 +77,7 @@ test('a mount failure lasts from its first event, even if each attempt has anoth
     cause: 'DiskMount',
     message: latest.message,
     sinceMs: 360_000,
+    lastMs: 600_000,
   });
 });
 

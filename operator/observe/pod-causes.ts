@@ -22,9 +22,9 @@ export function classifyUnschedulable(message: string): Unschedulable {
 }
 
 /** Classifies a controller's warning about a pod that it could not create. */
-export function classifyRefusal({ note, message, firstMs: sinceMs }: WarningEvent): PodWarning {
-  if (says(note, 'QuotaExceeded')) return { cause: 'QuotaExceeded', message, sinceMs };
-  return { cause: says(note, 'Claim') ? 'ClaimRefused' : 'PodRefused', message, sinceMs };
+export function classifyRefusal({ note, message, firstMs: sinceMs, lastMs }: WarningEvent): PodWarning {
+  if (says(note, 'QuotaExceeded')) return { cause: 'QuotaExceeded', message, sinceMs, lastMs };
+  return { cause: says(note, 'Claim') ? 'ClaimRefused' : 'PodRefused', message, sinceMs, lastMs };
 }
 
 /** Finds a ReplicaSet's warning about a pod of this Deployment. */
@@ -40,7 +40,7 @@ export function findDeploymentRefusal(events: readonly WarningEvent[], deploymen
 export function explainPending(events: readonly WarningEvent[], disk: string | undefined): PodWarning | undefined {
   const ofVolumes = events.filter((event) => findFailingVolume(event, disk) !== undefined);
   // Example: the disk failed once, but a Secret is still missing. Only the Secret's warning keeps recurring.
-  const latestMs = Math.max(...ofVolumes.map(({ lastMs }) => lastMs));
+  const latestMs = findLastMs(ofVolumes);
   const recurring = ofVolumes.filter(({ lastMs }) => latestMs - lastMs <= VOLUME_RETRY_MS);
   // A volume is attached, and then mounted. Only the latest step's warning still applies.
   const latest = recurring.at(-1) ?? events[0];
@@ -50,8 +50,20 @@ export function explainPending(events: readonly WarningEvent[], disk: string | u
   const current = classifyStartFailure(latest, disk) === 'DiskMount' ? (missing ?? latest) : latest;
   const cause = classifyStartFailure(current, disk);
   // A driver that puts a request ID into its error causes a new event for each attempt.
-  const first = events.find((event) => classifyStartFailure(event, disk) === cause) ?? current;
-  return { cause, message: current.message, sinceMs: first.firstMs };
+  const reports = events.filter((event) => classifyStartFailure(event, disk) === cause);
+  const { firstMs } = reports[0]!;
+  const sinceMs = cause === 'DiskAttach' || cause === 'DiskMount' ? skipDriverOutage(firstMs, events, disk) : firstMs;
+  return { cause, message: current.message, sinceMs, lastMs: findLastMs(reports) };
+}
+
+/** A throttled driver alternates between its own errors and the disk's. Its outage ends when a retry has none of its own. */
+function skipDriverOutage(firstMs: number, events: readonly WarningEvent[], disk: string | undefined): number {
+  const outageMs = findLastMs(events.filter((event) => classifyStartFailure(event, disk) === 'StorageDriver'));
+  return outageMs < firstMs ? firstMs : outageMs + VOLUME_RETRY_MS;
+}
+
+function findLastMs(events: readonly WarningEvent[]): number {
+  return Math.max(...events.map(({ lastMs }) => lastMs));
 }
 
 export function classifyStartFailure(event: WarningEvent, disk?: string): PodWarning['cause'] {

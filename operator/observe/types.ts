@@ -217,8 +217,10 @@ export type PodWarning = {
     | 'MissingRuntime'
     | 'Unknown';
   readonly message: string;
-  /** When Kubernetes first reported this cause. */
+  /** When Kubernetes first reported this cause. For a disk, the time during an outage of its driver is excluded. */
   readonly sinceMs: number;
+  /** When Kubernetes last reported this cause. */
+  readonly lastMs: number;
 };
 
 /** Why the scheduler rejects a node. Taints are omitted, because most clusters have tainted nodes at all times. */

@@ -9,7 +9,7 @@ import { stableMessage } from '../api/stable-message.ts';
 import { isKubeError } from '../kube/errors.ts';
 import { type Event, eventKind } from '../kube/kinds.ts';
 import type { KubeApi, Stored } from '../kube/types.ts';
-import { findName, replaceName } from './message-patterns.ts';
+import { findName, replaceName, splitWords } from './message-patterns.ts';
 
 export type Warned = {
   readonly namespace: string;
@@ -91,7 +91,17 @@ export class Warnings {
 function dropResolvedVolumeWarnings(events: readonly Stored<Event>[]): Stored<Event>[] {
   const laterSteps = events.filter(({ reason }) => /^(FailedCreatePodSandBox|Pulling|Pulled)$/.test(reason ?? ''));
   const mountedMs = Math.max(0, ...laterSteps.map(lastMs));
-  return events.filter((event) => !isVolumeFailure(event) || lastMs(event) > mountedMs);
+  return events
+    .filter((event) => !isVolumeFailure(event) || lastMs(event) > mountedMs)
+    .filter((event) => !events.some((other) => endsAttachFailure(other, event)));
+}
+
+/** Example: the disk arrives from a lost node after six minutes, and its file system check takes ten more. */
+function endsAttachFailure(success: Stored<Event>, failure: Stored<Event>): boolean {
+  if (success.reason !== 'SuccessfulAttachVolume' || failure.reason !== 'FailedAttachVolume') return false;
+  const volume = findName(success.note ?? '', 'NamedVolume');
+  const mayBeSameVolume = volume === undefined || splitWords(failure.note ?? '').includes(volume);
+  return mayBeSameVolume && lastMs(success) >= lastMs(failure);
 }
 
 export function isVolumeFailure({ reason }: Pick<Event, 'reason'>): boolean {

@@ -22,6 +22,8 @@ import { endangeredData } from '../view/last-copy.ts';
 
 const minutesAgo = (minutes: number): string => new Date(startMs - minutes * 60_000).toISOString();
 
+const warnUntilNow = (reason: string, note: string, sinceMs = 0) => warnPending(reason, note, sinceMs, startMs);
+
 /** Three members, of which db-2 has been lost for this many minutes and has the given slot changes. */
 function losing(
   instance: Partial<Slot>,
@@ -87,10 +89,10 @@ test('a member that has not started is replaced only if its own disk cannot be m
   const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending' });
   assert.equal(replaced(losing({ pod }, 60)), null);
   assert.equal(
-    replaced(losing({ pod, warning: warnPending('FailedCreatePodSandBox', 'Failed to create pod sandbox') }, 60)),
+    replaced(losing({ pod, warning: warnUntilNow('FailedCreatePodSandBox', 'Failed to create pod sandbox') }, 60)),
     null,
   );
-  const warning = warnPending('FailedMount', 'MountVolume.MountDevice failed for volume "pvc-1": bad superblock');
+  const warning = warnUntilNow('FailedMount', 'MountVolume.MountDevice failed for volume "pvc-1": bad superblock');
   assert.equal(replaced(losing({ pod, warning }, 60)), 'db-2');
   assert.equal(
     replaced(
@@ -106,7 +108,7 @@ test('a member that has not started is replaced only if its own disk cannot be m
 test('a warning counts against the volume that it names, after a forced detachment, and never for a missing driver', () => {
   const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending' });
   const after = (minutes: number, note: string, reason = 'FailedMount') =>
-    replaced(losing({ pod, warning: warnPending(reason, note) }, minutes));
+    replaced(losing({ pod, warning: warnUntilNow(reason, note) }, minutes));
   assert.equal(after(6, 'MountVolume.SetUp failed for volume "pvc-1" : no such directory'), 'db-2');
   assert.equal(after(60, 'MountVolume.MountDevice failed for volume "pvc-10" : bad superblock'), null);
   assert.equal(after(14, 'Waiting for detach for volume "pvc-1"', 'FailedAttachVolume'), null);
@@ -238,13 +240,13 @@ test('a mount error after a long wait for the attachment gets two minutes to pas
   const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending' });
   const note = 'MountVolume.MountDevice failed for volume "pvc-1" : no device yet';
   const after = (seconds: number) =>
-    replaced(losing({ pod, warning: warnPending('FailedMount', note, startMs - seconds * 1000) }, 9));
+    replaced(losing({ pod, warning: warnUntilNow('FailedMount', note, startMs - seconds * 1000) }, 9));
   assert.deepEqual([after(119), after(120)], [null, 'db-2']);
 });
 
 test('an unknown warning about the disk is quoted with advice, and the member keeps its volume', () => {
   const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending' });
-  const observed = losing({ pod, warning: warnPending('VolumeWarmingUp', 'Copying blocks for volume "pvc-1"') }, 600);
+  const observed = losing({ pod, warning: warnUntilNow('VolumeWarmingUp', 'Copying blocks for volume "pvc-1"') }, 600);
   assert.equal(replaced(observed), null);
   assert.match(whyNot(observed), /Copying blocks.*if its disk is lost, delete its PersistentVolumeClaim data-db-2/);
 });
@@ -258,7 +260,7 @@ test('a member keeps its volume while the storage driver is down or lacks its Se
     assert.equal(
       replaced(
         losing(
-          { pod, warning: warnPending('FailedMount', `MountVolume.SetUp failed for volume "pvc-1" : ${cause}`) },
+          { pod, warning: warnUntilNow('FailedMount', `MountVolume.SetUp failed for volume "pvc-1" : ${cause}`) },
           60,
         ),
       ),

@@ -8,8 +8,8 @@ export function createEvent(reason: string, note: string, firstMs = 0, lastMs = 
 }
 
 /** The warning of a pod whose disk is `pvc-1`. */
-export function warnPending(reason: string, note: string, sinceMs = 0): PodWarning {
-  return explainPending([createEvent(reason, note, sinceMs)], 'pvc-1')!;
+export function warnPending(reason: string, note: string, sinceMs = 0, lastMs = sinceMs): PodWarning {
+  return explainPending([createEvent(reason, note, sinceMs, lastMs)], 'pvc-1')!;
 }
 
 export function warnRefused(note: string): PodWarning {
