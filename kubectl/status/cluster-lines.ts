@@ -4,8 +4,7 @@
  */
 
 import { reasonOf } from '../../operator/api/plan-text.ts';
-import { wholeSentence } from '../../operator/api/sentence.ts';
-import { NOT_PARTICIPATING } from '../../operator/api/stored-phrases.ts';
+import { isSingleSentence, wholeSentence } from '../../operator/api/sentence.ts';
 import type { Condition, ConditionType, RaftCluster } from '../../operator/api/types.ts';
 import { formatAge } from '../duration.ts';
 
@@ -93,7 +92,8 @@ function isConsequence(
   causes: readonly string[],
 ): boolean {
   if (reason === 'VolumePending') return causes.some((cause) => message.endsWith(wholeSentence(cause)));
-  if (reason === 'MembersBroken' && message.endsWith(NOT_PARTICIPATING)) {
+  // Any further sentence reports blocked work.
+  if (reason === 'MembersBroken' && isSingleSentence(message)) {
     const named = new Set(causes.flatMap((cause) => cause.split(/[\s:,;]/)));
     return (cluster.status.members ?? []).every(({ name, ready }) => ready || named.has(name));
   }

@@ -113,6 +113,25 @@ test('the status of a cluster that is forming or down omits what follows from th
   );
 });
 
+test('a broken member is reported once in any wording, but blocked work is never omitted', () => {
+  const { cluster } = seen(true);
+  const since = new Date(startMs).toISOString();
+  const isPrinted = (message: string): boolean => {
+    const base = cluster.status.conditions![0]!;
+    const status: typeof cluster.status = {
+      plan: { action: 'Wait', subject: '', reason: 'db-1 is down', blockers: [], since },
+      members: [{ name: 'db-1', role: 'Follower', ready: false }],
+      conditions: [
+        { ...base, type: 'Ready', status: 'False' },
+        { ...base, type: 'Degraded', status: 'True', reason: 'MembersBroken', message },
+      ],
+    };
+    return clusterLines({ ...cluster, status }, startMs).some((line) => line.includes(message));
+  };
+  assert.equal(isPrinted('db-1 is broken.'), false);
+  assert.equal(isPrinted('db-1 is broken. Service db is refused.'), true);
+});
+
 test('the status says when it is older than the spec, and suggests checking the operator when it is missing', () => {
   const { cluster } = seen(true);
   const changed = { ...cluster, metadata: { ...cluster.metadata, generation: 2 } };

@@ -15,6 +15,10 @@ export function capitalized(text: string): string {
   return /^\S*[-.\d]\w/.test(text) ? text : `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 
+export function isSingleSentence(text: string): boolean {
+  return !text.includes('. ');
+}
+
 /** The names as `a`, `a and b`, or `a, b and c`. */
 export function listed(names: readonly string[]): string {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;

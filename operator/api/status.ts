@@ -149,6 +149,7 @@ const rollout = z.object({
     .object({
       failures: z.int().min(0).describe('Number of repairs that have failed in a row.'),
       retryAt: time.describe('Earliest time of the next repair (RFC 3339).'),
+      reason: z.string().optional().describe('Machine-readable cause of the last failure, such as PodRefused.'),
       message: z.string().describe('Why the last repair failed.'),
       wasOutage: z
         .boolean()

@@ -2087,6 +2087,9 @@ spec:
                         retryAt:
                           description: Earliest time of the next repair (RFC 3339).
                           type: string
+                        reason:
+                          description: Machine-readable cause of the last failure, such as PodRefused.
+                          type: string
                         message:
                           description: Why the last repair failed.
                           type: string

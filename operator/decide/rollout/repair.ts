@@ -22,6 +22,8 @@ const inProgress: Outcome = {
   requeueAfterMs: SOON_MS,
 };
 
+const tooFewVoters = { reason: 'TooFewVoters', message: 'too few voters are healthy' };
+
 export function considerRepair(view: ClusterView, state: BetweenAttempts): Outcome {
   const { backoff, failedRepair } = state.history;
   const isResuming = resumesWithNewTemplate(view, state);
@@ -66,7 +68,7 @@ function checkProgress(view: ClusterView, repair: Repair): Outcome {
   if (down.some((instance) => !isOverdue(view, instance, earlierFailures))) return inProgress;
 
   const [failed] = down;
-  const why = failed === undefined ? 'too few voters are healthy' : describeFailure(view, failed).message;
+  const why = failed === undefined ? tooFewVoters : describeFailure(view, failed);
   const hasRestartedAll = view.instances.every(
     (instance) => down.includes(instance) || !awaitsNewTemplate(view, instance),
   );

@@ -7,7 +7,13 @@ import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { hasCertificateError } from '../view/connectivity.ts';
 import { describeFailure } from '../view/failed-template.ts';
 import { isRepairAnOutage } from '../view/held-template.ts';
-import { type BetweenAttempts, encodeRollout, type History, type StateOf } from '../view/rollout-state.ts';
+import {
+  type BetweenAttempts,
+  encodeRollout,
+  type FailedRepair,
+  type History,
+  type StateOf,
+} from '../view/rollout-state.ts';
 import { repairDelayMs, retryDelayMs, trialDelayMs } from './retry-delays.ts';
 
 export function startTest(view: ClusterView, { history }: BetweenAttempts): Outcome {
@@ -68,12 +74,17 @@ export function finishRepair(view: ClusterView, { history }: StateOf<'Repair'>):
   return record({ rollout }, 'Normal', 'RepairFinished', message, view.cluster.metadata.name);
 }
 
-export function failRepair(view: ClusterView, { history, isOutage }: StateOf<'Repair'>, why: string): Outcome {
+export function failRepair(
+  view: ClusterView,
+  { history, isOutage }: StateOf<'Repair'>,
+  why: Pick<FailedRepair, 'reason' | 'message'>,
+): Outcome {
   const earlierFailures = history.failedRepair?.failures ?? 0;
   const failedRepair = {
     failures: earlierFailures + 1,
     retryAtMs: view.nowMs + repairDelayMs(view, earlierFailures),
-    message: why,
+    reason: why.reason,
+    message: why.message,
     wasOutage: isOutage || history.failedRepair?.wasOutage === true,
   };
   // A template fails its trials, and then the client certificate expires. The members look down to the operator, but
@@ -81,7 +92,7 @@ export function failRepair(view: ClusterView, { history, isOutage }: StateOf<'Re
   const countsAsTrial = history.backoff !== null && view.instances.some(hasCertificateError);
   const counted = countsAsTrial ? countFailure(view, history, history.backoff.nextTrialAtMs) : history;
   const rollout = encodeRollout(view, { ...counted, failedRepair }, null);
-  const message = `The new pod template did not repair the members: ${why}`;
+  const message = `The new pod template did not repair the members: ${why.message}`;
   return record({ rollout }, 'Warning', 'RepairFailed', message, view.cluster.metadata.name);
 }
 

@@ -7,21 +7,15 @@
 import { isImagePullFailure } from '../../api/image-pull.ts';
 import { memberContainer, volumeName } from '../../api/names.ts';
 import { listed } from '../../api/sentence.ts';
-import { POD_REFUSED } from '../../api/stored-phrases.ts';
 import type { NodeView, PodView, SchedulingCause, Unschedulable, VolumeView } from '../../observe/types.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
-
-/** Whether the stored message of a failed repair reports that Kubernetes rejected the pod of a member. */
-export function reportsRefusedPod({ instances }: ClusterView, message: string): boolean {
-  return instances.some(({ name }) => message.startsWith(`pod ${name}${POD_REFUSED}`));
-}
 
 export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'volume' | 'error' | 'warning'>): string {
   const { name, pod, volume, error, warning } = instance;
   if (pod === null)
     return warning === null
       ? `pod ${name} does not exist yet (${eventsOfSet(name)})`
-      : `pod ${name}${POD_REFUSED}${warning.message}`;
+      : `pod ${name} does not exist yet: ${warning.message}`;
   const problem = storageClassProblem(volume) ?? causeIn(pod);
   if (problem !== null) return problem;
   if (warning !== null) return `pod ${name} cannot start: ${warning.message}`;

@@ -62,9 +62,10 @@ type Backoff = {
 /** Three trials span about seven minutes, in which a late node or image usually arrives. */
 export const PERSISTENT_FAILURES = 3;
 
-type FailedRepair = {
+export type FailedRepair = {
   readonly failures: number;
   readonly retryAtMs: number;
+  readonly reason: string;
   readonly message: string;
   readonly wasOutage: boolean;
 };
@@ -152,10 +153,15 @@ function encodeAttempt(attempt: Attempt): StoredAttempt {
 
 type StoredFailedRepair = NonNullable<Rollout['failedRepair']>;
 
-function decodeFailedRepair({ failures, retryAt, message, wasOutage = false }: StoredFailedRepair): FailedRepair {
-  return { failures, retryAtMs: Date.parse(retryAt), message, wasOutage };
+/** Version 0.5.0 stores no reason, and reports a rejected pod in these words. */
+const RELEASED_POD_REFUSAL = /^pod \S+ does not exist yet: /;
+
+function decodeFailedRepair(stored: StoredFailedRepair): FailedRepair {
+  const { failures, retryAt, message, wasOutage = false } = stored;
+  const reason = stored.reason ?? (RELEASED_POD_REFUSAL.test(message) ? 'PodRefused' : 'Unknown');
+  return { failures, retryAtMs: Date.parse(retryAt), reason, message, wasOutage };
 }
 
-function encodeFailedRepair({ failures, retryAtMs, message, wasOutage }: FailedRepair): StoredFailedRepair {
-  return { failures, retryAt: isoTime(retryAtMs), message, ...(wasOutage && { wasOutage }) };
+function encodeFailedRepair({ failures, retryAtMs, reason, message, wasOutage }: FailedRepair): StoredFailedRepair {
+  return { failures, retryAt: isoTime(retryAtMs), reason, message, ...(wasOutage && { wasOutage }) };
 }

@@ -4,7 +4,6 @@ import { sentence, wholeSentence } from '../../api/sentence.ts';
 import { blockerText } from '../../decide/blocked-actions.ts';
 import { authenticationDelay } from '../../decide/lifecycle/authentication.ts';
 import { findInvalidSettings, findSuspectSettings, invalidSettingsAdvice } from '../../decide/view/invalid-settings.ts';
-import { reportsRefusedPod } from '../../decide/view/pod-diagnosis.ts';
 import type { BlockedAction } from '../../observe/types.ts';
 import type { Facts } from '../facts.ts';
 import { type Finding, yes } from './finding.ts';
@@ -52,11 +51,9 @@ function refusedPods({ view }: Facts): readonly Finding[] {
 /** Rejections that no missing member pod shows: that of the test Job's pod, and those that ended a trial or a repair. */
 function refusedTemplate({ view, rollout, failedTemplate }: Facts): readonly Finding[] {
   if (rollout.kind === 'Idle') return [];
-  const repairFailure = rollout.history.failedRepair?.message ?? '';
-  const refusals = [
-    ...(failedTemplate?.reason === 'PodRefused' ? [failedTemplate.message] : []),
-    ...(reportsRefusedPod(view, repairFailure) ? [repairFailure] : []),
-  ];
+  const refusals = [failedTemplate, rollout.history.failedRepair].flatMap((failure) =>
+    failure?.reason === 'PodRefused' ? [failure.message] : [],
+  );
   const isShown = (refusal: string): boolean =>
     view.instances.some(({ pod, warning }) => pod === null && warning !== null && refusal.includes(warning.message));
   return refusals

@@ -2,7 +2,6 @@
 
 import { isLeaving } from '../../api/deletion.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
-import { NOT_PARTICIPATING } from '../../api/stored-phrases.ts';
 import type { MemberStatus } from '../../api/types.ts';
 import { endangeredData } from '../../decide/view/last-copy.ts';
 import type { Facts } from '../facts.ts';
@@ -86,7 +85,7 @@ function brokenMembers({ members, observed }: Facts): Finding | null {
   return yes(
     'MembersBroken',
     `${listed(broken.map(({ name, reason }) => `${name} (${reason ?? 'Lost'})`))} ${verb(broken, 'is', 'are')} ` +
-      NOT_PARTICIPATING,
+      'not participating.',
   );
 }
 
