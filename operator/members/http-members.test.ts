@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { mockTime } from '../../client/testing/mock-time.ts';
 import { MemberConnections } from './connections.ts';
 import { httpMembers } from './http-members.ts';
 
@@ -27,6 +28,10 @@ function membersAt(ports: Readonly<Record<string, number>>) {
     const port = ports[url.hostname.split('.')[0]!];
     return globalThis.fetch(`http://127.0.0.1:${port}${url.pathname}${url.search}`, init);
   };
+  return membersWith(fetch);
+}
+
+function membersWith(fetch: typeof globalThis.fetch) {
   return httpMembers({
     peerServiceName: 'db-peers',
     namespace: 'ns',
@@ -111,4 +116,20 @@ test('a member is reached at its pod IP, regardless of DNS', async (t) => {
   const respond = await connections.fetchFor('ns/db', 'db-0', null)(`http://${name}:${port}/`);
   await respond.text();
   assert.equal(host, `${name}:${port}`);
+});
+
+test('lists of users, roles and quotas that keep arriving outlast the deadline', async (t) => {
+  const time = mockTime(t);
+  const members = membersWith(async (_url, init) => {
+    const trickle = async function* (): AsyncGenerator<Uint8Array> {
+      for (const byte of Buffer.from('{"users":["a"],"roles":["a"],"limits":[]}')) {
+        time.advance(1000);
+        init!.signal!.throwIfAborted();
+        yield Uint8Array.of(byte);
+      }
+    };
+    return new Response(ReadableStream.from(trickle()));
+  });
+  const { users } = await members.users(['db-0']).read('');
+  assert.deepEqual([...users], [['a', ['a']]]);
 });

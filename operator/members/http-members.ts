@@ -99,7 +99,14 @@ export function httpMembers(options: HttpMembersOptions): Members {
     },
     users: (names) => {
       const timeoutMs = CHANGE_DEADLINE_MS + distanceMs;
-      return httpUsers({ endpoints: names.map(urlOf), token: token ?? undefined, timeoutMs, fetch });
+      // Unlike the responses above, the lists of users, roles, permissions and quotas have no size limit.
+      return httpUsers({
+        endpoints: names.map(urlOf),
+        token: token ?? undefined,
+        timeoutMs,
+        timeoutExcludesTransfers: true,
+        fetch,
+      });
     },
   };
 }
