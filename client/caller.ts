@@ -17,6 +17,7 @@ import {
   LONGEST_WRITE_MS,
   unknownAfter,
 } from './retry.ts';
+import { type ApiUploads, UPLOAD_HEADER } from './types.ts';
 import { LARGE_BODY_BYTES, Uplink } from './uplink.ts';
 import { waitMs } from './wait.ts';
 
@@ -93,7 +94,7 @@ type Limits = {
 /** What is known from a call's attempts so far. This persists across a token refresh, which restarts the attempts. */
 type Findings = { hasResponse: boolean; mayHaveHappened: boolean };
 
-type Probe = { readonly askedAtMs: number; readonly isAlive: Promise<boolean>; isPending: boolean };
+type Probe = { readonly askedAtMs: number; readonly isAlive: Promise<boolean> };
 
 /** `isLeaving`: the responding member is shutting down. */
 type Attempt<T> = ({ readonly value: T } | Failure) & { readonly isLeaving: boolean };
@@ -105,6 +106,12 @@ type Attempt<T> = ({ readonly value: T } | Failure) & { readonly isLeaving: bool
 const MEMBERS_SHARE = 0.9;
 /** The timeout of a liveness probe, and how long its result is reused. */
 const ALIVE_MS = 3_000;
+const UPLOAD_POLL_MS = 5_000;
+/**
+ * Members before 0.6.0 do not report uploads, and a buffering proxy hides them. A slow upload then looks like a dead
+ * connection, so the first attempt gets no extra time, and the retries get more.
+ */
+const UNSEEN_UPLOAD_GRACES_MS = [0, 15_000, 55_000];
 
 export class Caller {
   readonly endpoints: readonly string[];
@@ -116,7 +123,7 @@ export class Caller {
    * stopping, it is the next endpoint.
    */
   #preferred = 0;
-  readonly #uplink = new Uplink();
+  readonly #uplinks = new Map<string, Uplink>();
   /** Detected on first use, because the detection makes Node.js load its `fetch`. */
   #cacheOption: CacheOption | undefined;
   /** The time and result of each endpoint's last liveness probe. */
@@ -138,16 +145,15 @@ export class Caller {
     if (at === this.#preferred) this.#preferred = (at + 1) % this.endpoints.length;
   }
 
-  /** Probes whether the member responds at all. Callers share a probe that is pending or younger than `maxAgeMs`. */
-  isAlive(endpoint: string, maxAgeMs: number = ALIVE_MS): Promise<boolean> {
+  /** Probes whether the member responds at all. Callers share a recent probe. */
+  isAlive(endpoint: string): Promise<boolean> {
     const nowMs = performance.now();
     const last = this.#probes.get(endpoint);
-    if (last !== undefined && nowMs - last.askedAtMs < (last.isPending ? ALIVE_MS : maxAgeMs)) return last.isAlive;
-    const isAlive = this.#sendProbe(endpoint).finally(() => {
-      probe.isPending = false;
-    });
-    const probe: Probe = { askedAtMs: nowMs, isAlive, isPending: true };
-    this.#probes.set(endpoint, probe);
+    if (last !== undefined && nowMs - last.askedAtMs < ALIVE_MS) return last.isAlive;
+    const isAlive = this.#probe(endpoint, '/livez', ALIVE_MS, (response) => response.text()).then(
+      (result) => 'value' in result || result.error.code !== 'unreachable',
+    );
+    this.#probes.set(endpoint, { askedAtMs: nowMs, isAlive });
     return isAlive;
   }
 
@@ -197,6 +203,7 @@ export class Caller {
     const isAttemptBounded = this.#options.coversTransfers.attempt && request.isTimeoutDefault !== true;
     const idleMs = isAttemptBounded ? null : longestMs;
     const reasons = new Map<string, QuorateError>();
+    const gracesMs = [...UNSEEN_UPLOAD_GRACES_MS];
     for (let attempts = 1, at = this.#preferred; ; attempts++, at = (at + 1) % this.endpoints.length) {
       signal?.throwIfAborted();
       const endpoint = this.endpoints[at]!;
@@ -205,14 +212,23 @@ export class Caller {
       // A slow transfer must also leave one attempt for each untried endpoint, whose link may be faster.
       const untriedCount = request.isRepeatable ? this.endpoints.length - attempts : 0;
       const reservedMs = untriedCount > 0 && Number.isFinite(cutoffMs) ? untriedCount * longestMs : 0;
-      const timer = new AttemptTimer({ budgetMs, idleMs, cutoffMs: cutoffMs - reservedMs });
+      // A repeated write must arrive while the members still remember its idempotency key.
+      const latestMs = findings.mayHaveHappened ? limits.startMs + LONGEST_WRITE_MS : cutoffMs;
+      const timer = new AttemptTimer({
+        budgetMs,
+        idleMs,
+        cutoffMs: Math.min(cutoffMs - reservedMs, latestMs),
+        graceMs: gracesMs[0] ?? 0,
+      });
       const result = await this.#attempt(endpoint, request, signal, timer, read);
       if (result.isLeaving) this.#preferred = (at + 1) % this.endpoints.length;
       else if ('value' in result) this.#preferred = at;
       if ('value' in result) return result.value;
       // An attempt that the deadline cut short has a less informative error, so keep the previous one.
       if (budgetMs >= longestMs || !reasons.has(endpoint)) reasons.set(endpoint, result.error);
-      postponeDeadlines(limits, timer.transferMs);
+      const { hasExpiredUnseen } = timer;
+      if (hasExpiredUnseen) gracesMs.shift();
+      postponeDeadlines(limits, hasExpiredUnseen && gracesMs.length > 0 ? timer.elapsedMs : timer.transferMs);
       findings.hasResponse ||= timer.wasCutOff || result.error.code !== 'unreachable';
       if (isVerdict(result.error)) findings.mayHaveHappened = false;
       else if (result.certainty === 'Unknown' && isWrite) findings.mayHaveHappened = true;
@@ -234,12 +250,19 @@ export class Caller {
     }
   }
 
-  async #sendProbe(endpoint: string): Promise<boolean> {
-    const request = { method: 'GET', path: '/livez', isRepeatable: true } as const;
-    const budgetMs = Math.min(ALIVE_MS, this.#options.attemptTimeoutMs);
-    const timer = new AttemptTimer({ budgetMs, idleMs: null, cutoffMs: Number.POSITIVE_INFINITY });
-    const result = await this.#attempt(endpoint, request, undefined, timer, (response) => response.text());
-    return 'value' in result || result.error.code !== 'unreachable';
+  #probe<T>(endpoint: string, path: string, timeoutMs: number, read: Read<T>): Promise<Attempt<T>> {
+    const budgetMs = Math.min(timeoutMs, this.#options.attemptTimeoutMs);
+    const timer = new AttemptTimer({ budgetMs, idleMs: null, cutoffMs: Number.POSITIVE_INFINITY, graceMs: 0 });
+    return this.#attempt(endpoint, { method: 'GET', path, isRepeatable: true }, undefined, timer, read);
+  }
+
+  async #fetchUploadReport(endpoint: string, ids: readonly string[]): Promise<ApiUploads | null> {
+    const result = await this.#probe(endpoint, `/v1/uploads?ids=${ids.join(',')}`, UPLOAD_POLL_MS, async (response) => {
+      const { uploads } = (await response.json()) as ApiUploads;
+      return Array.isArray(uploads) ? uploads : [];
+    });
+    if ('value' in result) return { uploads: result.value };
+    return result.certainty === 'Final' ? { uploads: [] } : null;
   }
 
   async #attempt<T>(
@@ -275,20 +298,19 @@ export class Caller {
   #send(endpoint: string, request: Request, timer: AttemptTimer): Promise<Response> {
     this.#cacheOption ??= detectCacheOption();
     const body = bodyOf(request);
-    const sending = this.#options.fetch(this.#url(endpoint, request, timer.times.budgetMs), {
-      method: request.method,
-      headers: this.#headers(request),
-      body,
-      ...this.#cacheOption,
-      signal: timer.controller.signal,
-    });
-    if (body === null || body.length < LARGE_BODY_BYTES || timer.times.idleMs === null) return sending;
-    const isMemberAlive = (maxAgeMs: number) => this.isAlive(endpoint, maxAgeMs);
-    return this.#uplink.supervise(sending, timer, {
-      sizeBytes: body.length,
-      isRepeatable: request.isRepeatable,
-      isMemberAlive,
-    });
+    const send = (headers: Record<string, string>) =>
+      this.#options.fetch(this.#url(endpoint, request, timer.times.budgetMs), {
+        method: request.method,
+        headers,
+        body,
+        ...this.#cacheOption,
+        signal: timer.controller.signal,
+      });
+    const headers = this.#headers(request);
+    if (body === null || body.length < LARGE_BODY_BYTES || timer.times.idleMs === null) return send(headers);
+    const uplink = this.#uplinks.get(endpoint) ?? new Uplink((ids) => this.#fetchUploadReport(endpoint, ids));
+    this.#uplinks.set(endpoint, uplink);
+    return uplink.upload(timer, (id) => send({ ...headers, [UPLOAD_HEADER]: id }));
   }
 
   #url(endpoint: string, request: Request, budgetMs: number): string {

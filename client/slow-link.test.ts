@@ -5,12 +5,13 @@ import { setImmediate } from 'node:timers/promises';
 import { createClient } from './client.ts';
 import type { ClientOptions } from './options.ts';
 import { mockTime } from './testing/mock-time.ts';
+import { UPLOAD_HEADER } from './types.ts';
 
 const STEP_MS = 250;
 const LARGE_VALUE = 'x'.repeat(1_000_000);
 
 /** Responds to a request. `wait` passes simulated time, and rejects when the client aborts the request. */
-type Link = (url: URL, wait: (ms: number) => Promise<void>) => Promise<Response>;
+type Link = (url: URL, wait: (ms: number) => Promise<void>, init?: RequestInit) => Promise<Response>;
 const FOREVER_MS = 1e9;
 
 /** A client of one member on a simulated clock. `settle` advances the clock until a call has ended. */
@@ -28,6 +29,7 @@ function connect(t: TestContext, link: Link, options: Partial<ClientOptions> = {
             setTimeout(resolve, ms);
             init!.signal!.onabort = reject;
           }),
+        init,
       ),
     ...options,
   });
@@ -53,10 +55,24 @@ function trickle(text: string, stallsAfterBytes = Number.POSITIVE_INFINITY): Lin
   };
 }
 
-function upload(durationMs: number, probeMs = STEP_MS): Link {
-  return async ({ pathname }, wait) => {
-    await wait(pathname === '/livez' ? probeMs : durationMs);
+/** A member that receives each upload for `durationMs`, or until `stallsAtMs` on the clock. */
+function upload(durationMs: number, stallsAtMs = FOREVER_MS): Link {
+  const ids: string[] = [];
+  return async ({ pathname }, wait, init) => {
+    const idleMs = Math.max(0, performance.now() - stallsAtMs);
+    if (pathname === '/v1/uploads') return Response.json({ uploads: ids.map((id) => ({ id, idle_ms: idleMs })) });
+    ids.push(new Headers(init?.headers).get(UPLOAD_HEADER)!);
+    await wait(durationMs);
     return Response.json({ revision: 2 });
+  };
+}
+
+/** An endpoint that does not report uploads, and that responds to polls until `silentFromMs`. */
+function unseenUpload(durationMs: number, pollStatus: number, silentFromMs = FOREVER_MS): Link {
+  return async ({ pathname }, wait) => {
+    if (pathname !== '/v1/uploads') return wait(durationMs).then(() => Response.json({ revision: 2 }));
+    if (performance.now() > silentFromMs) await wait(FOREVER_MS);
+    return Response.json({ uploads: [] }, { status: pollStatus });
   };
 }
 
@@ -101,35 +117,82 @@ test('a stalled response is retried after the attempt timeout, even if its trans
   assert.deepEqual(retriesAtMs, [27_000]);
 });
 
-test('slow uploads succeed, and only the first one is repeated', async (t) => {
-  const { client, settle, retriesAtMs } = connect(t, upload(20_000), {
-    timeoutMs: 5000,
-    timeoutExcludesTransfers: true,
+test('slow uploads are sent once, and share their polls', async (t) => {
+  const link = t.mock.fn(upload(100_000));
+  const { client, settle, retriesAtMs } = connect(t, link);
+  await settle(Promise.all([client.put('a', LARGE_VALUE, { idempotencyKey: null }), client.put('b', LARGE_VALUE)]));
+  assert.deepEqual(retriesAtMs, []);
+  assert.ok(link.mock.callCount() < 100);
+});
+
+test('an upload survives lost and slow polls', async (t) => {
+  const member = upload(30_000);
+  const delaysMs = [FOREVER_MS, 1000];
+  const { client, settle, retriesAtMs } = connect(t, async (url, wait, init) => {
+    if (url.pathname === '/v1/uploads') await wait(delaysMs.shift() ?? 3250);
+    return member(url, wait, init);
   });
-  await settle(client.put('a', LARGE_VALUE, { idempotencyKey: null }));
-  for (const key of ['b', 'c']) await settle(client.put(key, LARGE_VALUE));
-  assert.deepEqual(retriesAtMs, [25_000]);
+  await settle(client.put('a', LARGE_VALUE));
+  assert.deepEqual(retriesAtMs, []);
 });
 
-test('an upload to a silent member gets no more time', async (t) => {
-  const { client, settle } = connect(t, upload(FOREVER_MS, FOREVER_MS));
-  await assert.rejects(settle(client.put('a', LARGE_VALUE)), /no member answered/);
-  assert.equal(performance.now(), 5000 + STEP_MS + 5000, 'two attempts and a backoff');
+test("the user's timeout ends an upload", async (t) => {
+  const { client, settle } = connect(t, upload(100_000), { timeoutMs: 12_000 });
+  await assert.rejects(settle(client.put('a', LARGE_VALUE)), /the timeout ended during the transfer/);
+  assert.equal(performance.now(), 12_000);
 });
 
-test('an upload on a dead connection ends although probes succeed', async (t) => {
-  const { client, settle } = connect(t, upload(FOREVER_MS));
+for (const stallsAtMs of [0, 2000, 70_000]) {
+  test(`an upload that stalls at ${stallsAtMs} ms is retried one attempt timeout later`, async (t) => {
+    const [a, b] = [upload(FOREVER_MS, stallsAtMs), upload(8000)];
+    const link: Link = (url, ...rest) => (url.host === 'a' ? a : b)(url, ...rest);
+    const { client, settle, retriesAtMs } = connect(t, link, { endpoints: ['http://a', 'http://b'] });
+    await settle(client.put('a', LARGE_VALUE));
+    assert.deepEqual(retriesAtMs, [stallsAtMs + 5000]);
+  });
+}
+
+test('a repeated upload ends before the members forget its idempotency key', async (t) => {
+  const slow = upload(700_000);
+  const link: Link = async (...args) => (performance.now() === 0 ? new Response('', { status: 504 }) : slow(...args));
+  const { client, settle } = connect(t, link);
+  await assert.rejects(settle(client.put('a', LARGE_VALUE)), { code: 'unreachable' });
+  assert.equal(performance.now(), 540_000);
+});
+
+for (const [endpoint, link] of [
+  ['a silent member', unseenUpload(FOREVER_MS, 200, 0)],
+  ['a proxy without a member', unseenUpload(FOREVER_MS, 502)],
+] as const) {
+  test(`an upload to ${endpoint} gets no more time`, async (t) => {
+    const { client, settle } = connect(t, link);
+    await assert.rejects(settle(client.put('a', LARGE_VALUE)), /no member answered/);
+    assert.equal(performance.now(), 5000 + STEP_MS + 5000, 'two attempts and a backoff');
+  });
+}
+
+for (const [endpoint, pollStatus] of [
+  ['an older member', 404],
+  ['a buffering proxy', 200],
+] as const) {
+  test(`only the retries of an upload to ${endpoint} get more time`, async (t) => {
+    const options = { timeoutMs: 5000, timeoutExcludesTransfers: true };
+    const { client, settle, retriesAtMs } = connect(t, unseenUpload(50_000, pollStatus), options);
+    await settle(client.put('a', LARGE_VALUE));
+    assert.deepEqual(retriesAtMs, [5000, 25_000 + STEP_MS]);
+  });
+}
+
+test('an upload that never arrives fails although the endpoint responds', async (t) => {
+  const { client, settle, retriesAtMs } = connect(t, unseenUpload(FOREVER_MS, 200));
   await assert.rejects(settle(client.put('a', LARGE_VALUE)), /the transfer stalled/);
+  assert.equal(retriesAtMs.length, 2);
 });
 
-test('a member that falls silent during an upload is left one attempt timeout after its last response', async (t) => {
-  const silentFromMs = 2000;
-  const { client, settle } = connect(t, async ({ pathname }, wait) => {
-    if (pathname !== '/livez' || performance.now() > silentFromMs) await wait(FOREVER_MS);
-    return new Response();
-  });
-  await assert.rejects(settle(client.put('a', LARGE_VALUE, { idempotencyKey: null })), /the transfer stalled/);
-  assert.equal(performance.now(), silentFromMs + 5000);
+test('a retry with more time ends one attempt timeout after the last response of the endpoint', async (t) => {
+  const { client, settle, retriesAtMs } = connect(t, unseenUpload(FOREVER_MS, 404, 6500));
+  await assert.rejects(settle(client.put('a', LARGE_VALUE)), /no member answered/);
+  assert.deepEqual(retriesAtMs, [5000, 11_500]);
 });
 
 test("slow members leave enough of the user's timeout to try the others", async (t) => {

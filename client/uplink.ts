@@ -1,53 +1,56 @@
 /**
- * Gives large requests the time that a narrow link needs. `fetch` does not report the progress of an upload, so a
- * member that responds to probes counts as receiving it.
- *
- * Behind a load balancer, another member may respond to the probes. A request that can fail over therefore gets more
- * time only after an upload has timed out, so that a hung member is left as quickly as with a small request.
+ * Reports the progress of the uploads to one endpoint. `fetch` does not expose it, so the client asks the member. The
+ * uploads share one request, which competes with them for the link.
  */
 
 import type { AttemptTimer } from './attempt-timer.ts';
+import type { ApiUploads } from './types.ts';
 
 export const LARGE_BODY_BYTES: number = 32 * 1024;
-/** 128 kbit/s. This bounds the wait for an upload whose connection is dead. */
-const SLOWEST_BYTES_PER_MS = 16;
-const PROBE_INTERVAL_MS = 250;
+const POLL_INTERVAL_MS = 250;
+/** A congested link delays and drops polls too. After this time, another poll races the pending one. */
+const POLL_OVERDUE_MS = 1500;
+/** Keeps the URL within the limits of proxies. */
+const MAX_IDS_PER_POLL = 200;
 
-export type Upload = {
-  readonly sizeBytes: number;
-  readonly isRepeatable: boolean;
-  readonly isMemberAlive: (maxAgeMs: number) => Promise<boolean>;
-};
+/** Resolves to null if the endpoint is unavailable. */
+type FetchReport = (ids: readonly string[]) => Promise<ApiUploads | null>;
 
 export class Uplink {
-  #isNarrow = false;
+  readonly #fetchReport: FetchReport;
+  readonly #timersById = new Map<string, AttemptTimer>();
+  #interval: ReturnType<typeof setInterval> | undefined;
+  #nextPollMs = 0;
 
-  /** Waits for the response to a large request. */
-  async supervise(sending: Promise<Response>, timer: AttemptTimer, upload: Upload): Promise<Response> {
-    const startMs = performance.now();
-    const elapsedMs = () => performance.now() - startMs;
-    const isSlow = () => elapsedMs() >= timer.times.budgetMs / 4;
-    const mayExtend = this.#isNarrow || !upload.isRepeatable;
-    let wasAlive = false;
-    const probe = async () => {
-      if (!isSlow() || elapsedMs() > upload.sizeBytes / SLOWEST_BYTES_PER_MS) return;
-      // An older result would extend the attempt after the member has fallen silent.
-      wasAlive = await upload.isMemberAlive(PROBE_INTERVAL_MS);
-      if (wasAlive && mayExtend) timer.extend();
-    };
-    const probing = setInterval(() => void probe(), PROBE_INTERVAL_MS);
+  constructor(fetchReport: FetchReport) {
+    this.#fetchReport = fetchReport;
+  }
+
+  async upload(timer: AttemptTimer, send: (id: string) => Promise<Response>): Promise<Response> {
+    const id = Math.random().toString(36).slice(2);
+    if (this.#timersById.size === 0) this.#interval = setInterval(() => void this.#poll(), POLL_INTERVAL_MS);
+    this.#timersById.set(id, timer);
     try {
-      const response = await sending;
-      if (!isSlow()) this.#isNarrow = false;
-      return response;
-    } catch (error) {
-      if (wasAlive && !mayExtend && timer.controller.signal.aborted) {
-        this.#isNarrow = true;
-        timer.transferMs = elapsedMs();
-      }
-      throw error;
+      return await send(id);
     } finally {
-      clearInterval(probing);
+      this.#timersById.delete(id);
+      if (this.#timersById.size === 0) clearInterval(this.#interval);
+    }
+  }
+
+  async #poll(): Promise<void> {
+    if (performance.now() < this.#nextPollMs) return;
+    const ids = [...this.#timersById].flatMap(([id, timer]) => (timer.isQuiet ? [id] : [])).slice(0, MAX_IDS_PER_POLL);
+    if (ids.length === 0) return;
+    const overdueMs = performance.now() + POLL_OVERDUE_MS;
+    this.#nextPollMs = overdueMs;
+    const report = await this.#fetchReport(ids);
+    if (this.#nextPollMs === overdueMs) this.#nextPollMs = 0;
+    if (report === null) return;
+    for (const id of ids) {
+      const upload = report.uploads.find((one) => one.id === id);
+      if (upload === undefined) this.#timersById.get(id)?.noteUnseenUpload();
+      else this.#timersById.get(id)?.noteUpload(upload.idle_ms);
     }
   }
 }

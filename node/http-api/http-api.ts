@@ -16,6 +16,7 @@ import { Exchange } from './server/exchange.ts';
 import { MemberEvents } from './server/member-events.ts';
 import { OpenStreams } from './server/open-streams.ts';
 import { RequestCounts } from './server/request-counts.ts';
+import { UploadProgress } from './server/upload-progress.ts';
 
 export type HttpApi = {
   /** The listener for `http.createServer`. */
@@ -35,6 +36,7 @@ export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): H
     counts: new RequestCounts(limits, member.admission),
     streams: new OpenStreams(limits.heartbeatIntervalMs, () => member.assertHasLeader()),
     clusterView: new ClusterView(async () => statusToJson(await member.status()), statusOf, limits.viewIntervalMs),
+    uploads: new UploadProgress(),
     memberEvents: new MemberEvents(member),
     loadSampler: new LoadSampler(member.admission),
   };

@@ -26,6 +26,7 @@ import { limits, removeLimit, setLimit } from './routes/prefix-quotas.ts';
 import { revisionAt } from './routes/revision.ts';
 import { txn } from './routes/txn.ts';
 import { uiAsset, uiPage } from './routes/ui.ts';
+import { uploads } from './routes/uploads.ts';
 import { watch } from './routes/watch.ts';
 import type { Exchange } from './server/exchange.ts';
 
@@ -82,6 +83,7 @@ export const routes: readonly Route[] = [
   { path: '/v1/profile', methods: { POST: profile }, access: 'Administrator', isDiagnostic: true },
 
   { path: '/v1/status', methods: { GET: status }, access: 'Probe' },
+  { path: '/v1/uploads', methods: { GET: uploads }, access: 'Probe' },
   { path: '/v1/events', methods: { GET: events }, access: 'Open' },
   { path: '/livez', methods: { GET: livez }, access: 'Probe' },
   { path: '/readyz', methods: { GET: readyz }, access: 'Probe' },

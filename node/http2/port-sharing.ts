@@ -41,7 +41,7 @@ export function requestOverheadBytes({ socket, url }: IncomingMessage): number {
   return (carriers.has(socket) ? BRIDGE_BYTES : 4 << 10) + url!.length;
 }
 
-/** Node's server fails a request whose body takes a minute. */
+/** A request fails if its body makes no progress for a minute (admission/body-pace.ts). */
 const MAX_BODY_WAIT_MS = 30_000;
 
 /**

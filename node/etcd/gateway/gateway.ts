@@ -6,6 +6,7 @@
  */
 
 import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
+import { creditBody } from '../../admission/body-pace.ts';
 import { isInMemory } from '../../admission/chunk.ts';
 import { SharedLimit } from '../../admission/shared-limit.ts';
 import { streamChunks } from '../../admission/streamed-response.ts';
@@ -255,6 +256,7 @@ export class Gateway {
         chunks.push(chunk);
         bytes += chunk.length;
         if (bytes > maxBytes) throw etcdError('requestTooLarge', 'request_size');
+        creditBody(request, chunk.length);
         upload.advance(chunk.length);
         upload.resize(bytes);
         if (!request.complete) await scheduler.turn(call.request.client);

@@ -134,6 +134,7 @@ export const calls: Record<string, readonly [who: Who, path?: string, body?: obj
   'DELETE /v1/top': ['root', '/v1/top?client=none'],
   'POST /v1/profile': ['root', '/v1/profile?seconds=1'],
   'GET /v1/status': ['anyone'],
+  'GET /v1/uploads': ['anyone'],
   'GET /v1/events': ['anyone'],
   'GET /livez': ['anyone'],
   'GET /readyz': ['anyone'],

@@ -4,6 +4,7 @@
  */
 
 import type { z } from 'zod';
+import { creditBody } from '../../admission/body-pace.ts';
 import { Upload } from '../../admission/upload.ts';
 import { reserveBody } from '../../http2/port-sharing.ts';
 import { RequestError } from '../../runtime/request-error.ts';
@@ -50,6 +51,7 @@ function collect(exchange: Exchange, maxBytes: number, declaredBytes: number, co
       }
       if (sizeBytes > maxBytes) return refuse(tooLarge(maxBytes));
       try {
+        creditBody(request, chunk.length);
         upload.advance(chunk.length);
         upload.resize(Math.max(declaredBytes, sizeBytes));
         chunks.push(chunk);
@@ -61,6 +63,7 @@ function collect(exchange: Exchange, maxBytes: number, declaredBytes: number, co
       upload.resize(declaredBytes);
       sendContinue(request, response);
       request.on('data', take);
+      exchange.api.uploads.track(request, response);
       if (!request.complete) exchange.receiveBodyInTurns();
     };
     request.on('end', () => {

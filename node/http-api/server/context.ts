@@ -16,6 +16,7 @@ import type { ApiLimits } from './limits.ts';
 import type { MemberEvents } from './member-events.ts';
 import type { OpenStreams } from './open-streams.ts';
 import type { RequestCounts } from './request-counts.ts';
+import type { UploadProgress } from './upload-progress.ts';
 
 /** The part of node/metrics that the API records and exposes. */
 export type HttpMetrics = {
@@ -53,6 +54,7 @@ export type ApiContext = Omit<HttpApiOptions, 'member'> & {
   readonly counts: RequestCounts;
   readonly streams: OpenStreams;
   readonly clusterView: ClusterView;
+  readonly uploads: UploadProgress;
   readonly memberEvents: MemberEvents;
   readonly loadSampler: LoadSampler;
 };

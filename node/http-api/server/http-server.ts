@@ -14,6 +14,7 @@ import type { Duplex } from 'node:stream';
 import type { TlsOptions } from 'node:tls';
 import type { ApiErrorCode } from '../../../client/types.ts';
 import type { Admission } from '../../admission/admission.ts';
+import { chargeBody } from '../../admission/body-pace.ts';
 import { LISTEN_BACKLOG } from '../../admission/scheduler.ts';
 import {
   alpnOptions,
@@ -83,7 +84,8 @@ const settings = {
   // TCP keepalive releases the watches of a client that vanishes without closing its connection.
   keepAlive: true,
   keepAliveInitialDelay: 30_000,
-  requestTimeout: 60_000,
+  // Node's timeout would also end a body that makes progress. `rejectOverdueBodies` replaces it.
+  requestTimeout: 0,
   headersTimeout: 20_000,
   // The key is part of the path, so it counts toward the header size limit.
   maxHeaderSize: 64 * 1024,
@@ -93,6 +95,7 @@ const settings = {
 } as const satisfies ServerOptions;
 
 const idleCheckIntervalMs = 50;
+const bodyCheckIntervalMs = 5000;
 
 /** Rejects with the system's error (EADDRINUSE, EACCES) when it cannot listen. */
 export async function startHttpServer({ api, listen, tls, http2, admission }: HttpServerOptions): Promise<HttpServer> {
@@ -123,6 +126,8 @@ export async function startHttpServer({ api, listen, tls, http2, admission }: Ht
   });
   // A failed accept, for example without a free file descriptor, loses only that connection.
   server.on('error', () => {});
+  const bodyChecks = setInterval(() => servers.forEach(rejectOverdueBodies), bodyCheckIntervalMs).unref();
+  server.once('close', () => clearInterval(bodyChecks));
   return {
     address: server.address() as AddressInfo,
     close: (deadlineMs) => closeServer(servers, sockets, api, http2, deadlineMs),
@@ -146,7 +151,7 @@ function createServers(listener: RequestListener, tls: ServerTls | null, http2: 
   if (tls === null) return [createPlainServer(listener, http2)];
   const secure = createTlsServer(listener, tls, http2);
   if (tls.allowsPlaintext !== true) return [secure];
-  // The TLS server never listens itself. Emit the event anyway, because it makes Node enforce request timeouts and
+  // The TLS server never listens itself. Emit the event anyway, because it makes Node enforce header timeouts and
   // track idle connections.
   secure.server.emit('listening');
   return [createPlainServer(listener, http2, secure.server), secure];
@@ -236,6 +241,16 @@ function closeIdleConnections({ server, connections }: SharedServer): void {
   }
 }
 
+function rejectOverdueBodies({ connections }: SharedServer): void {
+  for (const [connection, response] of connections) {
+    if (response === null || response.req.complete) continue;
+    if (chargeBody(response.req, bodyCheckIntervalMs) === 'InTime') continue;
+    // On a half-open connection, the rest of the body could still arrive and be applied.
+    connection.once('finish', () => connection.destroy());
+    rejectUnreadable({ code: 'ERR_HTTP_REQUEST_TIMEOUT' }, connection);
+  }
+}
+
 /** Rejects any `Expect` header other than 100-continue. Closes the connection, because the body may never arrive. */
 function refuseExpectation(_: IncomingMessage, response: ServerResponse): void {
   const body = JSON.stringify(errorBody('invalid_request', 'the Expect header supports only 100-continue', {}));
@@ -244,7 +259,7 @@ function refuseExpectation(_: IncomingMessage, response: ServerResponse): void {
 }
 
 /** Responds in the API's error format to a request that Node's parser rejected and that therefore reaches no route. */
-function rejectUnreadable(error: Error & { code?: string }, socket: Socket): void {
+function rejectUnreadable(error: Partial<NodeJS.ErrnoException>, socket: Duplex): void {
   if (error.code === 'ECONNRESET' || !socket.writable) return void socket.destroy();
   const [status, code, message] = unreadable(error.code);
   const body = JSON.stringify(errorBody(code, message, {}));

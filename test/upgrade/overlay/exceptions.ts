@@ -37,7 +37,7 @@ export const exceptionsByVersion: Readonly<Record<string, readonly Exception[]>>
       file: 'node/http-api/server/errors.test.ts',
       test: 'every route is documented',
       reason: 'RefusalNowSucceeds',
-      change: "The release's manual lacks the new route `POST /v1/quorum-elsewhere`.",
+      change: "The release's manual lacks the new routes `POST /v1/quorum-elsewhere` and `GET /v1/uploads`.",
     },
     {
       file: 'test/cli/member-kinds.test.ts',
