@@ -70,3 +70,29 @@ test('the test pod does not depend on the files that an init container writes', 
     { volumeMounts: [{ name: 'secret' }], env: [{ value: '/secret/ca.crt' }] },
   ]);
 });
+
+test('the test pod does not refer to an omitted sidecar, or build a path from a label that only members have', () => {
+  const resourceFieldRef = { containerName: 'proxy', resource: 'limits.memory' };
+  const downwardAPI = { items: [{ path: 'memory', resourceFieldRef }] };
+  const fieldRef = { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" };
+  const pod = renderPod({
+    podTemplate: {
+      sidecars: [{ name: 'proxy' }],
+      volumes: [
+        { name: 'proxy-limits', downwardAPI },
+        { name: 'proxy-projected', projected: { sources: [{ downwardAPI }] } },
+        { name: 'keys', secret: { secretName: 'keys' } },
+      ],
+      volumeMounts: [
+        { name: 'proxy-limits', mountPath: '/limits' },
+        { name: 'proxy-projected', mountPath: '/projected' },
+        { name: 'keys', mountPath: '/key', subPathExpr: '$(INDEX)' },
+      ],
+      env: [
+        { name: 'MEMORY', valueFrom: { resourceFieldRef } },
+        { name: 'INDEX', valueFrom: { fieldRef } },
+      ],
+    },
+  });
+  assert.doesNotMatch(JSON.stringify(pod), /proxy|subPathExpr/);
+});

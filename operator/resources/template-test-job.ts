@@ -12,6 +12,7 @@ import { commandPodMeta } from './command-pod.ts';
 import { podTemplate } from './pod-template.ts';
 
 type Volume = NonNullable<PodSpec['volumes']>[number];
+type DownwardSource = { readonly resourceFieldRef?: { readonly containerName?: string } };
 
 /** The test repeats until the operator deletes it, so that it passes once the user has fixed the cause. */
 const UNLIMITED_RETRIES = 2 ** 31 - 1;
@@ -40,9 +41,13 @@ function renderPod(cluster: RaftCluster, desired: DesiredState): PodSpec {
     ...pod
   } = podTemplate(cluster, desired, 'Voters').spec!;
   const { initContainers = [], sidecars } = cluster.spec.podTemplate;
-  const volumes = pod.volumes!.filter((volume) => (volume.persistentVolumeClaim ?? volume.ephemeral) === undefined);
+  const volumes = pod.volumes!.filter(
+    (volume) =>
+      (volume.persistentVolumeClaim ?? volume.ephemeral) === undefined &&
+      !readsResourcesOf(sidecars, listDownwardFiles(volume)),
+  );
   const mountable = volumes.filter((volume) => !isFilledBy([...initContainers, ...sidecars], volume));
-  const member = renderMember(pod.containers[0]!, mountable);
+  const member = renderMember(pod.containers[0]!, mountable, sidecars);
   const { readinessProbe: _readiness, ...imageTest } = { ...member, name: imageTestContainer };
   const standIns = initContainers.map((container) => renderStandIn(container, member));
   return {
@@ -59,14 +64,19 @@ function renderPod(cluster: RaftCluster, desired: DesiredState): PodSpec {
 }
 
 /** The readiness probe stays. It never passes, which keeps the pod out of the user's own Services. */
-function renderMember(real: Container, mountable: readonly Volume[]): Container {
+function renderMember(real: Container, mountable: readonly Volume[], sidecars: readonly Container[]): Container {
   const { ports: _ports, lifecycle: _hooks, startupProbe: _startup, livenessProbe: _liveness, ...member } = real;
-  const volumeMounts = real.volumeMounts!.filter((mount) => mountable.some(({ name }) => name === mount.name));
+  // A path expression may use a member's name or labels, which this pod does not have.
+  const volumeMounts = real.volumeMounts!.filter(
+    (mount) => mount.subPathExpr === undefined && mountable.some(({ name }) => name === mount.name),
+  );
   const omitted = real.volumeMounts!.filter((mount) => !volumeMounts.includes(mount));
   // An init container may provide a library that LD_PRELOAD names, or the file of a `fileKeyRef`.
   const env = real.env!.filter(
     ({ value, valueFrom }) =>
-      valueFrom?.fileKeyRef === undefined && !omitted.some(({ mountPath }) => String(value).includes(mountPath)),
+      valueFrom?.fileKeyRef === undefined &&
+      !readsResourcesOf(sidecars, [valueFrom ?? {}]) &&
+      !omitted.some(({ mountPath }) => String(value).includes(mountPath)),
   );
   return { ...member, args: ['--version'], env, volumeMounts };
 }
@@ -81,6 +91,17 @@ function renderStandIn({ name, securityContext, resources }: Container, member: 
     ...(securityContext !== undefined && { securityContext }),
     ...(resources !== undefined && { resources }),
   };
+}
+
+/** The kubelet does not start a container that asks for the resources of a missing one. */
+function readsResourcesOf(containers: readonly Container[], sources: readonly DownwardSource[]): boolean {
+  return sources.some(({ resourceFieldRef }) =>
+    containers.some(({ name }) => name === resourceFieldRef?.containerName),
+  );
+}
+
+function listDownwardFiles(volume: Volume): DownwardSource[] {
+  return [volume, ...(volume.projected?.sources ?? [])].flatMap(({ downwardAPI }) => downwardAPI?.items ?? []);
 }
 
 /** An init container writes a CA bundle that the member mounts with `subPath`. Without the file, that mount fails. */
