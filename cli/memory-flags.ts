@@ -8,9 +8,10 @@ import { heapMiB, OVERRIDDEN_HEAP_VARIABLE } from '../node/process/heap-size.ts'
 import { memoryLimit } from '../node/process/memory-limit.ts';
 import { readSize } from '../node/text/size.ts';
 import { compileCacheDirectory } from './compile-cache.ts';
-import { combineFlags } from './node-flags.ts';
+import { addDefaults, listHeapSizes, type NodeFlags, planRestart } from './node-flags.ts';
 
 const limitMiB = memoryLimit(givenLimitBytes(process.argv, process.env)).bytes / 2 ** 20;
+const inheritedFlags: NodeFlags = { nodeOptions: process.env['NODE_OPTIONS'] ?? '', execArgv: [] };
 
 /**
  * V8 discards optimized code when it collects a hidden class that the code uses, as happens to the classes of all
@@ -84,26 +85,34 @@ export function givenLimitBytes(args: readonly string[], env: NodeJS.ProcessEnv)
  * loaded before this call are loaded twice.
  */
 export function applyMemoryFlags(command: string | undefined): void {
-  const isMember = command === 'node' || command === 'etcd';
-  if ((!isMember && command !== 'operator') || process.execve === undefined) return;
-  const { execArgv, env } = prepareStart(isMember ? memberNodeFlags : operatorNodeFlags(limitMiB), process.execArgv);
-  if (String(execArgv) === String(process.execArgv) && env['NODE_OPTIONS'] === process.env['NODE_OPTIONS']) return;
+  const defaults = selectDefaults(command);
+  if (defaults === null || process.execve === undefined) return;
+  const restart = planRestart(defaults, { ...inheritedFlags, execArgv: process.execArgv }, isHeapTooLarge);
+  if (restart === null) return;
+  const { nodeOptions, execArgv, overridden } = restart;
+  const override = { NODE_OPTIONS: nodeOptions, [OVERRIDDEN_HEAP_VARIABLE]: overridden.join(' ') };
+  const env = { ...process.env, ...memberEnvironment, ...(overridden.length > 0 && override) };
   process.execve(process.execPath, [process.execPath, ...execArgv, ...process.argv.slice(1)], env);
 }
 
-/**
- * With a larger heap, the kernel would kill the process before V8 collects garbage. This can happen after a vertical
- * autoscaler lowers a pod's memory limit. V8's limit includes the young generation, which is three semi-spaces.
- */
-const maxHeapMiB = 0.75 * limitMiB + 3 * semiSpaceMiB();
+/** The flags with which a member that this process starts does not re-execute itself. */
+export function listChildMemberFlags(): readonly string[] {
+  return addDefaults(memberNodeFlags, inheritedFlags).execArgv;
+}
 
-/** The flags and the environment for a member or operator that inherits this process's environment. */
-export function prepareStart(
-  defaults: readonly string[],
-  givenExecArgv: readonly string[],
-): { readonly execArgv: readonly string[]; readonly env: NodeJS.ProcessEnv } {
-  const given = { nodeOptions: process.env['NODE_OPTIONS'] ?? '', execArgv: givenExecArgv };
-  const { nodeOptions, execArgv, overridden } = combineFlags(defaults, given, maxHeapMiB);
-  const override = { NODE_OPTIONS: nodeOptions, [OVERRIDDEN_HEAP_VARIABLE]: overridden.join(' ') };
-  return { execArgv, env: { ...process.env, ...memberEnvironment, ...(overridden.length > 0 && override) } };
+function selectDefaults(command: string | undefined): readonly string[] | null {
+  if (command === 'node' || command === 'etcd') return memberNodeFlags;
+  if (command === 'operator') return operatorNodeFlags(limitMiB);
+  // Re-executing would close a member's IPC channel to `up`, so `up` checks the sizes that its members inherit.
+  return command === 'up' && listHeapSizes(inheritedFlags).length > 0 ? memberNodeFlags : null;
+}
+
+/**
+ * Whether the kernel would kill the process before V8 collects garbage. This can happen after a vertical autoscaler
+ * lowers a pod's memory limit. V8's limit includes the young generation, which is three semi-spaces.
+ */
+function isHeapTooLarge(): boolean {
+  // Every command loads this file, and few need the module.
+  const { getHeapStatistics } = process.getBuiltinModule('node:v8');
+  return getHeapStatistics().heap_size_limit / 2 ** 20 > 0.75 * limitMiB + 3 * semiSpaceMiB();
 }

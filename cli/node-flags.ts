@@ -4,46 +4,42 @@
 export type NodeFlags = { readonly nodeOptions: string; readonly execArgv: readonly string[] };
 
 /** @property overridden the user's heap sizes that were removed */
-export type CombinedFlags = NodeFlags & { readonly overridden: readonly string[] };
+type Restart = NodeFlags & { readonly overridden: readonly string[] };
 
 const TOTAL_HEAP_FLAG = '--max-heap-size';
 const PERCENTAGE_FLAG = '--max-old-space-size-percentage';
 const HEAP_FLAGS = [TOTAL_HEAP_FLAG, PERCENTAGE_FLAG, '--max-old-space-size', '--max-semi-space-size'];
 
-/** Adds the defaults that the user has not set. If the heap would exceed `maxHeapMiB`, it gets the default sizes. */
-export function combineFlags(
+/**
+ * The flags to re-execute a running process with; null if it has the right ones. V8 reports only the heap of the running
+ * process, so the user's sizes are checked once all defaults are in effect. An override thus takes a second restart.
+ */
+export function planRestart(
   defaults: readonly string[],
-  given: NodeFlags,
-  maxHeapMiB: number,
-  measure: (flags: readonly string[]) => number = measureHeapMiB,
-): CombinedFlags {
-  const combined = addDefaults(defaults, given);
-  const sizes = [...combined.nodeOptions.split(' '), ...combined.execArgv].filter(isHeapSize);
-  const custom = sizes.filter((flag) => !defaults.includes(flag));
-  // Measuring starts a process, which a default start must not pay for.
-  const isTooLarge = custom.length > 0 && measure(sizes) > maxHeapMiB;
-  if (!isTooLarge) return { ...combined, overridden: [] };
+  running: NodeFlags,
+  isHeapTooLarge: () => boolean,
+): Restart | null {
+  const complete = addDefaults(defaults, running);
+  if (complete.execArgv.length > running.execArgv.length) return { ...complete, overridden: [] };
+  const custom = listHeapSizes(running).filter((flag) => !defaults.includes(flag));
+  if (custom.length === 0 || !isHeapTooLarge()) return null;
   const others = {
-    nodeOptions: omitHeapSizes(given.nodeOptions.split(' ')).join(' '),
-    execArgv: omitHeapSizes(given.execArgv),
+    nodeOptions: omitHeapSizes(running.nodeOptions.split(' ')).join(' '),
+    execArgv: omitHeapSizes(running.execArgv),
   };
   return { ...addDefaults(defaults, others), overridden: custom };
 }
 
-function addDefaults(defaults: readonly string[], { nodeOptions, execArgv }: NodeFlags): NodeFlags {
+/** Adds the defaults that the user has not set. */
+export function addDefaults(defaults: readonly string[], { nodeOptions, execArgv }: NodeFlags): NodeFlags {
   const names = [...nodeOptions.split(' '), ...execArgv].map(parseName);
   // V8 aborts if it gets the sizes of both generations in addition to the total.
   const wanted = names.includes(TOTAL_HEAP_FLAG) ? omitHeapSizes(defaults) : defaults;
   return { nodeOptions, execArgv: [...execArgv, ...wanted.filter((flag) => !names.includes(parseName(flag)))] };
 }
 
-/** Asks V8 for the heap limit that these flags result in. Returns 0 if no process can be started. */
-function measureHeapMiB(flags: readonly string[]): number {
-  const args = [...flags.map(unquote), '--print', 'String(v8.getHeapStatistics().heap_size_limit)'];
-  // Every command loads this file, and few need the module.
-  const { spawnSync } = process.getBuiltinModule('node:child_process');
-  const { stdout } = spawnSync(process.execPath, args, { env: { ...process.env, NODE_OPTIONS: '' } });
-  return Number(stdout ?? 0) / 2 ** 20;
+export function listHeapSizes({ nodeOptions, execArgv }: NodeFlags): string[] {
+  return [...nodeOptions.split(' '), ...execArgv].filter(isHeapSize);
 }
 
 function omitHeapSizes(words: readonly string[]): string[] {
@@ -57,12 +53,9 @@ function isHeapSize(word: string, at: number, words: readonly string[]): boolean
 
 /** V8 accepts one leading dash and underscores for dashes, and `--no-NAME` sets the same option as `--NAME`. */
 function parseName(flag: string): string {
-  return unquote(flag)
+  return flag
+    .replaceAll('"', '')
     .replace(/=.*/, '')
     .replaceAll('_', '-')
     .replace(/^--?(?:no-)?/, '--');
-}
-
-function unquote(word: string): string {
-  return word.replaceAll('"', '');
 }

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { ConfigError, type Environment, type Flags } from '../node/process/configuration.ts';
-import { OVERRIDDEN_HEAP_VARIABLE } from '../node/process/heap-size.ts';
+import { warnOfOverriddenHeap } from '../node/process/heap-size.ts';
 import { VERSION } from '../node/process/version.ts';
 import { systemClock } from '../node/runtime/clock.ts';
 import { type OperatorCaches, startCaches } from './cache/caches.ts';
@@ -54,14 +54,7 @@ const always: Leadership = { isLeader: true, validUntilMs: Number.POSITIVE_INFIN
 export async function runOperator(flags: Flags, env: Environment): Promise<number> {
   const config = parseOperatorConfig(flags, env);
   const log = createLog(config.logLevel);
-  const heapFlags = env[OVERRIDDEN_HEAP_VARIABLE];
-  if (heapFlags) {
-    log.write('warn', 'heap_size_overridden', {
-      flags: heapFlags,
-      message:
-        'the heap sizes exceed three quarters of the memory limit, so the defaults apply: lower them, or raise the limit',
-    });
-  }
+  warnOfOverriddenHeap(env, log.write);
   const stopping = new AbortController();
   const ending = Promise.withResolvers<number>();
   const stop = (): void => {

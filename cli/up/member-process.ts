@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, renameSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { backoffMs } from '../../node/runtime/backoff.ts';
-import { memberNodeFlags, prepareStart } from '../memory-flags.ts';
+import { listChildMemberFlags, memberEnvironment } from '../memory-flags.ts';
 import { endOfFile } from './end-of-file.ts';
 import { exitReasonIn } from './exit-reason.ts';
 import { HOST, type PlannedMember } from './plan.ts';
@@ -56,9 +56,8 @@ export class MemberProcess {
       'listen-peer': `${HOST}:${peerPort}`,
     };
     const args = Object.entries(settings).map(([flag, value]) => `--${flag}=${value}`);
-    const { execArgv, env } = prepareStart(memberNodeFlags, []);
-    const child = spawn(process.execPath, [...execArgv, MAIN, 'node', ...args], {
-      env,
+    const child = spawn(process.execPath, [...listChildMemberFlags(), MAIN, 'node', ...args], {
+      env: { ...process.env, ...memberEnvironment },
       // Use a separate process group, so that Ctrl-C in the terminal does not reach all members at once.
       detached: true,
       // The IPC channel tells the member when its parent has exited.

@@ -4,7 +4,7 @@ import type { Admission } from '../admission/admission.ts';
 import { admissionLimits } from '../admission/admission-limits.ts';
 import { watchMemoryPressure } from '../admission/memory-pressure.ts';
 import type { Config } from '../config/config.ts';
-import { OVERRIDDEN_HEAP_VARIABLE } from '../process/heap-size.ts';
+import { warnOfOverriddenHeap } from '../process/heap-size.ts';
 import { type MemoryLimit, memoryLimit } from '../process/memory-limit.ts';
 import { isOutOfFiles } from '../process/out-of-files.ts';
 import { processMemory } from '../process/process-memory.ts';
@@ -19,14 +19,7 @@ export function followMemoryLimit(
   log: Log,
   root?: string,
 ): Timer {
-  const flags = process.env[OVERRIDDEN_HEAP_VARIABLE];
-  if (flags) {
-    log('warn', 'heap_size_overridden', {
-      flags,
-      message:
-        'the heap sizes exceed three quarters of the memory limit, so the defaults apply: lower them, or raise the limit',
-    });
-  }
+  warnOfOverriddenHeap(process.env, log);
   let knownBytes: number | null = null;
   const readLimit = (): MemoryLimit => {
     const limit = memoryLimit(config.memoryLimitBytes, root);

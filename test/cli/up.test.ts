@@ -74,7 +74,9 @@ test('the members of up honor a heap limit in NODE_OPTIONS', async () => {
 test('up restarts a killed member, and its members exit when it is killed', async () => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(2);
-  await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`]);
+  // A member that overrode this size itself would lose its IPC channel.
+  const env = { NODE_OPTIONS: '--max-old-space-size=4096', QUORATE_MEMORY_LIMIT: '1GiB' };
+  await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`], { env });
   await program.printed('The cluster is ready');
   const client = createClient({ endpoints: [`http://127.0.0.1:${port}`], timeoutMs: 60_000 });
   await client.put('a', '1');

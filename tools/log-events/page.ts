@@ -17,7 +17,7 @@ ${table(eventsIn('{node,cli}'), memberMeanings)}
 
 ## Operator
 
-${table(eventsIn('operator'), operatorMeanings)}
+${table(eventsIn('operator', 'node/process/heap-size.ts'), operatorMeanings)}
 
 ## Other programs
 
@@ -25,9 +25,9 @@ ${otherPrograms(eventsIn('{backup,standby,kubectl}'))}
 `;
 }
 
-function eventsIn(directories: string): LogEvent[] {
+function eventsIn(directories: string, ...sharedFiles: readonly string[]): LogEvent[] {
   const files = globSync(`${directories}/**/*.ts`, { exclude: ['**/*.test.ts', '**/*.d.ts', '**/testing/**'] });
-  const sources = files.sort().map((file) => [file, readFileSync(file, 'utf8')] as const);
+  const sources = [...files.sort(), ...sharedFiles].map((file) => [file, readFileSync(file, 'utf8')] as const);
   // Parsing only the files that could log makes the check several times faster.
   return findEvents(
     new Map(sources.filter(([, text]) => /\blog|'(?:debug|info|warn|error)'|'[a-z]+_\w+'|event:/i.test(text))),
