@@ -62,9 +62,7 @@ export class LogArchive {
   free(bytes: number): Promise<number> {
     return this.#serialized(async () => {
       await this.#tryToList();
-      const before = this.sizeBytes;
-      await this.#shrinkTo(before - bytes);
-      return before - this.sizeBytes;
+      return this.#removeOldest((freedBytes) => freedBytes >= bytes);
     });
   }
 
@@ -116,10 +114,26 @@ export class LogArchive {
   }
 
   async #shrinkTo(bytes: number): Promise<void> {
-    while (this.#kept.length > 0 && this.sizeBytes > bytes) {
-      const { path } = this.#kept.shift()!;
-      await this.#options.disk.remove(path).catch(() => undefined);
+    await this.#removeOldest(() => this.sizeBytes <= bytes);
+  }
+
+  /**
+   * Returns the number of bytes freed. A segment that cannot be removed stays in the archive for the next attempt. Newer
+   * ones go in its place, because a full disk would stop writes.
+   */
+  async #removeOldest(isEnough: (freedBytes: number) => boolean): Promise<number> {
+    let freedBytes = 0;
+    for (const segment of [...this.#kept]) {
+      if (isEnough(freedBytes)) break;
+      try {
+        await this.#options.disk.remove(segment.path);
+        freedBytes += segment.sizeBytes;
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== 'ENOENT') continue;
+      }
+      this.#kept.splice(this.#kept.indexOf(segment), 1);
     }
+    return freedBytes;
   }
 
   /** The size of a file. An unreadable file counts as a full segment, because the error may be temporary. */

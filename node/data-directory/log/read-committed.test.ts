@@ -192,22 +192,27 @@ test('an entry that an unreadable batch may have replaced is not returned', asyn
   assert.deepEqual((await groupsOf(log.read(1, 2))).flat(), [entryAt(2, 2, 400)]);
 });
 
+const fail = (code = 'EIO') => Promise.reject(Object.assign(new Error(code), { code }));
+
+async function retainSegments(): Promise<{ disk: FaultyDisk; archive: Archive }> {
+  const disk = new FaultyDisk();
+  const log = await open(disk.boot().disk, 0, UNBOUNDED);
+  const archive = new Archive();
+  const random = randomFrom(7);
+  while (kept(disk).length < 3) {
+    const step = nextStep(archive, random);
+    if (step.kind === 'Restart') continue;
+    await runStep(log, step);
+    archive.took(step);
+  }
+  await log.close();
+  return { disk, archive };
+}
+
 for (const operation of ['list', 'open'] as const) {
   test(`an I/O error in ${operation} fails a reader, and loses no retained segment`, async () => {
-    const disk = new FaultyDisk();
-    const log = await open(disk.boot().disk, 0, UNBOUNDED);
-    const archive = new Archive();
-    const random = randomFrom(7);
-    while (kept(disk).length < 3) {
-      const step = nextStep(archive, random);
-      if (step.kind === 'Restart') continue;
-      await runStep(log, step);
-      archive.took(step);
-    }
-    await log.close();
-
+    const { disk, archive } = await retainSegments();
     const mounted = disk.boot().disk;
-    const fail = () => Promise.reject(Object.assign(new Error('i/o error'), { code: 'EIO' }));
     let isFailing = true;
     let listings = 0;
     const faults: Pick<Disk, 'list' | 'open'> = {
@@ -220,5 +225,40 @@ for (const operation of ['list', 'open'] as const) {
     assert.equal(await reopened.giveUpArchive(0), 0);
     isFailing = false;
     assert.equal(await archive.compare(reopened, 1, operation), 1);
+  });
+}
+
+test('segments whose removal fails free nothing, stay readable, and are removed later', async () => {
+  const { disk, archive } = await retainSegments();
+  const mounted = disk.boot().disk;
+  let isFailing = true;
+  const log = await open(
+    { ...mounted, remove: (path) => (isFailing && path.endsWith('.kept') ? fail() : mounted.remove(path)) },
+    0,
+    UNBOUNDED,
+  );
+  assert.equal(await log.giveUpArchive(UNBOUNDED), 0);
+  assert.equal(await archive.compare(log, 1, 'after the failure'), 1);
+  isFailing = false;
+  const { archiveBytes } = log;
+  assert.equal(await log.giveUpArchive(UNBOUNDED), archiveBytes);
+  assert.deepEqual(kept(disk), []);
+});
+
+for (const code of ['EPERM', 'ENOENT']) {
+  test(`if removing the oldest segment fails with ${code}, the next one frees the space`, async () => {
+    const { disk } = await retainSegments();
+    const mounted = disk.boot().disk;
+    const [oldest, next, ...others] = kept(disk) as [string, string, ...string[]];
+    const sumBytes = (paths: readonly string[]) => Buffer.concat(paths.map((path) => disk.content(path))).length;
+    const nextBytes = sumBytes([next]);
+    const log = await open(
+      { ...mounted, remove: (path) => (path === oldest ? fail(code) : mounted.remove(path)) },
+      0,
+      UNBOUNDED,
+    );
+    assert.equal(await log.giveUpArchive(1), nextBytes);
+    assert.deepEqual(kept(disk), [oldest, ...others]);
+    assert.equal(log.archiveBytes, sumBytes(code === 'ENOENT' ? others : [oldest, ...others]));
   });
 }
