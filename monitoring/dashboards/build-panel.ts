@@ -74,6 +74,7 @@ function stat({ query, shows, thresholds = [], states = [] }: Tile): StatBuilder
     .colorMode(common.BigValueColorMode.BackgroundSolid)
     .orientation(common.VizOrientation.Vertical)
     .wideLayout(false)
+    .justifyMode(common.BigValueJustifyMode.Center)
     .text(
       new common.VizTextDisplayOptionsBuilder()
         .titleSize(FONT_PIXELS.name)

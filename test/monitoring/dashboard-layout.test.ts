@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { memberAlerts } from '../../monitoring/alerts/member-alerts.ts';
 import { operatorAlerts } from '../../monitoring/alerts/operator-alerts.ts';
-import { listPanels, type Panel, readDashboard } from './dashboard-file.ts';
+import { expandLegend, listPanels, type Panel, readDashboard } from './dashboard-file.ts';
 
 /** A grid line is 38 pixels high. A 900-pixel screen has about 650 below the browser's and Grafana's toolbars. */
 const SCREEN_LINES = 17;
@@ -21,14 +21,16 @@ function measureTile({ gridPos: { w, h } }: Panel): { widthPixels: number; heigh
 }
 
 /** A tile's longest texts, each with its font size in pixels. */
-function listTileTexts({ options: { textMode, text }, fieldConfig }: Panel): (readonly [string, number])[] {
-  const cluster = 'payments-production/orders';
+function listTileTexts({ options: { textMode, text }, fieldConfig, targets }: Panel): (readonly [string, number])[] {
+  const [namespace, cluster] = ['payments-staging', 'orders-v2'];
+  const labels = { namespace, quorate_dev_cluster: cluster, scope: `${namespace}/${cluster}`, text: `${cluster}-2` };
+  const legend = expandLegend(targets![0]!.legendFormat!, labels);
   const { titleSize = 0, valueSize = 0 } = text ?? {};
-  if (textMode === 'name') return [[`${cluster} orders-2`, valueSize]];
+  if (textMode === 'name') return [[legend, valueSize]];
   const { mappings, noValue } = fieldConfig.defaults;
   const values = [noValue, ...mappings.flatMap(({ options }) => Object.values(options).map((state) => state.text))];
   return [
-    [textMode === 'auto' ? '' : cluster, titleSize],
+    [legend, titleSize],
     [values.sort((a, b) => b.length - a.length)[0]!, valueSize],
   ];
 }

@@ -49,6 +49,7 @@ const clusters: Readonly<Record<string, readonly [voters: number, members: reado
   ],
   'two-of-five': [5, [isolated, isolated], `${LOST} | 2 of 5 (red) | Exceeded (red)`],
   'two-of-four': [4, [isolated, isolated], `${LOST} | 2 of 4 (red) | Exceeded (red)`],
+  'failed-over': [3, [{ ...leader, term: 3 }, { ...follower, term: 3 }, null], `${LED} | 2 of 3 (orange) | 0 (orange)`],
   partitioned: [3, [leader, follower, isolated, learner], `${LED} | 2 of 3 (orange) | 0 (orange)`],
   'stale-learner': [3, [isolated, learner], `${LOST} | 1 of 3 (red) | Exceeded (red)`],
   'scaled-in': [1, [leader, { ...isolated, config_index: 5, [VOTERS]: 3 }], `Accepted (green) | ${ALONE}`],
@@ -90,8 +91,10 @@ const conditions = Object.entries(fleet).flatMap(([name, list]) =>
   }),
 );
 
+const otherOperator = { operator_leader: 0 };
 const targets: readonly { labels: Variables; metrics: Member }[] = [
   { labels: { pod: 'operator' }, metrics: { operator_leader: 1, ...Object.fromEntries(conditions) } },
+  { labels: { namespace: 'other' }, metrics: otherOperator },
   ...Object.entries({ ...clusters, ...healthyClusters }).flatMap(([name, [voters, members]]) =>
     members.map((member, index) => ({
       labels: { quorate_dev_cluster: name, pod: `m${index + 1}` },
@@ -117,7 +120,7 @@ before(async () => {
   prometheus = await Prometheus.start(
     targets.map(({ labels }, index) => ({
       address,
-      labels: { ...labels, namespace: 'shop', __metrics_path__: `/${index}` },
+      labels: { namespace: 'shop', ...labels, __metrics_path__: `/${index}` },
     })),
   );
   const complete = `count(up) == ${targets.length} and sum(up) == ${targets.filter(({ metrics }) => metrics).length}`;
@@ -153,6 +156,11 @@ for (const count of [3, 20]) {
     );
   });
 }
+
+test('the leader tile shows the cluster that has lost a voter', async () => {
+  const [, leaderTile] = await readHealth({ cluster: 'one|failed-over|five' });
+  assert.equal(leaderTile, 'shop/failed-over m1 (green)');
+});
 
 test('a cluster whose pods are all gone is neither green nor blank', async () => {
   assert.deepEqual(await readHealth({ cluster: 'five' }, inAnHour()), [
@@ -191,13 +199,15 @@ test('the fleet table has one line for each cluster, worst first', async () => {
   }
 });
 
-test("the operator's tiles are green only while an operator reports", async () => {
+test("the operator's tiles show the worst installation, and are green only while an operator reports", async () => {
   assert.equal(
     (await readTiles(prometheus, 'operator', {}, scrapedMs)).join(' | '),
-    '1 (red) | 0 (green) | 2 (orange) | 0 (green) | 1 (orange) | 1 (orange) | 0 (green) | 1 (green)',
+    '1 (red) | 0 (green) | 2 (orange) | 0 (green) | 1 (orange) | 1 (orange) | 0 (green) | 0 (red)',
   );
   assert.deepEqual(await readTiles(prometheus, 'operator', {}, inAnHour()), [
     ...Array(7).fill('No data (orange)'),
     '0 (red)',
   ]);
+  otherOperator.operator_leader = 1;
+  await until('a green tile', async () => (await readTiles(prometheus, 'operator', {})).at(-1) === '1 (green)');
 });

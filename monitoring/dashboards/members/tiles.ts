@@ -27,6 +27,8 @@ function showText(texts: string): Query {
 }
 
 const hasLeader = `sgn(${votersWithLeader} > 0)`;
+/** From 1 to 2, so that the tile shows the same cluster as "Voters up" while voters are down. */
+const rankedLeader = `sgn(${leaderTerm}) + ${ON_CLUSTER} group_left () (${votersUp} / ${voters} or 0 * ${clusters})`;
 const readOnly = clusterSeries('quorate_read_only');
 const writes = selectState(CLUSTER_LABELS, [
   { text: 'All down', color: 'red', when: `${clusters} unless ${respondingClusters}` },
@@ -64,7 +66,7 @@ export const tiles: readonly Tile[] = [
     title: 'Leader',
     description: 'The current leader. "Unknown" means that there is one, but Prometheus cannot scrape it.',
     alerts: ['QuorateNoLeader'],
-    query: showText(`label_join(${leaderTerm}, "text", "", "${MEMBER_LABEL}")
+    query: showText(`label_join(${rankedLeader}, "text", "", "${MEMBER_LABEL}")
       or ${ON_CLUSTER} ${setText(`0.5 * ${hasLeader}`, 'Unknown')}`),
     shows: 'legend',
     thresholds: [

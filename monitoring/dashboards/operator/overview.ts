@@ -4,6 +4,8 @@ import type { Panel, Table, Tile } from '../types.ts';
 import { backupAge, CLUSTERS, countEvents } from './queries.ts';
 
 const OPERATIONS = 'Forming|ScalingOut|ScalingIn|RollingOut|Replacing|Recovering|Stopping|Deleting';
+/** Grafana would replace an empty legend with a generated name. */
+const NO_OPERATOR = 'label_replace(vector(0), "namespace", "No operator", "", "")';
 const MEMBERS_URL =
   `/d/quorate-members?var-namespace=\${__data.fields.Namespace}&var-cluster=\${__data.fields.Cluster}` +
   `&\${datasource:queryparam}&\${__url_time_range}`;
@@ -17,6 +19,7 @@ const voters = (state: 'ready' | 'desired'): string =>
 const addReason = (expr: string): string =>
   `(${expr}) * on (namespace, name) group_right () ${condition('Ready', '.+')}`;
 
+const leaders = 'sum by (namespace) (quorate_operator_leader)';
 const unavailable = condition('Available', 'False', 'reason!="Hibernating"');
 const inconsistent = condition('DataConsistent', 'False');
 const degraded = condition('Degraded', 'True');
@@ -130,9 +133,14 @@ export const overview: readonly (readonly Panel[])[] = [
     {
       kind: 'tile',
       title: 'Operator leaders',
-      description: 'Should be 1 for each installation, except for a few seconds during a failover.',
+      description:
+        'Should be 1 for each installation, except for a few seconds during a failover. Shows the worst installation.',
       alerts: ['QuorateOperatorDown', 'QuorateOperatorNoLeader'],
-      query: query('{{namespace}}', 'sum by (namespace) (quorate_operator_leader) or on () vector(0)'),
+      query: query(
+        '{{namespace}}',
+        `bottomk(1, ${leaders} != 1) or on () bottomk(1, ${leaders}) or on () ${NO_OPERATOR}`,
+      ),
+      shows: 'legendAndValue',
       thresholds: [
         { from: 0, color: 'red' },
         { from: 1, color: 'green' },
