@@ -77,7 +77,8 @@ for (const [name, variables, alerts] of [
         // Otherwise series would share the height, and the name would share a line with the value.
         assert.deepEqual([tile.options.orientation, tile.options.wideLayout], ['vertical', false]);
         const { widthPixels, heightPixels } = measureTile(tile);
-        let usedPixels = 0;
+        // Grafana leaves a gap between a centered name and its value.
+        let usedPixels = tile.options.textMode === 'value_and_name' ? 7 : 0;
         for (const [shown, fontPixels] of listTileTexts(tile)) {
           assert.ok(fontPixels >= 12, `${tile.title} has a font of ${fontPixels} pixels`);
           usedPixels += Math.ceil((shown.length * characterWidth * fontPixels) / widthPixels) * lineHeight * fontPixels;
