@@ -23,25 +23,37 @@ for (const { name, make } of bugs.filter((bug) => seen.includes(bug.name))) {
   });
 }
 
-test('detects an injected bug: treats every unschedulable disk as lost with its node', async () => {
+/** An operator that takes the disk of every unscheduled pod for lost with its node. */
+const takesAllForLocal: Decide = ({ observed }) => {
   const disk = { kind: 'InNode', node: 'gone', isNodeGone: true } as const;
-  const takesAllForLocal: Decide = ({ observed }) => {
-    const { cluster } = observed;
-    const members = cluster.status.members?.map((member) => ({ ...member, diskLostSince: '2000-01-01T00:00:00Z' }));
-    return decide(
-      viewOf({
-        ...observed,
-        cluster: { ...cluster, status: { ...cluster.status, ...(members === undefined ? {} : { members }) } },
-        slots: observed.slots.map((slot) =>
-          slot.volume === null || slot.pod?.node !== null ? slot : { ...slot, volume: { ...slot.volume, disk } },
-        ),
-      }),
+  const { cluster } = observed;
+  const members = cluster.status.members?.map((member) => ({ ...member, diskLostSince: '2000-01-01T00:00:00Z' }));
+  return decide(
+    viewOf({
+      ...observed,
+      cluster: { ...cluster, status: { ...cluster.status, ...(members === undefined ? {} : { members }) } },
+      slots: observed.slots.map((slot) =>
+        slot.volume === null || slot.pod?.node !== null ? slot : { ...slot, volume: { ...slot.volume, disk } },
+      ),
+    }),
+  );
+};
+
+// Each consequence has its own invariant. Injected together, the earlier one would hide the other.
+for (const [name, hasQuorum, problem] of [
+  ['replaces every unschedulable member', true, /is replaced although its disk is intact/],
+  ['offers a recovery for unschedulable members', false, /the disks of .* are intact/],
+] as const) {
+  test(`detects an injected bug: ${name}`, async () => {
+    const bug: Decide = (view) => ((view.configuration !== null) === hasQuorum ? takesAllForLocal(view) : decide(view));
+    await assert.rejects(
+      async () => {
+        for (let seed = 1; seed <= 100; seed++) await simulate(seed, { decide: bug });
+      },
+      { problem },
     );
-  };
-  await assert.rejects(async () => {
-    for (let seed = 1; seed <= 100; seed++) await simulate(seed, { decide: takesAllForLocal });
-  }, /its disk is intact|the disks of .* are intact/);
-});
+  });
+}
 
 test('detects an injected bug: leaves a quorum on one node', async () => {
   const seesNoCriticalNode: Decide = ({ observed }) => decide(viewOf({ ...observed, criticalNode: null }));
