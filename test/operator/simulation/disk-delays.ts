@@ -34,12 +34,15 @@ export class DiskDelays {
     this.#nextEndMs = Number.POSITIVE_INFINITY;
   }
 
-  /** @returns the step that the pod still waits for, or null */
-  advance(podUid: string, hasMoved: boolean): Delay['step'] | null {
+  /**
+   * @param movingForMs how long the disk has already been free to move, if that began during a jump of the clock
+   * @returns the step that the pod still waits for, or null
+   */
+  advance(podUid: string, hasMoved: boolean, movingForMs: number): Delay['step'] | null {
     const delays = this.#delays.get(podUid) ?? this.#draw(hasMoved);
     this.#delays.set(podUid, delays);
     for (const delay of delays) {
-      delay.endMs ??= this.#nowMs() + delay.durationMs;
+      delay.endMs ??= this.#nowMs() + delay.durationMs - (delay.step === 'Attach' ? movingForMs : 0);
       if (this.#nowMs() >= delay.endMs) continue;
       this.#nextEndMs = Math.min(this.#nextEndMs, delay.endMs);
       return delay.step;

@@ -123,13 +123,14 @@ export class Nodes {
       note: `MountVolume.MountDevice failed for volume "${disk}" : ${error}`,
     });
     const broken = this.#faults.get(previous);
-    if (broken?.fault === 'Deleted' && this.#nowMs() - broken.sinceMs < QUARANTINE_MS + FORCED_DETACH_MS)
-      return detaching;
+    const detachedForMs =
+      broken?.fault === 'Deleted' ? this.#nowMs() - broken.sinceMs - QUARANTINE_MS - FORCED_DETACH_MS : 0;
+    if (detachedForMs < 0) return detaching;
     if (this.faultOf(node) === 'NoDriver')
       return failMount(
         'kubernetes.io/csi: attacher.MountDevice failed to create newCsiDriverClient: driver name disk.example not found in the list of registered CSI drivers',
       );
-    const step = this.diskDelays.advance(pod.metadata.uid, previous !== node);
+    const step = this.diskDelays.advance(pod.metadata.uid, previous !== node, detachedForMs);
     if (step === 'Attach') return detaching;
     this.#attachments.set(disk, node);
     return step === null ? null : failMount('rpc error: code = Internal desc = the device does not exist yet');

@@ -25,6 +25,10 @@ test('a scale-out blocks no repair under a quota or behind an expired certificat
   for (const seed of [6, 26, 56, 70]) await simulate(seed, { task: 'endureLastingFaults' });
 });
 
+test('a disk that leaves a deleted node during a jump of the clock keeps its member', async () => {
+  for (const seed of [119, 161]) await simulate(seed, { task: 'endureLastingFaults' });
+});
+
 /** An operator that decides on a distorted observation. */
 function seeing(distort: (observed: Observed) => Partial<Observed>): Options {
   return { decide: ({ observed }) => decide(viewOf({ ...observed, ...distort(observed) })) };
