@@ -250,19 +250,28 @@ export class Caller {
     }
   }
 
-  #probe<T>(endpoint: string, path: string, timeoutMs: number, read: Read<T>): Promise<Attempt<T>> {
+  #probe<T>(
+    endpoint: string,
+    path: string,
+    timeoutMs: number,
+    read: Read<T>,
+    signal?: AbortSignal,
+  ): Promise<Attempt<T>> {
     const budgetMs = Math.min(timeoutMs, this.#options.attemptTimeoutMs);
     const timer = new AttemptTimer({ budgetMs, idleMs: null, cutoffMs: Number.POSITIVE_INFINITY, graceMs: 0 });
-    return this.#attempt(endpoint, { method: 'GET', path, isRepeatable: true }, undefined, timer, read);
+    return this.#attempt(endpoint, { method: 'GET', path, isRepeatable: true }, signal, timer, read);
   }
 
-  async #fetchUploadReport(endpoint: string, ids: readonly string[]): Promise<ApiUploads | null> {
-    const result = await this.#probe(endpoint, `/v1/uploads?ids=${ids.join(',')}`, UPLOAD_POLL_MS, async (response) => {
-      const { uploads } = (await response.json()) as ApiUploads;
-      return Array.isArray(uploads) ? uploads : [];
-    });
-    if ('value' in result) return { uploads: result.value };
-    return result.certainty === 'Final' ? { uploads: [] } : null;
+  async #fetchUploadReport(
+    endpoint: string,
+    ids: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Map<string, number>> {
+    const read = (response: Response) => response.json() as Promise<Partial<ApiUploads>>;
+    const result = await this.#probe(endpoint, `/v1/uploads?ids=${ids.join(',')}`, UPLOAD_POLL_MS, read, signal);
+    if ('value' in result) return new Map(result.value.uploads?.map(({ id, idle_ms }) => [id, idle_ms]));
+    if (result.certainty === 'Final') return new Map();
+    throw result.error;
   }
 
   async #attempt<T>(
@@ -308,7 +317,8 @@ export class Caller {
       });
     const headers = this.#headers(request);
     if (body === null || body.length < LARGE_BODY_BYTES || timer.times.idleMs === null) return send(headers);
-    const uplink = this.#uplinks.get(endpoint) ?? new Uplink((ids) => this.#fetchUploadReport(endpoint, ids));
+    const uplink =
+      this.#uplinks.get(endpoint) ?? new Uplink((ids, signal) => this.#fetchUploadReport(endpoint, ids, signal));
     this.#uplinks.set(endpoint, uplink);
     return uplink.upload(timer, (id) => send({ ...headers, [UPLOAD_HEADER]: id }));
   }

@@ -6,6 +6,7 @@ import { createClient } from './client.ts';
 import type { ClientOptions } from './options.ts';
 import { mockTime } from './testing/mock-time.ts';
 import { UPLOAD_HEADER } from './types.ts';
+import { LARGE_BODY_BYTES } from './uplink.ts';
 
 const STEP_MS = 250;
 const LARGE_VALUE = 'x'.repeat(1_000_000);
@@ -211,4 +212,31 @@ test('a slow renewal does not delay the report of a lost lease', async (t) => {
   const { lost } = await client.holdLease(6);
   await settle(once(lost, 'abort'));
   assert.ok(performance.now() <= 6000 + STEP_MS, `reported at ${performance.now()} ms on the simulated clock`);
+});
+
+test('a thousand concurrent uploads all learn of their progress through slow polls', async (t) => {
+  const member = upload(8000);
+  const { client, settle, retriesAtMs } = connect(t, async (url, wait, init) => {
+    if (url.pathname === '/v1/uploads') await wait(1000);
+    return member(url, wait, init);
+  });
+  const value = 'x'.repeat(LARGE_BODY_BYTES);
+  await settle(Promise.allSettled(Array.from({ length: 1000 }, () => client.put('a', value))));
+  assert.equal(retriesAtMs.length, 0);
+});
+
+test('no poll outlives the last upload', async (t) => {
+  const link = t.mock.fn(unseenUpload(3000, 200, 0));
+  const { client, settle } = connect(t, link);
+  await settle(client.put('a', LARGE_VALUE));
+  const arePollsAborted = link.mock.calls.slice(1).map(({ arguments: [, , init] }) => init!.signal!.aborted);
+  assert.deepEqual(arePollsAborted, [true, true]);
+});
+
+test('a malformed progress report is ignored', async (t) => {
+  const member = upload(3000);
+  const { client, settle } = connect(t, async (url, ...rest) =>
+    url.pathname === '/v1/uploads' ? Response.json({ uploads: [null] }) : member(url, ...rest),
+  );
+  await settle(client.put('a', LARGE_VALUE));
 });

@@ -1,24 +1,24 @@
 /**
  * Reports the progress of the uploads to one endpoint. `fetch` does not expose it, so the client asks the member. The
- * uploads share one request, which competes with them for the link.
+ * uploads share their polls, which compete with them for the link.
  */
 
 import type { AttemptTimer } from './attempt-timer.ts';
-import type { ApiUploads } from './types.ts';
 
 export const LARGE_BODY_BYTES: number = 32 * 1024;
 const POLL_INTERVAL_MS = 250;
 /** A congested link delays and drops polls too. After this time, another poll races the pending one. */
 const POLL_OVERDUE_MS = 1500;
 /** Keeps the URL within the limits of proxies. */
-const MAX_IDS_PER_POLL = 200;
+const MAX_IDS_PER_REQUEST = 200;
 
-/** Resolves to null if the endpoint is unavailable. */
-type FetchReport = (ids: readonly string[]) => Promise<ApiUploads | null>;
+/** Resolves to the idle milliseconds of each known upload. Rejects if the endpoint is unavailable. */
+type FetchReport = (ids: readonly string[], signal: AbortSignal) => Promise<ReadonlyMap<string, number>>;
 
 export class Uplink {
   readonly #fetchReport: FetchReport;
   readonly #timersById = new Map<string, AttemptTimer>();
+  readonly #pendingRequests = new Set<AbortController>();
   #interval: ReturnType<typeof setInterval> | undefined;
   #nextPollMs = 0;
 
@@ -34,23 +34,38 @@ export class Uplink {
       return await send(id);
     } finally {
       this.#timersById.delete(id);
-      if (this.#timersById.size === 0) clearInterval(this.#interval);
+      if (this.#timersById.size === 0) this.#stopPolling();
     }
+  }
+
+  #stopPolling(): void {
+    clearInterval(this.#interval);
+    // A pending request would keep the process alive.
+    for (const request of this.#pendingRequests) request.abort();
   }
 
   async #poll(): Promise<void> {
     if (performance.now() < this.#nextPollMs) return;
-    const ids = [...this.#timersById].flatMap(([id, timer]) => (timer.isQuiet ? [id] : [])).slice(0, MAX_IDS_PER_POLL);
+    const ids = [...this.#timersById].flatMap(([id, timer]) => (timer.isQuiet ? [id] : []));
     if (ids.length === 0) return;
     const overdueMs = performance.now() + POLL_OVERDUE_MS;
     this.#nextPollMs = overdueMs;
-    const report = await this.#fetchReport(ids);
+    const updates: Promise<void>[] = [];
+    while (ids.length > 0) updates.push(this.#updateTimers(ids.splice(0, MAX_IDS_PER_REQUEST)));
+    await Promise.allSettled(updates);
     if (this.#nextPollMs === overdueMs) this.#nextPollMs = 0;
-    if (report === null) return;
+  }
+
+  async #updateTimers(ids: readonly string[]): Promise<void> {
+    const request = new AbortController();
+    this.#pendingRequests.add(request);
+    const idleMsById = await this.#fetchReport(ids, request.signal).finally(() =>
+      this.#pendingRequests.delete(request),
+    );
     for (const id of ids) {
-      const upload = report.uploads.find((one) => one.id === id);
-      if (upload === undefined) this.#timersById.get(id)?.noteUnseenUpload();
-      else this.#timersById.get(id)?.noteUpload(upload.idle_ms);
+      const idleMs = idleMsById.get(id);
+      if (idleMs === undefined) this.#timersById.get(id)?.noteUnseenUpload();
+      else this.#timersById.get(id)?.noteUpload(idleMs);
     }
   }
 }
