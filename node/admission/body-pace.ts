@@ -2,21 +2,30 @@
  * An HTTP request times out once its body is 60 seconds behind a pace of 1 KiB per second. A body that the member
  * discards earns no time.
  */
+import type { IncomingMessage } from 'node:http';
 
 const MAX_DELAY_MS = 60_000;
 const SLOWEST_BYTES_PER_MS = 1.024;
+/**
+ * Members forget an idempotency key after ten minutes. An abandoned attempt can keep arriving from the buffers of a
+ * kernel or proxy, and would then apply its write a second time.
+ */
+const MAX_IDEMPOTENT_AGE_MS = 540_000;
 
 /** Has only the requests that a periodic check has found incomplete. */
-const delaysMs = new WeakMap<object, number>();
+const bodies = new WeakMap<IncomingMessage, { delayMs: number; ageMs: number }>();
 
-export function creditBody(request: object, bytes: number): void {
-  const delayMs = delaysMs.get(request);
-  if (delayMs !== undefined) delaysMs.set(request, Math.max(0, delayMs - bytes / SLOWEST_BYTES_PER_MS));
+export function creditBody(request: IncomingMessage, bytes: number): void {
+  const body = bodies.get(request);
+  if (body !== undefined) body.delayMs = Math.max(0, body.delayMs - bytes / SLOWEST_BYTES_PER_MS);
 }
 
 /** Charges an incomplete request for the time since the last check. */
-export function chargeBody(request: object, elapsedMs: number): 'InTime' | 'Overdue' {
-  const delayMs = (delaysMs.get(request) ?? 0) + elapsedMs;
-  delaysMs.set(request, delayMs);
-  return delayMs > MAX_DELAY_MS ? 'Overdue' : 'InTime';
+export function chargeBody(request: IncomingMessage, elapsedMs: number): 'InTime' | 'Overdue' {
+  const body = bodies.get(request) ?? { delayMs: 0, ageMs: 0 };
+  bodies.set(request, body);
+  body.delayMs += elapsedMs;
+  body.ageMs += elapsedMs;
+  const mayOutliveKey = body.ageMs > MAX_IDEMPOTENT_AGE_MS && request.headers['idempotency-key'] !== undefined;
+  return body.delayMs > MAX_DELAY_MS || mayOutliveKey ? 'Overdue' : 'InTime';
 }

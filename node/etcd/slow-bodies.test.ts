@@ -10,21 +10,22 @@ import { startTestEtcd } from './testing/start-test-etcd.ts';
 
 const STEP_MS = 5000;
 
-async function startUpload(t: TestContext, protocol: string, path: string) {
+async function startUpload(t: TestContext, protocol: string, path: string, headers: Record<string, string> = {}) {
   t.mock.timers.enable({ apis: ['setInterval'] });
   const { url, client } = await startTestEtcd(t);
   const { mock: arrivals } = t.mock.method(Upload.prototype, 'advance');
+  const arrivedBytes = () => arrivals.calls.reduce((sum, call) => sum + call.arguments[0], 0);
   const body: Writable =
     protocol === 'HTTP/2'
-      ? client.session.request({ ':method': 'POST', ':path': path }).resume()
-      : httpRequest(url + path, { method: 'POST' });
+      ? client.session.request({ ':method': 'POST', ':path': path, ...headers }).resume()
+      : httpRequest(url + path, { method: 'POST', headers });
   const status = once(body, 'response').then(([response]) => response.statusCode ?? response[':status']);
   body.on('error', () => {});
   const sendFor = async (durationMs: number, bytesPerStep: number): Promise<void> => {
     for (let sentMs = 0; sentMs < durationMs; sentMs += STEP_MS) {
       arrivals.resetCalls();
       body.write(' '.repeat(bytesPerStep));
-      while (arrivals.callCount() === 0 && !body.destroyed) await setImmediate();
+      while (arrivedBytes() < bytesPerStep && !body.destroyed) await setImmediate();
       t.mock.timers.tick(STEP_MS);
     }
   };
@@ -35,7 +36,7 @@ for (const protocol of ['HTTP/1.1', 'HTTP/2']) {
   for (const path of ['/v1/txn', '/v3/kv/txn']) {
     test(`${protocol} ${path}: a body that keeps arriving may take minutes`, async (t) => {
       const { body, status, sendFor } = await startUpload(t, protocol, path);
-      await sendFor(180_000, 6000);
+      await sendFor(550_000, 6000);
       body.end('{}');
       assert.equal(await status, 200);
     });
@@ -47,6 +48,13 @@ for (const protocol of ['HTTP/1.1', 'HTTP/2']) {
       assert.equal(await status, 400);
     });
   }
+
+  test(`${protocol}: an abandoned attempt cannot arrive after its idempotency key has expired`, async (t) => {
+    const { body, status, sendFor } = await startUpload(t, protocol, '/v1/txn', { 'idempotency-key': 'k' });
+    await sendFor(545_000, 6000);
+    body.end('{}');
+    assert.equal(await status, 400);
+  });
 }
 
 test('the limit does not end a watch', async (t) => {
