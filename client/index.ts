@@ -36,6 +36,6 @@ export {
 } from './transaction.ts';
 export type * from './type-aliases.ts';
 export type * from './types.ts';
-export { apiHeaders } from './types.ts';
+export { apiHeaders, UPLOAD_HEADER } from './types.ts';
 export type { Change } from './update.ts';
 export { Watch, type WatchBatch, type WatchEvent, type WatchOptions } from './watch.ts';

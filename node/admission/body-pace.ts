@@ -7,25 +7,31 @@ import type { IncomingMessage } from 'node:http';
 const MAX_DELAY_MS = 60_000;
 const SLOWEST_BYTES_PER_MS = 1.024;
 /**
- * Members forget an idempotency key after ten minutes. An abandoned attempt can keep arriving from the buffers of a
- * kernel or proxy, and would then apply its write a second time.
+ * Members forget an idempotency key a minute after the client's last retry may end. An abandoned attempt can keep arriving
+ * from the buffers of a kernel or proxy, and would then apply its write a second time.
  */
-const MAX_IDEMPOTENT_AGE_MS = 540_000;
+const MAX_UNATTENDED_MS = 60_000;
 
 /** Has only the requests that a periodic check has found incomplete. */
-const bodies = new WeakMap<IncomingMessage, { delayMs: number; ageMs: number }>();
+const bodies = new WeakMap<IncomingMessage, { delayMs: number; unattendedMs: number }>();
 
 export function creditBody(request: IncomingMessage, bytes: number): void {
   const body = bodies.get(request);
   if (body !== undefined) body.delayMs = Math.max(0, body.delayMs - bytes / SLOWEST_BYTES_PER_MS);
 }
 
+/** Records that the client still waits for this request. */
+export function attendBody(request: IncomingMessage): void {
+  const body = bodies.get(request);
+  if (body !== undefined) body.unattendedMs = 0;
+}
+
 /** Charges an incomplete request for the time since the last check. */
 export function chargeBody(request: IncomingMessage, elapsedMs: number): 'InTime' | 'Overdue' {
-  const body = bodies.get(request) ?? { delayMs: 0, ageMs: 0 };
+  const body = bodies.get(request) ?? { delayMs: 0, unattendedMs: 0 };
   bodies.set(request, body);
   body.delayMs += elapsedMs;
-  body.ageMs += elapsedMs;
-  const mayOutliveKey = body.ageMs > MAX_IDEMPOTENT_AGE_MS && request.headers['idempotency-key'] !== undefined;
+  body.unattendedMs += elapsedMs;
+  const mayOutliveKey = body.unattendedMs >= MAX_UNATTENDED_MS && request.headers['idempotency-key'] !== undefined;
   return body.delayMs > MAX_DELAY_MS || mayOutliveKey ? 'Overdue' : 'InTime';
 }

@@ -29,7 +29,7 @@ async function startUpload(t: TestContext, protocol: string, path: string, heade
       t.mock.timers.tick(STEP_MS);
     }
   };
-  return { body, status, sendFor };
+  return { url, body, status, sendFor };
 }
 
 for (const protocol of ['HTTP/1.1', 'HTTP/2']) {
@@ -51,9 +51,20 @@ for (const protocol of ['HTTP/1.1', 'HTTP/2']) {
 
   test(`${protocol}: an abandoned attempt cannot arrive after its idempotency key has expired`, async (t) => {
     const { body, status, sendFor } = await startUpload(t, protocol, '/v1/txn', { 'idempotency-key': 'k' });
-    await sendFor(545_000, 6000);
+    await sendFor(60_000, 6000);
     body.end('{}');
     assert.equal(await status, 400);
+  });
+
+  test(`${protocol}: a body with an idempotency key has time while its client polls`, async (t) => {
+    const headers = { 'idempotency-key': 'k', 'x-quorate-upload': 'u' };
+    const { url, body, status, sendFor } = await startUpload(t, protocol, '/v1/txn', headers);
+    for (let polls = 0; polls < 12; polls++) {
+      await sendFor(50_000, 6000);
+      await (await fetch(`${url}/v1/uploads?ids=u`)).text();
+    }
+    body.end('{}');
+    assert.equal(await status, 200);
   });
 }
 

@@ -1,16 +1,18 @@
 /** Records when the bodies of requests with an upload ID last made progress, which their clients cannot observe. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type ApiUploads, UPLOAD_HEADER } from '../../../client/types.ts';
+import { attendBody } from '../../admission/body-pace.ts';
 
 export class UploadProgress {
-  readonly #uploadsById = new Map<string, { progressMs: number }>();
+  readonly #uploadsById = new Map<string, { readonly request: IncomingMessage; progressMs: number }>();
 
   /** Call when the body starts to flow. The upload is reported until the response ends. */
   track(request: IncomingMessage, response: ServerResponse): void {
     const id = request.headers[UPLOAD_HEADER];
     // A pipelined response has no socket yet, and may never emit 'close'.
     if (typeof id !== 'string' || response.closed || response.socket === null) return;
-    const upload = { progressMs: performance.now() };
+    const upload = { request, progressMs: performance.now() };
     this.#uploadsById.set(id, upload);
     request.on('data', () => {
       upload.progressMs = performance.now();
@@ -21,7 +23,9 @@ export class UploadProgress {
   report(ids: readonly string[]): ApiUploads {
     const uploads = ids.flatMap((id) => {
       const upload = this.#uploadsById.get(id);
-      return upload === undefined ? [] : [{ id, idle_ms: Math.round(performance.now() - upload.progressMs) }];
+      if (upload === undefined) return [];
+      attendBody(upload.request);
+      return [{ id, idle_ms: Math.round(performance.now() - upload.progressMs) }];
     });
     return { uploads };
   }
