@@ -93,9 +93,10 @@ program
     40,
   )
   .option('--only <names>', 'comma-separated faults (default: all eight)', parseFaults)
-  .action(({ seconds, only }: { seconds: number; only?: readonly string[] }) => {
+  .option('--last-release', 'compare with the last release of Quorate instead; requires the git history', false)
+  .action(({ seconds, only, lastRelease }: { seconds: number; only?: readonly string[]; lastRelease: boolean }) => {
     requirePrograms('iptables', 'strace');
-    return measureFaults(seconds * 1000, only);
+    return measureFaults(seconds * 1000, lastRelease ? 'last release' : 'etcd', only);
   });
 
 program

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 import { etcdVersion } from '../etcd/version.ts';
 import { markdownTable } from '../markdown-table.ts';
-import { shippedProgram } from '../program.ts';
+import { lastReleaseProgram, shippedProgram } from '../program.ts';
 import { FAULTS } from './faults.ts';
 import type { Run } from './run.ts';
 import { runIsolated } from './run-isolated.ts';
@@ -17,9 +17,13 @@ export function parseFaults(text: string): string[] {
 
 export async function measureFaults(
   durationMs: number,
+  baseline: 'etcd' | 'last release',
   faults: readonly string[] = Object.keys(FAULTS),
 ): Promise<void> {
-  const servers = [[process.execPath, shippedProgram(), 'etcd'], ['etcd']];
+  const servers = [
+    [process.execPath, shippedProgram(), 'etcd'],
+    baseline === 'etcd' ? ['etcd'] : [process.execPath, await lastReleaseProgram(), 'etcd'],
+  ];
   const rows: string[][] = [];
   for (const fault of faults) {
     // The load is light, so the four clusters of a row run at once, and meet the same noise from the machine.
@@ -30,8 +34,9 @@ export async function measureFaults(
     console.error(`${fault}: ${cells.join(', ')}`);
     rows.push([`\`${fault}\`: ${FAULTS[fault]!.description}`, ...cells]);
   }
-  console.log(`Share of the clients' rate in the last ${durationMs / 2000} s, beside etcd ${etcdVersion()}:\n`);
-  console.log(markdownTable(['Fault', 'On the leader: Quorate', 'etcd', 'On a follower: Quorate', 'etcd'], rows));
+  console.log(`Share of the clients' rate in the last ${durationMs / 2000} s:\n`);
+  const other = baseline === 'etcd' ? `etcd ${etcdVersion()}` : baseline;
+  console.log(markdownTable(['Fault', 'On the leader: Quorate', other, 'On a follower: Quorate', other], rows));
 }
 
 async function measureShare(run: Omit<Run, 'directory'>): Promise<number> {
