@@ -6,6 +6,7 @@ import {
   clusterOf,
   configurationOf,
   image,
+  ledSlots,
   observedOf,
   podOf,
   reportedStatusOf,
@@ -66,4 +67,18 @@ test('the budget is a quorum of the voters and the learners that await promotion
   assert.equal(budgetOf(2, 3), 2, 'during a replacement');
   assert.equal(budgetOf(2, 3, 0, false), null, 'a scale-out may need a rollout to make room');
   assert.equal(budgetOf(3, 0), null, 'while the pods are stopped');
+});
+
+test('the budget does not count a learner whose promotion has to wait until a bad certificate is replaced', () => {
+  const report = { kind: 'Unreachable', error: 'certificate has expired', tlsFailure: 'Certificate' } as const;
+  const budgetOf = (...expired: number[]): number | null => {
+    const growing = clusterOf({ replicas: 5 }, { image, target: { ...target, replicas: 5 }, hasFormed: true });
+    const configuration = configurationOf(4);
+    configuration.members[3]!.role = 'Learner';
+    const slots = [...ledSlots(), slotOf(3)].map((slot, n) => (expired.includes(n) ? { ...slot, report } : slot));
+    return decide(viewOf(observedOf({ cluster: growing, configuration, slots }))).desired.minAvailable;
+  };
+  assert.equal(budgetOf(0), 2, "only the leader knows the learner's progress");
+  assert.equal(budgetOf(1, 2), 2, 'too few voters are healthy');
+  assert.equal(budgetOf(1), 3, 'the promotion can proceed');
 });

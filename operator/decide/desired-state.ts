@@ -5,7 +5,16 @@
 import { isLeaving } from '../api/deletion.ts';
 import type { SetName } from '../api/names.ts';
 import type { DesiredState } from './types.ts';
-import { type ClusterView, endOfData, endOfMembers, pendingVoters, quorumOf, setNames } from './view/cluster-view.ts';
+import {
+  type ClusterView,
+  endOfData,
+  endOfMembers,
+  healthyVotersExcept,
+  pendingVoters,
+  quorumOf,
+  reportOfLeader,
+  setNames,
+} from './view/cluster-view.ts';
 import { hasCertificateError, presumeVoters } from './view/connectivity.ts';
 import { chooseTemplate } from './view/held-template.ts';
 import { endangeredData } from './view/last-copy.ts';
@@ -99,9 +108,17 @@ function minAvailable(view: ClusterView): number | null {
   if (status.hasFormed !== true) return budget(Math.max(voters.length, target.Voters));
   if (configuration === null)
     return observed.pdb?.minAvailable ?? budget(presumeVoters(view).length || target.Voters) ?? forLastCopy;
-  const size = voters.length + pendingVoters(view).filter(({ isWanted }) => isWanted).length;
+  const size = voters.length + countPromotions(view);
   // Two voters keep their budget while the third is being replaced.
   return budget(size === 2 && target.Voters > 2 && observed.pdb !== null ? 3 : size) ?? forLastCopy;
+}
+
+/** A bad certificate can block the promotions. The budget must then allow the evictions that replace it. */
+function countPromotions(view: ClusterView): number {
+  const lacksVoters = healthyVotersExcept(view, null) + 1 < quorumOf(view.voters.length + 1);
+  const isBlocked = reportOfLeader(view.leader) === null || lacksVoters;
+  if (isBlocked && presumeVoters(view).some(hasCertificateError)) return 0;
+  return pendingVoters(view).filter(({ isWanted }) => isWanted).length;
 }
 
 function budget(voters: number): number | null {
