@@ -35,6 +35,11 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
       fault: 'A read that timed out during a snapshot installation got an internal error.',
       scenario: 'test/simulation/snapshot-reads.test.ts',
     },
+    {
+      seeds: [1284],
+      fault: 'A watch that was reading previous versions got an internal error from a stopping member.',
+      scenario: 'node/store/watch/previous-versions.test.ts',
+    },
     { seeds: [4036], fault: 'A watcher paused after each batch, and never caught up.', scenario: null },
     {
       seeds: [8313],
@@ -64,6 +69,11 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
       seeds: [73],
       fault: 'A StatefulSet without its label made the operator forget refusals.',
       scenario: 'operator/reconcile/reconciler.test.ts',
+    },
+    {
+      seeds: [79],
+      fault: 'A learner raised the disruption budget, which blocked the replacement of an expired certificate.',
+      scenario: 'operator/decide/desired-state.test.ts',
     },
     {
       seeds: [114],

@@ -293,8 +293,17 @@ export class Watcher implements Watch, AccountedWatch {
   }
 
   async #deliverWithPrevious(next: QueuedBatch): Promise<WatchBatch | null> {
-    const read = async () =>
-      this.#isClosed ? null : withPreviousVersions(next, this.#store, this.#limits.watchBatch.bytes);
+    const read = async () => {
+      if (this.#isClosed) return null;
+      const store = this.#store;
+      try {
+        return await withPreviousVersions(next, store, this.#limits.watchBatch.bytes);
+      } catch (error) {
+        // A stop or a snapshot installation closes the engine without waiting for this read.
+        if (this.#isClosed || store.isHeld) return null;
+        throw error;
+      }
+    };
     try {
       while (!this.#isClosed) {
         const found = await (this.#account?.lookUp(read) ?? read());
