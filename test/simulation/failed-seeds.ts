@@ -81,6 +81,11 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
       scenario: 'operator/reconcile/pending-children.test.ts',
     },
     {
+      seeds: [311],
+      fault: 'A hibernation failed a template whose pod was still waiting for a node.',
+      scenario: 'operator/decide/rollout/trial.test.ts',
+    },
+    {
       seeds: [179],
       fault: 'A scale-in and a rollout waited for each other.',
       scenario: 'operator/decide/rollout/trial.test.ts',
