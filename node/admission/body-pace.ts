@@ -2,7 +2,8 @@
  * An HTTP request times out once its body is 60 seconds behind a pace of 1 KiB per second. A body that the member
  * discards earns no time.
  */
-import type { IncomingMessage } from 'node:http';
+
+type HttpRequest = { readonly headers: Readonly<Record<string, unknown>> };
 
 const MAX_DELAY_MS = 60_000;
 const SLOWEST_BYTES_PER_MS = 1.024;
@@ -13,21 +14,21 @@ const SLOWEST_BYTES_PER_MS = 1.024;
 const MAX_UNATTENDED_MS = 60_000;
 
 /** Has only the requests that a periodic check has found incomplete. */
-const bodies = new WeakMap<IncomingMessage, { delayMs: number; unattendedMs: number }>();
+const bodies = new WeakMap<HttpRequest, { delayMs: number; unattendedMs: number }>();
 
-export function creditBody(request: IncomingMessage, bytes: number): void {
+export function creditBody(request: HttpRequest, bytes: number): void {
   const body = bodies.get(request);
   if (body !== undefined) body.delayMs = Math.max(0, body.delayMs - bytes / SLOWEST_BYTES_PER_MS);
 }
 
 /** Records that the client still waits for this request. */
-export function attendBody(request: IncomingMessage): void {
+export function attendBody(request: HttpRequest): void {
   const body = bodies.get(request);
   if (body !== undefined) body.unattendedMs = 0;
 }
 
 /** Charges an incomplete request for the time since the last check. */
-export function chargeBody(request: IncomingMessage, elapsedMs: number): 'InTime' | 'Overdue' {
+export function chargeBody(request: HttpRequest, elapsedMs: number): 'InTime' | 'Overdue' {
   const body = bodies.get(request) ?? { delayMs: 0, unattendedMs: 0 };
   bodies.set(request, body);
   body.delayMs += elapsedMs;
