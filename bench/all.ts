@@ -1,4 +1,4 @@
-/** `npm run bench -- all`: repeats the measurements of docs/reference/performance.md, with one file per result. */
+/** `npm run bench -- all`: repeats the main measurements of docs/reference/performance.md, with one file per result. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';

@@ -40,7 +40,7 @@ program
 
 program
   .command('all')
-  .description('repeat the measurements of docs/reference/performance.md; run it again to resume')
+  .description('repeat the main measurements of docs/reference/performance.md; run it again to resume')
   .option('--out <directory>', 'directory for the results (default: a cache directory for this commit)')
   .action(async ({ out }: { out?: string }) => {
     requirePrograms('benchmark', 'iptables', 'tc', 'strace', 'kube-apiserver', 'kube-controller-manager');
