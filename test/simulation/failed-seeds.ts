@@ -82,8 +82,8 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
     },
     {
       seeds: [311],
-      fault: 'A hibernation failed a template whose pod was still waiting for a node.',
-      scenario: 'operator/decide/rollout/trial.test.ts',
+      fault: 'A checker expected two voters to retry a template that had left one unscheduled until a hibernation.',
+      scenario: null,
     },
     {
       seeds: [179],

@@ -59,7 +59,5 @@ function showsTemplateFailure(view: ClusterView, { failedRepair }: History, inst
   // The member was down before, has never run, or has a bad disk, so it may fail with every template.
   if (failedRepair !== null || volume?.clusterId == null || awaitsDisk(instance)) return false;
   if (!runsNewTemplate(view, instance)) return false;
-  // A hibernation interrupts an attempt while a node is on its way. One or two voters would never retry after a failure.
-  if (areMembersStopping(view) && pod.unschedulable !== null) return false;
   return diagnoseStart(view, instance)?.kind === 'Error' || isOverdue(view, instance);
 }

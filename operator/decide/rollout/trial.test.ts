@@ -350,15 +350,6 @@ test('a hibernated cluster resumes with an edit, unless that is known to fail', 
   });
 });
 
-test('a hibernation does not fail a template whose pod is still waiting for a node', () => {
-  const stepWith = (change: Partial<PodView>) => {
-    const slots = [0, 1, 2].map((n) => slotOf(n, n < 2 ? { pod: pod(n, 'old', 9000) } : down(n, 'now', 20, change)));
-    return reconcile({ spec: { replicas: 0 }, set: { replicas: 3 }, observed: { slots } }).step;
-  };
-  assert.equal(stepWith(unschedulable), 'Hibernating db');
-  assert.equal(stepWith({ phase: 'Pending', waitingReason: 'ImagePullBackOff' }), 'TrialFailed db-2');
-});
-
 test('a healthy member that loses its pod during a repair returns with the proven template', () => {
   const rollout = reconcile({ slots: { 2: down(2, 'old', 400, crashing) } }).status.rollout!;
   const [gone, starting] = [{ pod: null, report: null }, down(2, 'now', 5)];

@@ -98,6 +98,14 @@ export class Controllers {
     return { type, status, lastTransitionTime: before?.lastTransitionTime ?? this.#nowIso() };
   }
 
+  /** A hibernation ends a member's wait for a node. The safety invariants forbid another outage with that template. */
+  #noteUnscheduledTemplates(set: Live): void {
+    for (const pod of this.#store.list('Pod')) {
+      if (nodeOf(pod) === '' && pod.metadata.ownerReferences?.[0]?.uid === set.metadata.uid)
+        this.#policies.rejectedTemplates.add(pod.metadata.annotations?.[annotations.templateHash]);
+    }
+  }
+
   #statefulSet(set: Live): void {
     const { name, namespace = '' } = set.metadata;
     const spec = set['spec'] as {
@@ -106,6 +114,7 @@ export class Controllers {
       template: { metadata: Fields & { labels: Fields; annotations: Fields }; spec: Fields };
       volumeClaimTemplates: { metadata: { name: string; labels: Fields; annotations: Fields }; spec: Fields }[];
     };
+    if (spec.replicas === 0) this.#noteUnscheduledTemplates(set);
     const start = spec.ordinals?.start ?? 0;
     const ownerReferences = [
       { apiVersion: 'apps/v1', kind: 'StatefulSet', name, uid: set.metadata.uid, controller: true },

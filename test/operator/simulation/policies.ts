@@ -34,7 +34,7 @@ export class Policies {
   memoryNeed: { readonly pod: string; readonly bytes: number } | null = null;
   /** The rejection messages since this set was last cleared. */
   readonly refusals = new Set<string>();
-  /** The hashes of the pod templates with which the pod of a current member was rejected. */
+  /** The hashes of the pod templates with which the pod of a current member was rejected, or never scheduled. */
   readonly rejectedTemplates = new Set<unknown>();
 
   constructor(store: ObjectStore) {
