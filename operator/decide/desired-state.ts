@@ -9,7 +9,7 @@ import {
   type ClusterView,
   endOfData,
   endOfMembers,
-  healthyVotersExcept,
+  hasQuorumAfterPromotion,
   pendingVoters,
   quorumOf,
   reportOfLeader,
@@ -115,8 +115,7 @@ function minAvailable(view: ClusterView): number | null {
 
 /** A bad certificate can block the promotions. The budget must then allow the evictions that replace it. */
 function countPromotions(view: ClusterView): number {
-  const lacksVoters = healthyVotersExcept(view, null) + 1 < quorumOf(view.voters.length + 1);
-  const isBlocked = reportOfLeader(view.leader) === null || lacksVoters;
+  const isBlocked = reportOfLeader(view.leader) === null || !hasQuorumAfterPromotion(view);
   if (isBlocked && presumeVoters(view).some(hasCertificateError)) return 0;
   return pendingVoters(view).filter(({ isWanted }) => isWanted).length;
 }

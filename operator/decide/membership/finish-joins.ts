@@ -7,12 +7,12 @@ import type { ApiJoin } from '../../../client/types.ts';
 import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from '../rule.ts';
 import {
   type ConfiguredView,
+  hasQuorumAfterPromotion,
   healthyVotersExcept,
   type Instance,
   isEmpty,
   isInSync,
   pendingVoters,
-  quorumOf,
 } from '../view/cluster-view.ts';
 import { votersBlocker } from '../view/refused-writes.ts';
 
@@ -64,8 +64,8 @@ function promote(view: ConfiguredView): Outcome {
   }
   const ready = learners.find((instance) => !behind.includes(instance));
   if (ready === undefined) return catchingUp(behind);
-  const healthy = healthyVotersExcept(view, null) + 1;
-  if (healthy < quorumOf(voters.length + 1)) {
+  if (!hasQuorumAfterPromotion(view)) {
+    const healthy = healthyVotersExcept(view, null) + 1;
     return note(`${ready.name} is not promoted yet: only ${healthy} of ${voters.length + 1} voters would be healthy`);
   }
   const { id, name } = ready.member!;

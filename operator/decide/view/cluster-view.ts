@@ -149,6 +149,11 @@ export function instancesOf(view: ClusterView, set: SetName): readonly Instance[
   return view.instances.filter((instance) => instance.set === set);
 }
 
+/** Whether a quorum is healthy after a healthy learner becomes a voter. */
+export function hasQuorumAfterPromotion(view: ClusterView): boolean {
+  return healthyVotersExcept(view, null) + 1 >= quorumOf(view.voters.length + 1);
+}
+
 /** The number of healthy voters other than the named one. */
 export function healthyVotersExcept(view: ClusterView, name: string | null): number {
   return view.instances.filter(
