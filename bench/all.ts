@@ -1,39 +1,51 @@
-/** `npm run bench -- all`: repeats the main measurements of docs/reference/performance.md, with one file per result. */
+/** `npm run bench -- all`: repeats the measurements of docs/reference/performance.md, with one file per result. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The arguments of `npm run bench --`, by the name of their result. */
-export type Measurements = Readonly<Record<string, readonly string[]>>;
+type Command = readonly [program: string, ...args: string[]];
+
+/** The commands, by the name of their result. */
+export type Measurements = Readonly<Record<string, Command>>;
 
 export const PUBLISHED: Measurements = {
-  'control-plane': ['etcd', '--rounds', '5', '--only', 'control'],
-  'small-requests': ['etcd', '--rounds', '5', '--only', 'post-pause'],
-  'large-requests': ['etcd', '--rounds', '1', '--only', 'large values,bulk,list 30'],
-  'large-stores': ['large', '--etcd', '--scale', '0.1', '--only', 'fill,restart,first-reads,pages,delete'],
-  compaction: ['large', '--etcd', '--scale', '0.03', '--only', 'compaction'],
-  bursts: ['large', '--etcd', '--only', 'watches-return,many-watches-return,leases,restart-all'],
-  links: ['links'],
-  failover: ['failover'],
-  faults: ['faults'],
-  switchover: ['switchover'],
-  backups: ['backup'],
-  operator: ['operator'],
+  'control-plane': bench('etcd', '--rounds', '5', '--only', 'control'),
+  'small-requests': bench('etcd', '--rounds', '3', '--only', 'post-pause'),
+  'large-requests': bench('etcd', '--rounds', '1', '--only', 'large values,bulk,list 30'),
+  'large-stores': bench('large', '--etcd', '--scale', '0.1', '--only', 'fill,restart,pages,delete'),
+  compaction: bench('large', '--etcd', '--scale', '0.03', '--only', 'compaction'),
+  recovery: bench('large', '--etcd', '--only', 'watches-return,many-watches-return,restart-all'),
+  links: bench('links', '--seconds', '10'),
+  failover: bench('failover'),
+  faults: bench('faults', '--only', 'slow-disk,stutter,packet-loss,one-link,crash-loop'),
+  switchover: bench('switchover'),
+  backups: bench('backup'),
+  operator: bench('operator'),
+  // These files run one at a time. Another file that shares the cluster would run beside the first.
+  kubernetes: [
+    '.ci/run',
+    '--verbose',
+    ...['measured', 'drain', 'node-faults'].map((name) => `test/e2e/${name}.test.ts`),
+  ],
 };
+
+function bench(...args: string[]): Command {
+  return [process.execPath, join(import.meta.dirname, 'main.ts'), ...args];
+}
 
 /**
  * Runs each measurement that has no result in `directory` yet, in a new process. A failure does not stop the others.
  * @returns the names of the failed measurements
  */
-export async function measureMissing(script: string, measurements: Measurements, directory: string): Promise<string[]> {
+export async function measureMissing(measurements: Measurements, directory: string): Promise<string[]> {
   mkdirSync(directory, { recursive: true });
   const failed: string[] = [];
-  for (const [name, args] of Object.entries(measurements)) {
+  for (const [name, command] of Object.entries(measurements)) {
     const file = join(directory, `${name}.txt`);
     if (existsSync(file)) continue;
     console.log(`\nMeasuring ${name}`);
-    const output = await run(script, args);
+    const output = await run(command);
     if (output === null) {
       failed.push(name);
       continue;
@@ -45,8 +57,8 @@ export async function measureMissing(script: string, measurements: Measurements,
 }
 
 /** Prints the benchmark's output, and returns it if the benchmark succeeds. */
-async function run(script: string, args: readonly string[]): Promise<Buffer | null> {
-  const child = spawn(process.execPath, [script, ...args], { stdio: ['ignore', 'pipe', 'inherit'] });
+async function run([program, ...args]: Command): Promise<Buffer | null> {
+  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   const chunks: Buffer[] = [];
   child.stdout.on('data', (chunk: Buffer) => chunks.push(chunk)).pipe(process.stdout);
   const [code] = await once(child, 'close');

@@ -40,14 +40,14 @@ program
 
 program
   .command('all')
-  .description('repeat the main measurements of docs/reference/performance.md; run it again to resume')
+  .description('repeat the measurements of docs/reference/performance.md; run it again to resume')
   .option('--out <directory>', 'directory for the results (default: a cache directory for this commit)')
   .action(async ({ out }: { out?: string }) => {
     requirePrograms('benchmark', 'iptables', 'tc', 'strace', 'kube-apiserver', 'kube-controller-manager');
     if (out === undefined && changedFiles().length > 0)
       program.error('error: the checkout has changes, but results are kept by commit: commit them, or pass --out');
     const directory = out ?? join(cacheDirectory, 'benchmarks', readCommit().hash);
-    const failed = await measureMissing(import.meta.filename, PUBLISHED, directory);
+    const failed = await measureMissing(PUBLISHED, directory);
     console.log(`\nThe results are in ${directory}.`);
     if (failed.length > 0) program.error(`error: ${failed.join(', ')} failed: fix the cause, and run this again`);
   });

@@ -33,11 +33,14 @@ export const QUICK_SHARE = 0.1;
 
 export function loadsOf(isQuick: boolean): Load[] {
   const many = { clients: 1000, connections: 100 };
+  const keepAlive = { ...load('lease keep-alive', ['lease-keepalive'], 20_000), clients: 64, connections: 16 };
   const postPause: Load[] = [
     { ...put(30_000), clients: 64, connections: 16 },
     { ...put(2_000), clients: 1, connections: 1 },
     { ...put(30_000), ...many },
     { ...range('l'), ...many, name: 'range, linearizable', total: 50_000 },
+    { ...range('s'), ...many, name: 'range, serializable', total: 50_000 },
+    keepAlive,
   ];
   const all: Load[] = [
     ...postPause.map((each): Load => ({ ...each, name: `post-pause: ${each.name}`, setting: 'post-pause' })),
@@ -51,7 +54,7 @@ export function loadsOf(isQuick: boolean): Load[] {
     { ...put(100_000), ...many },
     { ...range('l'), ...many, name: 'range, linearizable' },
     { ...range('s'), ...many, name: 'range, serializable' },
-    { ...load('lease keep-alive', ['lease-keepalive'], 20_000), clients: 64, connections: 16 },
+    keepAlive,
     {
       ...load(
         'watch latency',

@@ -6,6 +6,8 @@ import { type Host, PEER_PORT } from './hosts.ts';
 
 type Fault = {
   readonly description: string;
+  /** The fault takes enough CPU time to slow other clusters on the machine. */
+  readonly runsAlone?: true;
   /** @param healthy the other members, with the leader first if it is among them */
   readonly inject: (faulty: Host, healthy: readonly Host[]) => unknown;
 };
@@ -56,6 +58,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   'crash-loop': {
     description: 'killed every 5 s',
+    runsAlone: true,
     inject: async (faulty) => {
       for (;;) {
         await faulty.crashAndRestart();

@@ -26,11 +26,14 @@ export async function measureFaults(
   ];
   const rows: string[][] = [];
   for (const fault of faults) {
-    // The load is light, so the four clusters of a row run at once, and meet the same noise from the machine.
     const runs = (['leader', 'follower'] as const).flatMap((role) =>
-      servers.map((server) => measureShare({ server, role, fault, durationMs })),
+      servers.map((server) => ({ server, role, fault, durationMs })),
     );
-    const cells = (await Promise.all(runs)).map((share) => `${Math.round(100 * share)}%`);
+    // The load is light, so the four clusters of a row can run at once, and meet the same noise from the machine.
+    const shares = FAULTS[fault]!.runsAlone
+      ? await Array.fromAsync(runs, measureShare)
+      : await Promise.all(runs.map(measureShare));
+    const cells = shares.map((share) => `${Math.round(100 * share)}%`);
     console.error(`${fault}: ${cells.join(', ')}`);
     rows.push([`\`${fault}\`: ${FAULTS[fault]!.description}`, ...cells]);
   }

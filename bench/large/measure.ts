@@ -41,6 +41,7 @@ export async function measureLarge(
     etcd: compareWithEtcd ? outcomeOf(etcd, load) : null,
   }));
   console.log(`\n${table(rows)}`);
+  if (rows.some((row) => row.quorate.failure ?? row.etcd?.failure)) process.exitCode = 1;
 }
 
 /** Parses a comma-separated list of load names for commander. */
