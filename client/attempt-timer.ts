@@ -2,6 +2,9 @@
 
 import { LONGEST_TIMER_MS } from './wait.ts';
 
+/** A member ends an idempotent upload after a minute without a poll. */
+const LONGEST_QUIET_MS = 15_000;
+
 export type AttemptTimes = {
   /** The time until the first progress. */
   readonly budgetMs: number;
@@ -44,7 +47,7 @@ export class AttemptTimer {
 
   /** Whether it is time to ask for progress, so that even a late report arrives before the timeout. */
   get isQuiet(): boolean {
-    return performance.now() - this.#progressMs >= this.times.budgetMs / 4;
+    return performance.now() - this.#progressMs >= Math.min(this.times.budgetMs / 4, LONGEST_QUIET_MS);
   }
 
   /** Whether an upload has timed out without any member seeing it, although the endpoint kept responding. */

@@ -104,6 +104,8 @@ type Attempt<T> = ({ readonly value: T } | Failure) & { readonly isLeaving: bool
  * return a more informative error.
  */
 const MEMBERS_SHARE = 0.9;
+/** Members reject a longer `timeout`. */
+const LONGEST_MEMBER_TIMEOUT_MS = 60_000;
 /** The timeout of a liveness probe, and how long its result is reused. */
 const ALIVE_MS = 3_000;
 const UPLOAD_POLL_MS = 5_000;
@@ -325,8 +327,8 @@ export class Caller {
 
   #url(endpoint: string, request: Request, budgetMs: number): string {
     const query = new URLSearchParams(request.query);
-    if (request.mayWait === true)
-      query.set('timeout', String(Math.max(1, Math.round(budgetMs * MEMBERS_SHARE)) / 1000));
+    const timeoutMs = Math.min(Math.round(budgetMs * MEMBERS_SHARE), LONGEST_MEMBER_TIMEOUT_MS);
+    if (request.mayWait === true) query.set('timeout', String(Math.max(1, timeoutMs) / 1000));
     const parameters = query.toString();
     return `${endpoint}${request.path}${parameters === '' ? '' : `?${parameters}`}`;
   }

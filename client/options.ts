@@ -91,9 +91,9 @@ export const snapshotOptions: Kinds<SnapshotOptions> = { ...callOptions, consist
 
 export type WriteOptions = CallOptions & {
   /**
-   * Ensures that a write is applied only once, even if you repeat the whole call with the same key. Default: a new key
-   * for each call. Null sends no key, which is slightly cheaper for the cluster, but the client then does not retry
-   * after an unknown outcome.
+   * Ensures that a write is applied only once, even if you repeat the whole call with the same key. Every repeated call
+   * must end within eight minutes of the first. Default: a new key for each call. Null sends no key, which is slightly
+   * cheaper for the cluster, but the client then does not retry after an unknown outcome.
    */
   readonly idempotencyKey?: string | null | undefined;
 };

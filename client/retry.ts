@@ -23,9 +23,9 @@ export type FailureListener = (error: QuorateError) => void;
 
 /**
  * The maximum timeout of a write. Members forget an idempotency key after ten minutes, so a later retry could apply the
- * write again and overwrite newer data.
+ * write again and overwrite newer data. An abandoned attempt can keep arriving for another 65 seconds.
  */
-export const LONGEST_WRITE_MS = 540_000;
+export const LONGEST_WRITE_MS = 530_000;
 const FIRST_BACKOFF_MS = 50;
 const LONGEST_BACKOFF_MS = 2_000;
 

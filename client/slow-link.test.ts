@@ -126,6 +126,20 @@ test('slow uploads are sent once, and share their polls', async (t) => {
   assert.ok(link.mock.callCount() < 100);
 });
 
+test('a few kilobytes arrive at the slowest pace that a member accepts', async (t) => {
+  const { client, settle, retriesAtMs } = connect(t, upload(6000));
+  await settle(client.put('a', 'x'.repeat(6 * 1024)));
+  assert.deepEqual(retriesAtMs, []);
+});
+
+test("an attempt timeout of minutes stays within the member's limits on waiting and polling", async (t) => {
+  const link = t.mock.fn(upload(50_000));
+  const { client, settle } = connect(t, link, { attemptTimeoutMs: 300_000, timeoutExcludesTransfers: true });
+  await settle(client.put('a', LARGE_VALUE, { timeoutMs: 300_000 }));
+  const [put, poll] = link.mock.calls.map(({ arguments: [url] }) => url);
+  assert.deepEqual([put?.searchParams.get('timeout'), poll?.pathname], ['60', '/v1/uploads']);
+});
+
 test('an upload survives lost and slow polls', async (t) => {
   const member = upload(30_000);
   const delaysMs = [FOREVER_MS, 1000];
@@ -158,7 +172,7 @@ test('a repeated upload ends before the members forget its idempotency key', asy
   const link: Link = async (...args) => (performance.now() === 0 ? new Response('', { status: 504 }) : slow(...args));
   const { client, settle } = connect(t, link);
   await assert.rejects(settle(client.put('a', LARGE_VALUE)), { code: 'unreachable' });
-  assert.equal(performance.now(), 540_000);
+  assert.equal(performance.now(), 530_000);
 });
 
 for (const [endpoint, link] of [

@@ -5,7 +5,8 @@
 
 import type { AttemptTimer } from './attempt-timer.ts';
 
-export const LARGE_BODY_BYTES: number = 32 * 1024;
+/** A smaller body arrives within the default attempt timeout, even at the slowest pace that members accept. */
+export const LARGE_BODY_BYTES: number = 4 * 1024;
 const POLL_INTERVAL_MS = 250;
 /** A congested link delays and drops polls too. After this time, another poll races the pending one. */
 const POLL_OVERDUE_MS = 1500;

@@ -8,8 +8,8 @@ type HttpRequest = { readonly headers: Readonly<Record<string, unknown>> };
 const MAX_DELAY_MS = 60_000;
 const SLOWEST_BYTES_PER_MS = 1.024;
 /**
- * Members forget an idempotency key a minute after the client's last retry may end. An abandoned attempt can keep arriving
- * from the buffers of a kernel or proxy, and would then apply its write a second time.
+ * Members forget an idempotency key 70 seconds after the client's last retry may end. An abandoned attempt can keep
+ * arriving from the buffers of a kernel or proxy, and would then apply its write a second time.
  */
 const MAX_UNATTENDED_MS = 60_000;
 
@@ -33,6 +33,6 @@ export function chargeBody(request: HttpRequest, elapsedMs: number): 'InTime' | 
   bodies.set(request, body);
   body.delayMs += elapsedMs;
   body.unattendedMs += elapsedMs;
-  const mayOutliveKey = body.unattendedMs >= MAX_UNATTENDED_MS && request.headers['idempotency-key'] !== undefined;
+  const mayOutliveKey = body.unattendedMs > MAX_UNATTENDED_MS && request.headers['idempotency-key'] !== undefined;
   return body.delayMs > MAX_DELAY_MS || mayOutliveKey ? 'Overdue' : 'InTime';
 }

@@ -51,9 +51,16 @@ for (const protocol of ['HTTP/1.1', 'HTTP/2']) {
 
   test(`${protocol}: an abandoned attempt cannot arrive after its idempotency key has expired`, async (t) => {
     const { body, status, sendFor } = await startUpload(t, protocol, '/v1/txn', { 'idempotency-key': 'k' });
-    await sendFor(60_000, 6000);
+    await sendFor(65_000, 6000);
     body.end('{}');
     assert.equal(await status, 400);
+  });
+
+  test(`${protocol}: a body with an idempotency key has a full minute without a poll`, async (t) => {
+    const { body, status, sendFor } = await startUpload(t, protocol, '/v1/txn', { 'idempotency-key': 'k' });
+    await sendFor(60_000, 6000);
+    body.end('{}');
+    assert.equal(await status, 200);
   });
 
   test(`${protocol}: a body with an idempotency key has time while its client polls`, async (t) => {
