@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { LocalCluster } from '../harness/local-cluster.ts';
+import { until } from '../harness/until.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
 test('every tab shows the reachable members, whether writes work, and stale data', { timeout: 300_000 }, async (t) => {
@@ -13,11 +14,13 @@ test('every tab shows the reachable members, whether writes work, and stale data
   const expectHealth = (level: string, text: string) =>
     page.locator(`#health.${level}`).getByText(text, { exact: true }).waitFor();
   const opacity = () => page.evaluate("getComputedStyle(document.getElementById('key-table')).opacity");
+  const expectCurrentKeys = () => until('the keys are not dimmed', async () => (await opacity()) === '1');
   await expectHealth('good', '3 of 3 reachable · accepts writes');
   await cluster.kill(third!);
   await expectHealth('warning', '2 of 3 reachable · accepts writes');
   await page.locator('#key-rows tr').waitFor();
-  assert.equal(await opacity(), '1');
+  // If that member led, an election can follow the report above, and dims the keys while it lasts.
+  await expectCurrentKeys();
 
   await cluster.kill(second!);
   const noQuorum = '1 of 3 reachable · writes fail: m1 has no leader · the data below may be stale';
@@ -48,7 +51,7 @@ test('every tab shows the reachable members, whether writes work, and stale data
   await page.locator('#health.good').waitFor();
   await cluster.client().put('a', 'after the outage');
   await page.locator('#key-rows tr', { hasText: 'after the outage' }).waitFor();
-  assert.equal(await opacity(), '1');
+  await expectCurrentKeys();
 });
 
 test('the request tiles count both APIs, and neither streams nor monitoring', inBrowser, async (t) => {
