@@ -34,7 +34,7 @@ export const bugs: readonly Bug[] = [
     find: 'return isFree && core.log.isUpToDate(request.lastIndex, request.lastTerm);',
     replace: 'return isFree;',
     seeds: 100,
-    lastFoundBy: 7,
+    lastFoundBy: 3,
   },
   {
     name: 'forgets its vote in a restart',
@@ -135,7 +135,7 @@ export const bugs: readonly Bug[] = [
     find: '      await engine.flush();\n',
     replace: '',
     seeds: 400,
-    lastFoundBy: 3,
+    lastFoundBy: 109,
   },
   {
     name: 'reports its incarnation before it is durable',
@@ -162,7 +162,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#waiting.push(read);',
     replace: '    ((this.#rounds.at(-1)?.reads as Read[]) ?? this.#waiting).push(read);',
     seeds: 400,
-    lastFoundBy: 24,
+    lastFoundBy: 26,
   },
   {
     name: 'serves linearizable reads before it has committed in its term',
@@ -198,7 +198,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (pending.isIdempotent) again.push(pending);',
     replace: 'if (pending.sequence > 0) again.push(pending);',
     seeds: 1000,
-    lastFoundBy: 7,
+    lastFoundBy: 13,
   },
   {
     name: 'renews a lease without confirming its leadership',
@@ -207,7 +207,7 @@ export const bugs: readonly Bug[] = [
     find: 'await reads.barrierUnlessSlow({ timeoutMs: this.#deps.electionTimeoutMs, mayForward: false })',
     replace: 'true',
     seeds: 400,
-    lastFoundBy: 126,
+    lastFoundBy: 293,
   },
   {
     name: 'sends followers a commit index beyond their match index',
@@ -262,7 +262,7 @@ export const bugs: readonly Bug[] = [
     replace:
       '      await this.replica?.halt();\n      const replica = assertMayRecover(this.replica, directory.identity, record);\n      try {\n',
     seeds: 250,
-    lastFoundBy: 13,
+    lastFoundBy: 55,
   },
   {
     name: 'reuses revisions after a quorum recovery',
@@ -343,7 +343,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (lease === undefined || lease.isExpiring) return false;',
     replace: 'if (lease === undefined) return false;',
     seeds: 200,
-    lastFoundBy: 36,
+    lastFoundBy: 113,
   },
   {
     name: 'does not time existing leases after an election',
@@ -361,7 +361,7 @@ export const bugs: readonly Bug[] = [
     find: '{ meta, counts, tombstones:',
     replace: '{ meta, tombstones:',
     seeds: 200,
-    lastFoundBy: 6,
+    lastFoundBy: 5,
   },
   {
     name: 'restarts the event numbering of a large delete after a crash',
@@ -476,7 +476,7 @@ export const bugs: readonly Bug[] = [
         async *pages(range, options) { yield* (await live()).pages(range, options); },
       }));`,
     seeds: 400,
-    lastFoundBy: 54,
+    lastFoundBy: 61,
   },
   {
     name: 'lets a watch join a scan that lacks the events of a large delete',
@@ -485,7 +485,7 @@ export const bugs: readonly Bug[] = [
     find: '(this.#view === null || hasEventsFor(this.#view, watcher))',
     replace: 'true',
     seeds: 400,
-    lastFoundBy: 28,
+    lastFoundBy: 36,
   },
   {
     name: 'checks permissions only before it has caught up',
@@ -494,7 +494,7 @@ export const bugs: readonly Bug[] = [
     find: '      else this.#checkUntilEnd(invocation.name, check);\n',
     replace: '',
     seeds: 200,
-    lastFoundBy: 33,
+    lastFoundBy: 5,
   },
   {
     name: 'leaves a new watch out of a pending progress request',
@@ -503,7 +503,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#progress?.add(watch);\n',
     replace: '',
     seeds: 100,
-    lastFoundBy: 5,
+    lastFoundBy: 11,
   },
   {
     name: 'reports progress below an event that it has sent',

@@ -9,7 +9,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /never had these keys|lacks keys/,
     seeds: 1000,
-    lastFoundBy: 72,
+    lastFoundBy: 10,
   },
   {
     name: 'resumes without verifying the history of a restored source',
@@ -28,7 +28,7 @@ export const bugs: readonly Bug[] = [
       "await (state === 'Copying' ? connection.range({ from: Buffer.from([0]), to: null, limit: 1, keysOnly: true, revision }) : verifyHistory(session, verdict));",
     finds: /never had these keys|lacks keys/,
     seeds: 2000,
-    lastFoundBy: 175,
+    lastFoundBy: 216,
   },
   {
     name: 'takes a restore with a revision bump for a compaction',
@@ -37,7 +37,7 @@ export const bugs: readonly Bug[] = [
     replace: ';',
     finds: /discarded the only copy/,
     seeds: 1000,
-    lastFoundBy: 20,
+    lastFoundBy: 94,
   },
   {
     name: 'trusts the auth revision of a restored source',
@@ -46,7 +46,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /other users|lost changes to users/,
     seeds: 2000,
-    lastFoundBy: 151,
+    lastFoundBy: 20,
   },
   {
     name: 'keeps reporting a complete copy while it copies compacted history',
@@ -55,7 +55,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /never had these keys/,
     seeds: 500,
-    lastFoundBy: 60,
+    lastFoundBy: 8,
   },
   {
     name: 'fails over with an incomplete copy',
@@ -64,7 +64,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /incomplete copy, without consent/,
     seeds: 1000,
-    lastFoundBy: 193,
+    lastFoundBy: 572,
   },
   {
     name: 'fences whichever cluster has the address',
@@ -73,7 +73,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /unrelated cluster was fenced/,
     seeds: 500,
-    lastFoundBy: 18,
+    lastFoundBy: 89,
   },
   {
     name: 'fails back because the revisions are equal',
@@ -127,7 +127,7 @@ export const bugs: readonly Bug[] = [
     replace: "'Canceled' as string",
     finds: /both clusters accept writes|in a switchover/,
     seeds: 1000,
-    lastFoundBy: 677,
+    lastFoundBy: 265,
   },
   {
     name: 'lifts the fence of a later switchover',
@@ -136,7 +136,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /both clusters accept writes|in a switchover/,
     seeds: 2000,
-    lastFoundBy: 142,
+    lastFoundBy: 4,
   },
   {
     name: 'forgets the staged deletes of a large revision',
@@ -154,6 +154,6 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /lost lease/,
     seeds: 500,
-    lastFoundBy: 8,
+    lastFoundBy: 116,
   },
 ];
