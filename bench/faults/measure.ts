@@ -30,9 +30,9 @@ export async function measureFaults(
       servers.map((server) => ({ server, role, fault, durationMs })),
     );
     // The load is light, so the four clusters of a row can run at once, and meet the same noise from the machine.
-    const shares = FAULTS[fault]!.runsAlone
-      ? await Array.fromAsync(runs, measureShare)
-      : await Promise.all(runs.map(measureShare));
+    const batches = FAULTS[fault]!.runsAlone ? runs.map((run) => [run]) : [runs];
+    const shares: number[] = [];
+    for (const batch of batches) shares.push(...(await Promise.all(batch.map(measureShare))));
     const cells = shares.map((share) => `${Math.round(100 * share)}%`);
     console.error(`${fault}: ${cells.join(', ')}`);
     rows.push([`\`${fault}\`: ${FAULTS[fault]!.description}`, ...cells]);
