@@ -283,16 +283,17 @@ test('after a commit that changes only Markdown, --resume repeats only the tests
 });
 
 test('--record replaces only the durations of passed files, and drops deleted files', () => {
+  const old = { seconds: 600, cpuSeconds: 600 };
   const [passed, failed, deleted] = ['node/a.test.ts', 'node/b.test.ts', 'node/c.test.ts'] as const;
   using tree = makeTree({
     [passed]: `test('passes', () => {});`,
     [failed]: `throw new Error('no');`,
-    'test/durations.json': JSON.stringify({ [passed]: 'expensive', [failed]: 'expensive', [deleted]: 'expensive' }),
+    'test/durations.json': JSON.stringify({ [passed]: old, [failed]: old, [deleted]: old }),
   });
   runIn(tree.path, {}, ['node', '--record']);
   const durations = JSON.parse(readFileSync(path.join(tree.path, 'test/durations.json'), 'utf8'));
   assert.deepEqual(
-    Object.keys(durations).filter((file) => durations[file] === 'expensive'),
+    Object.keys(durations).filter((file) => durations[file].seconds === old.seconds),
     [failed],
   );
 });

@@ -7,8 +7,7 @@ export type Duration = {
   readonly cpuSeconds: number;
 };
 
-/** `expensive` stands for a file that is known to be too slow for CI, until a run records its duration. */
-export type Durations = Readonly<Record<string, Duration | 'expensive'>>;
+export type Durations = Readonly<Record<string, Duration>>;
 
 const FILE = 'test/durations.json';
 /** Most files are faster than this. Leaving them out keeps the record short. */

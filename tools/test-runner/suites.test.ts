@@ -8,7 +8,6 @@ const taking = (seconds: number) => ({ seconds, cpuSeconds: seconds });
 test('a file is in the core suite unless it is slow, has prerequisites or declares another suite', () => {
   assert.equal(classify('a', {}, undefined).suite, 'core');
   assert.equal(classify('a', {}, taking(30)).suite, 'integration');
-  assert.equal(classify('a', {}, 'expensive').suite, 'integration');
   assert.equal(classify('a', { needs: ['go'] }, undefined).suite, 'integration');
   assert.equal(classify('a', { suite: 'core' }, taking(30)).suite, 'core');
   assert.throws(() => classify('a', { suite: 'core', needs: ['go'] }, undefined), /may need only Node\.js/);
@@ -18,6 +17,7 @@ test('CI runs required and new files at any cost, and then the cheapest that fit
   const files = [
     classify('core', {}, undefined),
     classify('alone', { runsAlone: true }, taking(15)),
+    classify('installs', { needs: ['python'] }, taking(1)),
     classify('slow', {}, taking(20)),
     classify('cheap', {}, taking(10)),
     classify('required', { alwaysRunsInCi: true }, taking(100)),

@@ -1,6 +1,6 @@
 /** Decides from declarations and recorded durations which suite a file belongs to, and whether CI runs it. */
 import type { Declaration, SuiteName } from './declarations.ts';
-import type { Duration, Durations } from './durations.ts';
+import type { Duration } from './durations.ts';
 import type { PrerequisiteName } from './prerequisites.ts';
 
 export type TestFile = Duration & {
@@ -17,11 +17,13 @@ const MAX_CORE_CPU_SECONDS = 2;
 const CI_BUDGET_CORE_SECONDS = 2045;
 
 const UNRECORDED: Duration = { seconds: 1, cpuSeconds: 1 };
-const EXPENSIVE: Duration = { seconds: 600, cpuSeconds: 600 };
+/** Files that need these install packages on their first run, which a recorded duration may not include. */
+const INSTALLERS: readonly PrerequisiteName[] = ['python', 'micromamba'];
+const INSTALL_CORE_SECONDS = 30;
 
-export function classify(path: string, declaration: Declaration, recorded: Durations[string] | undefined): TestFile {
+export function classify(path: string, declaration: Declaration, recorded: Duration | undefined): TestFile {
   const { needs = [], alwaysRunsInCi = false, runsAlone = false } = declaration;
-  const duration = recorded === 'expensive' ? EXPENSIVE : (recorded ?? UNRECORDED);
+  const duration = recorded ?? UNRECORDED;
   const fitsCore = needs.length === 0 && duration.cpuSeconds <= MAX_CORE_CPU_SECONDS;
   const suite = declaration.suite ?? (fitsCore ? 'core' : 'integration');
   if (suite === 'core' && needs.length > 0) {
@@ -45,8 +47,9 @@ export function selectForCi(files: readonly TestFile[], budgetCoreSeconds = CI_B
 }
 
 /** What a file takes from a machine with two cores. */
-function coreSeconds({ suite, runsAlone, seconds, cpuSeconds }: TestFile): number {
+function coreSeconds({ suite, needs, runsAlone, seconds, cpuSeconds }: TestFile): number {
   // The CPU time of a file does not include Kubernetes and its pods.
   if (suite === 'e2e') return seconds;
-  return runsAlone ? 2 * seconds : cpuSeconds;
+  const installSeconds = needs.some((name) => INSTALLERS.includes(name)) ? INSTALL_CORE_SECONDS : 0;
+  return installSeconds + (runsAlone ? 2 * seconds : cpuSeconds);
 }
