@@ -32,7 +32,7 @@ join: [http://10.0.0.1:2379, http://10.0.0.2:2379]
 
 const memory = `## Memory
 
-RocksDB's buffers and cache add about 65 MiB to [an idle member's memory](performance.md#startup). This table gives the upper bound of each other buffer.
+RocksDB's buffers and cache take about 65 MiB. This table gives the upper bound of each other buffer.
 [Typical usage](performance.md#sizing) is far below their sum.
 
 | Buffer | Limit |

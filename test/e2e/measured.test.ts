@@ -1,5 +1,5 @@
 /**
- * Measures the operator's figures in docs/reference/performance.md, except those for nodes and upgrades. They are
+ * Measures the operator's figures in docs/reference/performance.md, except those for nodes and drains. They are
  * valid only when this file runs alone, because other tests compete for CPU.
  */
 import assert from 'node:assert/strict';
