@@ -42,6 +42,10 @@ program
   .command('all')
   .description('repeat the measurements of docs/reference/performance.md; run it again to resume')
   .option('--out <directory>', 'directory for the results (default: a cache directory for this commit)')
+  .addHelpText(
+    'after',
+    '\nThe last step runs .ci/run, which installs packages and needs a disposable Kubernetes cluster.',
+  )
   .action(async ({ out }: { out?: string }) => {
     requirePrograms('benchmark', 'iptables', 'tc', 'strace', 'kube-apiserver', 'kube-controller-manager');
     if (out === undefined && changedFiles().length > 0)
