@@ -139,9 +139,7 @@ export class Application {
   /** Fails if the application has exited, as it does after a stale read or a gap in a watch. */
   async #events(): Promise<readonly ApplicationEvent[]> {
     const phase = (await this.#kubectl.get('pod', POD))?.status.phase;
-    const lines = (await this.#kubectl.read(`/api/v1/namespaces/${this.#kubectl.namespace}/pods/${POD}/log`)).split(
-      '\n',
-    );
+    const lines = (await this.#kubectl.readLog(POD)).split('\n');
     assert.notEqual(phase, 'Failed', `the application has exited:\n${lines.slice(-5).join('\n')}`);
     // The log of etcd's client is JSON too, but has no `kind`.
     return lines.filter((line) => /^\{.*"kind":/.test(line)).map((line) => JSON.parse(line) as ApplicationEvent);

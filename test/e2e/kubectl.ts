@@ -1,7 +1,6 @@
 /** Runs kubectl in the tests' context, and waits for state on the API server. */
 
 import { execFile } from 'node:child_process';
-import { apiVersion, plural } from '../../operator/api/types.ts';
 import {
   nodeKind,
   persistentVolumeClaimKind,
@@ -12,6 +11,8 @@ import {
 } from '../../operator/kube/kinds.ts';
 import { collectionPath } from '../../operator/kube/paths.ts';
 import type { Kind, KubeObject } from '../../operator/kube/types.ts';
+import { raftBackupKind } from '../../operator/observe/backup-runs.ts';
+import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
 import { type NotYet, until } from '../harness/until.ts';
 import { ApiReader } from './api-reader.ts';
 
@@ -34,8 +35,6 @@ export type KubeJson = {
   readonly data?: any;
 };
 
-const raftClusterKind: Kind<KubeObject> = { apiVersion, kind: 'RaftCluster', plural, namespaced: true };
-
 /** The kinds that tests wait for, by their singular and plural kubectl names. */
 const readKinds: Readonly<Record<string, Kind<KubeObject>>> = {
   node: nodeKind,
@@ -43,6 +42,7 @@ const readKinds: Readonly<Record<string, Kind<KubeObject>>> = {
   pod: podKind,
   pods: podKind,
   pvc: persistentVolumeClaimKind,
+  raftbackup: raftBackupKind,
   raftcluster: raftClusterKind,
   raftclusters: raftClusterKind,
   secret: secretKind,
@@ -74,6 +74,11 @@ export class Kubectl {
     const text = await this.#reader.read(path);
     if (text === null) throw new Error(`the API server has nothing under ${path}`);
     return text;
+  }
+
+  /** Returns the log of a pod that has one container. */
+  readLog(pod: string): Promise<string> {
+    return this.read(`${collectionPath(podKind, this.namespace)}/${pod}/log`);
   }
 
   /** Returns the object, or null if it does not exist. */

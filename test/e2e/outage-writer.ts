@@ -45,7 +45,7 @@ export async function startOutageWriter(cluster: RaftClusterUnderTest, caPems?: 
 /** Waits until new writes are acknowledged. Fails if an acknowledged write was ever missing. */
 export async function verifyWrites({ kubectl }: RaftClusterUnderTest): Promise<void> {
   const readCounts = async (): Promise<readonly { acknowledged: number; stored: number }[]> => {
-    const log = await kubectl.read(`/api/v1/namespaces/${kubectl.namespace}/pods/${POD}/log`);
+    const log = await kubectl.readLog(POD);
     return log
       .split('\n')
       .slice(0, -1)

@@ -88,7 +88,7 @@ async function serveBackup({ kubectl, environment }: RaftClusterUnderTest): Prom
     ),
   );
   await eventually('the backup to be served', 60_000, async () =>
-    (await kubectl.run(['logs', 'backup'])).includes('serving'),
+    (await kubectl.readLog('backup')).includes('serving'),
   );
 }
 

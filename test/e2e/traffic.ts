@@ -124,7 +124,7 @@ export class Traffic {
   }
 
   async #reported(): Promise<readonly DrillEvent[]> {
-    const log = await this.#kubectl.read(`/api/v1/namespaces/${this.#kubectl.namespace}/pods/${this.#pod}/log`);
+    const log = await this.#kubectl.readLog(this.#pod);
     return log
       .split('\n')
       .filter((line) => line.startsWith('{'))
