@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ApiStatus } from '../client/api/status.ts';
 import { createClient } from '../client/client.ts';
 import { deadEndpoint, FakeMember, json } from '../client/testing/fake-member.ts';
-import type { ApiStatus } from '../client/types.ts';
 import { statusRows, viewMembers } from './members-view.ts';
 
 const status: ApiStatus = {

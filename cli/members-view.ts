@@ -1,6 +1,7 @@
 /** Collects each member's own status, and formats it as table rows. */
+
+import type { ApiStatus } from '../client/api/status.ts';
 import type { Client, EndpointStatus } from '../client/client.ts';
-import type { ApiStatus } from '../client/types.ts';
 import { type Cell, formatBytes } from './terminal/table.ts';
 
 export type MemberView = {

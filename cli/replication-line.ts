@@ -1,5 +1,5 @@
 /** Describes a cluster's replication state for `quorate status`. */
-import type { ApiStatus } from '../client/types.ts';
+import type { ApiStatus } from '../client/api/status.ts';
 
 /** Returns null for an ordinary cluster, whose state is `Primary`. */
 export function replicationLine({

@@ -1,5 +1,5 @@
 /** Connects to the auth API, and reads the permissions of roles. */
-import { AuthApi } from '../client/auth-api.ts';
+import { AuthApi } from '../client/gateway/auth-api.ts';
 import { type ConnectionOptions, clientOptions } from './connection.ts';
 import type { GrantedKeys } from './granted-keys.ts';
 

@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
-import { formCluster } from './bootstrap.ts';
 import { Client, createClient } from './client.ts';
-import { campaign } from './election.ts';
-import { joinCluster } from './join.ts';
-import { acquireLock, lockHolder } from './lock.ts';
-import { compare, operation } from './transaction.ts';
+import { formCluster } from './cluster/bootstrap.ts';
+import { joinCluster } from './cluster/join.ts';
+import { compare, operation } from './keys/transaction.ts';
+import { campaign } from './locks/election.ts';
+import { acquireLock, lockHolder } from './locks/lock.ts';
 
 type Name = Exclude<keyof Client, 'endpoints' | 'at' | 'hasConnected' | 'lockOutageTimeoutMs'>;
 

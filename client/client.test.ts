@@ -4,10 +4,10 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { createClient } from './client.ts';
 import { QuorateError } from './errors.ts';
-import { KeyValue } from './key-value.ts';
+import { KeyValue } from './keys/key-value.ts';
+import { compare, operation } from './keys/transaction.ts';
 import { FakeMember, failure, json } from './testing/fake-member.ts';
 import { mockTime } from './testing/mock-time.ts';
-import { compare, operation } from './transaction.ts';
 
 test('get returns the value and revisions of a key', async () => {
   await using member = await FakeMember.start((response) =>

@@ -1,4 +1,40 @@
 /** The public `Client` class, which maps each method to a request of the HTTP API. */
+
+import type {
+  ApiCompactResponse,
+  ApiDeleteResponse,
+  ApiHash,
+  ApiHistory,
+  ApiPutResponse,
+  ApiRangeResponse,
+  ApiRevisionAt,
+  ApiTxn,
+  ApiTxnResponse,
+} from './api/keys.ts';
+import type {
+  ApiKeepAliveResponse,
+  ApiLeaseResponse,
+  ApiLeaseRevokeResponse,
+  ApiLeaseStatus,
+  ApiLeases,
+} from './api/leases.ts';
+import type { ApiDisconnected, ApiTop } from './api/load.ts';
+import type {
+  ApiAddMember,
+  ApiAddMemberResponse,
+  ApiBootstrap,
+  ApiCluster,
+  ApiConfigResponse,
+  ApiExpected,
+  ApiJoin,
+  ApiRecover,
+  ApiReplaceVoters,
+  ApiTransfer,
+  ApiTransferResponse,
+} from './api/membership.ts';
+import type { ApiLimitedPrefix, ApiLimitedPrefixes, ApiLimitResponse, ApiPrefixLimits } from './api/quotas.ts';
+import type { ApiFollow, ApiFollowed, ApiReplayResponse, ApiReplicationChange } from './api/replication.ts';
+import type { ApiReadiness, ApiStatus, ApiVersion } from './api/status.ts';
 import {
   checkArgument,
   checkOptions,
@@ -10,14 +46,39 @@ import {
   wholeNumber,
 } from './arguments.ts';
 import { type Bytes, keyPath, setParameter, toBytes, toText } from './bytes.ts';
-import { detectCacheOption } from './caching.ts';
-import { type Caller, type CallOptions, callOptions, type Request } from './caller.ts';
-import { createCaller } from './create-caller.ts';
+import { detectCacheOption } from './calls/caching.ts';
+import { type Caller, type CallOptions, callOptions, type Request } from './calls/caller.ts';
+import { createCaller } from './calls/create-caller.ts';
+import {
+  conditions,
+  leasePath,
+  measure,
+  memberPath,
+  postRepeatable,
+  read,
+  readRequest,
+  reconfigure,
+  setReadOptions,
+  write,
+} from './calls/requests.ts';
+import { readReadiness } from './cluster/readiness.ts';
+import { type LogStream, readLog, readSnapshot, type Snapshot } from './cluster/streams.ts';
 import { QuorateError } from './errors.ts';
-import { type FollowOptions, follow } from './follow.ts';
-import { type HistoryOptions, historyOptions, type KeyChange, keyChange } from './history.ts';
-import { type KeyValue, readKeyValue } from './key-value.ts';
-import { HeldLease } from './lease.ts';
+import { type HistoryOptions, historyOptions, type KeyChange, keyChange } from './keys/history.ts';
+import { type KeyValue, readKeyValue } from './keys/key-value.ts';
+import { rangeQuery, readPages } from './keys/reads.ts';
+import {
+  type DeleteResponse,
+  deleteResponse,
+  type PutResponse,
+  putResponse,
+  type RangePage,
+  type TxnResponse,
+  txnResponse,
+} from './keys/transaction.ts';
+import { type Change, update } from './keys/update.ts';
+import { HeldLease } from './leases/lease.ts';
+import { getOwnDeletions } from './locks/own-deletions.ts';
 import {
   type ClientOptions,
   type DeleteOptions,
@@ -35,74 +96,8 @@ import {
   type WriteOptions,
   writeOptions,
 } from './options.ts';
-import { getOwnDeletions } from './own-deletions.ts';
-import { readReadiness } from './readiness.ts';
-import {
-  conditions,
-  leasePath,
-  measure,
-  memberPath,
-  postRepeatable,
-  rangeQuery,
-  read,
-  readPages,
-  readRequest,
-  reconfigure,
-  setReadOptions,
-  write,
-} from './requests.ts';
-import { type LogStream, readLog, readSnapshot, type Snapshot } from './streams.ts';
-import {
-  type DeleteResponse,
-  deleteResponse,
-  type PutResponse,
-  putResponse,
-  type RangePage,
-  type TxnResponse,
-  txnResponse,
-} from './transaction.ts';
-import type {
-  ApiAddMember,
-  ApiAddMemberResponse,
-  ApiBootstrap,
-  ApiCluster,
-  ApiCompactResponse,
-  ApiConfigResponse,
-  ApiDeleteResponse,
-  ApiDisconnected,
-  ApiExpected,
-  ApiFollow,
-  ApiFollowed,
-  ApiHash,
-  ApiHistory,
-  ApiJoin,
-  ApiKeepAliveResponse,
-  ApiLeaseResponse,
-  ApiLeaseRevokeResponse,
-  ApiLeaseStatus,
-  ApiLeases,
-  ApiLimitedPrefix,
-  ApiLimitedPrefixes,
-  ApiLimitResponse,
-  ApiPrefixLimits,
-  ApiPutResponse,
-  ApiRangeResponse,
-  ApiReadiness,
-  ApiRecover,
-  ApiReplaceVoters,
-  ApiReplayResponse,
-  ApiReplicationChange,
-  ApiRevisionAt,
-  ApiStatus,
-  ApiTop,
-  ApiTransfer,
-  ApiTransferResponse,
-  ApiTxn,
-  ApiTxnResponse,
-  ApiVersion,
-} from './types.ts';
-import { type Change, update } from './update.ts';
-import { Watch, type WatchOptions } from './watch.ts';
+import { type FollowOptions, follow } from './watches/follow.ts';
+import { Watch, type WatchOptions } from './watches/watch.ts';
 
 const KEYS_HASH_TIMEOUT_MS = 900_000;
 

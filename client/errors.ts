@@ -1,5 +1,5 @@
 /** The client's errors. `code` is for programs, and `message` is for people. */
-import type { ApiErrorBody, ApiErrorCode } from './types.ts';
+import type { ApiErrorBody, ApiErrorCode } from './api/errors.ts';
 
 /**
  * The API's error codes, and four from the client:

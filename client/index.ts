@@ -1,17 +1,39 @@
 /** `quorate/client`: the client library for a Quorate cluster. It requires only `fetch`. */
 
-export { type FormOptions, formCluster, foundingRecord, type InitialMember } from './bootstrap.ts';
+export type * from './api/errors.ts';
+export { apiHeaders } from './api/headers.ts';
+export type * from './api/keys.ts';
+export type * from './api/leases.ts';
+export type * from './api/load.ts';
+export type * from './api/membership.ts';
+export type * from './api/quotas.ts';
+export type * from './api/replication.ts';
+export type * from './api/status.ts';
+export { type ApiUploads, UPLOAD_HEADER } from './api/uploads.ts';
+export type * from './api/watches.ts';
 export type { Bytes } from './bytes.ts';
-export type { CallOptions } from './caller.ts';
+export type { CallOptions } from './calls/caller.ts';
 export { Client, createClient, type EndpointStatus } from './client.ts';
-export { campaign } from './election.ts';
+export { type FormOptions, formCluster, foundingRecord, type InitialMember } from './cluster/bootstrap.ts';
+export { type JoinOptions, type JoinProgress, joinCluster } from './cluster/join.ts';
+export type { LogStream, Snapshot } from './cluster/streams.ts';
 export { CompactedError, QuorateError, type QuorateErrorCode } from './errors.ts';
-export type { FollowOptions } from './follow.ts';
-export type { HistoryOptions, KeyChange } from './history.ts';
-export { type JoinOptions, type JoinProgress, joinCluster } from './join.ts';
-export { KeyValue } from './key-value.ts';
-export type { HeldLease } from './lease.ts';
-export { acquireLock, type Lock, type LockOptions, lockHolder, tryLock, withLock } from './lock.ts';
+export type { HistoryOptions, KeyChange } from './keys/history.ts';
+export { KeyValue } from './keys/key-value.ts';
+export {
+  type Comparison,
+  compare,
+  type DeleteResponse,
+  operation,
+  type PutResponse,
+  type RangePage,
+  type TxnResponse,
+  type TxnResult,
+} from './keys/transaction.ts';
+export type { Change } from './keys/update.ts';
+export type { HeldLease } from './leases/lease.ts';
+export { campaign } from './locks/election.ts';
+export { acquireLock, type Lock, type LockOptions, lockHolder, tryLock, withLock } from './locks/lock.ts';
 export type {
   ClientOptions,
   Consistency,
@@ -23,19 +45,6 @@ export type {
   TopOptions,
   WriteOptions,
 } from './options.ts';
-export type { LogStream, Snapshot } from './streams.ts';
-export {
-  type Comparison,
-  compare,
-  type DeleteResponse,
-  operation,
-  type PutResponse,
-  type RangePage,
-  type TxnResponse,
-  type TxnResult,
-} from './transaction.ts';
 export type * from './type-aliases.ts';
-export type * from './types.ts';
-export { apiHeaders, UPLOAD_HEADER } from './types.ts';
-export type { Change } from './update.ts';
-export { Watch, type WatchBatch, type WatchEvent, type WatchOptions } from './watch.ts';
+export type { FollowOptions } from './watches/follow.ts';
+export { Watch, type WatchBatch, type WatchEvent, type WatchOptions } from './watches/watch.ts';

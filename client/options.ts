@@ -1,7 +1,7 @@
 /** The option types of a client and its calls, each followed by its run-time validators. */
 import { callback, duration, flag, type Kinds, text, textOrBytes, wholeNumber } from './arguments.ts';
 import type { Bytes } from './bytes.ts';
-import { type CallOptions, callOptions } from './caller.ts';
+import { type CallOptions, callOptions } from './calls/caller.ts';
 import type { QuorateError } from './errors.ts';
 
 export type ClientOptions = {

@@ -1,23 +1,23 @@
 /** The earlier names of exported types, which keep working. */
 
-import type { InitialMember } from './bootstrap.ts';
-import type { DeleteResponse, PutResponse, TxnResponse } from './transaction.ts';
 import type {
-  ApiAddMemberResponse,
   ApiCompactResponse,
-  ApiConfigResponse,
   ApiDeleteResponse,
-  ApiInitialMember,
-  ApiKeepAliveResponse,
-  ApiLeaseResponse,
-  ApiLeaseRevokeResponse,
-  ApiLimitResponse,
   ApiPutResponse,
   ApiRangeResponse,
-  ApiReplayResponse,
-  ApiTransferResponse,
   ApiTxnResponse,
-} from './types.ts';
+} from './api/keys.ts';
+import type { ApiKeepAliveResponse, ApiLeaseResponse, ApiLeaseRevokeResponse } from './api/leases.ts';
+import type {
+  ApiAddMemberResponse,
+  ApiConfigResponse,
+  ApiInitialMember,
+  ApiTransferResponse,
+} from './api/membership.ts';
+import type { ApiLimitResponse } from './api/quotas.ts';
+import type { ApiReplayResponse } from './api/replication.ts';
+import type { InitialMember } from './cluster/bootstrap.ts';
+import type { DeleteResponse, PutResponse, TxnResponse } from './keys/transaction.ts';
 
 /** @deprecated Use `InitialMember`. */
 export type Founder = InitialMember;

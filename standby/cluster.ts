@@ -1,8 +1,8 @@
 /** The part of a Quorate cluster's HTTP API that replication uses. */
 
+import type { ApiFollowed, ApiReplication, ApiReplicationChange } from '../client/api/replication.ts';
 import type { Client } from '../client/client.ts';
 import { QuorateError } from '../client/errors.ts';
-import type { ApiFollowed, ApiReplication, ApiReplicationChange } from '../client/types.ts';
 import { classifyRefusal } from './refusal-cause.ts';
 
 /** The calls that read a cluster's replication state and fence the cluster (stop its writes). */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ApiStatus } from '../client/api/status.ts';
 import { QuorateError } from '../client/errors.ts';
-import type { ApiStatus } from '../client/types.ts';
 import { systemClock } from './clock.ts';
 import { Compactor } from './compactor.ts';
 import { SourceCompacted } from './error.ts';

@@ -3,8 +3,9 @@
  * compacted by a client, such as kube-apiserver, would fill up. Near its quota, the standby therefore discards the
  * history that the source has discarded. A standby with enough space keeps its longer history.
  */
+
+import type { ApiStatus } from '../client/api/status.ts';
 import { CompactedError, QuorateError } from '../client/errors.ts';
-import type { ApiStatus } from '../client/types.ts';
 import { keyAfter } from '../node/store/key-range.ts';
 import type { Clock } from './clock.ts';
 import type { Standby } from './cluster.ts';

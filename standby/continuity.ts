@@ -4,7 +4,7 @@
  * Revisions, Raft terms and Raft indexes cannot rule out a restore: `etcdutl snapshot restore --bump-revision` raises
  * the revision, and the term and index of a restored cluster eventually pass their old values.
  */
-import type { ApiFollowed } from '../client/types.ts';
+import type { ApiFollowed } from '../client/api/replication.ts';
 import { keyAfter } from '../node/store/key-range.ts';
 import { type Continuity, continuity } from '../node/store/lineage.ts';
 import { replicationOf } from './cluster.ts';

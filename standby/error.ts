@@ -1,7 +1,7 @@
 /** The errors of `quorate follow`, and which of them a retry can fix. */
 
+import { isInDoubt, isTransientError } from '../client/calls/retry.ts';
 import { QuorateError } from '../client/errors.ts';
-import { isInDoubt, isTransientError } from '../client/retry.ts';
 import { classifyRefusal } from './refusal-cause.ts';
 
 /** A permanent error. Its message is meant for the user. */

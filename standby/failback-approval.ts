@@ -5,7 +5,7 @@
  *
  * The note uses the opaque field `source_process`, which members of all releases accept while they are fenced.
  */
-import type { ApiFollowed } from '../client/types.ts';
+import type { ApiFollowed } from '../client/api/replication.ts';
 import { type ClusterAdmin, replicationOf } from './cluster.ts';
 import type { SourceConnection } from './source.ts';
 

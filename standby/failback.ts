@@ -2,7 +2,7 @@
  * A failback makes a former primary the standby of the cluster that replaced it, which overwrites its data. Equal
  * revisions do not make that safe: a cluster that was rolled back reuses them for other writes.
  */
-import type { ApiFollowed } from '../client/types.ts';
+import type { ApiFollowed } from '../client/api/replication.ts';
 import { NO_AUTH } from '../node/store/auth/state.ts';
 import { REVISION_GAP } from '../node/store/initial-state.ts';
 import { replicationOf } from './cluster.ts';

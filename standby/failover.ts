@@ -3,7 +3,7 @@
  * and would accept writes. The command therefore keeps trying to fence the source, which stops its writes.
  */
 
-import type { ApiFollowed } from '../client/types.ts';
+import type { ApiFollowed } from '../client/api/replication.ts';
 import { REVISION_GAP } from '../node/store/initial-state.ts';
 import type { Clock } from './clock.ts';
 import { changeIfSupported, clusterIdOf, replicationOf, type Standby } from './cluster.ts';

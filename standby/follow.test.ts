@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { QuorateError } from '../client/errors.ts';
 import { createClient } from '../client/index.ts';
-import { operation } from '../client/transaction.ts';
+import { operation } from '../client/keys/transaction.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
 import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { PATIENT } from '../node/server/testing/test-cluster.ts';

@@ -4,7 +4,7 @@
  * restarted at any time.
  */
 
-import type { ApiFollowed } from '../client/types.ts';
+import type { ApiFollowed } from '../client/api/replication.ts';
 import type { Continuity } from '../node/store/lineage.ts';
 import type { Clock } from './clock.ts';
 import { changeIfSupported, clusterIdOf, replicationOf, type Standby } from './cluster.ts';

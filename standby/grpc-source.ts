@@ -5,7 +5,7 @@ import { open, rm } from 'node:fs/promises';
 import type { SecureClientSessionOptions } from 'node:http2';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
-import type { ApiStatus } from '../client/types.ts';
+import type { ApiStatus } from '../client/api/status.ts';
 import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
 import type { KeyEvent, KeyValue, LeaseId } from '../node/store/types.ts';
 import { FollowError, SourceCompacted, SourceIncomplete, SourceUnavailable } from './error.ts';

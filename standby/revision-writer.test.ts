@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ApiReplicationChange } from '../client/types.ts';
+import type { ApiReplicationChange } from '../client/api/replication.ts';
 import { decodeReplays } from '../node/store/codec/replays-codec.ts';
 import { deletionOf } from '../node/store/key-event.ts';
 import type { KeyEvent, Replay } from '../node/store/types.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ApiFollow } from '../client/api/replication.ts';
+import { unknownAfter } from '../client/calls/retry.ts';
 import { QuorateError } from '../client/errors.ts';
-import { unknownAfter } from '../client/retry.ts';
-import type { ApiFollow } from '../client/types.ts';
 import { tokenKeyFrom } from '../node/store/auth/token-key.ts';
 import type { Source } from './source.ts';
 import { fakeSession } from './testing/fake-session.ts';

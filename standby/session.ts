@@ -4,7 +4,7 @@
  * history again before it replays anything.
  */
 
-import type { ApiFollowed, ApiReplicationChange, ApiUsers } from '../client/types.ts';
+import type { ApiFollowed, ApiReplicationChange, ApiUsers } from '../client/api/replication.ts';
 import { withoutRootRequirement } from '../node/store/auth/token-key.ts';
 import { encodeReplays } from '../node/store/codec/replays-codec.ts';
 import { RECORD_BYTES } from '../node/store/history/retained-size.ts';

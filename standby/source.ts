@@ -1,5 +1,5 @@
 /** The cluster that a standby follows: an etcd or another Quorate cluster. grpc-source.ts implements this interface. */
-import type { ApiFollowed, ApiUsers } from '../client/types.ts';
+import type { ApiFollowed, ApiUsers } from '../client/api/replication.ts';
 import type { KeyEvent, KeyValue, LeaseId } from '../node/store/types.ts';
 import type { ClusterAdmin } from './cluster.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ApiReplication, ApiReplicationChange } from '../client/api/replication.ts';
 import { QuorateError } from '../client/errors.ts';
-import type { ApiReplication, ApiReplicationChange } from '../client/types.ts';
 import type { Replicator } from './replicator.ts';
 import { switchOver } from './switch-over.ts';
 import { type Fakes, fakeSession, SOURCE_ID } from './testing/fake-session.ts';

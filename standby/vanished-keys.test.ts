@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KeyValue } from '../client/key-value.ts';
+import { KeyValue } from '../client/keys/key-value.ts';
 import type { RangeRequest } from './source.ts';
 import { vanishedKeys } from './vanished-keys.ts';
 

@@ -1,5 +1,5 @@
 /** Warns the user about behavior that will change after the standby is promoted. Each warning is shown once. */
-import type { ApiUsers } from '../client/types.ts';
+import type { ApiUsers } from '../client/api/replication.ts';
 
 /** The defaults of a member's `--max-request-size` and `--max-txn-operations`. */
 const DEFAULT_REQUEST_BYTES = 1.5 * 2 ** 20;

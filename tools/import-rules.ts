@@ -17,7 +17,7 @@ const pureNode = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:cryp
 
 export const modules: Readonly<Record<string, ModuleRules>> = {
   'client/': { allowed: [], packages: ['eventsource-parser', 'undici', '#client', '#client/tls'] },
-  'node/runtime/': { allowed: ['client/types.ts'] },
+  'node/runtime/': { allowed: ['client/api/'] },
   'node/formats/': { allowed: [], packages: [] },
   'node/raft/': { allowed: [], packages: [] },
   'node/admission/': {
@@ -53,13 +53,13 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/store/',
       'node/data-directory/',
       'node/transport/',
-      'client/types.ts',
+      'client/api/',
     ],
   },
   // This module implements only the protocol. The APIs import it, and it imports none of them.
   'node/http2/': { allowed: ['node/runtime/', 'node/admission/'] },
   'node/diagnostics/': {
-    allowed: ['node/runtime/', 'node/admission/', 'node/server/', 'node/store/', 'client/types.ts'],
+    allowed: ['node/runtime/', 'node/admission/', 'node/server/', 'node/store/', 'client/api/'],
   },
   'node/http-api/': {
     allowed: [
@@ -71,7 +71,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/store/',
       'node/data-directory/types.ts',
       'node/text/',
-      'client/types.ts',
+      'client/api/',
     ],
   },
   'node/etcd/': {
@@ -90,7 +90,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/server/reads/paced-encoding.ts',
       'node/store/',
       'node/text/',
-      'client/types.ts',
+      'client/api/',
     ],
   },
   'node/migration/etcd-directory/': {
@@ -123,11 +123,11 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/store/quotas/prefix-quotas.ts',
       'node/transport/types.ts',
       'node/raft/types.ts',
-      'client/types.ts',
+      'client/api/',
     ],
   },
   'node/process/': {
-    allowed: ['node/admission/', 'node/runtime/log.ts', 'node/text/', 'client/types.ts', 'package.json'],
+    allowed: ['node/admission/', 'node/runtime/log.ts', 'node/text/', 'client/api/', 'package.json'],
   },
   'node/text/': { allowed: [], packages: ['node:buffer', 'node:fs', 'node:net', 'node:path', 'zod'] },
   // The rest of node/ assembles the parts.
@@ -161,11 +161,11 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     ],
   },
   'operator/decide/': {
-    allowed: ['operator/decide/view/', 'operator/api/', 'operator/observe/types.ts', 'client/types.ts'],
+    allowed: ['operator/decide/view/', 'operator/api/', 'operator/observe/types.ts', 'client/api/'],
     packages: pureNode,
   },
   'operator/decide/view/': {
-    allowed: ['operator/api/', 'operator/observe/types.ts', 'client/types.ts'],
+    allowed: ['operator/api/', 'operator/observe/types.ts', 'client/api/'],
     packages: pureNode,
   },
   'operator/backups/': {
@@ -189,7 +189,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/decide/volumes/foreign-volumes.ts',
       'operator/decide/recovery/moved-cluster.ts',
       'operator/decide/recovery/restore-conflict.ts',
-      'client/types.ts',
+      'client/api/',
     ],
     packages: pureNode,
   },

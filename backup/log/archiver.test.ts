@@ -2,8 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import type { ApiCluster } from '../../client/api/membership.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import { QuorateError } from '../../client/errors.ts';
-import type { ApiCluster, ApiStatus } from '../../client/types.ts';
 import { encodeLogChunk } from '../../node/data-directory/log/chunk-codec.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { createTestDirectory } from '../../test/harness/temporary-directory.ts';

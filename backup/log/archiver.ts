@@ -5,8 +5,8 @@
  * longer continues the archived history, the archiver starts a new timeline, also with a base backup.
  */
 import { setTimeout } from 'node:timers/promises';
+import { isTransientError } from '../../client/calls/retry.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { isTransientError } from '../../client/retry.ts';
 import { NewerFormat } from '../../node/data-directory/errors.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
 import type { BackupRecord } from '../catalog/record.ts';

@@ -3,8 +3,8 @@
  * store, replays the log, and reads that store's history, which is never compacted.
  */
 import { join } from 'node:path';
-import type { KeyChange } from '../../client/history.ts';
-import { KeyValue } from '../../client/key-value.ts';
+import type { KeyChange } from '../../client/keys/history.ts';
+import { KeyValue } from '../../client/keys/key-value.ts';
 import type { Engine } from '../../node/store/engine.ts';
 import { readMeta } from '../../node/store/layout/meta.ts';
 import { historyKey, positionOfHistory } from '../../node/store/layout/row-keys.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CallOptions } from '../../client/caller.ts';
+import type { CallOptions } from '../../client/calls/caller.ts';
 import { encodeLogChunk } from '../../node/data-directory/log/chunk-codec.ts';
 import { EntryKind } from '../../node/raft/types.ts';
 import { type ArchivedCluster, memberLogs } from './member-logs.ts';

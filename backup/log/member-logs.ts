@@ -1,7 +1,7 @@
 /** Opens the Raft log of a cluster's members. */
 import type { Client } from '../../client/client.ts';
+import type { LogStream } from '../../client/cluster/streams.ts';
 import { QuorateError } from '../../client/errors.ts';
-import type { LogStream } from '../../client/streams.ts';
 import { readLogChunks } from '../../node/data-directory/log/chunk-codec.ts';
 import type { Entry } from '../../node/raft/types.ts';
 import { decodeLineage } from '../../node/store/codec/lineage-codec.ts';

@@ -4,7 +4,8 @@
  */
 import { createServer, type Server } from 'node:http';
 import { networkInterfaces } from 'node:os';
-import type { ApiBootstrap, ApiCluster, ApiMember, ApiStatus } from '../../client/types.ts';
+import type { ApiBootstrap, ApiCluster, ApiMember } from '../../client/api/membership.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import { ports } from '../../operator/api/names.ts';
 
 export class SimulatedMembers {

@@ -2,7 +2,7 @@
 
 import { visitChanges } from '../../backup/log/changes.ts';
 import { selectTimeline } from '../../backup/timelines/select.ts';
-import type { KeyChange } from '../../client/history.ts';
+import type { KeyChange } from '../../client/keys/history.ts';
 import { authorOf, shownValue, timeOf } from '../blame/cells.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';

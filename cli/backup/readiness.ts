@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { TimelineStatus } from '../../backup/log/archive-sessions.ts';
 import type { ArchiverTask } from '../../backup/log/archiver.ts';
-import type { ApiReadiness } from '../../client/types.ts';
+import type { ApiReadiness } from '../../client/api/status.ts';
 
 /**
  * The archiver is not ready after this long without progress. This leaves it time to switch away from a silent member.

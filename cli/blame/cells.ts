@@ -1,6 +1,6 @@
 /** Formats the time, author and value of a change for display. */
 import type { Bytes } from '../../client/bytes.ts';
-import type { KeyChange } from '../../client/history.ts';
+import type { KeyChange } from '../../client/keys/history.ts';
 import { formatBytes } from '../terminal/table.ts';
 
 /** Longer values are shown as their size. */

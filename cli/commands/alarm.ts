@@ -1,8 +1,8 @@
 /** `quorate alarm` */
 import { Argument, type Command } from 'commander';
-import { type Alarm, AlarmApi } from '../../client/alarm-api.ts';
+import type { ApiMember } from '../../client/api/membership.ts';
 import { createClient } from '../../client/client.ts';
-import type { ApiMember } from '../../client/types.ts';
+import { type Alarm, AlarmApi } from '../../client/gateway/alarm-api.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, clientOptions } from '../connection.ts';
 import { printJson, printLines } from '../terminal/output.ts';

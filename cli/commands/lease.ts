@@ -67,7 +67,7 @@ async function keepAlive(id: string, options: ConnectionOptions & { once?: true 
   const { ttlSeconds } = await client.keepAlive(id);
   show(ttlSeconds);
   if (options.once) return;
-  const { HeldLease } = await import('../../client/lease.ts');
+  const { HeldLease } = await import('../../client/leases/lease.ts');
   const lease = new HeldLease(
     {
       revokeLease: async () => undefined,

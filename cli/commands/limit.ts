@@ -1,6 +1,6 @@
 /** `quorate limit` */
 import type { Command } from 'commander';
-import type { ApiLimitedPrefix } from '../../client/types.ts';
+import type { ApiLimitedPrefix } from '../../client/api/quotas.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines, printOutcome } from '../terminal/output.ts';

@@ -1,7 +1,7 @@
 /** `quorate member` */
 import type { Command } from 'commander';
+import type { JoinProgress } from '../../client/cluster/join.ts';
 import { QuorateError } from '../../client/errors.ts';
-import type { JoinProgress } from '../../client/join.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { memberId, nameOf } from '../terminal/members.ts';
@@ -70,7 +70,7 @@ async function list(options: ConnectionOptions): Promise<void> {
 }
 
 async function add(url: string, options: AddOptions): Promise<void> {
-  const { joinCluster } = await import('../../client/join.ts');
+  const { joinCluster } = await import('../../client/cluster/join.ts');
   const client = await connect(options);
   const newMember = client.at(url);
   const { name } = await newMember.status().catch((error: unknown) => {

@@ -1,7 +1,7 @@
 /** `quorate recover` */
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
-import type { ApiStatus } from '../../client/types.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines } from '../terminal/output.ts';

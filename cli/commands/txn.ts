@@ -1,7 +1,7 @@
 /** `quorate txn` */
 import type { Command } from 'commander';
-import type { TxnResponse, TxnResult } from '../../client/transaction.ts';
-import type { ApiTxn } from '../../client/types.ts';
+import type { ApiTxn } from '../../client/api/keys.ts';
+import type { TxnResponse, TxnResult } from '../../client/keys/transaction.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { readDocument } from '../terminal/input.ts';

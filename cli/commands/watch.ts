@@ -1,6 +1,6 @@
 /** `quorate watch` */
 import type { Command } from 'commander';
-import type { WatchEvent } from '../../client/watch.ts';
+import type { WatchEvent } from '../../client/watches/watch.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { interruption } from '../interruption.ts';

@@ -1,5 +1,5 @@
 /** Formats one member's load as tables. Empty tables are omitted. */
-import type { ApiLimitUsage, ApiLoad, ApiShownRange, ApiTop } from '../../client/types.ts';
+import type { ApiLimitUsage, ApiLoad, ApiShownRange, ApiTop } from '../../client/api/load.ts';
 import { type Cell, formatBytes, renderTable } from '../terminal/table.ts';
 
 const LOAD_HEADERS = ['REQUESTS/S', 'ROWS/S', 'IN/S', 'OUT/S'];

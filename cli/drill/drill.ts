@@ -3,12 +3,12 @@
  * attached to one lease, so they disappear even if the drill is killed.
  */
 import { hostname } from 'node:os';
+import type { ApiCluster } from '../../client/api/membership.ts';
+import { isTransientError } from '../../client/calls/retry.ts';
 import { type Client, createClient } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
-import type { HeldLease } from '../../client/lease.ts';
+import type { HeldLease } from '../../client/leases/lease.ts';
 import type { ClientOptions } from '../../client/options.ts';
-import { isTransientError } from '../../client/retry.ts';
-import type { ApiCluster } from '../../client/types.ts';
 import { waitMs } from '../../client/wait.ts';
 import { nameOf } from '../terminal/members.ts';
 import { CountedKey } from './counted-key.ts';

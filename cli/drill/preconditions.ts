@@ -1,8 +1,9 @@
 /** Waits until `quorate drill` can start. Results from an unhealthy cluster would be meaningless. */
+
+import type { ApiCluster } from '../../client/api/membership.ts';
+import { isTransientError } from '../../client/calls/retry.ts';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { isTransientError } from '../../client/retry.ts';
-import type { ApiCluster } from '../../client/types.ts';
 import { waitMs } from '../../client/wait.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { viewMembers } from '../members-view.ts';

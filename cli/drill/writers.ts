@@ -1,6 +1,6 @@
 /** The writers and readers of `quorate drill`: one pair per key, each starting at a different member. */
 import { type Client, createClient } from '../../client/client.ts';
-import type { HeldLease } from '../../client/lease.ts';
+import type { HeldLease } from '../../client/leases/lease.ts';
 import type { ClientOptions } from '../../client/options.ts';
 import { waitMs } from '../../client/wait.ts';
 import type { CountedKey } from './counted-key.ts';

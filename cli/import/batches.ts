@@ -1,10 +1,11 @@
 /** Groups entries into batches, and queries the cluster about a batch. */
+
+import type { ApiTxn } from '../../client/api/keys.ts';
+import { isTransientError } from '../../client/calls/retry.ts';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
-import type { KeyValue } from '../../client/key-value.ts';
-import { isTransientError } from '../../client/retry.ts';
-import { operation, type TxnResult } from '../../client/transaction.ts';
-import type { ApiTxn } from '../../client/types.ts';
+import type { KeyValue } from '../../client/keys/key-value.ts';
+import { operation, type TxnResult } from '../../client/keys/transaction.ts';
 import { MAX_BYTES, MAX_OPERATIONS } from '../rewind/steps.ts';
 import type { Entry } from './entry.ts';
 

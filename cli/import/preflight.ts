@@ -1,8 +1,9 @@
 /** Predicts an import without changing a key. The members judge permissions and sizes, so no rule is repeated here. */
+
+import { isTransientError } from '../../client/calls/retry.ts';
 import type { Client } from '../../client/client.ts';
 import { QuorateError, ReadOnlyUserError } from '../../client/errors.ts';
-import { isTransientError } from '../../client/retry.ts';
-import { compare, operation } from '../../client/transaction.ts';
+import { compare, operation } from '../../client/keys/transaction.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { countRequestBytes } from '../rewind/run-step.ts';
 import { batchesOf, EntryFailure, queryBatch, readExisting } from './batches.ts';

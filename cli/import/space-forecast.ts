@@ -1,7 +1,8 @@
 /** Predicts for a dry run where a quota or a full store would stop the import. */
+
+import { isTransientError } from '../../client/calls/retry.ts';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { isTransientError } from '../../client/retry.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
 import { EntryFailure } from './batches.ts';

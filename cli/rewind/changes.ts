@@ -1,5 +1,5 @@
 /** Computes the changes that return keys to a past state, by merging both states in key order. */
-import type { KeyValue } from '../../client/key-value.ts';
+import type { KeyValue } from '../../client/keys/key-value.ts';
 
 export type Change = {
   /**

@@ -2,10 +2,11 @@
  * Groups changes into steps. A step is one transaction and creates one revision, unless the cluster's limits force it
  * to be split.
  */
+
+import type { ApiTxn } from '../../client/api/keys.ts';
 import { jsonField } from '../../client/bytes.ts';
-import type { KeyValue } from '../../client/key-value.ts';
-import { compare, operation } from '../../client/transaction.ts';
-import type { ApiTxn } from '../../client/types.ts';
+import type { KeyValue } from '../../client/keys/key-value.ts';
+import { compare, operation } from '../../client/keys/transaction.ts';
 import type { Change } from './changes.ts';
 
 /** The parts of a change that its transaction needs. `past` is the state to write. */

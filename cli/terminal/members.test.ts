@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ApiCluster } from '../../client/types.ts';
+import type { ApiCluster } from '../../client/api/membership.ts';
 import { memberId, nameOf } from './members.ts';
 
 const members = [

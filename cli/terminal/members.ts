@@ -1,5 +1,5 @@
 /** Finds members by ID or name. */
-import type { ApiCluster, ApiMember } from '../../client/types.ts';
+import type { ApiCluster, ApiMember } from '../../client/api/membership.ts';
 import { UserError } from '../../node/text/user-error.ts';
 
 export function memberId(cluster: ApiCluster, idOrName: string): number {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ApiRole, ApiStatus } from '../../client/types.ts';
+import type { ApiRole, ApiStatus } from '../../client/api/status.ts';
 import { LineDisplay, LiveDisplay, type LocalMember } from './display.ts';
 import { plannedMembers } from './plan.ts';
 

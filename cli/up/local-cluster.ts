@@ -1,7 +1,7 @@
 /** The cluster of `quorate up`: starts the members, bootstraps once, monitors them and stops them. */
 
-import { formCluster } from '../../client/bootstrap.ts';
 import { type Client, createClient } from '../../client/client.ts';
+import { formCluster } from '../../client/cluster/bootstrap.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { waitMs } from '../../client/wait.ts';
 import { defaultEndpoints } from '../connection.ts';

@@ -2,7 +2,8 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { freePorts } from '../../test/harness/free-ports.ts';
-import { type ApiErrorCode, apiHeaders } from '../types.ts';
+import type { ApiErrorCode } from '../api/errors.ts';
+import { apiHeaders } from '../api/headers.ts';
 
 export type Asked = {
   readonly method: string;

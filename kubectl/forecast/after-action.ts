@@ -1,5 +1,5 @@
 /** Predicts the state after a successful action, as the operator's next reconciliation would observe it. Pure. */
-import type { ApiStatus } from '../../client/types.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import { finalizer, type RaftClusterStatus } from '../../operator/api/types.ts';
 import { effectOf } from '../../operator/decide/action-effect.ts';
 import type { Action } from '../../operator/decide/types.ts';

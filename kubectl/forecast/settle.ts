@@ -6,7 +6,8 @@
  *
  * Anything that is currently broken stays broken. Pure.
  */
-import type { ApiCluster, ApiMember, ApiStatus } from '../../client/types.ts';
+import type { ApiCluster, ApiMember } from '../../client/api/membership.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import { NEWEST_FORMAT } from '../../node/formats/data-formats.ts';
 import { peerService, podHost, podName, ports, type SetName, volumeName } from '../../operator/api/names.ts';
 import { quantityValue } from '../../operator/api/quantity.ts';

@@ -2,7 +2,7 @@
  * Collects the files for `kubectl quorate report`. A file that cannot be collected is recorded as missing and does not
  * affect the others.
  */
-import { readBytes } from '../../client/response-body.ts';
+import { readBytes } from '../../client/calls/response-body.ts';
 import { labels, memberContainer } from '../../operator/api/names.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import {

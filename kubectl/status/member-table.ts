@@ -3,7 +3,7 @@
  * respond, it shows the operator's information from the RaftCluster status.
  */
 import { type Cell, renderTable } from '../../cli/terminal/table.ts';
-import type { ApiStatus } from '../../client/types.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import { parsePodName } from '../../operator/api/names.ts';
 import type { MemberStatus } from '../../operator/api/types.ts';
 import type { MemberReport } from '../../operator/observe/types.ts';

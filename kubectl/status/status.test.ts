@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import type { ApiStatus } from '../../client/types.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import type { MemberStatus } from '../../operator/api/types.ts';
 import { decide } from '../../operator/decide/decide.ts';
 import { viewOf } from '../../operator/decide/view/cluster-view.ts';

@@ -3,10 +3,10 @@
  * operator, through the member's own client port.
  */
 
-import { formCluster } from '../../client/bootstrap.ts';
 import { createClient } from '../../client/client.ts';
+import { formCluster } from '../../client/cluster/bootstrap.ts';
+import { type JoinProgress, joinCluster } from '../../client/cluster/join.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { type JoinProgress, joinCluster } from '../../client/join.ts';
 import type { BootstrapMode } from '../config/config.ts';
 import { ConfigError } from '../process/configuration.ts';
 import type { Log } from '../runtime/log.ts';

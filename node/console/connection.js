@@ -15,7 +15,7 @@ const mostSilenceMs = 3000;
 /**
  * @typedef {object} Listener
  * @property {(view: import('./members.js').ClusterView) => void} view
- * @property {(event: import('../../client/types.ts').ApiMemberEvent) => void} event
+ * @property {(event: import('../../client/api/status.ts').ApiMemberEvent) => void} event
  * @property {() => void} lost called once when the member stops responding
  */
 

@@ -5,7 +5,7 @@ import { changesBefore, changesBetween, describeEvent, describeLeader, describeM
 const maxEvents = 200;
 
 /** @typedef {import('./members.js').ClusterView} ClusterView */
-/** @typedef {import('../../client/types.ts').ApiMemberEvent} MemberEvent */
+/** @typedef {import('../../client/api/status.ts').ApiMemberEvent} MemberEvent */
 
 export class EventList {
   #list = byId('event-list');

@@ -9,7 +9,7 @@ import { bytes as sizeText } from './text.js';
 import { decode, exactText } from './visible-text.js';
 
 /** @typedef {import('./keys-api.js').Value} Value */
-/** @typedef {import('../../client/types.ts').ApiKeyChange} Change */
+/** @typedef {import('../../client/api/keys.ts').ApiKeyChange} Change */
 
 const changesAtOnce = 10;
 const previewBytes = 300;

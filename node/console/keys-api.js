@@ -1,7 +1,7 @@
 /** The console's key-value API calls. Keys that cannot appear in a path are sent in the query, as base64. */
 import { logInAgain, userHeaders } from './user.js';
 
-/** @typedef {import('../../client/types.ts').ApiKeyValue} KeyValue */
+/** @typedef {import('../../client/api/keys.ts').ApiKeyValue} KeyValue */
 /** @typedef {import('./key-text.js').KeyName} KeyName */
 /** @typedef {{ bytes: Uint8Array<ArrayBuffer>, revision: number, version: number, lease: string | null }} Value */
 
@@ -16,7 +16,7 @@ export function areReadsStale() {
   return 'consistency' in readParameters;
 }
 
-/** @returns {Promise<import('../../client/types.ts').ApiRangeResponse>} */
+/** @returns {Promise<import('../../client/api/keys.ts').ApiRangeResponse>} */
 export async function readRange(/** @type {Record<string, string>} */ query, /** @type {AbortSignal} */ signal) {
   return (await call(`v1/kv?${given({ ...query, ...readParameters })}`, { signal })).json();
 }
@@ -31,7 +31,7 @@ export async function readValues(/** @type {KeyValue[]} */ items, /** @type {Abo
   const gets = items.map(({ key, key_base64 }) => ({ get: key === undefined ? { key_base64 } : { key } }));
   try {
     const response = await call('v1/txn', { method: 'POST', body: JSON.stringify({ then: gets }), signal });
-    /** @type {import('../../client/types.ts').ApiTxnResponse} */
+    /** @type {import('../../client/api/keys.ts').ApiTxnResponse} */
     const { results } = await response.json();
     return results.flatMap((result) => ('get' in result ? result.get.items : []));
   } catch (error) {
@@ -58,7 +58,7 @@ export async function readKey(/** @type {KeyName} */ item) {
 
 /**
  * Reads a page of a key's history, newest first, continuing from the previous response's cursor.
- * @returns {Promise<import('../../client/types.ts').ApiHistory>}
+ * @returns {Promise<import('../../client/api/keys.ts').ApiHistory>}
  */
 export async function readHistory(
   /** @type {KeyName} */ { key, key_base64 },
@@ -84,7 +84,7 @@ export async function deleteKey(/** @type {KeyName} */ item, /** @type {number} 
   await call(urlOf(item), { method: 'DELETE', headers: { 'if-match': `"${revision}"` } });
 }
 
-/** @returns {Promise<import('../../client/types.ts').ApiDeleteResponse>} */
+/** @returns {Promise<import('../../client/api/keys.ts').ApiDeleteResponse>} */
 export async function deletePrefix(/** @type {string} */ prefix) {
   return (await call(`v1/kv?${given({ prefix })}`, { method: 'DELETE' })).json();
 }
@@ -108,7 +108,7 @@ function given(/** @type {Record<string, string>} */ query) {
 export class Refusal extends Error {
   code;
 
-  constructor(/** @type {Partial<import('../../client/types.ts').ApiErrorBody['error']>} */ error, status = 0) {
+  constructor(/** @type {Partial<import('../../client/api/errors.ts').ApiErrorBody['error']>} */ error, status = 0) {
     super(error.message ?? `the member returned HTTP ${status}`);
     this.code = error.code;
   }

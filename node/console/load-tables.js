@@ -5,11 +5,11 @@ import { bytes, count } from './text.js';
 const loadHeaders = ['requests/s', 'rows/s', 'in/s', 'out/s'];
 
 export function loadTables(
-  /** @type {import('../../client/types.ts').ApiTop} */ top,
+  /** @type {import('../../client/api/load.ts').ApiTop} */ top,
   /** @type {(address: string) => Node} */ disconnectButton,
 ) {
   const perSecond = (/** @type {number} */ total) => Math.ceil(total / top.seconds);
-  const rates = (/** @type {import('../../client/types.ts').ApiLoad} */ load) => [
+  const rates = (/** @type {import('../../client/api/load.ts').ApiLoad} */ load) => [
     count(perSecond(load.requests)),
     count(perSecond(load.rows_scanned)),
     bytes(perSecond(load.request_bytes)),
@@ -97,6 +97,6 @@ function table(
   return element('section', { 'aria-label': title }, element('h2', {}, title), content);
 }
 
-function rangeOf(/** @type {import('../../client/types.ts').ApiShownRange} */ { key, range_end: end }) {
+function rangeOf(/** @type {import('../../client/api/load.ts').ApiShownRange} */ { key, range_end: end }) {
   return end === null ? key : `[${key}, ${end})`;
 }

@@ -61,7 +61,7 @@ export class Load {
     this.#form.hidden = false;
   }
 
-  #show(/** @type {import('../../client/types.ts').ApiTop} */ top) {
+  #show(/** @type {import('../../client/api/load.ts').ApiTop} */ top) {
     this.#form.hidden = true;
     const memory = `${bytes(top.memory_bytes)} of ${bytes(top.memory_budget_bytes)}`;
     setText(this.#note, `connections to this member: ${count(top.connections)} · memory budget: ${memory}`);

@@ -3,8 +3,8 @@
  * rendering.
  */
 
-/** @typedef {import('../../client/types.ts').ApiMemberView} MemberView */
-/** @typedef {import('../../client/types.ts').ApiClusterView} ClusterView */
+/** @typedef {import('../../client/api/status.ts').ApiMemberView} MemberView */
+/** @typedef {import('../../client/api/status.ts').ApiClusterView} ClusterView */
 
 /**
  * Strips all statuses from a view and keeps only the membership. Used when the serving member stops responding.
@@ -50,7 +50,10 @@ export function stripWindow(/** @type {ClusterView} */ view, /** @type {number} 
 }
 
 /** The state of a member's log entry at an index. */
-export function entryAt(/** @type {import('../../client/types.ts').ApiStatus} */ status, /** @type {number} */ index) {
+export function entryAt(
+  /** @type {import('../../client/api/status.ts').ApiStatus} */ status,
+  /** @type {number} */ index,
+) {
   if (index > (status.last_index ?? 0)) return 'missing';
   if (index < (status.first_index ?? 1)) return 'cut';
   if (index <= (status.applied ?? 0)) return 'applied';
@@ -120,7 +123,7 @@ export function changesBefore(/** @type {ClusterView} */ view) {
 
 /** Describes the leader in an event from before the first view. Returns null if the event names no leader. */
 export function describeLeader(
-  /** @type {import('../../client/types.ts').ApiMemberEvent} */ event,
+  /** @type {import('../../client/api/status.ts').ApiMemberEvent} */ event,
   /** @type {ClusterView} */ view,
 ) {
   if (event.kind !== 'RoleChanged' || event.leader === 0) return null;
@@ -128,7 +131,7 @@ export function describeLeader(
   return { kind: 'leader', text: `${name} is the leader in term ${event.term}` };
 }
 
-/** @typedef {Extract<import('../../client/types.ts').ApiMemberEvent, { kind: 'MembershipChanged' }>} Membership */
+/** @typedef {Extract<import('../../client/api/status.ts').ApiMemberEvent, { kind: 'MembershipChanged' }>} Membership */
 
 /**
  * Describes a membership change from before the first view.
@@ -150,7 +153,7 @@ export function describeMembership(/** @type {Membership | undefined} */ before,
 
 /** Describes an event of the member that serves the console. Returns null if `changesBetween` already reports it. */
 export function describeEvent(
-  /** @type {import('../../client/types.ts').ApiMemberEvent} */ event,
+  /** @type {import('../../client/api/status.ts').ApiMemberEvent} */ event,
   /** @type {string} */ self,
 ) {
   switch (event.kind) {

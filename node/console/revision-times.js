@@ -7,7 +7,7 @@ const mostChanges = 100;
 /** Returns an element that is filled in asynchronously, with text such as " since 14:05:20". */
 export function sinceCreation(/** @type {import('./keys-api.js').KeyValue} */ item) {
   const shown = element('time', { class: 'note' });
-  const show = (/** @type {import('../../client/types.ts').ApiHistory} */ { changes }) => {
+  const show = (/** @type {import('../../client/api/keys.ts').ApiHistory} */ { changes }) => {
     const oldest = changes.findLast((change) => change.item.create_revision === item.create_revision);
     const time = oldest?.time ?? oldest?.before;
     if (time === undefined) return;

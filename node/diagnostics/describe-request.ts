@@ -1,5 +1,5 @@
 /** The description of a request in `GET /v1/top` and in the slow-request log. It never includes a value. */
-import type { ApiTopRequest } from '../../client/types.ts';
+import type { ApiTopRequest } from '../../client/api/load.ts';
 import type { ClientRequest } from '../admission/client-request.ts';
 import { displayRange, displayUser } from './display-text.ts';
 

@@ -1,6 +1,6 @@
 /** Turns keys and names into bounded text that is safe to print in a terminal or a log. */
 import { isUtf8 } from 'node:buffer';
-import type { ApiShownRange } from '../../client/types.ts';
+import type { ApiShownRange } from '../../client/api/load.ts';
 import type { Keys } from '../store/types.ts';
 
 export const MAX_SHOWN_BYTES = 128;

@@ -1,5 +1,5 @@
 /** Measures the load by host, connection and key prefix during one interval. */
-import type { ApiLoad, ApiTop } from '../../client/types.ts';
+import type { ApiLoad, ApiTop } from '../../client/api/load.ts';
 import type { Admission } from '../admission/admission.ts';
 import type { Client } from '../admission/client.ts';
 import type { ClientRequest } from '../admission/client-request.ts';

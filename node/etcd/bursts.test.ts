@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import type { ApiTop } from '../../client/types.ts';
+import type { ApiTop } from '../../client/api/load.ts';
 import { admissionLimits } from '../admission/admission-limits.ts';
 import { logRefusals } from '../diagnostics/refusal-log.ts';
 import { startTestEtcd, type TestEtcd } from './testing/start-test-etcd.ts';

@@ -1,6 +1,6 @@
 /** The context shared by all etcd services: the member, limits and common checks. */
 
-import type { ApiReadiness } from '../../client/types.ts';
+import type { ApiReadiness } from '../../client/api/status.ts';
 import { LIMITS } from '../admission/limit-table.ts';
 import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';

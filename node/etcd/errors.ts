@@ -1,6 +1,6 @@
 /** Maps errors to etcd's status codes and messages. Clients match on both. */
 
-import type { ApiErrorCode } from '../../client/types.ts';
+import type { ApiErrorCode } from '../../client/api/errors.ts';
 import { LimitError } from '../admission/limit-error.ts';
 import { LIMIT_OF_CODE, type LimitName } from '../admission/limit-table.ts';
 import { RequestError } from '../runtime/request-error.ts';

@@ -5,7 +5,7 @@
 
 import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import type { ApiReadiness } from '../../client/types.ts';
+import type { ApiReadiness } from '../../client/api/status.ts';
 import { LISTEN_BACKLOG } from '../admission/scheduler.ts';
 import { STANDBY_CHECK } from '../server/status.ts';
 import type { MemberInfo } from '../server/types.ts';

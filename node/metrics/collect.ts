@@ -4,7 +4,7 @@
  */
 
 import type { Counter, LabelValues } from 'prom-client';
-import type { ParkedReason } from '../../client/types.ts';
+import type { ParkedReason } from '../../client/api/status.ts';
 import type { Admission } from '../admission/admission.ts';
 import type { LimitName } from '../admission/limit-table.ts';
 import type { MemberCounts } from '../server/member.ts';

@@ -1,5 +1,5 @@
 /** The version that the member, the operator and the CLI report. */
-import type { ApiVersion } from '../../client/types.ts';
+import type { ApiVersion } from '../../client/api/status.ts';
 import packageJson from '../../package.json' with { type: 'json' };
 
 /**

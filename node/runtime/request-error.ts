@@ -1,4 +1,4 @@
-import type { ApiErrorBody, ApiErrorCode } from '../../client/types.ts';
+import type { ApiErrorBody, ApiErrorCode } from '../../client/api/errors.ts';
 
 /** The reason why a request failed. `code` determines the HTTP status and the gRPC code. */
 export class RequestError extends Error {

@@ -4,7 +4,7 @@
  * request to bootstrap, join or recover, which is stored as a record in the data directory.
  */
 
-import type { ParkedReason } from '../../client/types.ts';
+import type { ParkedReason } from '../../client/api/status.ts';
 import type { Scheduler } from '../admission/scheduler.ts';
 import { DataDamaged, GrantConflict, NewerFormat, SnapshotDamaged } from '../data-directory/errors.ts';
 import { clusterIdOf } from '../data-directory/grants.ts';

@@ -1,5 +1,5 @@
 /** The types of a member's status and of the membership that callers see. The status uses only local information. */
-import type { ParkedReason } from '../../client/types.ts';
+import type { ParkedReason } from '../../client/api/status.ts';
 import type { BootstrapRecord } from '../data-directory/types.ts';
 import type { PeerProgress, Role } from '../raft/types.ts';
 import { isVoter } from '../store/membership.ts';

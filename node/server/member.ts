@@ -4,7 +4,7 @@
  * state transitions.
  */
 
-import type { ApiReadiness } from '../../client/types.ts';
+import type { ApiReadiness } from '../../client/api/status.ts';
 import { Admission } from '../admission/admission.ts';
 import type { ClientRequest } from '../admission/client-request.ts';
 import type {

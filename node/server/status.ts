@@ -1,5 +1,5 @@
 /** Builds a member's status and readiness from local information. */
-import type { ApiReadiness } from '../../client/types.ts';
+import type { ApiReadiness } from '../../client/api/status.ts';
 import type { Identity } from '../data-directory/types.ts';
 import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import type { RaftStatus } from '../raft/types.ts';

@@ -1,6 +1,6 @@
 /** The interfaces between a member and its client APIs, in the store's types. */
 
-import type { ApiMemberState, ApiReadiness, ParkedReason } from '../../client/types.ts';
+import type { ApiMemberState, ApiReadiness, ParkedReason } from '../../client/api/status.ts';
 import type { Admission } from '../admission/admission.ts';
 import type { ClientRequest } from '../admission/client-request.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../data-directory/types.ts';

@@ -5,7 +5,7 @@
 
 import type { RequestListener } from 'node:http';
 import { resolve } from 'node:path';
-import type { ApiReadiness } from '../../client/types.ts';
+import type { ApiReadiness } from '../../client/api/status.ts';
 import type { Config } from '../config/config.ts';
 import { logRefusals } from '../diagnostics/refusal-log.ts';
 import { logSlowRequests } from '../diagnostics/slow-log.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ApiBootstrap } from '../../client/api/membership.ts';
 import { QuorateError } from '../../client/errors.ts';
-import type { ApiBootstrap } from '../../client/types.ts';
 import { annotations } from '../api/names.ts';
 import type { Action } from '../decide/types.ts';
 import { isKubeError, KubeError } from '../kube/errors.ts';

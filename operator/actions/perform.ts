@@ -3,8 +3,8 @@
  * member rejects it. Such a rejection is not an error: the next reconciliation observes the cluster again.
  */
 
+import type { ApiBootstrap } from '../../client/api/membership.ts';
 import { QuorateError } from '../../client/errors.ts';
-import type { ApiBootstrap } from '../../client/types.ts';
 import { annotations, setName } from '../api/names.ts';
 import { finalizer, foregroundFinalizer } from '../api/types.ts';
 import type { Action } from '../decide/types.ts';

@@ -2,7 +2,7 @@
  * The effect of a successful action. `kubectl quorate plan` and the test model (testing/) both simulate actions, and
  * this module gives them one shared definition. Pure.
  */
-import type { ApiBootstrap, ApiJoin, ApiMember } from '../../client/types.ts';
+import type { ApiBootstrap, ApiJoin, ApiMember } from '../../client/api/membership.ts';
 import type { SetName } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
 import type { RaftCluster, RaftClusterStatus } from '../api/types.ts';

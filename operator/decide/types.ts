@@ -1,7 +1,7 @@
 /**
  * The result of evaluating the rules: at most one action on members, pods or volumes, and the desired child objects.
  */
-import type { ApiBootstrap, ApiJoin } from '../../client/types.ts';
+import type { ApiBootstrap, ApiJoin } from '../../client/api/membership.ts';
 import type { SetName } from '../api/names.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { ProvenTemplate } from '../observe/types.ts';

@@ -1,7 +1,8 @@
 /** Implements `Members` over the HTTP API of the members of one RaftCluster. */
+
+import type { ApiTransfer } from '../../client/api/membership.ts';
 import { Client } from '../../client/client.ts';
 import type { QuorateError } from '../../client/errors.ts';
-import type { ApiTransfer } from '../../client/types.ts';
 import { podHost, ports } from '../api/names.ts';
 import type { Fetch } from './connections.ts';
 import { httpUsers } from './http-users.ts';

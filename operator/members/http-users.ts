@@ -1,9 +1,10 @@
 /** Implements `Users` with etcd's JSON gateway (`/v3/auth/`), and quotas with the HTTP API. */
-import { AuthApi } from '../../client/auth-api.ts';
+
+import type { ApiPrefixLimits } from '../../client/api/quotas.ts';
 import { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
+import { AuthApi } from '../../client/gateway/auth-api.ts';
 import type { ClientOptions } from '../../client/options.ts';
-import type { ApiPrefixLimits } from '../../client/types.ts';
 import { type Permission, type PrefixLimit, ROOT, type StoredUsers, type UserChange, type Users } from './users.ts';
 
 /** The number of users or roles that are read concurrently. */

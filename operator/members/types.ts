@@ -9,8 +9,8 @@ import type {
   ApiJoin,
   ApiRecover,
   ApiReplaceVoters,
-  ApiStatus,
-} from '../../client/types.ts';
+} from '../../client/api/membership.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import type { Users } from './users.ts';
 
 /**

@@ -4,7 +4,7 @@
  * capacity, which only the scheduler knows.
  */
 
-import type { ApiMember } from '../../client/types.ts';
+import type { ApiMember } from '../../client/api/membership.ts';
 import type { RaftClusterSpec } from '../api/types.ts';
 import type { Node, PersistentVolume } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ApiStatus } from '../../client/types.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import { clusterId, configurationOf, reportedStatusOf, slotOf } from '../status/testing/healthy.ts';
 import { comparisonOf } from './hash-check.ts';
 import type { Comparison } from './types.ts';

@@ -1,5 +1,5 @@
 /** Reports the result of the members' consistency check: the CORRUPT alarm, with member names instead of IDs. */
-import type { ApiCluster } from '../../client/types.ts';
+import type { ApiCluster } from '../../client/api/membership.ts';
 import type { Comparison, Slot } from './types.ts';
 
 /** The member ID that the alarm carries when no majority agrees on the data. */

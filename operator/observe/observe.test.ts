@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ApiStatus } from '../../client/types.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import { annotations, labels } from '../api/names.ts';
 import { archiveText } from '../api/restore.ts';
 import type { Members } from '../members/types.ts';

@@ -1,6 +1,8 @@
 /** Queries all members concurrently for their status, and one of them for the Raft configuration. */
-import { classifyConnectionError } from '../../client/connection-errors.ts';
-import type { ApiCluster, ApiStatus } from '../../client/types.ts';
+
+import type { ApiCluster } from '../../client/api/membership.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
+import { classifyConnectionError } from '../../client/calls/connection-errors.ts';
 import type { Members } from '../members/types.ts';
 import type { EmptySlot } from './slots.ts';
 import type { MemberReport, Slot } from './types.ts';

@@ -7,7 +7,8 @@
  * data directory on its volume.
  */
 
-import type { ApiCluster, ApiStatus } from '../../client/types.ts';
+import type { ApiCluster } from '../../client/api/membership.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import type { RaftBackupStatus } from '../api/backup.ts';
 import type { SetName } from '../api/names.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';

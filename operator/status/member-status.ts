@@ -3,7 +3,7 @@
  * has only a terminating volume gets no entry. Values that change with every store write are omitted, because every
  * status change notifies all watchers.
  */
-import type { ApiMember } from '../../client/types.ts';
+import type { ApiMember } from '../../client/api/membership.ts';
 import type { MemberStatus, RaftClusterStatus } from '../api/types.ts';
 import type { ClusterView, Instance } from '../decide/view/cluster-view.ts';
 import { isLost } from '../decide/view/lost-members.ts';

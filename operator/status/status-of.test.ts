@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ParkedReason } from '../../client/types.ts';
+import type { ParkedReason } from '../../client/api/status.ts';
 import { raftClusterStatus } from '../api/status.ts';
 import type { Condition, ConditionType, RaftClusterStatus } from '../api/types.ts';
 import { decide } from '../decide/decide.ts';

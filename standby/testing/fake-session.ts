@@ -1,5 +1,5 @@
 /** A real session whose standby and source consist of the methods that a test supplies. */
-import type { ApiFollowed } from '../../client/types.ts';
+import type { ApiFollowed } from '../../client/api/replication.ts';
 import { systemClock } from '../clock.ts';
 import { Session, type SessionContext, TUNING } from '../session.ts';
 import type { SourceConnection } from '../source.ts';

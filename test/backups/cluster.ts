@@ -2,9 +2,10 @@
 
 import type { ArchivedCluster } from '../../backup/log/member-logs.ts';
 import type { TakeOptions } from '../../backup/snapshots/take.ts';
+import type { ApiCluster } from '../../client/api/membership.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
+import type { LogStream } from '../../client/cluster/streams.ts';
 import { QuorateError } from '../../client/errors.ts';
-import type { LogStream } from '../../client/streams.ts';
-import type { ApiCluster, ApiStatus } from '../../client/types.ts';
 import { encodeLogChunk } from '../../node/data-directory/log/chunk-codec.ts';
 import { EngineSnapshotSource } from '../../node/data-directory/snapshot-source.ts';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';

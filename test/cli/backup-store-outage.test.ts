@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { useS3Store } from '../../backup/destination/testing/credentials.ts';
 import { type Fault, startS3Store } from '../../backup/destination/testing/s3-store.ts';
-import type { ApiReadiness } from '../../client/types.ts';
+import type { ApiReadiness } from '../../client/api/status.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { test } from 'node:test';
-import { formCluster, foundingRecord } from '../../client/bootstrap.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import { type Client, createClient } from '../../client/client.ts';
-import { joinCluster } from '../../client/join.ts';
+import { formCluster, foundingRecord } from '../../client/cluster/bootstrap.ts';
+import { joinCluster } from '../../client/cluster/join.ts';
 import { FakeMember, failure, json } from '../../client/testing/fake-member.ts';
-import type { ApiStatus } from '../../client/types.ts';
 import { hasJoinMarker } from '../../node/bootstrap/join-marker.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import { createClient } from '../../client/client.ts';
-import { operation } from '../../client/transaction.ts';
+import { operation } from '../../client/keys/transaction.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { assertPrints, linesOf, root } from '../docs/console-lines.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';

@@ -1,9 +1,9 @@
 /** Tests a standby cluster: replication, a planned switchover, and a failover after the source is lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { foundingRecord } from '../../client/bootstrap.ts';
+import { foundingRecord } from '../../client/cluster/bootstrap.ts';
 import { createClient } from '../../client/index.ts';
-import { operation } from '../../client/transaction.ts';
+import { operation } from '../../client/keys/transaction.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { run, start } from './testing/program.ts';

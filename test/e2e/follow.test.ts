@@ -1,7 +1,7 @@
 /** Tests a standby cluster and the switchover to it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ApiKeyValue } from '../../client/types.ts';
+import type { ApiKeyValue } from '../../client/api/keys.ts';
 import { eventually } from './kubectl.ts';
 import {
   changeSpec,

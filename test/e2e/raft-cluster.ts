@@ -1,7 +1,7 @@
 /** A RaftCluster in its own namespace, and queries on it for tests. */
 import { randomBytes } from 'node:crypto';
 import type { TestContext } from 'node:test';
-import type { ApiStatus } from '../../client/types.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import type { RaftClusterSpecInput } from '../../operator/api/types.ts';
 import { type Environment, readEnvironment } from './environment.ts';
 import { eventually, Kubectl, type KubeJson } from './kubectl.ts';

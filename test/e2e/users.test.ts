@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ApiKeyValue } from '../../client/types.ts';
+import type { ApiKeyValue } from '../../client/api/keys.ts';
 import { eventually, type KubeJson } from './kubectl.ts';
 import {
   changeSpec,

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { AuthApi } from '../../client/auth-api.ts';
+import { AuthApi } from '../../client/gateway/auth-api.ts';
 import { createClient } from '../../client/index.ts';
 import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 import { start } from '../cli/testing/program.ts';

@@ -1,7 +1,7 @@
 /** `--max-txn-operations` above the default, in a cluster whose members have different settings. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { operation } from '../../client/transaction.ts';
+import { operation } from '../../client/keys/transaction.ts';
 import { LARGE_TXN_FORMAT } from '../../node/formats/data-formats.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 

@@ -6,7 +6,7 @@ import { pooledFetch } from '../../client/testing/pooled-fetch.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 
-// The defaults suit a busy machine. `client/congestion.test.ts` covers a saturated pool with a simulated clock.
+// The defaults suit a busy machine. `client/locks/congestion.test.ts` covers a saturated pool with a simulated clock.
 const LOCKS = Number(process.env['QUORATE_LOCKS'] ?? 24);
 const TTL_SECONDS = Number(process.env['QUORATE_LOCK_TTL_SECONDS'] ?? 30);
 

@@ -7,8 +7,8 @@ import { readdir } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { foundingRecord } from '../../client/bootstrap.ts';
-import type { ApiBootstrap } from '../../client/types.ts';
+import type { ApiBootstrap } from '../../client/api/membership.ts';
+import { foundingRecord } from '../../client/cluster/bootstrap.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 

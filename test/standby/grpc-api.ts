@@ -1,7 +1,7 @@
 /** A site as a source: the etcd v3 API as a process sees it. */
 
+import type { ApiUsers } from '../../client/api/replication.ts';
 import { QuorateError } from '../../client/errors.ts';
-import type { ApiUsers } from '../../client/types.ts';
 import { followedToJson } from '../../node/http-api/json/replication-json.ts';
 import { StoreError } from '../../node/store/errors.ts';
 import { rangeOf } from '../../node/store/reads/range-of.ts';

@@ -1,7 +1,9 @@
 /** A site's HTTP API as a process sees it. It uses the production conversions of node/http-api. */
+
+import type { ApiFollowed } from '../../client/api/replication.ts';
+import type { ApiStatus } from '../../client/api/status.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { KeyValue } from '../../client/key-value.ts';
-import type { ApiFollowed, ApiStatus } from '../../client/types.ts';
+import { KeyValue } from '../../client/keys/key-value.ts';
 import { followedToJson, replicateCommand } from '../../node/http-api/json/replication-json.ts';
 import { decodeReplays } from '../../node/store/codec/replays-codec.ts';
 import { StoreError } from '../../node/store/errors.ts';

@@ -1,4 +1,4 @@
-/** Converts between the store's values and the JSON types of client/types.ts. All input is validated. */
+/** Converts between the store's values and the JSON types of client/api/. All input is validated. */
 
 import { isUtf8 } from 'node:buffer';
 import type {
@@ -7,8 +7,8 @@ import type {
   ApiPutResponse,
   ApiRangeResponse,
   ApiTxnResponse,
-  ApiWatchEvents,
-} from '../../../client/types.ts';
+} from '../../../client/api/keys.ts';
+import type { ApiWatchEvents } from '../../../client/api/watches.ts';
 import type { WatchBatch } from '../../server/types.ts';
 import { chunksOf } from '../../store/reads/encoded-pages.ts';
 import type {

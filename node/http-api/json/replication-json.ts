@@ -1,6 +1,6 @@
 /** Pure functions that convert between the store's replication types and their JSON in the HTTP API. */
 
-import type { ApiFollowed, ApiReplication, ApiReplicationChange } from '../../../client/types.ts';
+import type { ApiFollowed, ApiReplication, ApiReplicationChange } from '../../../client/api/replication.ts';
 import { hashAuth } from '../../store/auth/auth-hash.ts';
 import { NO_AUTH } from '../../store/auth/state.ts';
 import { isIncomplete, type Replication, sourceOf } from '../../store/replication/state.ts';

@@ -1,5 +1,6 @@
-/** Converts a member's status and membership to the JSON types of client/types.ts. */
-import type { ApiBootstrap, ApiCluster, ApiMember, ApiStatus } from '../../../client/types.ts';
+/** Converts a member's status and membership to the JSON types of client/api/. */
+import type { ApiBootstrap, ApiCluster, ApiMember } from '../../../client/api/membership.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 import type { BootstrapRecord } from '../../data-directory/types.ts';
 import type {
   MemberStatus,

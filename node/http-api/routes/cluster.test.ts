@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { ApiCluster } from '../../../client/types.ts';
+import type { ApiCluster } from '../../../client/api/membership.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { Drain } from '../server/drain.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';

@@ -13,7 +13,7 @@ import type {
   ApiReplaceVoters,
   ApiTransfer,
   ApiTransferResponse,
-} from '../../../client/types.ts';
+} from '../../../client/api/membership.ts';
 import { etcdClusterId } from '../../store/etcd-ids.ts';
 import type { MembershipChange } from '../../store/types.ts';
 import { bootstrapToJson, membershipToJson, statusToJson } from '../json/status-json.ts';

@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { ApiTop } from '../../../client/types.ts';
+import type { ApiTop } from '../../../client/api/load.ts';
 import { temporaryDirectory } from '../../../test/harness/temporary-directory.ts';
 import { until } from '../../../test/harness/until.ts';
 import { testClient } from '../../admission/testing/test-admission.ts';

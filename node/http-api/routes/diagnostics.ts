@@ -1,6 +1,6 @@
 /** `GET /v1/top` reports this member's load, `DELETE /v1/top` disconnects a client, and `POST /v1/profile` profiles. */
 
-import type { ApiDisconnected, ApiTop } from '../../../client/types.ts';
+import type { ApiDisconnected, ApiTop } from '../../../client/api/load.ts';
 import { LIMITS } from '../../admission/limit-table.ts';
 import { recordCpuProfile } from '../../diagnostics/cpu-profile.ts';
 import { describeRequest, isOpenEnded } from '../../diagnostics/describe-request.ts';

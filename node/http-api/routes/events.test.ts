@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import test from 'node:test';
-import type { ApiClusterView, ApiStatus } from '../../../client/types.ts';
+import type { ApiClusterView, ApiStatus } from '../../../client/api/status.ts';
 import { changeAuth, ENABLE, rootUser } from '../../server/testing/test-users.ts';
 import { statusOverHttp } from '../server/status-over-http.ts';
 import { type Frame, readEvents } from '../testing/read-events.ts';

@@ -5,7 +5,12 @@
  * - `POST /v1/replay` applies revisions that were read from the source.
  */
 import * as z from 'zod';
-import type { ApiFollow, ApiFollowed, ApiReplayResponse, ApiReplicationChange } from '../../../client/types.ts';
+import type {
+  ApiFollow,
+  ApiFollowed,
+  ApiReplayResponse,
+  ApiReplicationChange,
+} from '../../../client/api/replication.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { refusalOf } from '../../server/store-errors.ts';
 import { decodeReplays } from '../../store/codec/replays-codec.ts';

@@ -1,5 +1,5 @@
 /** Routes for liveness, readiness, metrics and version. None of them needs a quorum. */
-import type { ApiReadiness } from '../../../client/types.ts';
+import type { ApiReadiness } from '../../../client/api/status.ts';
 import type { Exchange } from '../server/exchange.ts';
 
 const readyParameters: ReadonlySet<string> = new Set(['verbose']);

@@ -1,5 +1,5 @@
 /** The header that tells a client whether the revisions that it remembers are valid in this cluster. */
-import { apiHeaders } from '../../../client/types.ts';
+import { apiHeaders } from '../../../client/api/headers.ts';
 import type { Member } from '../../server/types.ts';
 import { etcdClusterId } from '../../store/etcd-ids.ts';
 import { sourceOf } from '../../store/replication/state.ts';

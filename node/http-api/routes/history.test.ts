@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { ApiHistory } from '../../../client/types.ts';
+import type { ApiHistory } from '../../../client/api/keys.ts';
 import { AUTHORS_FORMAT } from '../../formats/data-formats.ts';
 import { PATIENT } from '../../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';

@@ -1,5 +1,5 @@
 /** `GET /v1/history`: the changes to a key, with user and time. */
-import type { ApiHistory, ApiKeyChange } from '../../../client/types.ts';
+import type { ApiHistory, ApiKeyChange } from '../../../client/api/keys.ts';
 import type { Position } from '../../store/layout/row-values.ts';
 import type { KeyChange } from '../../store/reads/key-history.ts';
 import { keyValueToJson } from '../json/json.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { request as httpRequest } from 'node:http';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import type { ApiDeleteResponse, ApiPutResponse } from '../../../client/types.ts';
+import type { ApiDeleteResponse, ApiPutResponse } from '../../../client/api/keys.ts';
 import type { WriteOptions } from '../../server/types.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 

@@ -2,7 +2,7 @@
  * `/v1/kv/KEY`: a single key, with its value as raw bytes and its modification revision as the ETag. This is the API's
  * hottest path.
  */
-import { apiHeaders } from '../../../client/types.ts';
+import { apiHeaders } from '../../../client/api/headers.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { rangeOf } from '../../store/reads/range-of.ts';
 import type { DeleteRange, DeleteRangeResult, Keys, Put, PutResult } from '../../store/types.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { ApiRangeResponse } from '../../../client/types.ts';
+import type { ApiRangeResponse } from '../../../client/api/keys.ts';
 import { errorOf, startTestApi, type TestApi } from '../testing/start-test-api.ts';
 
 async function withKeys(t: test.TestContext, keys: string[], options = {}): Promise<TestApi> {

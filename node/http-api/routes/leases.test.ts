@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { ApiLeaseResponse } from '../../../client/types.ts';
+import type { ApiLeaseResponse } from '../../../client/api/leases.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 
 test('a lease can be granted, listed, renewed, inspected and revoked', async (t) => {

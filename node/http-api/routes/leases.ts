@@ -7,7 +7,7 @@ import type {
   ApiLeaseRevokeResponse,
   ApiLeaseStatus,
   ApiLeases,
-} from '../../../client/types.ts';
+} from '../../../client/api/leases.ts';
 import { encodeLeases } from '../../server/reads/paced-encoding.ts';
 import type { LeaseId } from '../../store/types.ts';
 import { parseLeaseId } from '../json/json.ts';

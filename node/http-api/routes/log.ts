@@ -1,6 +1,6 @@
 /** `GET /v1/log`: streams committed log entries, for continuous archiving. */
 
-import { apiHeaders } from '../../../client/types.ts';
+import { apiHeaders } from '../../../client/api/headers.ts';
 import { isRefusal } from '../../server/auth/authorized-member.ts';
 import { encodeLineage } from '../../store/codec/lineage-codec.ts';
 import { sendBytes } from '../server/byte-stream.ts';

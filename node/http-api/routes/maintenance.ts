@@ -3,7 +3,7 @@
  * hash for verifying a backup.
  */
 
-import type { ApiCompactResponse, ApiHash } from '../../../client/types.ts';
+import type { ApiCompactResponse, ApiHash } from '../../../client/api/keys.ts';
 import type { SnapshotSource } from '../../data-directory/types.ts';
 import { openBackupSnapshot } from '../../server/backup-snapshot.ts';
 import { pacedChunks } from '../../server/reads/paced-encoding.ts';

@@ -1,7 +1,12 @@
 /** `/v1/limits`: per-prefix quotas on key count, size and write rate. */
 import { isUtf8 } from 'node:buffer';
 import * as z from 'zod';
-import type { ApiLimitedPrefix, ApiLimitedPrefixes, ApiLimitResponse, ApiPrefixLimits } from '../../../client/types.ts';
+import type {
+  ApiLimitedPrefix,
+  ApiLimitedPrefixes,
+  ApiLimitResponse,
+  ApiPrefixLimits,
+} from '../../../client/api/quotas.ts';
 import { refusalOf } from '../../server/store-errors.ts';
 import type { PrefixStatus } from '../../server/writes/quota-guard.ts';
 import { validate } from '../../store/execute/validate.ts';

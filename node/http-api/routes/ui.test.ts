@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'node:test';
-import type { ApiClusterView, ApiMemberEvent, ApiMemberView, ApiStatus } from '../../../client/types.ts';
+import type { ApiClusterView, ApiMemberEvent, ApiMemberView, ApiStatus } from '../../../client/api/status.ts';
 import { startTestApi } from '../testing/start-test-api.ts';
 
 const directory = path.join(import.meta.dirname, '../../console');

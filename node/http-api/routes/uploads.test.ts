@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import test from 'node:test';
-import { type ApiUploads, UPLOAD_HEADER } from '../../../client/types.ts';
+import { type ApiUploads, UPLOAD_HEADER } from '../../../client/api/uploads.ts';
 import { until } from '../../../test/harness/until.ts';
 import { startTestApi } from '../testing/start-test-api.ts';
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import test from 'node:test';
-import type { ApiWatchEvents } from '../../../client/types.ts';
+import type { ApiWatchEvents } from '../../../client/api/watches.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { nextBatch } from '../../store/watch/next-batch.ts';
 import { readEvents } from '../testing/read-events.ts';

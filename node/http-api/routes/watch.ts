@@ -1,6 +1,6 @@
 /** `GET /v1/watch`: changes as Server-Sent Events. A browser's EventSource can resume without gaps or duplicates. */
 
-import { apiHeaders } from '../../../client/types.ts';
+import { apiHeaders } from '../../../client/api/headers.ts';
 import { clientConnectionOf } from '../../http2/port-sharing.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import type { WatchBatch } from '../../server/types.ts';

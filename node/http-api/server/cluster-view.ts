@@ -5,7 +5,7 @@
  */
 
 import { setTimeout } from 'node:timers/promises';
-import type { ApiClusterView, ApiMemberView, ApiStatus } from '../../../client/types.ts';
+import type { ApiClusterView, ApiMemberView, ApiStatus } from '../../../client/api/status.ts';
 import { StatusDenied } from './status-over-http.ts';
 
 /**

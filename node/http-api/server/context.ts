@@ -1,6 +1,6 @@
 /** The dependencies of the route handlers: the member, limits, metrics and admission control. */
 
-import type { ApiStatus, ApiVersion } from '../../../client/types.ts';
+import type { ApiStatus, ApiVersion } from '../../../client/api/status.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
 import type { LoadSampler } from '../../diagnostics/load-sampler.ts';
 import type { ClientMover } from '../../http2/client-mover.ts';

@@ -2,7 +2,7 @@
  * Drains a member before it stops. The member reports not ready, so that Services send it no new clients, and
  * moves its existing clients (node/http2/client-mover.ts).
  */
-import type { ApiReadiness } from '../../../client/types.ts';
+import type { ApiReadiness } from '../../../client/api/status.ts';
 
 /**
  * How long an announced shutdown of all members stays in effect. The shutdown normally follows within seconds. After

@@ -5,7 +5,7 @@
 
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { ApiErrorCode } from '../../../client/types.ts';
+import type { ApiErrorCode } from '../../../client/api/errors.ts';
 import { isInMemory } from '../../admission/chunk.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
 import { maxHeldResultBytes, streamChunks } from '../../admission/streamed-response.ts';

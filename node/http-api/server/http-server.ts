@@ -12,7 +12,7 @@ import { createServer as createHttpsServer, type Server as HttpsServer } from 'n
 import { type AddressInfo, Server as Listener, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TlsOptions } from 'node:tls';
-import type { ApiErrorCode } from '../../../client/types.ts';
+import type { ApiErrorCode } from '../../../client/api/errors.ts';
 import type { Admission } from '../../admission/admission.ts';
 import { chargeBody } from '../../admission/body-pace.ts';
 import { LISTEN_BACKLOG } from '../../admission/scheduler.ts';

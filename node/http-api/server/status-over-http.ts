@@ -2,7 +2,7 @@
 import { Agent as HttpAgent, get as httpGet, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, get as httpsGet } from 'node:https';
 import type { ConnectionOptions } from 'node:tls';
-import type { ApiStatus } from '../../../client/types.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 
 const maxStatusBytes = 1024 * 1024;
 

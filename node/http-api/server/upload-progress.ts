@@ -1,7 +1,7 @@
 /** Records when the bodies of requests with an upload ID last made progress, which their clients cannot observe. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type ApiUploads, UPLOAD_HEADER } from '../../../client/types.ts';
+import { type ApiUploads, UPLOAD_HEADER } from '../../../client/api/uploads.ts';
 import { attendBody } from '../../admission/body-pace.ts';
 
 export class UploadProgress {

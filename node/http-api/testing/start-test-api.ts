@@ -1,7 +1,7 @@
 /** Starts the full API on its own port, backed by a `TestMember`, and exposes its state to tests. */
 
 import type { TestContext } from 'node:test';
-import type { ApiErrorBody } from '../../../client/types.ts';
+import type { ApiErrorBody } from '../../../client/api/errors.ts';
 import type { Http2Acceptor } from '../../http2/port-sharing.ts';
 import { testMover } from '../../http2/testing/test-mover.ts';
 import { etcdSnapshotOf } from '../../migration/snapshot-file/to-etcd.ts';

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
-import type { ApiReadiness } from '../../../client/types.ts';
+import type { ApiReadiness } from '../../../client/api/status.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import {
   type MemberStatus,

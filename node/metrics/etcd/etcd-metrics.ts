@@ -1,6 +1,6 @@
 /** A member's metrics under etcd's names. This directory is loaded only if they are enabled. */
 import { Registry } from 'prom-client';
-import type { ApiVersion } from '../../../client/types.ts';
+import type { ApiVersion } from '../../../client/api/status.ts';
 import { NO_MEMBER } from '../../raft/types.ts';
 import type { Result } from '../../store/types.ts';
 import type { EtcdMetrics, MetricsObserver } from '../types.ts';

@@ -3,7 +3,7 @@
  * store repeats the checks that depend only on the membership.
  */
 
-import type { ApiErrorCode } from '../../../client/types.ts';
+import type { ApiErrorCode } from '../../../client/api/errors.ts';
 import type { RaftStatus } from '../../raft/types.ts';
 import type { Membership, MembershipChange } from '../../store/types.ts';
 

@@ -1,6 +1,6 @@
 /** Remote calls between members, with their responses and errors. */
 import * as z from 'zod';
-import type { ApiErrorCode } from '../../../client/types.ts';
+import type { ApiErrorCode } from '../../../client/api/errors.ts';
 import type { MemberId } from '../../raft/types.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import type { Call, CallReply } from '../../transport/types.ts';

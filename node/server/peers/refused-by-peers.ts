@@ -3,7 +3,7 @@
  * even if it reports this member's removal. Other members may still need this member's vote to commit the removal or to
  * learn of the commit. The member therefore stops only if no peer is connected.
  */
-import type { ParkedReason } from '../../../client/types.ts';
+import type { ParkedReason } from '../../../client/api/status.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { RefusedHandshake } from '../../transport/types.ts';
 

@@ -1,5 +1,5 @@
 /** A healthy three-member cluster, as `observe` would report it. */
-import type { ApiStatus } from '../../../client/types.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 import { raftClusterSpec } from '../../api/spec.ts';
 import type { Members } from '../../members/types.ts';
 import type { Observed } from '../../observe/types.ts';

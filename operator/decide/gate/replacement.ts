@@ -3,7 +3,7 @@
  * - Its data is known to be gone.
  * - It has been free to run for longer than `notReadyAfterSeconds`, and is still unavailable.
  */
-import type { ApiMember } from '../../../client/types.ts';
+import type { ApiMember } from '../../../client/api/membership.ts';
 import { labels } from '../../api/names.ts';
 import { importState } from '../lifecycle/import-etcd.ts';
 import { bootstrapRecordOf, type ClusterView, type Instance, isDirectoryDeleted } from '../view/cluster-view.ts';

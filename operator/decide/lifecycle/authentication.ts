@@ -3,7 +3,7 @@
  * originate elsewhere: retained volumes, a backup or `quorate auth enable`.
  */
 
-import type { ApiStatus } from '../../../client/types.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 import { action, externalBlocker, type Rule, skip } from '../rule.ts';
 import type { ClusterView, ConfiguredView, Instance } from '../view/cluster-view.ts';
 

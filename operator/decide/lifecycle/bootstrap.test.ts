@@ -1,7 +1,8 @@
 /** Tests bootstrap from a snapshot. decide.test.ts covers bootstrap without one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ApiBootstrap, ApiStatus } from '../../../client/types.ts';
+import type { ApiBootstrap } from '../../../client/api/membership.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
 import type { Observed, Slot } from '../../observe/types.ts';
 import {

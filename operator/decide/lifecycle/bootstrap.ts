@@ -11,7 +11,7 @@
  * others must match it. Otherwise a file that changed between the reads would make the members diverge permanently.
  */
 
-import type { ApiBootstrap, ApiInitialMember } from '../../../client/types.ts';
+import type { ApiBootstrap, ApiInitialMember } from '../../../client/api/membership.ts';
 import { isImportPending } from '../../api/etcd-import.ts';
 import { peerService } from '../../api/names.ts';
 import { snapshotPath, snapshotSource } from '../../api/restore.ts';

@@ -1,7 +1,8 @@
 /** Tests a standby cluster up to its switchover. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ApiReplication, ApiStatus } from '../../../client/types.ts';
+import type { ApiReplication } from '../../../client/api/replication.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
 import type { Deployment } from '../../kube/kinds.ts';
 import { childObjects } from '../../resources/child-objects.ts';

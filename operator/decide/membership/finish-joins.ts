@@ -3,7 +3,7 @@
  * from one voter to three, both learners are promoted in one joint change. This avoids a step with two voters, which
  * would lose quorum if either failed.
  */
-import type { ApiJoin } from '../../../client/types.ts';
+import type { ApiJoin } from '../../../client/api/membership.ts';
 import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from '../rule.ts';
 import {
   type ConfiguredView,

@@ -1,4 +1,4 @@
-import type { ApiMember } from '../../../client/types.ts';
+import type { ApiMember } from '../../../client/api/membership.ts';
 import { action, type Outcome } from '../rule.ts';
 import type { ConfiguredView } from '../view/cluster-view.ts';
 

@@ -6,7 +6,7 @@
  * Members with terminating volumes are next.
  */
 import assert from 'node:assert/strict';
-import type { ApiMember } from '../../../client/types.ts';
+import type { ApiMember } from '../../../client/api/membership.ts';
 import { action, firstOf, type Outcome, type Rule, record, skip } from '../rule.ts';
 import {
   type ClusterView,

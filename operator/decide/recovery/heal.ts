@@ -1,5 +1,5 @@
 /** Starts the replacement of one lost member. This rule only records it; `continueReplacement` performs it. */
-import type { ApiMember } from '../../../client/types.ts';
+import type { ApiMember } from '../../../client/api/membership.ts';
 import { assess } from '../gate/replacement.ts';
 import { removeMember } from '../membership/remove-member.ts';
 import { firstOf, note, type Outcome, type Rule, record, skip } from '../rule.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ParkedReason } from '../../../client/types.ts';
+import type { ParkedReason } from '../../../client/api/status.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { classifyUnschedulable } from '../../observe/pod-causes.ts';
 import type { Disk, Slot } from '../../observe/types.ts';

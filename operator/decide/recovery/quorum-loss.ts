@@ -4,7 +4,8 @@
  * members had, so it always requires the user's acknowledgment.
  */
 
-import type { ApiMember, ApiStatus } from '../../../client/types.ts';
+import type { ApiMember } from '../../../client/api/membership.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 import { tlsSecret } from '../../api/names.ts';
 import { verb } from '../../api/sentence.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';

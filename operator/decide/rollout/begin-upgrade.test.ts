@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ApiStatus } from '../../../client/types.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 import { finalizer, type RaftClusterSpecInput, type RaftClusterStatus } from '../../api/types.ts';
 import type { Observed, PodView } from '../../observe/types.ts';
 import {

@@ -1,5 +1,5 @@
 /** Applies a decision to the model world, atomically and without failures. */
-import type { ApiMember } from '../../../client/types.ts';
+import type { ApiMember } from '../../../client/api/membership.ts';
 import { type Effect, effectOf } from '../action-effect.ts';
 import type { Decision } from '../types.ts';
 import { consequencesOf, outlookOf } from './consequences.ts';

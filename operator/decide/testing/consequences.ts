@@ -2,7 +2,7 @@
  * Judges an action by what follows from it, and a cluster by the state that it settles in. These invariants know what
  * really happens in the model world. They share no code with the operator's gate.
  */
-import type { ApiMember } from '../../../client/types.ts';
+import type { ApiMember } from '../../../client/api/membership.ts';
 import { parsePodName } from '../../api/names.ts';
 import type { Action } from '../types.ts';
 import { isRecovering, isServing } from './invariants.ts';

@@ -2,7 +2,7 @@
  * The safety invariants of actions. Each violation is described by a sentence. The checks inspect the model world
  * directly, not the operator's observation of it.
  */
-import type { ApiMember } from '../../../client/types.ts';
+import type { ApiMember } from '../../../client/api/membership.ts';
 import { podName } from '../../api/names.ts';
 import type { Action } from '../types.ts';
 import { CLUSTER } from './observe-world.ts';

@@ -1,5 +1,5 @@
 /** Converts the model world to a fresh observation. */
-import type { ApiStatus } from '../../../client/types.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 import { podName, type SetName } from '../../api/names.ts';
 import { finalizer } from '../../api/types.ts';
 import type { NodeView, Observed, PodView, Slot, VolumeView } from '../../observe/types.ts';

@@ -3,7 +3,7 @@
  * the replicated state. Kubernetes and the members change it through moves (transitions.ts), and the operator through
  * decisions (apply-decision.ts).
  */
-import type { ApiBootstrap, ApiMember } from '../../../client/types.ts';
+import type { ApiBootstrap, ApiMember } from '../../../client/api/membership.ts';
 import type { SetName } from '../../api/names.ts';
 import type { RaftClusterSpec, RaftClusterStatus } from '../../api/types.ts';
 

@@ -3,7 +3,8 @@
  * holds which member's data, which pods are outdated, and which members participate. The rules and the status share
  * this view, so users see what the operator acts on. The view keeps no state between reconciliations.
  */
-import type { ApiCluster, ApiMember, ApiStatus } from '../../../client/types.ts';
+import type { ApiCluster, ApiMember } from '../../../client/api/membership.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 import { parsePodName, peerService, podHost, ports, type SetName } from '../../api/names.ts';
 import type { RaftCluster, RaftClusterSpec, RaftClusterStatus } from '../../api/types.ts';
 import type { Observed, PodView, PodWarning, SetView, TlsFailure, VolumeView } from '../../observe/types.ts';

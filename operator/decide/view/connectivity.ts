@@ -1,6 +1,6 @@
 /** Recognizes members that run, but cannot reach each other or be reached by the operator. Needs no quorum. */
 
-import type { ApiMember } from '../../../client/types.ts';
+import type { ApiMember } from '../../../client/api/membership.ts';
 import { type ClusterView, type Instance, instancesOf, quorumOf, reportOfLeader } from './cluster-view.ts';
 import { isOnLostNode, runnableSinceMs } from './lost-members.ts';
 

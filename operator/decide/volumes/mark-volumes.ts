@@ -4,7 +4,7 @@
  * Otherwise the operator could not identify the data later, and could not delete the volume safely.
  */
 
-import type { ApiStatus } from '../../../client/types.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 import { isImportPending } from '../../api/etcd-import.ts';
 import { homeOf } from '../../api/names.ts';
 import type { VolumeView } from '../../observe/types.ts';

@@ -1,5 +1,5 @@
 /** Ready: the cluster serves and matches its spec. `kubectl get` shows the reason in the column Status. */
-import type { ApiMember } from '../../../client/types.ts';
+import type { ApiMember } from '../../../client/api/membership.ts';
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
 import { clientService, parsePodName } from '../../api/names.ts';
 import { reasonOf } from '../../api/plan-text.ts';

@@ -2,7 +2,8 @@
  * How replication from another cluster (`spec.bootstrap.follow`) affects the Ready and Degraded conditions. In this
  * file, the follower is the `quorate follow` process that copies the source, not a Raft follower.
  */
-import type { ApiReplication, ApiStatus } from '../../../client/types.ts';
+import type { ApiReplication } from '../../../client/api/replication.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 import { sourceToFollow } from '../../api/follow.ts';
 import { follower } from '../../api/names.ts';
 import type { Facts } from '../facts.ts';

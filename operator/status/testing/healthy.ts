@@ -1,5 +1,6 @@
 /** The observation of a healthy cluster of three; each test changes only what it is about. */
-import type { ApiCluster, ApiMember, ApiStatus } from '../../../client/types.ts';
+import type { ApiCluster, ApiMember } from '../../../client/api/membership.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 import { podHost, podName, ports, volumeName } from '../../api/names.ts';
 import { type RaftClusterSpecInput, raftClusterSpec } from '../../api/spec.ts';
 import { finalizer, type RaftCluster, type RaftClusterStatus } from '../../api/types.ts';

@@ -1,5 +1,5 @@
 /** Judges each reconciliation by its consequences, with the invariants of the model checker. */
-import type { ApiMember } from '../../../client/types.ts';
+import type { ApiMember } from '../../../client/api/membership.ts';
 import { annotations, volumeName } from '../../../operator/api/names.ts';
 import { harmDone, isQuorum, isWanted, type Outlook } from '../../../operator/decide/testing/consequences.ts';
 import { BROKEN, CRASHING } from './images.ts';

@@ -1,5 +1,5 @@
 /** Checks a simulated cluster: safety invariants after each step, and liveness in the steady state. */
-import type { ApiMember } from '../../../client/types.ts';
+import type { ApiMember } from '../../../client/api/membership.ts';
 import { annotations, argoCdProtection, labels, volumeName } from '../../../operator/api/names.ts';
 import type { RaftClusterSpec, RaftClusterStatus } from '../../../operator/api/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';

@@ -6,8 +6,9 @@
  * arrive individually, late or twice, and members reject them as real members do.
  */
 import { isDeepStrictEqual } from 'node:util';
+import type { ApiBootstrap, ApiCluster, ApiMember } from '../../../client/api/membership.ts';
+import type { ApiStatus } from '../../../client/api/status.ts';
 import { QuorateError } from '../../../client/errors.ts';
-import type { ApiBootstrap, ApiCluster, ApiMember, ApiStatus } from '../../../client/types.ts';
 import type { Members } from '../../../operator/members/types.ts';
 import { copy } from './object-store.ts';
 

@@ -3,7 +3,7 @@
  * site instead checks what clients see.
  */
 
-import type { ParkedReason } from '../../../client/types.ts';
+import type { ParkedReason } from '../../../client/api/status.ts';
 import type { LocalMember } from '../../../node/server/member.ts';
 import { silentObserver } from '../../../node/server/observer.ts';
 import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';

@@ -1,7 +1,7 @@
 /** Tests that a program written for a released client compiles against the current client. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -63,7 +63,7 @@ function declareClient(tree: string, directory: string): void {
   const files = ['index.ts', 'tls.ts'].map((file) => join(tree, 'client', file));
   const emit = ['--noCheck', '--declaration', '--emitDeclarationOnly', '--rewriteRelativeImportExtensions'];
   compile(...emit, '--outDir', directory, '--rootDir', join(tree, 'client'), ...files);
-  for (const name of readdirSync(directory)) {
+  for (const name of globSync('**/*.d.ts', { cwd: directory })) {
     const file = join(directory, name);
     const declarations = readFileSync(file, 'utf8')
       // Remove this line, which makes a class incompatible with every other class, however similar.
@@ -79,12 +79,12 @@ function declareClient(tree: string, directory: string): void {
  * package, so those functions may use new methods.
  */
 function takeReleasedClient(directory: string): void {
-  for (const name of readdirSync(directory)) {
+  for (const name of globSync('**/*.d.ts', { cwd: directory })) {
     const file = join(directory, name);
     const declarations = readFileSync(file, 'utf8');
     writeFileSync(
       file,
-      declarations.replace("import type { Client } from './", "import type { Client } from '../released/"),
+      declarations.replace(/(?<=import type \{ Client \} from '[./]+)client\./, '../released/client.'),
     );
   }
 }
@@ -95,7 +95,7 @@ function typesExported(directory: string): readonly string[] {
   const named = [...index.matchAll(/^export type \{([^}]*)\}|\btype (\w+)(?=[,\s}])/gm)].flatMap(([, list, one]) =>
     (list ?? one!).split(',').map((name) => name.trim()),
   );
-  const files = [...index.matchAll(/^export type \* from '\.\/(\w+)\.\w+'/gm)].map(([, name]) => `${name}.d.ts`);
+  const files = [...index.matchAll(/^export type \* from '\.\/([\w/-]+)\.\w+'/gm)].map(([, name]) => `${name}.d.ts`);
   const whole = files.flatMap((file) =>
     [...readFileSync(join(directory, file), 'utf8').matchAll(/^export type (\w+)/gm)].map(([, name]) => name!),
   );

@@ -35,7 +35,8 @@ async function callsOf(tree: string): Promise<readonly string[]> {
 
 /** The codes that programs compare: error codes and parked reasons. */
 async function codesOf(tree: string): Promise<readonly string[]> {
-  const types = await readFile(join(tree, 'client/types.ts'), 'utf8');
+  const files = globSync(['client/api/*.ts', 'client/types.ts'], { cwd: tree });
+  const types = (await Promise.all(files.map((file) => readFile(join(tree, file), 'utf8')))).join('\n');
   const lists = [...types.matchAll(/^export type (?:ApiErrorCode|ParkedReason) =([^;]+)/gm)];
   return lists.flatMap(([, list]) => [...list!.matchAll(/'(\w+)'/g)].map(([, code]) => code!));
 }

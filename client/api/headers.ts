@@ -1,0 +1,20 @@
+/** The response headers of the HTTP API. */
+
+/**
+ * The headers of responses with raw bodies. `GET /v1/log` returns `clusterId`, and `GET /v1/kv/KEY` returns the others.
+ * `revision` is the store's revision, not the key's.
+ */
+export const apiHeaders = {
+  revision: 'x-quorate-revision',
+  createRevision: 'x-quorate-create-revision',
+  version: 'x-quorate-version',
+  /** Absent when the key has no lease. */
+  lease: 'x-quorate-lease',
+  clusterId: 'x-quorate-cluster-id',
+  lineage: 'x-quorate-lineage',
+  /**
+   * On ranges and watches: the cluster's ID, its ID in the etcd API and, on a standby and after a switchover, its
+   * source's ID in the etcd API. They are separated by spaces.
+   */
+  history: 'x-quorate-history',
+} as const;

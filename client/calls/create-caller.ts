@@ -1,0 +1,61 @@
+/** Creates the `Caller` for a client's options, including its token or login. */
+import { checkOptions } from '../arguments.ts';
+import { QuorateError } from '../errors.ts';
+import { type ClientOptions, clientOptions } from '../options.ts';
+import { Caller, type CallerOptions } from './caller.ts';
+import { tokensFrom } from './credentials.ts';
+import { logIn } from './login.ts';
+
+const LONGEST_TIMEOUT_MS = 60_000;
+const SILENCE_TIMEOUT_MS = 10_000;
+const ATTEMPT_TIMEOUT_MS = 5_000;
+
+/** @throws {QuorateError} `invalid_request` if the options are invalid */
+export function createCaller(options: ClientOptions): Caller {
+  checkOptions(options, clientOptions);
+  const { timeoutMs = LONGEST_TIMEOUT_MS, attemptTimeoutMs = ATTEMPT_TIMEOUT_MS, token, user, password } = options;
+  const endpoints = (options.endpoints ?? []).map(checkedEndpoint);
+  if (endpoints.length === 0) throw new QuorateError('invalid_request', 'endpoints: at least one endpoint is required');
+  if (!(timeoutMs > 0 && timeoutMs <= LONGEST_TIMEOUT_MS)) {
+    throw new QuorateError('invalid_request', `timeoutMs: ${timeoutMs} is not between 1 and ${LONGEST_TIMEOUT_MS}`);
+  }
+  const isStrict = options.timeoutExcludesTransfers !== true;
+  const anonymous: CallerOptions = {
+    endpoints,
+    headers: {},
+    credentials: null,
+    timeoutMs,
+    coversTransfers: {
+      client: isStrict && options.timeoutMs !== undefined,
+      call: isStrict,
+      attempt: isStrict && options.attemptTimeoutMs !== undefined && options.isAttemptTimeoutDefault !== true,
+    },
+    silenceTimeoutMs: options.timeoutMs ?? SILENCE_TIMEOUT_MS,
+    attemptTimeoutMs,
+    fetch: options.fetch ?? globalThis.fetch.bind(globalThis),
+    onRetry: options.onRetry ?? (() => undefined),
+  };
+  if ((user === undefined) !== (password === undefined) || (user !== undefined && token !== undefined))
+    throw new QuorateError('invalid_request', 'specify either both user and password, or a token');
+  if (typeof token === 'function') return new Caller({ ...anonymous, credentials: tokensFrom(token) });
+  if (token !== undefined) return new Caller({ ...anonymous, headers: { authorization: `Bearer ${token}` } });
+  if (user === undefined) return new Caller(anonymous);
+  // A login tries the endpoints in the same order as other calls. Otherwise a call that has already skipped a hung
+  // member would wait for that member again during the login.
+  const credentials = logIn(anonymous, () => caller.endpointsInTurn, user, password!);
+  const caller: Caller = new Caller({ ...anonymous, credentials });
+  return caller;
+}
+
+function checkedEndpoint(endpoint: string): string {
+  let url: URL;
+  try {
+    url = new URL(endpoint);
+  } catch {
+    throw new QuorateError('invalid_request', `endpoint '${endpoint}' is not a URL such as http://127.0.0.1:2379`);
+  }
+  if (url.protocol !== 'http:' && url.protocol !== 'https:') {
+    throw new QuorateError('invalid_request', `endpoint '${endpoint}' must begin with http:// or https://`);
+  }
+  return url.href.replace(/\/+$/, '');
+}

@@ -1,0 +1,120 @@
+/**
+ * Manages the client's token. A token can expire, and it becomes invalid when its user is modified. When a member
+ * rejects the token, all concurrent calls share one request for a new token.
+ */
+import { checkArgument, text } from '../arguments.ts';
+import { AuthChangingError, QuorateError } from '../errors.ts';
+import { waitFor, waitMs } from '../wait.ts';
+import { backoffMs, type FailureListener, isTokenRefused } from './retry.ts';
+
+/** A bearer token, or null to send none. */
+export type Token = string | null;
+
+type FetchToken = (onFailure: FailureListener) => Promise<Token>;
+/** `delayCause` returns the error that is delaying the current login, or null if none is known. */
+type Login = { readonly delayCause: () => QuorateError | null };
+type Limits = {
+  readonly deadlineMs: number;
+  readonly signal: AbortSignal | undefined;
+  readonly onFailure: FailureListener | undefined;
+};
+
+export class Credentials {
+  readonly #fetch: FetchToken;
+  /** The token to use until a member rejects it; null to fetch one immediately. */
+  readonly #first: Promise<Token> | null;
+  readonly #login: Login | null;
+  readonly #waitingCalls = new Set<Limits>();
+  #token: Promise<Token> | null;
+
+  /** @param login null if the application supplies the tokens */
+  constructor(fetch: FetchToken, login: Login | null = null) {
+    this.#fetch = fetch;
+    this.#login = login;
+    this.#first = login === null ? null : Promise.resolve(null);
+    this.#token = this.#first;
+  }
+
+  /**
+   * Makes a call with the current token, and retries once with a new token if it is rejected. A change to any user or
+   * role outdates every JWT, possibly also the new one. So that rejection is retried for as long as new tokens arrive.
+   */
+  async showTo<T>(call: (token: Token) => Promise<T>, limits: Limits): Promise<T> {
+    let rejected: Token = null;
+    for (let retries = 0; ; retries++) {
+      const token = this.#present();
+      const shown = await this.#waitForToken(token, limits);
+      try {
+        return await call(shown);
+      } catch (error) {
+        if (!(error instanceof QuorateError)) throw error;
+        // Without a token, the member authorizes the call by the client certificate. If the certificate lacks the
+        // permission, a retry with a token may still succeed.
+        const isOfCertificate = shown === null && error.code === 'permission_denied';
+        const hasNewTokens = this.#login !== null || shown !== rejected;
+        const mayRetry =
+          retries === 0 ? isTokenRefused(error) || isOfCertificate : error.code === 'auth_outdated' && hasNewTokens;
+        if (!mayRetry) throw error;
+        rejected = shown;
+        this.#forget(token);
+        if (retries > 0) await backOff(error, retries - 1, limits);
+      }
+    }
+  }
+
+  async #waitForToken(token: Promise<Token>, limits: Limits): Promise<Token> {
+    const { deadlineMs, signal } = limits;
+    this.#waitingCalls.add(limits);
+    try {
+      return await waitFor(
+        token,
+        deadlineMs - performance.now(),
+        () => tooLate(this.#login?.delayCause() ?? null),
+        signal,
+      );
+    } finally {
+      this.#waitingCalls.delete(limits);
+    }
+  }
+
+  #present(): Promise<Token> {
+    if (this.#token === null) {
+      const token = this.#fetch((error) => {
+        for (const { onFailure } of this.#waitingCalls) onFailure?.(error);
+      });
+      token.catch(() => {
+        this.#token = this.#first;
+      });
+      this.#token = token;
+    }
+    return this.#token;
+  }
+
+  /** Discards a rejected token, unless another call has already replaced it. */
+  #forget(token: Promise<Token>): void {
+    if (this.#token === token) this.#token = null;
+  }
+}
+
+/** Creates credentials that get their tokens from a user-supplied function. */
+export function tokensFrom(give: () => string | Promise<string>): Credentials {
+  return new Credentials(async () => {
+    const token = await give();
+    checkArgument('the result of the token function', token, text);
+    return token;
+  });
+}
+
+async function backOff(error: QuorateError, rounds: number, { deadlineMs, signal, onFailure }: Limits): Promise<void> {
+  const delayMs = backoffMs(rounds, Math.random());
+  if (performance.now() + delayMs >= deadlineMs) throw new AuthChangingError(error);
+  onFailure?.(error);
+  await waitMs(delayMs, signal);
+}
+
+function tooLate(delayCause: QuorateError | null): QuorateError {
+  const message = 'timed out while waiting for an authentication token';
+  if (delayCause === null) return new QuorateError('unreachable', message);
+  const { code, status } = delayCause;
+  return new QuorateError(code, `${message}: ${delayCause.message}`, { status, cause: delayCause });
+}

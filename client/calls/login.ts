@@ -1,0 +1,55 @@
+/** Logs a user in with etcd's Authenticate call. */
+
+import { QuorateError } from '../errors.ts';
+import { Caller, type CallerOptions, type Request } from './caller.ts';
+import { Credentials } from './credentials.ts';
+import type { FailureListener } from './retry.ts';
+
+/**
+ * Makes a gateway call fail immediately if the member has no leader. Without this header, the member waits and looks
+ * unreachable.
+ */
+export const REQUIRE_LEADER: Readonly<Record<string, string>> = { 'grpc-metadata-hasleader': 'true' };
+
+/**
+ * Creates credentials that fetch tokens by user name and password. The first calls carry no token, because
+ * authentication may be disabled, and a member outside a cluster cannot authenticate anyone.
+ * @param anonymous the options for calls without a token
+ * @param endpoints a function that returns the endpoints in the order in which the next login tries them
+ */
+export function logIn(
+  anonymous: CallerOptions,
+  endpoints: () => readonly string[],
+  name: string,
+  password: string,
+): Credentials {
+  const request: Request = {
+    method: 'POST',
+    path: '/v3/auth/authenticate',
+    headers: REQUIRE_LEADER,
+    body: { name, password },
+    isRepeatable: true,
+    isReadOnly: true,
+  };
+  let delayCause: QuorateError | null = null;
+  const fetchToken = async (onFailure: FailureListener) => {
+    delayCause = null;
+    const onRetry = (error: QuorateError): void => {
+      delayCause = moreInformative(delayCause, error);
+      anonymous.onRetry(error);
+      onFailure(error);
+    };
+    const caller = new Caller({ ...anonymous, endpoints: endpoints(), onRetry });
+    try {
+      return (await caller.json<{ token: string }>(request, {})).token;
+    } catch (error) {
+      throw error instanceof QuorateError ? moreInformative(delayCause, error) : error;
+    }
+  };
+  return new Credentials(fetchToken, { delayCause: () => delayCause });
+}
+
+/** Prefers a member's error response to the failure to reach another member. */
+function moreInformative(earlier: QuorateError | null, last: QuorateError): QuorateError {
+  return last.code === 'unreachable' && earlier !== null && earlier.code !== 'unreachable' ? earlier : last;
+}

@@ -1,0 +1,38 @@
+/** The user and role calls of etcd's JSON gateway (`/v3/auth/`), for the CLI and the operator. */
+import type { Caller, Request } from '../calls/caller.ts';
+import { REQUIRE_LEADER } from '../calls/login.ts';
+import type { ClientOptions } from '../options.ts';
+import { createGatewayCaller } from './gateway.ts';
+
+export class AuthApi {
+  readonly #caller: Caller;
+  readonly #changeTimeoutMs: number | undefined;
+
+  constructor(options: ClientOptions) {
+    this.#caller = createGatewayCaller(options);
+    this.#changeTimeoutMs = options.attemptTimeoutMs ?? options.timeoutMs;
+  }
+
+  /** @param call the path after `/v3/auth/` */
+  read<Reply>(call: string, body: object): Promise<Reply> {
+    return this.#post(call, { body, isRepeatable: true, isReadOnly: true });
+  }
+
+  /**
+   * Changes a user or role. The call is not retried after an unknown outcome, because the retry would fail if the first
+   * attempt had succeeded. Its single attempt gets the whole call timeout, because password hashing can be slow on a
+   * busy member.
+   */
+  async change(call: string, body: object): Promise<void> {
+    await this.#post(call, { body, isRepeatable: false, attemptTimeoutMs: this.#changeTimeoutMs });
+  }
+
+  /** Enables or disables authentication. This is idempotent, so it is retried. */
+  async setEnabled(isEnabled: boolean): Promise<void> {
+    await this.#post(isEnabled ? 'enable' : 'disable', { body: {}, isRepeatable: true });
+  }
+
+  #post<Reply>(call: string, request: Omit<Request, 'method' | 'path'>): Promise<Reply> {
+    return this.#caller.json({ method: 'POST', path: `/v3/auth/${call}`, headers: REQUIRE_LEADER, ...request }, {});
+  }
+}

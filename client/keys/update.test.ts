@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { QuorateError } from '../errors.ts';
+import { mockTime } from '../testing/mock-time.ts';
+import { KeyValue } from './key-value.ts';
+import { update } from './update.ts';
+
+test('concurrent updates of a key back off instead of retrying all at once', async () => {
+  const atOnce = 200;
+  let revision = 0;
+  let value = 0;
+  let puts = 0;
+  const store = {
+    get: async () =>
+      new KeyValue('n', String(value), { createRevision: 0, modRevision: revision, version: 1, lease: null }),
+    put: async (_key: unknown, next: unknown, { ifRevision }: { ifRevision?: number | undefined }) => {
+      puts += 1;
+      if (ifRevision !== revision) throw new QuorateError('precondition_failed', 'overtaken');
+      value = Number(next);
+      revision += 1;
+      return { revision };
+    },
+  };
+  await Promise.all(Array.from({ length: atOnce }, () => update(store, 'n', (text) => String(Number(text) + 1), {})));
+  assert.equal(value, atOnce);
+  assert.ok(puts < atOnce ** 2 / 4, `${puts} puts`);
+});
+
+const changes = { 'endless conflicts': () => 'next', 'a change that hangs': () => new Promise<string>(() => {}) };
+
+for (const [what, change] of Object.entries(changes)) {
+  test(`timeoutMs ends an update with ${what}`, async (t) => {
+    const time = mockTime(t);
+    const deadlinesMs = new Set<number>();
+    const get = async (_key: unknown, { timeoutMs }: { timeoutMs?: number | undefined }) => {
+      deadlinesMs.add(performance.now() + timeoutMs!);
+      return null;
+    };
+    const put = () => Promise.reject(new QuorateError('precondition_failed', 'overtaken'));
+    const outcome = update({ get, put }, 'n', change, { timeoutMs: 5_000 }).catch((error) => error.code);
+    for (await setImmediate(); performance.now() < 5_000; await setImmediate()) time.advance(100);
+    assert.equal(await Promise.race([outcome, Promise.resolve('still running')]), 'timeout');
+    assert.deepEqual([...deadlinesMs], [5_000]);
+  });
+}

@@ -1,0 +1,89 @@
+/**
+ * Limits the concurrent requests of locks and leases. Without a limit, a burst waits inside the connection pool of
+ * `fetch`. There it delays renewals, and attempts time out just as their turn comes, so that none succeeds.
+ */
+import type { CallOptions } from '../calls/caller.ts';
+import { isTransientError } from '../calls/retry.ts';
+import { QuorateError } from '../errors.ts';
+import { LONGEST_TIMER_MS } from '../wait.ts';
+
+export type Priority = 'High' | 'Low';
+/** Each purpose has its own queue, so that its backlog or its retries do not block the others. */
+type Purpose = 'Wait' | 'TryLock' | 'Confirm' | 'Release' | `Renew${number}`;
+/** Receives the part of the timeout that remains after the wait in the queue. */
+type Task<T> = (timeoutMs: number | undefined) => Promise<T>;
+
+const MAX_RUNNING_TASKS = 64;
+const queuesByClient = new WeakMap<object, Map<Purpose, RequestQueue>>();
+
+export function getRequestQueue(client: object, purpose: Purpose): RequestQueue {
+  const queues = queuesByClient.get(client) ?? new Map<Purpose, RequestQueue>();
+  if (!queues.has(purpose)) queuesByClient.set(client, queues.set(purpose, new RequestQueue()));
+  return queues.get(purpose)!;
+}
+
+class RequestQueue {
+  readonly #waiting = { High: new Set<() => void>(), Low: new Set<() => void>() };
+  #runningCount = 0;
+
+  /** Runs tasks by priority, and then in order of arrival. `options` also limit the wait in the queue. */
+  async run<T>(task: Task<T>, options: CallOptions, priority: Priority = 'High'): Promise<T> {
+    options.signal?.throwIfAborted();
+    let { timeoutMs } = options;
+    if (this.#runningCount < MAX_RUNNING_TASKS) this.#runningCount++;
+    else {
+      const queuedAtMs = performance.now();
+      await waitIn(this.#waiting[priority], options);
+      timeoutMs &&= Math.max(0, timeoutMs - (performance.now() - queuedAtMs));
+    }
+    try {
+      return await task(timeoutMs);
+    } finally {
+      this.#runningCount--;
+      this.#admitUpTo(MAX_RUNNING_TASKS);
+    }
+  }
+
+  /**
+   * Runs a task that must fail during an outage. Once a task has used up the client's timeout, all queued tasks start.
+   * Otherwise the last one would wait for the timeouts of all others.
+   */
+  async runOrFail<T>(task: Task<T>, options: CallOptions): Promise<T> {
+    try {
+      return await this.run(task, options);
+    } catch (error) {
+      if (options.timeoutMs === undefined && error instanceof QuorateError && isTransientError(error))
+        this.#admitUpTo(Number.POSITIVE_INFINITY);
+      throw error;
+    }
+  }
+
+  #admitUpTo(limit: number): void {
+    for (const waiting of [this.#waiting.High, this.#waiting.Low]) {
+      for (const admit of waiting) {
+        if (this.#runningCount >= limit) return;
+        this.#runningCount++;
+        admit();
+      }
+    }
+  }
+}
+
+function waitIn(waiting: Set<() => void>, { signal, timeoutMs }: CallOptions): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const leaveWith = (settle: () => void) => (): void => {
+      waiting.delete(admit);
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', abort);
+      settle();
+    };
+    const admit = leaveWith(resolve);
+    const abort = leaveWith(() => reject(signal!.reason));
+    const expire = leaveWith(() =>
+      reject(new QuorateError('timeout', `the request was still queued in the client after ${timeoutMs} ms`)),
+    );
+    const timer = typeof timeoutMs === 'number' ? setTimeout(expire, Math.min(LONGEST_TIMER_MS, timeoutMs)) : undefined;
+    signal?.addEventListener('abort', abort);
+    waiting.add(admit);
+  });
+}

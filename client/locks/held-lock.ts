@@ -1,0 +1,121 @@
+/** A lock from its acquisition to its release. It is owned while its lease is alive and its key is in the queue. */
+import type { CallOptions } from '../calls/caller.ts';
+import type { Client } from '../client.ts';
+import { QuorateError } from '../errors.ts';
+import type { HeldLease } from '../leases/lease.ts';
+import { getRequestQueue } from '../leases/request-queue.ts';
+import { waitFor } from '../wait.ts';
+import { getMonitor } from './lock-monitor.ts';
+import { isQueued, keyLost, type Place } from './lock-queue.ts';
+import { getOwnDeletions } from './own-deletions.ts';
+
+export type Lock = {
+  /** The key that represents the lock while it is held. */
+  readonly key: string;
+  /** The fencing token, a revision that increases with each holder. */
+  readonly fence: number;
+  /**
+   * Aborted when the lock is lost or may have been lost: its key is gone, or its lease may have expired (see
+   * `HeldLease.lost`).
+   */
+  readonly lost: AbortSignal;
+  /** Releases the lock. If the lock is already lost, this resolves immediately. */
+  unlock(options?: CallOptions): Promise<void>;
+};
+
+/** Limits how long a cleanup retries while members are unavailable, even with a long TTL. */
+const LONGEST_UNLOCK_MS = 60_000;
+const CLEANUP_WAIT_MS = 1_000;
+
+export class HeldLock {
+  readonly lock: Lock;
+  readonly #client: Client;
+  readonly #place: Place;
+  readonly #lease: HeldLease;
+  readonly #lost = new AbortController();
+  readonly #monitoring = new AbortController();
+  #cleanupWaitMs = CLEANUP_WAIT_MS;
+
+  constructor(client: Client, place: Place, lease: HeldLease) {
+    this.#client = client;
+    this.#place = place;
+    this.#lease = lease;
+    const unlock = (options?: CallOptions) => this.#unlock(options);
+    this.lock = { key: place.key, fence: place.createRevision, lost: this.#lost.signal, unlock };
+    const { signal } = this.#monitoring;
+    getOwnDeletions(client).track(place.key);
+    signal.addEventListener('abort', () => getOwnDeletions(client).forget(place.key), { once: true });
+    const report = (reason: unknown): void => {
+      if (!signal.aborted) this.#lose(reason);
+    };
+    lease.lost.addEventListener('abort', () => report(lease.lost.reason), { once: true });
+    getMonitor(client)
+      .waitForDeparture({ role: 'Holder', entry: place, ttlSeconds: lease.ttlSeconds }, signal)
+      .then(
+        () => report(keyLost(place)),
+        (cause: Error) => report(new QuorateError('lease_lost', `lock '${place.name}': ${cause.message}`, { cause })),
+      );
+  }
+
+  /**
+   * Replaces the monitoring, which lags, with a final check. A read that fails proves no loss.
+   * @throws {QuorateError} `lease_lost`
+   */
+  async confirm(): Promise<void> {
+    if (!this.#monitoring.signal.aborted) {
+      this.#lease.throwIfLost();
+      const isReleased = getOwnDeletions(this.#client).has(this.#place.key);
+      // The watch may occupy the connection that the read needs.
+      this.#monitoring.abort();
+      if (!isReleased && (await this.#isKeyGone())) this.#lose(keyLost(this.#place));
+    }
+    this.#lost.signal.throwIfAborted();
+  }
+
+  /** Never rejects. It waits only for the time that `confirm` has left over. */
+  release(): Promise<void> {
+    return cleanUp({ release: this.lock.unlock, ttlSeconds: this.#lease.ttlSeconds }, this.#cleanupWaitMs);
+  }
+
+  async #isKeyGone(): Promise<boolean> {
+    const startMs = performance.now();
+    const reading = new AbortController();
+    const { signal } = reading;
+    const read = () => isQueued(this.#client, this.#place, signal);
+    try {
+      const result = getRequestQueue(this.#client, 'Confirm').run(read, { signal });
+      return !(await waitFor(result, CLEANUP_WAIT_MS, () => new Error('still reading')));
+    } catch {
+      reading.abort();
+      return false;
+    } finally {
+      this.#cleanupWaitMs = Math.max(0, startMs + CLEANUP_WAIT_MS - performance.now());
+    }
+  }
+
+  #lose(reason: unknown): void {
+    this.#monitoring.abort();
+    this.#lost.abort(reason);
+    // With a live lease, a key that an administrator restores would block the queue forever.
+    void cleanUp(this.#lease);
+  }
+
+  async #unlock(options?: CallOptions): Promise<void> {
+    this.#monitoring.abort();
+    if (this.#lost.signal.aborted) return;
+    await this.#lease.release(options);
+    getMonitor(this.#client).reportDeparture(this.#place.key);
+  }
+}
+
+/**
+ * Releases a lease, and never rejects. It waits briefly, so that the lock is free when a caller continues. During an
+ * outage, the attempts continue in the background until the lease would expire anyway.
+ */
+export async function cleanUp(
+  lease: Pick<HeldLease, 'release' | 'ttlSeconds'>,
+  waitMs: number = CLEANUP_WAIT_MS,
+): Promise<void> {
+  const releasing = lease.release({ timeoutMs: Math.min(LONGEST_UNLOCK_MS, lease.ttlSeconds * 1000) });
+  await waitFor(releasing, waitMs, () => new Error('still unlocking')).catch(() => undefined);
+}

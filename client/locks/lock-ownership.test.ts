@@ -1,0 +1,185 @@
+// @test {"alwaysRunsInCi": true}
+
+/** Tests that a lock reports every loss, and only real ones. */
+import assert from 'node:assert/strict';
+import { createSecretKey } from 'node:crypto';
+import { type TestContext, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { enableAuth } from '../../node/etcd/testing/enable-auth.ts';
+import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
+import { pick, randomFrom } from '../../node/raft/testing/random.ts';
+import { JwtTokens } from '../../node/server/auth/jwt-tokens.ts';
+import { SimpleTokens, type Tokens } from '../../node/server/auth/user-tokens.ts';
+import { until } from '../../test/harness/until.ts';
+import { seed } from '../../test/seed.ts';
+import { isTransientError } from '../calls/retry.ts';
+import { createClient } from '../client.ts';
+import type { QuorateError } from '../errors.ts';
+import { compare, operation } from '../keys/transaction.ts';
+import { FakeMember, failure, json } from '../testing/fake-member.ts';
+import { mockTime } from '../testing/mock-time.ts';
+import { pooledFetch } from '../testing/pooled-fetch.ts';
+import { campaign } from './election.ts';
+import { acquireLock, type Lock, tryLock, withLock } from './lock.ts';
+
+const TTL_MS = 10_000;
+
+/** No timer fires, so neither a renewal nor a poll can notice a loss. */
+async function startWithoutTimers(t: TestContext) {
+  const { url } = await startTestApi(t);
+  const startMs = performance.now();
+  const time = mockTime(t);
+  time.advance(Math.ceil(startMs));
+  const send = pooledFetch(t, 8);
+  const fetch = t.mock.fn(send);
+  return { time, send, fetch, client: createClient({ endpoints: [url], fetch }) };
+}
+
+test(`withLock rejects exactly if the lock was lost before the job returned (seed ${seed})`, async (t) => {
+  const { client, time, fetch } = await startWithoutTimers(t);
+  const rival = createClient({ endpoints: client.endpoints, fetch });
+  const commit = ({ key, fence }: Lock) =>
+    client.txn({
+      if: [compare.createRevision(key, '=', fence)],
+      then: [operation.put('result', '1'), operation.delete(key)],
+    });
+  const recreate = (lock: Lock) => rival.delete(lock.key).then(() => client.put(lock.key, ''));
+  const random = randomFrom(seed);
+  const leaseOf = ({ key }: Lock) => key.split('/')[1]!;
+  const jobs: readonly (readonly [outcome: string, job: (lock: Lock) => unknown])[] = [
+    ['done', () => time.block(random() * (TTL_MS - 1))],
+    ['done', (lock) => client.put(lock.key, 'new value', { lease: leaseOf(lock) })],
+    ['done', (lock) => lock.unlock().then(() => time.block(TTL_MS))],
+    ['done', (lock) => void lock.unlock()],
+    ['lease_lost', () => time.block((1 + random()) * TTL_MS)],
+    ['done', (lock) => client.delete(lock.key)],
+    ['done', commit],
+    [
+      'done',
+      ({ key }) => client.txn({ if: [compare.absent(key)], else: [{ txn: { then: [operation.delete(key)] } }] }),
+    ],
+    ['lease_lost', (lock) => rival.delete(lock.key)],
+    ['lease_lost', (lock) => rival.delete(lock.key).then(() => client.delete(lock.key))],
+    ['lease_lost', (lock) => rival.delete(lock.key).then(() => commit(lock))],
+    ['lease_lost', (lock) => recreate(lock).then(() => client.delete(lock.key))],
+    ['lease_lost', (lock) => client.revokeLease(leaseOf(lock))],
+    ['lease_lost', (lock) => client.delete(lock.key).then(() => client.put(lock.key, '', { lease: leaseOf(lock) }))],
+  ];
+  for (const [at, [expected, job]] of [...jobs, ...jobs.map(() => pick(random, jobs))].entries()) {
+    const outcome = await withLock(client, `job-${at}`, (_, lock) => job(lock)).then(
+      () => 'done',
+      (error: QuorateError) => error.code,
+    );
+    assert.equal(outcome, expected, String(job));
+  }
+});
+
+test('the final read and the release share one second, and the result stands if they hang', async (t) => {
+  const { client, time, fetch } = await startWithoutTimers(t);
+  const reading = Promise.withResolvers<void>();
+  const hang = () => {
+    reading.resolve();
+    return new Promise<Response>(() => undefined);
+  };
+  const result = withLock(client, 'job', () => {
+    fetch.mock.mockImplementation(hang);
+    return 'done';
+  });
+  await reading.promise;
+  for (const stepMs of [1_000, 1]) {
+    time.advance(stepMs);
+    await setImmediate();
+  }
+  assert.equal(await Promise.race([result, Promise.resolve('still waiting')]), 'done');
+  assert.equal(fetch.mock.calls.at(-1)?.arguments[1]?.method, 'DELETE');
+});
+
+test('a candidate whose lease expires while it reads the queue is elected only with a new lease', async (t) => {
+  const { client, time, send, fetch } = await startWithoutTimers(t);
+  const grant = t.mock.method(client, 'holdLease');
+  // The grant and the put come first.
+  fetch.mock.mockImplementationOnce(time.slowFetch(TTL_MS, send), 2);
+  assert.equal(await campaign(client, 'leader', async () => grant.mock.callCount()), 2);
+});
+
+const secret = createSecretKey(Buffer.alloc(32, 1));
+const tokenKinds = {
+  simple: () => new SimpleTokens(),
+  jwt: () => new JwtTokens({ method: 'HS256', signingKey: secret, verifyingKey: secret, ttlMs: 3_600_000 }),
+};
+const app = { user: 'app', password: 'app-secret' };
+const longTtl = { ttlSeconds: 3600 };
+
+async function startWithUser(t: TestContext, tokens: Tokens) {
+  const etcd = await enableAuth(t, tokens);
+  await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: app.user, password: app.password });
+  await etcd.asRoot('UserGrantRole', 'AuthUserGrantRoleRequest', { user: app.user, role: 'root' });
+  // Concurrent changes would outdate each other.
+  let lastChange: Promise<unknown> = Promise.resolve();
+  const addUser = (name: string) => {
+    const request = { name, options: { no_password: true } };
+    lastChange = lastChange.then(() => etcd.asRoot('UserAdd', 'AuthUserAddRequest', request));
+    return lastChange;
+  };
+  return { etcd, endpoints: [etcd.url], addUser };
+}
+
+for (const [kind, createTokens] of Object.entries(tokenKinds)) {
+  test(`with ${kind} tokens, locks survive 100 changes of other users, but not a new password (seed ${seed})`, async (t) => {
+    const { etcd, endpoints, addUser } = await startWithUser(t, createTokens());
+    const random = randomFrom(seed);
+    let changeCount = 0;
+    const fetch: typeof globalThis.fetch = async (address, init) => {
+      // Otherwise the release of a lost lock would keep retrying after the member has stopped.
+      if (t.signal.aborted) return new Response(null, { status: 410 });
+      if (changeCount < 100 && random() < 0.4)
+        await Promise.all([1, 2, 3, 4].map(() => addUser(`other-${changeCount++}`)));
+      return globalThis.fetch(address, init);
+    };
+    const client = createClient({ endpoints, ...app, fetch });
+    const held = await Promise.all(['a', 'b', 'c', 'd'].map((name) => acquireLock(client, name, longTtl)));
+    const waiting = acquireLock(client, 'a', longTtl);
+    while (changeCount < 100) await (await tryLock(client, 'brief', longTtl))!.unlock();
+    await addUser('last');
+    for (const { lost } of held) lost.throwIfAborted();
+    await held[0]!.unlock();
+    const { lost } = await waiting;
+    await etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', { name: app.user, password: 'new' });
+    await until(() => lost.aborted);
+    await until(() => held.slice(1).every((lock) => lock.lost.aborted));
+    assert.equal(lost.reason.cause.code, 'unauthenticated');
+  });
+}
+
+test('an outdated token that the client cannot replace ends the wait', async (t) => {
+  const { etcd, endpoints, addUser } = await startWithUser(t, tokenKinds.jwt());
+  const fixed = await etcd.tokenOf(app.user, app.password);
+  await addUser('other');
+  for (const token of [fixed, () => fixed])
+    await assert.rejects(acquireLock(createClient({ endpoints, token }), 'job'), { code: 'auth_outdated' });
+});
+
+test('changes of users that outlast a call are a transient failure', async (t) => {
+  const refuse = async () => Response.json({ error: { code: 'auth_outdated', message: 'old' } }, { status: 409 });
+  const fetch = mockTime(t).slowFetch(30_000, refuse);
+  let tokenCount = 0;
+  const client = createClient({ endpoints: ['http://127.0.0.1:1'], fetch, token: () => `token-${tokenCount++}` });
+  await assert.rejects(
+    client.get('a'),
+    (error: QuorateError) => error.code === 'auth_outdated' && isTransientError(error),
+  );
+});
+
+test('lockOutageTimeoutMs also covers a failing login', async () => {
+  const noLeader = json(503, { code: 14, message: 'etcdserver: no leader' });
+  const refusal = failure(401, 'unauthenticated');
+  await using member = await FakeMember.start((response, asked) =>
+    (asked.path === '/v3/auth/authenticate' ? noLeader : refusal)(response, asked),
+  );
+  const client = createClient({ endpoints: [member.url], ...app, lockOutageTimeoutMs: 0 });
+  await assert.rejects(acquireLock(client, 'job'), { code: 'no_leader' });
+  assert.equal(member.asked.length, 2);
+  // The shared login outlives the call, so end it.
+  member.respond(refusal);
+  await assert.rejects(client.get('a'), { code: 'unauthenticated' });
+});

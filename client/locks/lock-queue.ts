@@ -1,0 +1,48 @@
+/** Reads the queue of a lock, which has one key for the holder and one for each waiter. */
+import type { CallOptions } from '../calls/caller.ts';
+import type { Client } from '../client.ts';
+import { QuorateError } from '../errors.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import { rangeOfKey } from '../watches/cursor.ts';
+
+export type Entry = Pick<KeyValue, 'key' | 'lease' | 'createRevision'>;
+
+/** Returns all entries of the queue in order of arrival. The first one holds the lock. */
+export async function readQueue(
+  client: Client,
+  name: string,
+  options: CallOptions & { readonly keysOnly?: boolean },
+): Promise<KeyValue[]> {
+  const entries: KeyValue[] = [];
+  for await (const item of client.range({ ...options, prefix: `${name}/` })) {
+    if (isQueueEntry(name, item)) entries.push(item);
+  }
+  return entries.sort((a, b) => a.createRevision - b.createRevision);
+}
+
+/** This client's entry in the queue of the lock `name`. */
+export type Place = Entry & { readonly name: string };
+
+export function keyLost({ name, key }: Place): QuorateError {
+  return new QuorateError('lease_lost', `lock '${name}': its key '${key}' was deleted or replaced, or its lease ended`);
+}
+
+export async function isQueued(client: Client, entry: Entry, signal: AbortSignal): Promise<boolean> {
+  for await (const item of client.range({ ...rangeOfKey(entry.key), keysOnly: true, signal }))
+    return isSameEntry(entry, item);
+  return false;
+}
+
+/** False if the entry has left the queue: its key was deleted, recreated, or detached from its lease. */
+export function isSameEntry({ lease, createRevision }: Entry, item: KeyValue | null): boolean {
+  return item?.lease === lease && item.createRevision === createRevision;
+}
+
+/**
+ * Whether a key under the lock's name is an entry of its queue. Entries are named after their lease: in decimal by this
+ * client, in hexadecimal by etcd's clients. Unrelated keys and other locks can share the prefix.
+ */
+function isQueueEntry(name: string, { key, lease }: KeyValue): boolean {
+  const own = key.slice(name.length + 1);
+  return lease !== null && (own === lease || own === BigInt(lease).toString(16));
+}

@@ -1,0 +1,83 @@
+/** Decides how long a lock call keeps trying. */
+import { type ObservedCallOptions, ON_FAILURE } from '../calls/caller.ts';
+import { isTransientError } from '../calls/retry.ts';
+import type { Client } from '../client.ts';
+import { QuorateError } from '../errors.ts';
+import { getRequestQueue, type Priority } from '../leases/request-queue.ts';
+import { waitMs } from '../wait.ts';
+import { OutageTimer } from './outage-timer.ts';
+
+/** A lock call in progress. `signal` is aborted when the call must give up. */
+export type Contender = { readonly client: Client; readonly signal: AbortSignal; readonly outage: OutageTimer };
+
+type Limits = { readonly signal?: AbortSignal | undefined; readonly lockOutageTimeoutMs?: number | undefined };
+type Call<T> = (options: ObservedCallOptions) => Promise<T>;
+
+const LONGEST_RETRY_PAUSE_MS = 1_000;
+
+/** A call that is queued in the client sends nothing, so it learns of an outage from the calls ahead of it. */
+const queuedByClient = new WeakMap<Client, Set<OutageTimer>>();
+
+/** Runs a lock call until the caller's signal or the outage timeout ends it. */
+export async function contend<T>(
+  client: Client,
+  limits: Limits,
+  run: (contender: Contender) => Promise<T>,
+): Promise<T> {
+  const { signal } = limits;
+  signal?.throwIfAborted();
+  const ended = new AbortController();
+  const timeoutMs = limits.lockOutageTimeoutMs ?? client.lockOutageTimeoutMs ?? Number.POSITIVE_INFINITY;
+  const outage = new OutageTimer(timeoutMs, (error) => ended.abort(error));
+  const cancel = () => ended.abort(signal?.reason);
+  signal?.addEventListener('abort', cancel, { once: true });
+  try {
+    return await run({ client, signal: ended.signal, outage });
+  } finally {
+    signal?.removeEventListener('abort', cancel);
+    outage.reset();
+  }
+}
+
+/** Makes one call, and reports its failures and its success to the contender's timer and to `others`. */
+export async function observeCall<T>(
+  { signal, outage }: Contender,
+  call: Call<T>,
+  others: Iterable<OutageTimer> = [],
+): Promise<T> {
+  const recordFailure = (error: QuorateError): void => {
+    for (const timer of [outage, ...others]) timer.recordFailure(error);
+  };
+  try {
+    const result = await call({ signal, [ON_FAILURE]: recordFailure });
+    for (const timer of [outage, ...others]) timer.reset();
+    return result;
+  } catch (error) {
+    if (!signal.aborted && error instanceof QuorateError && isTransientError(error)) recordFailure(error);
+    throw error;
+  }
+}
+
+/** Repeats a waiter's call until it succeeds or fails permanently. */
+export async function retryCall<T>(contender: Contender, call: Call<T>, priority: Priority = 'High'): Promise<T> {
+  const { client, signal, outage } = contender;
+  const queued = queuedByClient.get(client) ?? new Set();
+  queuedByClient.set(client, queued);
+  const send = (): Promise<T> => {
+    queued.delete(outage);
+    return observeCall(contender, call, queued);
+  };
+  for (;;) {
+    if (outage.isEnabled) queued.add(outage);
+    try {
+      return await getRequestQueue(client, 'Wait').run(send, { signal }, priority);
+    } catch (error) {
+      queued.delete(outage);
+      // Without any response so far, the cause may be a wrong endpoint or certificate, which waiting would hide.
+      if (!client.hasConnected) throw error;
+      // A compaction can interrupt the reading of a queue that has several pages.
+      if (!(error instanceof QuorateError && (isTransientError(error) || error.code === 'compacted'))) throw error;
+    }
+    await waitMs(LONGEST_RETRY_PAUSE_MS * Math.random(), signal);
+  }
+}

@@ -1,0 +1,41 @@
+/**
+ * Detects that a revision belongs to a different history. A recreated cluster has a new ID, and a cluster whose disks
+ * were rolled back has a lower revision. Both would accept a watch from the old revision and report nothing.
+ */
+
+import { apiHeaders } from '../api/headers.ts';
+import type { ApiRangeResponse } from '../api/keys.ts';
+import { type Bytes, toBytes } from '../bytes.ts';
+import type { Caller } from '../calls/caller.ts';
+import { readRequest } from '../calls/requests.ts';
+import { rangeQuery } from '../keys/reads.ts';
+
+/** A revision that is known to exist, and its history. Members before 0.4.0 do not name their history. */
+export type Cursor = { readonly revision: number; readonly history: string | null };
+
+export type WatchedKeys = { readonly key: Bytes } | { readonly prefix: Bytes };
+
+/** Reads the cluster's newest revision linearizably. It requires only the permission to read `keys`. */
+export function readCursor(caller: Caller, keys: WatchedKeys, signal: AbortSignal | undefined): Promise<Cursor> {
+  const first = 'key' in keys ? keys.key : keys.prefix;
+  const query = rangeQuery({ ...rangeOfKey(toBytes(first).length === 0 ? '\0' : first), keysOnly: true });
+  return caller.call(readRequest('/v1/kv', query), { signal }, async (response) => ({
+    revision: ((await response.json()) as ApiRangeResponse).revision,
+    history: response.headers.get(apiHeaders.history),
+  }));
+}
+
+/** Unlike a get, a single-key range returns the store's revision even if the key does not exist. */
+export function rangeOfKey(key: Bytes): { from: Bytes; to: Bytes } {
+  return { from: key, to: Uint8Array.from([...toBytes(key), 0]) };
+}
+
+/** Compares two values of `apiHeaders.history`. A source and its standbys have the same revisions. */
+export function relationOf(known: string | null, found: string | null): 'SameCluster' | 'Replica' | 'Unrelated' {
+  if (known === null || found === null) return 'SameCluster';
+  const [knownId, knownAlias, knownSource] = known.split(' ');
+  const [id, alias, source] = found.split(' ');
+  if (id === knownId) return 'SameCluster';
+  const isSibling = source !== undefined && source === knownSource;
+  return source === knownAlias || alias === knownSource || isSibling ? 'Replica' : 'Unrelated';
+}

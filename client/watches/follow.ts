@@ -1,0 +1,123 @@
+/**
+ * Implements list-then-watch: reads the keys, then applies each change from the next revision on, so that none is
+ * missed. If that revision has been compacted or the cluster was replaced, it reads the keys again.
+ *
+ * A cluster that was rolled back looks unchanged once new writes have passed the old revision. So after a long gap, the
+ * keys are compared with the cluster's keys at the last delivered revision. If they match, the watch can resume.
+ */
+import { abortSignal, checkArgument, checkOptions, type Kinds, textOrBytes } from '../arguments.ts';
+import { type Bytes, jsonField } from '../bytes.ts';
+import type { Caller } from '../calls/caller.ts';
+import { isTransientError } from '../calls/retry.ts';
+import { HistoryChangedError, QuorateError, type QuorateErrorCode } from '../errors.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import { readPages } from '../keys/reads.ts';
+import { waitMs } from '../wait.ts';
+import { rangeOfKey, readCursor, type WatchedKeys } from './cursor.ts';
+import { Watch } from './watch.ts';
+
+export type FollowOptions = {
+  /** Ends the iteration without an error. */
+  readonly signal?: AbortSignal | undefined;
+};
+
+type Items = ReadonlyMap<string, KeyValue>;
+type Followed = WatchedKeys & FollowOptions;
+
+const followOptions: Kinds<FollowOptions & { key: Bytes; prefix: Bytes }> = {
+  key: textOrBytes,
+  prefix: textOrBytes,
+  signal: abortSignal,
+};
+
+/** The delay before retrying unavailable members. */
+const PAUSE_MS = 500;
+/** Spreads the reads of all clients that reconnect after an outage. */
+const LONGEST_JITTER_MS = 3_000;
+
+/** The errors after which the revision that was read is no longer valid. */
+const OUTDATED: ReadonlySet<QuorateErrorCode> = new Set(['compacted', 'future_revision', 'history_changed']);
+
+/** Yields the key, or all keys with the prefix, initially and after each revision that changes them. */
+export async function* follow(
+  caller: Caller,
+  options: Followed,
+): AsyncGenerator<KeyValue | null | ReadonlyMap<string, KeyValue>, void, void> {
+  checkOptions(options, followOptions);
+  // Reject an undefined key or prefix, which would select all keys.
+  if ('key' in options) checkArgument('key', options.key, textOrBytes);
+  else checkArgument('prefix', options.prefix, textOrBytes);
+  for await (const items of states(caller, options)) {
+    yield 'key' in options ? (items.values().next().value ?? null) : items;
+  }
+}
+
+async function* states(caller: Caller, options: Followed): AsyncGenerator<ReadonlyMap<string, KeyValue>, void, void> {
+  const { signal } = options;
+  const isOver = () => signal?.aborted === true;
+  /** The yielded keys, while a gap has left them in doubt. */
+  let unverified: Items | null = null;
+  for (let hasBegun = false; !isOver(); ) {
+    try {
+      // Identify the history first, so that the watch also notices a cluster that is replaced during the read.
+      const { history } = await readCursor(caller, options, signal);
+      const { items, revision, isUnchanged } = await read(caller, options, unverified);
+      hasBegun = true;
+      unverified = null;
+      const verify = async (atRevision: number): Promise<void> => {
+        unverified = items;
+        await waitMs(LONGEST_JITTER_MS * Math.random(), signal);
+        if (!(await read(caller, options, items, atRevision)).isUnchanged)
+          throw new HistoryChangedError(`the keys at revision ${atRevision} have changed`);
+        unverified = null;
+      };
+      // The watch connects only after the yield, but the time until then counts as a gap.
+      const watch = new Watch(caller, { ...options, startRevision: revision + 1 }, { revision, history }, verify);
+      if (!isUnchanged) yield items;
+      for await (const { events } of watch) {
+        for (const { type, item } of events) {
+          if (type === 'put') items.set(nameOf(item), item);
+          else items.delete(nameOf(item));
+        }
+        yield items;
+      }
+    } catch (error) {
+      if (isOver()) return;
+      if (error instanceof QuorateError && OUTDATED.has(error.code)) continue;
+      // Like a watch, this retries unavailable members indefinitely, but only after the first successful read.
+      if (!hasBegun || !(error instanceof QuorateError) || !isTransientError(error)) throw error;
+      await waitMs(PAUSE_MS, signal).catch(() => undefined);
+    }
+  }
+}
+
+/** Reads the keys, and compares them with `expected` page by page. */
+async function read(
+  caller: Caller,
+  options: Followed,
+  expected: Items | null,
+  atRevision?: number,
+): Promise<{ items: Map<string, KeyValue>; revision: number; isUnchanged: boolean }> {
+  const items = new Map<string, KeyValue>();
+  let revision = 0;
+  let areAllExpected = true;
+  const range = 'key' in options ? rangeOfKey(options.key) : { prefix: options.prefix };
+  for await (const page of readPages(caller, { ...range, revision: atRevision, signal: options.signal })) {
+    revision = page.revision;
+    for (const item of page.items) {
+      const name = nameOf(item);
+      items.set(name, item);
+      areAllExpected &&= JSON.stringify(item) === JSON.stringify(expected?.get(name));
+    }
+  }
+  return { items, revision, isUnchanged: areAllExpected && items.size === expected?.size };
+}
+
+/**
+ * Returns the key as text, for use as a map key. A binary key is encoded in base64 and prefixed with an unpaired
+ * surrogate, so it cannot collide with a UTF-8 key.
+ */
+function nameOf({ keyBytes }: KeyValue): string {
+  const { key, key_base64 } = jsonField('key', keyBytes);
+  return key ?? `\ud800${key_base64}`;
+}

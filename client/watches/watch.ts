@@ -1,0 +1,248 @@
+/**
+ * A watch with automatic failover. If its stream breaks, it resumes on another member after the last delivered
+ * revision. The events of a revision arrive together and in order, without gaps or duplicates.
+ */
+
+import { apiHeaders } from '../api/headers.ts';
+import type { ApiWatchEvents, ApiWatchProgress } from '../api/watches.ts';
+import { abortSignal, checkOptions, flag, type Kinds, textOrBytes, wholeNumber } from '../arguments.ts';
+import { type Bytes, setParameter } from '../bytes.ts';
+import type { Caller } from '../calls/caller.ts';
+import { isTokenRefused, isTransientError } from '../calls/retry.ts';
+import { errorFromResponse, HistoryChangedError, QuorateError } from '../errors.ts';
+import { KeyValue } from '../keys/key-value.ts';
+import { waitMs } from '../wait.ts';
+import { type Cursor, readCursor, relationOf, type WatchedKeys } from './cursor.ts';
+import { EventStream, type ServerEvent } from './event-stream.ts';
+import { GapDetector } from './gap-detector.ts';
+
+export type WatchOptions = WatchedKeys & {
+  /** The first revision to deliver, past or future. Default: the first revision after the watch starts. */
+  readonly startRevision?: number | undefined;
+  /** Whether each event includes the previous key-value pair. */
+  readonly prev?: boolean | undefined;
+  /** Whether to also deliver empty batches, which confirm that all events up to their revision have been delivered. */
+  readonly progress?: boolean | undefined;
+  /** Ends the watch without an error. */
+  readonly signal?: AbortSignal | undefined;
+};
+
+const watchOptions: Kinds<WatchOptions & { key: Bytes; prefix: Bytes }> = {
+  key: textOrBytes,
+  prefix: textOrBytes,
+  startRevision: wholeNumber,
+  prev: flag,
+  progress: flag,
+  signal: abortSignal,
+};
+
+export type WatchEvent = {
+  readonly type: 'put' | 'delete';
+  readonly item: KeyValue;
+  readonly previous: KeyValue | null;
+};
+/** All matching events of one revision. */
+export type WatchBatch = { readonly revision: number; readonly events: readonly WatchEvent[] };
+
+/** Throws unless the cluster's keys at this revision are those that the watch has delivered. */
+type Verify = (revision: number) => Promise<void>;
+
+const LONGEST_PAUSE_MS = 1_000;
+
+export class Watch implements AsyncIterable<WatchBatch> {
+  readonly #caller: Caller;
+  readonly #options: WatchOptions;
+  /** The next revision to deliver, or null until a member has reported where the watch starts. */
+  #next: number | null;
+  /** The newest revision that is known to exist. `#next` can be in the future. */
+  #known: Cursor;
+  #stream: EventStream | null = null;
+  /** The endpoint of the current or most recent stream. */
+  #endpoint = '';
+  #started: Promise<number> | null = null;
+  #isClosed = false;
+  readonly #verify: Verify | undefined;
+  #gaps = new GapDetector();
+
+  /**
+   * @param known the origin of `startRevision`, if it was read from the cluster
+   * @param verify called before the watch resumes after a long time without a connection
+   */
+  constructor(caller: Caller, options: WatchOptions, known: Cursor = { revision: 0, history: null }, verify?: Verify) {
+    checkOptions(options, watchOptions);
+    this.#caller = caller;
+    this.#options = options;
+    this.#next = options.startRevision ?? null;
+    this.#known = known;
+    this.#verify = verify;
+  }
+
+  /**
+   * Connects, and resolves with the start revision. From then on, no event can be missed. Iterating connects
+   * automatically, so you need this call only before an action whose event you must not miss.
+   */
+  start(): Promise<number> {
+    this.#started ??= this.#begin();
+    return this.#started;
+  }
+
+  /** Ends the watch. A running iteration finishes without an error. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#leaveStream();
+  }
+
+  /**
+   * Yields the batches. Once started, the watch retries unavailable members indefinitely. Use `signal` to end it
+   * without an error.
+   *
+   * @throws {CompactedError} `compacted` if the next revision has been compacted, or `history_changed` if the cluster
+   *   was recreated or rolled back; {QuorateError} another permanent error
+   */
+  async *[Symbol.asyncIterator](): AsyncGenerator<WatchBatch, void, void> {
+    const { signal, progress } = this.#options;
+    this.#isClosed = false;
+    try {
+      await this.start();
+      while (signal?.aborted !== true) {
+        this.#stream ??= await this.#reopen();
+        const event = (await this.#stream?.next(signal)) ?? null;
+        if (this.#isClosed || signal?.aborted) return;
+        const batch = event === null ? await this.#pause() : await this.#take(event);
+        if (batch !== null && (batch.events.length > 0 || progress === true)) yield batch;
+      }
+    } catch (error) {
+      if (signal?.aborted !== true) throw error;
+    } finally {
+      await this.#leaveStream();
+    }
+  }
+
+  async #begin(): Promise<number> {
+    for (;;) {
+      this.#stream = await this.#open();
+      if (this.#next !== null) return this.#next;
+      // Every stream begins with a progress event, whose revision is the last one before the watch.
+      const event = await this.#stream.next(this.#options.signal);
+      this.#options.signal?.throwIfAborted();
+      if (event === null) await this.#pause();
+      else await this.#take(event);
+      if (this.#next !== null) return this.#next;
+    }
+  }
+
+  /** Returns null once the watch is closed. */
+  async #reopen(): Promise<EventStream | null> {
+    while (!this.#isClosed) {
+      try {
+        return await this.#open();
+      } catch (error) {
+        if (!(error instanceof QuorateError) || !isTransientError(error)) throw error;
+        // Pause to avoid a busy loop: with a short timeout, the call may have failed without any backoff.
+        await this.#pause();
+      }
+    }
+    return null;
+  }
+
+  async #leaveStream(): Promise<void> {
+    await this.#stream?.close();
+    this.#stream = null;
+  }
+
+  async #open(): Promise<EventStream> {
+    const stream = await this.#connect();
+    const { revision } = this.#known;
+    if (this.#verify === undefined || revision === 0 || !this.#gaps.hasRecentGap) return stream;
+    // The stream may occupy the connection that the verification needs.
+    await stream.close();
+    await this.#verify(revision);
+    this.#gaps = new GapDetector();
+    return this.#open();
+  }
+
+  async #connect(): Promise<EventStream> {
+    const { signal, prev } = this.#options;
+    const query = new URLSearchParams();
+    if ('key' in this.#options) setParameter(query, 'key', this.#options.key);
+    else setParameter(query, 'prefix', this.#options.prefix);
+    if (this.#next !== null) query.set('start_revision', String(this.#next));
+    if (prev === true) query.set('prev', 'true');
+    const headers = { accept: 'text/event-stream' };
+    const opened = await this.#caller.call(
+      { method: 'GET', path: '/v1/watch', query, headers, isRepeatable: true },
+      { signal },
+      async (response, endpoint) => {
+        if (response.body === null) throw new Error('the response has no body');
+        this.#endpoint = endpoint;
+        const isAlive = () => this.#caller.isAlive(endpoint);
+        return { stream: new EventStream(response.body, isAlive, () => this.#gaps.recordContact()), response };
+      },
+    );
+    try {
+      await this.#checkHistory(opened.response.headers);
+    } catch (error) {
+      await opened.stream.close();
+      throw error;
+    }
+    return opened.stream;
+  }
+
+  async #checkHistory(headers: Headers): Promise<void> {
+    const { revision } = this.#known;
+    const history = headers.get(apiHeaders.history);
+    const relation = relationOf(this.#known.history, history);
+    if (relation === 'Unrelated') throw new HistoryChangedError(`${this.#endpoint} now belongs to a different cluster`);
+    // A member with a lower revision may only be lagging, so a linearizable read decides.
+    if (relation === 'SameCluster' && Number(headers.get(apiHeaders.revision)) < revision) {
+      const newest = await readCursor(this.#caller, this.#options, this.#options.signal);
+      if (newest.revision < revision)
+        throw new HistoryChangedError(`the cluster went back from revision ${revision} to ${newest.revision}`);
+    }
+    this.#known = { revision: relation === 'Replica' ? 0 : revision, history: history ?? this.#known.history };
+  }
+
+  /** Converts an event to a batch. Returns null if it contains nothing new. */
+  async #take(event: ServerEvent): Promise<WatchBatch | null> {
+    if (event.event === 'failure') {
+      const error = errorFromResponse(0, JSON.parse(event.data), 'the watch');
+      // Reconnect if the token was rejected. Reconnecting gets a new token, and throws if that one is rejected too.
+      if (!isTransientError(error) && !isTokenRefused(error)) throw error;
+      return this.#pause();
+    }
+    if (event.event === 'progress') {
+      const { revision } = JSON.parse(event.data) as ApiWatchProgress;
+      return this.#advance(revision, []);
+    }
+    if (event.event !== 'events') return null;
+    const { revision, events } = JSON.parse(event.data) as ApiWatchEvents;
+    return this.#advance(revision, events);
+  }
+
+  #advance(revision: number, events: ApiWatchEvents['events']): WatchBatch | null {
+    // After a reconnect, the new stream may repeat revisions that the old one delivered.
+    if (this.#next !== null && revision < this.#next) return null;
+    this.#next = revision + 1;
+    this.#known = { ...this.#known, revision };
+    return { revision, events: events.map(watchEvent) };
+  }
+
+  /**
+   * Switches away from the member whose stream has ended. That member may be partitioned from the cluster and yet
+   * accept a new stream. The delay is random, so that the watchers of a failed member do not all reconnect at once.
+   */
+  async #pause(): Promise<null> {
+    this.#caller.leave(this.#endpoint);
+    await this.#leaveStream();
+    await waitMs(LONGEST_PAUSE_MS * Math.random() ** 2, this.#options.signal);
+    return null;
+  }
+}
+
+function watchEvent(event: ApiWatchEvents['events'][number]): WatchEvent {
+  return {
+    type: event.type,
+    item: KeyValue.fromApi(event.item),
+    previous: event.previous === undefined ? null : KeyValue.fromApi(event.previous),
+  };
+}
