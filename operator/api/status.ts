@@ -63,6 +63,11 @@ const member = z.object({
   diskLostSince: time
     .optional()
     .describe("Time when the node with the member's local disk went missing or out of service (RFC 3339)."),
+  snapshotSeenAt: time
+    .optional()
+    .describe(
+      'Time when the unready member was last seen receiving a snapshot (RFC 3339). Rollout timeouts count from this time.',
+    ),
 });
 
 const initialMember = z.object({

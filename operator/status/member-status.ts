@@ -3,10 +3,12 @@
  * has only a terminating volume gets no entry. Values that change with every store write are omitted, because every
  * status change notifies all watchers.
  */
+
 import type { ApiMember } from '../../client/api/membership.ts';
 import type { MemberStatus, RaftClusterStatus } from '../api/types.ts';
-import type { ClusterView, Instance } from '../decide/view/cluster-view.ts';
+import { type ClusterView, type Instance, isoTime } from '../decide/view/cluster-view.ts';
 import { isLost } from '../decide/view/lost-members.ts';
+import { snapshotSeenMs } from '../decide/view/snapshot-transfer.ts';
 
 export function memberStatuses(view: ClusterView, previous: RaftClusterStatus): readonly MemberStatus[] {
   return view.instances
@@ -33,6 +35,7 @@ function statusOfInstance(view: ClusterView, instance: Instance, before: MemberS
   // The readiness probe takes some seconds to notice that a member has parked.
   const ready = pod?.isReady === true && pod.deletionDueMs === null && reported?.state !== 'Parked';
   const reason = ready ? undefined : notReadyReason(instance);
+  const snapshotMs = ready ? 0 : snapshotSeenMs(view, instance);
   return {
     name,
     role: roleOf(view, instance, member, before),
@@ -45,6 +48,7 @@ function statusOfInstance(view: ClusterView, instance: Instance, before: MemberS
     ...(reason === undefined ? {} : { reason }),
     ...since('lostSince', isLost(view, instance), view, before),
     ...since('diskLostSince', volume?.disk.kind === 'InNode' && volume.disk.isNodeGone, view, before),
+    ...(snapshotMs > 0 && { snapshotSeenAt: isoTime(snapshotMs) }),
   };
 }
 

@@ -1918,6 +1918,9 @@ spec:
                       diskLostSince:
                         description: Time when the node with the member's local disk went missing or out of service (RFC 3339).
                         type: string
+                      snapshotSeenAt:
+                        description: Time when the unready member was last seen receiving a snapshot (RFC 3339). Rollout timeouts count from this time.
+                        type: string
                 founding:
                   description: "The bootstrap record: the initial configuration of the cluster."
                   required:

@@ -3,6 +3,7 @@
  * stopped pod may never return, and guarantees that the operator:
  * - keeps a healthy quorum, except to restart one of at most two voters;
  * - gives a serving member a new template only in a trial, and a failed one only if it can be undone;
+ * - restarts no member that is receiving a snapshot;
  * - lets no volume go whose data the cluster depends on;
  * - replaces a volume only if a new volume can help.
  */

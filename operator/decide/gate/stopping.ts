@@ -1,4 +1,5 @@
 /** Decides whether a pod may stop. The StatefulSet recreates it from its current template, if the volume still exists. */
+
 import { isLeaving } from '../../api/deletion.ts';
 import type { Action } from '../types.ts';
 import { type ClusterView, healthyVotersExcept, type Instance, instancesOf, quorumOf } from '../view/cluster-view.ts';
@@ -8,6 +9,7 @@ import { awaitsNewTemplate } from '../view/held-template.ts';
 import { endangeredData, holdsVoterData, lastCopyAdvice, losesDataWithPod } from '../view/last-copy.ts';
 import { findProvenTemplate, needsTrials } from '../view/proven-template.ts';
 import { unprotectedRestartBlocker } from '../view/refused-writes.ts';
+import { isReceivingSnapshot } from '../view/snapshot-transfer.ts';
 
 export function stopRefusal(view: ClusterView, instance: Instance): string | null {
   const blocker = dataBlocker(view, instance) ?? memberBlocker(view, instance);
@@ -24,6 +26,7 @@ function memberBlocker(view: ClusterView, instance: Instance): string | null {
   const { pod, status, member } = instance;
   const isListed = view.configuration === null ? view.status.hasFormed === true : member !== null;
   if (!isListed || pod?.node?.isOutOfService === true || status?.state === 'Parked') return null;
+  if (isReceivingSnapshot(view, instance)) return 'it is receiving a snapshot; to abort the transfer, delete its pod';
   if (isElectionStuck(view, instance)) return crashBlocker(view);
   if (status !== null || pod?.isReady === true) return serviceBlocker(view, instance);
   return pod?.phase === 'Running' ? crashBlocker(view) : null;

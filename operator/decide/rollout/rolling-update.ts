@@ -4,6 +4,7 @@
  * after a leadership transfer. Ready voters are evicted through the Eviction API, so that the API server arbitrates
  * between rollouts and drains. Until the template is proven, each restart is a trial (trial.ts).
  */
+
 import type { PodView, VolumeView } from '../../observe/types.ts';
 import { consequence, externalBlocker, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from '../rule.ts';
 import {
@@ -20,6 +21,7 @@ import { findInvalidSettings, invalidSettingsAdvice } from '../view/invalid-sett
 import { lacksCapacity, problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
 import { findProvenTemplate, needsTrials, remainingReadyMs } from '../view/proven-template.ts';
 import { type BetweenAttempts, readRollout, type StateOf } from '../view/rollout-state.ts';
+import { isReceivingSnapshot, snapshotSeenMs } from '../view/snapshot-transfer.ts';
 import { isOverdue } from '../view/start-delay.ts';
 import { otherVersion } from '../view/upgrade-path.ts';
 import { usableSize } from '../volumes/foreign-volumes.ts';
@@ -197,9 +199,9 @@ function followsRefusedPod({ instances }: ClusterView, { set, ordinal }: Instanc
  */
 function isStuck(view: ClusterView, instance: Instance): boolean {
   const { pod, status, isHealthy, differs } = instance;
-  if (pod === null || pod.isReady || !instance.isOutdated) return false;
+  if (pod === null || pod.isReady || !instance.isOutdated || isReceivingSnapshot(view, instance)) return false;
   if ((status?.state !== 'Member' && !isIsolated(view, instance)) || differs) return false;
-  const unreadyMs = view.nowMs - (pod.readyChangedMs ?? pod.createdMs);
+  const unreadyMs = view.nowMs - Math.max(pod.readyChangedMs ?? pod.createdMs, snapshotSeenMs(view, instance));
   return pod.containerProblem !== undefined || (!isHealthy && unreadyMs >= RECOVERY_TIMEOUT_MS);
 }
 

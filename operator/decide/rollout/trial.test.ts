@@ -583,3 +583,49 @@ test('Degraded names the rejected pod of a test, a trial or a repair', () => {
     assert.equal(message.split(warning).length - 1, 1, message);
   }
 });
+
+/** db-2 has been unready for hours, and the leader reports this progress for it. */
+function lagging(templateHash: string, progress: Partial<ReturnType<typeof peerOf>>, slot: Partial<Slot> = {}) {
+  const peers = [peerOf(2), { ...peerOf(3), ...progress }];
+  const report = { kind: 'Answered', status: reportedStatusOf(0, { peers, last_index: 9 }) } as const;
+  return { 0: { report }, 2: { pod: pod(2, templateHash, 9000, { isReady: false }), ...slot } };
+}
+
+const withoutFallback = { set: { ...holdingNew, proven: { hash: 'now', format: 1 } } };
+const lagCases: readonly (readonly [step: string, templateHash: string, situation: Situation])[] = [
+  ['TrialFailed db-2', 'now', { rollout: { trial } }],
+  ['TrialFailed db-2', 'now', {}],
+  ['DeletePod db-2', 'now', failed(60)],
+  ['RepairStarted db-2', 'old', {}],
+  ['DeletePod db-2', 'old', withoutFallback],
+];
+
+test('a member that receives a snapshot is neither restarted nor counted against the template', () => {
+  const timingOut = { report: { kind: 'Unreachable', error: 'timeout' } } as const;
+  for (const [step, hash, situation] of lagCases) {
+    for (const slot of [{}, timingOut]) {
+      const receiving = reconcile({ ...situation, slots: lagging(hash, { state: 'Snapshot' }, slot) });
+      assert.equal(receiving.step, 'Wait');
+      assert.deepEqual(receiving.status.failedTemplate, situation.status?.failedTemplate);
+    }
+    const unheard = lagging(hash, { state: 'Snapshot', last_contact_ms: 60_000 });
+    assert.equal(reconcile({ ...situation, slots: unheard }).step, step);
+  }
+});
+
+test('the time to catch up counts from the end of a snapshot transfer', () => {
+  for (const [step, hash, situation] of lagCases) {
+    const { members } = reconcile({ ...situation, slots: lagging(hash, { state: 'Snapshot' }) }).status;
+    const after = (seconds: number, state: 'Probe' | 'Snapshot') =>
+      reconcile({
+        ...situation,
+        slots: lagging(hash, { state }),
+        status: { ...situation.status, members },
+        observed: { nowMs: startMs + seconds * 1000 },
+      });
+    assert.equal(after(59, 'Probe').step, 'Wait');
+    assert.equal(after(600, 'Probe').step, step);
+    assert.deepEqual(after(29, 'Snapshot').status.members, members, 'a transfer causes few status writes');
+    assert.equal(after(30, 'Snapshot').status.members?.[2]?.snapshotSeenAt, ago(-30));
+  }
+});

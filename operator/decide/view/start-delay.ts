@@ -6,6 +6,7 @@ import { isElectionStuck, isIsolated, toleratesRestart } from './connectivity.ts
 import { isOnLostNode, runnableSinceMs } from './lost-members.ts';
 import { awaitsScheduler, lacksObject, problemOf } from './pod-diagnosis.ts';
 import { readRollout } from './rollout-state.ts';
+import { isReceivingSnapshot, snapshotSeenMs } from './snapshot-transfer.ts';
 
 export type StartDelay = {
   /**
@@ -27,6 +28,7 @@ export function diagnoseStart(view: ClusterView, instance: Instance): StartDelay
   const { pod, status } = instance;
   if (pod === null) return diagnoseMissingPod(view, instance);
   if (pod.deletionDueMs !== null || isOnLostNode(instance) || instance.differs) return null;
+  if (isReceivingSnapshot(view, instance)) return null;
   if (status !== null && status.state !== 'Member') return diagnoseNonMember(view, instance, pod);
   if (!pod.isReady) return diagnoseUnreadyPod(view, instance, pod);
   // The kubelet reaches the member, but the operator may not, for example because of a wrong client certificate.
@@ -55,7 +57,7 @@ function diagnoseUnreadyPod(view: ClusterView, instance: Instance, pod: PodView)
   const unreadyMs = Math.max(pod.createdMs, pod.readyChangedMs ?? 0, pod.node?.readySinceMs ?? 0);
   if (reportsError(instance, pod)) return delaySince(view, 'Error', unreadyMs);
   const kind = classifyWait(view, instance);
-  return kind === null ? null : delaySince(view, kind, unreadyMs, runnableSinceMs(pod));
+  return kind === null ? null : delaySince(view, kind, unreadyMs, runnableSinceMs(pod), snapshotSeenMs(view, instance));
 }
 
 function reportsError(instance: Instance, pod: PodView): boolean {
