@@ -25,12 +25,12 @@ beforeEach(async () => {
   clock = new ManualClock(1_000_000);
   api = new HttpKubeApi({ server: server.apiServer, clock, userAgent: 'test' });
   dropped = [];
-  let seed = 0;
+  let seed = 1;
   events = new Events({
     api,
     clock,
     random: () => {
-      seed += 0.001;
+      seed -= 0.001;
       return seed;
     },
     controller: 'quorate.dev/operator',
@@ -58,7 +58,7 @@ test('an event has the reporter, action, subject and reason', async () => {
   events.record(subject, note());
   const request = await server.expect(`POST ${path}`);
   const { metadata, eventTime, ...rest } = request.json as { metadata: { name: string }; eventTime: string };
-  assert.match(metadata.name, /^db\.[0-9a-f]{12}$/);
+  assert.match(metadata.name, /^db\.[0-9a-f]{18}$/);
   assert.match(eventTime, /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/);
   assert.deepEqual(rest, {
     apiVersion: 'events.k8s.io/v1',
@@ -172,4 +172,17 @@ test('an overlong message is truncated at a character boundary', async () => {
   assert.match(sent, /^ö+ …$/);
   request.respond(201, stored);
   await events.stop(1000);
+});
+
+test('names sort in the order of the events, also within a millisecond and after a clock step', async () => {
+  const names: string[] = [];
+  for (const stepMs of [0, 0, 1, 60_000, -5000]) {
+    clock.jumpWall(stepMs);
+    events.record(subject, note(`event ${names.length}`));
+    const request = await server.expect(`POST ${path}`);
+    names.push((request.json as typeof stored).metadata.name);
+    request.respond(201, stored);
+    await settled();
+  }
+  assert.deepEqual(names.toSorted(), names);
 });

@@ -62,6 +62,7 @@ export class Events implements EventRecorder {
   readonly #waiting = new Set<Series>();
   readonly #stopping = new AbortController();
   #writing: Promise<void> | null = null;
+  #lastNamedMicros = 0;
 
   constructor(options: EventsOptions) {
     this.#options = options;
@@ -180,16 +181,20 @@ export class Events implements EventRecorder {
     }
   }
 
+  /** `kubectl describe` lists these events by name, so the suffix starts with the time, as in client-go. */
+  #nextSuffix(wallMs: number): string {
+    this.#lastNamedMicros = Math.max(this.#lastNamedMicros + 1, Math.floor(wallMs * 1000));
+    const salt = Math.floor(this.#options.random() * 2 ** 16);
+    return this.#lastNamedMicros.toString(16).padStart(14, '0') + salt.toString(16).padStart(4, '0');
+  }
+
   #eventOf(subject: EventSubject, { type, reason, action, message }: EventNote, wallMs: number): Event {
-    const { controller, instance, random } = this.#options;
-    const suffix = Math.floor(random() * 2 ** 48)
-      .toString(16)
-      .padStart(12, '0');
+    const { controller, instance } = this.#options;
     return {
       metadata: {
         // The API requires this namespace for events about cluster-scoped objects.
         namespace: subject.metadata.namespace || 'default',
-        name: `${subject.metadata.name.slice(0, 200)}.${suffix}`,
+        name: `${subject.metadata.name.slice(0, 200)}.${this.#nextSuffix(wallMs)}`,
       },
       eventTime: microTime(wallMs),
       reportingController: controller,
