@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, type ServerOptions } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import { recordingMembers, statusOf } from '../actions/testing/observed.ts';
 import { issueCa, issueCertificate } from '../certificates/issue.ts';
 import { MemberConnections } from '../members/connections.ts';
 import { httpMembers } from '../members/http-members.ts';
@@ -53,4 +54,24 @@ test("a member that rejects the operator's certificate closes the connection", a
 
 test('another error is no TLS failure, even if the host name contains "certificate"', async () => {
   assert.equal(await findTlsFailure(await issue()), undefined);
+});
+
+test('the health port is queried once after 200 ms of silence, and a late status still counts', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const query = async (silenceMs: number, kind: 'Answered' | 'Unreachable') => {
+    const calls: unknown[][] = [];
+    const status = Promise.withResolvers();
+    const report = queryMember(recordingMembers(calls, { status: () => status.promise }), 'db-0');
+    t.mock.timers.tick(silenceMs);
+    const callsInSilence = calls.length;
+    if (kind === 'Answered') status.resolve(statusOf('db-0', false));
+    else status.reject(new Error('no response'));
+    assert.equal((await report).kind, kind);
+    t.mock.timers.tick(1000);
+    return [callsInSilence, calls.length];
+  };
+  assert.deepEqual(await query(199, 'Answered'), [1, 1]);
+  assert.deepEqual(await query(200, 'Answered'), [2, 2]);
+  assert.deepEqual(await query(0, 'Unreachable'), [1, 2]);
+  assert.deepEqual(await query(2000, 'Unreachable'), [2, 2]);
 });

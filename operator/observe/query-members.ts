@@ -7,6 +7,9 @@ import type { Members } from '../members/types.ts';
 import type { EmptySlot } from './slots.ts';
 import type { MemberReport, Slot } from './types.ts';
 
+/** After this much silence, the health port is queried too, so that a hung member costs one timeout instead of two. */
+const HEDGE_AFTER_MS = 200;
+
 export async function queryMembers(
   members: Members,
   slots: readonly EmptySlot[],
@@ -21,17 +24,23 @@ export async function queryMembers(
 }
 
 export async function queryMember(members: Members, name: string, usesTls = false): Promise<MemberReport> {
+  let isOpening: Promise<boolean> | undefined;
+  const hedge = setTimeout(() => {
+    isOpening ??= members.isOpening(name);
+  }, HEDGE_AFTER_MS);
   try {
     const status = await members.status(name);
     if (status.name === name) return { kind: 'Answered', status };
     // The address of a deleted pod may have been reused.
     return { kind: 'Unreachable', error: `another member, ${status.name}, responds at its address` };
   } catch (error) {
-    if (await members.isOpening(name))
-      return { kind: 'Unreachable', error: 'it is still opening its data', isOpening: true };
+    isOpening ??= members.isOpening(name);
+    if (await isOpening) return { kind: 'Unreachable', error: 'it is still opening its data', isOpening: true };
     const cause = classifyConnectionError(error);
     const isTlsFailure = cause === 'Certificate' || (cause === 'Closed' && usesTls);
     return { kind: 'Unreachable', error: (error as Error).message, ...(isTlsFailure && { tlsFailure: cause }) };
+  } finally {
+    clearTimeout(hedge);
   }
 }
 
