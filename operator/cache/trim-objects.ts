@@ -68,9 +68,9 @@ export const trimPod: Trim<Pod> = ({ apiVersion, kind, metadata, spec, status })
         ...definedOf({ restartPolicy }),
       })),
     }),
-    containers: (spec?.containers ?? []).map(({ name, image, env }) => ({
+    containers: (spec?.containers ?? []).map(({ name, image, env, resources }) => ({
       name,
-      ...definedOf({ image, env: env?.filter(isReloaderVariable) }),
+      ...definedOf({ image, resources, env: env?.filter(isReloaderVariable) }),
     })),
   },
   status: definedOf({

@@ -38,6 +38,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
   const image = metadata.annotations?.[annotations.image] ?? container?.image ?? null;
   const terminated = containerStatus?.state?.terminated ?? containerStatus?.lastState?.terminated;
   const oomKilledMs = terminated?.reason === 'OOMKilled' ? timeOf(terminated.finishedAt) : null;
+  const memoryLimit = container?.resources?.limits?.['memory'];
   const exitMessage = containerStatus?.state?.running === undefined ? errorIn(terminated?.message ?? '') : '';
   const containerProblem = containerProblemOf(pod);
   const madeForUid = metadata.annotations?.[annotations.ownerUid];
@@ -56,6 +57,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     image,
     ...(container?.image === undefined || container.image === image ? {} : { rewrittenImage: container.image }),
     ...(oomKilledMs === null ? {} : { oomKilledMs }),
+    ...(memoryLimit === undefined ? {} : { memoryLimit }),
     ...(exitMessage === '' ? {} : { exitMessage }),
     ...(says(exitMessage, 'FileAccessDenied') ? { lacksFileAccess: true } : {}),
     ...(containerProblem === undefined ? {} : { containerProblem }),

@@ -285,6 +285,8 @@ export type PodView = {
   readonly rewrittenImage?: string;
   /** When the member's container was killed for exceeding its memory limit, if that is how it last terminated. */
   readonly oomKilledMs?: number;
+  /** The memory limit of the member's container, which a LimitRange or a webhook may have set. */
+  readonly memoryLimit?: string;
   /** The error with which the member's container exited, unless it is running again. */
   readonly exitMessage?: string;
   /** Set if that error is a lack of file permissions. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { trimPod } from '../../cache/trim-objects.ts';
 import { decide } from '../../decide/decide.ts';
 import { viewOf } from '../../decide/view/cluster-view.ts';
 import type { Pod } from '../../kube/kinds.ts';
@@ -28,6 +29,20 @@ test('a memory limit below 256Mi gets a warning, and the cluster stays ready', (
   const withLimit = (memory: string) => reasonsFor(settledOf({ resources: { limits: { memory } } }, {}));
   assert.deepEqual(withLimit('128Mi'), ['LimitTooLow', 'AsExpected', 'Healthy']);
   assert.deepEqual(withLimit('256Mi'), [undefined, 'AsExpected', 'Healthy']);
+});
+
+test('a limit that a LimitRange gave the pod gets the warning too', () => {
+  const withPodLimit = (memory: string) => {
+    const pod = {
+      metadata: { name: 'db-1' },
+      spec: { containers: [{ name: 'member', resources: { limits: { memory } } }] },
+    };
+    const memoryLimit = podView(trimPod(pod as unknown as Stored<Pod>), 'NotKnown').memoryLimit!;
+    const slots = ledSlots([1, { pod: podOf(1, { memoryLimit }) }]);
+    return reasonsFor(settledOf({ resources: { requests: { cpu: '100m' } } }, {}, { slots }))[0];
+  };
+  assert.equal(withPodLimit('128Mi'), 'LimitTooLow');
+  assert.equal(withPodLimit('1Gi'), undefined);
 });
 
 test('an OOM kill is reported after the member is back: for an hour in Degraded, and for a day as a warning', () => {

@@ -29,10 +29,13 @@ export function oomKills({ observed: { slots, nowMs } }: Facts, withinMs: number
   );
 }
 
-function lowLimit({ cluster }: Facts): Finding | null {
-  const limit = String(cluster.spec.resources.limits?.['memory'] ?? '');
-  const bytes = quantityValue(limit);
-  if (bytes === null || bytes >= RECOMMENDED_MIB * 2 ** 20) return null;
+function lowLimit({ cluster, observed }: Facts): Finding | null {
+  const ofPods = observed.slots.flatMap(({ pod }) => pod?.memoryLimit ?? []);
+  const limits = ofPods.length > 0 ? ofPods : [cluster.spec.resources.limits?.['memory'] ?? ''];
+  const limit = limits.find(
+    (one) => (quantityValue(String(one)) ?? Number.POSITIVE_INFINITY) < RECOMMENDED_MIB * 2 ** 20,
+  );
+  if (limit === undefined) return null;
   return no(
     'LimitTooLow',
     `With a memory limit of ${limit}, a burst of writes can get several members OOMKilled at once. Set spec.resources.limits.memory to at least ${RECOMMENDED_MIB}Mi.`,
