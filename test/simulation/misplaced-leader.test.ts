@@ -82,6 +82,45 @@ test('the successor inherits the cooldown, and a member that is down does not hi
     assert.equal((await handoversAfter(scene, 25)).length, 2);
   }));
 
+/** Breaks the link between the two near voters, so that the distant one takes over. */
+async function handOverToOtherRegion(scene: Scenario): Promise<{ distant: Machine; breakLink: () => void }> {
+  const leader = scene.leader()!;
+  const [near, distant] = scene.followers() as [Machine, Machine];
+  const breakLink = (): void => scene.cut(leader, near);
+  moveToOtherRegion(scene, distant);
+  breakLink();
+  await scene.until('the distant voter leads', () => scene.leader() === distant);
+  return { distant, breakLink };
+}
+
+test('the leadership returns from another region after the cooldown, if the broken link has healed', () =>
+  scenario(THREE, async (scene) => {
+    const { distant } = await handOverToOtherRegion(scene);
+    scene.heal();
+    assert.deepEqual(await handoversAfter(scene, 60), ['BrokenLink']);
+    assert.deepEqual(await handoversAfter(scene, ENOUGH_ROUNDS), ['Distance', 'BrokenLink']);
+    assert.notEqual(scene.leader(), distant);
+  }));
+
+test('the leadership stays in another region while the link is broken', () =>
+  scenario(THREE, async (scene) => {
+    await handOverToOtherRegion(scene);
+    assert.deepEqual(await handoversAfter(scene, 60 + 2 * ENOUGH_ROUNDS), ['BrokenLink']);
+  }));
+
+test('a link that keeps failing moves the leadership each time, after a cooldown that doubles', () =>
+  scenario(THREE, async (scene) => {
+    const { distant, breakLink } = await handOverToOtherRegion(scene);
+    scene.heal();
+    await scene.until('a near voter leads', () => ![null, distant].includes(scene.leader()) && scene.isSettled());
+    breakLink();
+    assert.equal((await handoversAfter(scene, 120)).length, 2);
+    assert.equal((await handoversAfter(scene, ENOUGH_ROUNDS)).length, 3);
+    assert.equal(scene.leader(), distant);
+    scene.heal();
+    assert.equal((await handoversAfter(scene, 200)).length, 3);
+  }));
+
 const HARMLESS: Record<string, (scene: Scenario, leader: Machine, follower: Machine) => unknown> = {
   'all members are equally distant, with jitter': ({ cluster: { network } }) => {
     network.distanceMs = () => 15;

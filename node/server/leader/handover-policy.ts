@@ -86,7 +86,7 @@ export function findCandidates(
 
 /**
  * Finds a reason to look for a better placed leader. Distance does not count while a voter is missing, as in a rollout.
- * @param wasChosen whether a transfer installed this leader, so that an administrator may want it where it is
+ * @param wasChosen whether a transfer other than a handover installed this leader, so that an administrator may want it there
  */
 export function diagnoseLinks(links: readonly VoterLink[], wasChosen: boolean): Misplacement | null {
   if (links.length < 2) return null;

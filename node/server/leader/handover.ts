@@ -49,6 +49,8 @@ type HandoverDependencies = {
 type Tenure = {
   readonly term: number;
   readonly firstRound: number;
+  /** Whether an automatic handover began it. That expresses no administrator's wish for or against any member. */
+  readonly isFromHandover: boolean;
   /** The first round after the cooldown. */
   resumeRound: number;
   nextCorruptRound: number;
@@ -146,7 +148,8 @@ export class Handover {
 
   #beginTenure(): void {
     const round = this.#round;
-    if (round - this.#lastCall.round <= TAKEOVER_ROUNDS) {
+    const isFromHandover = round - this.#lastCall.round <= TAKEOVER_ROUNDS;
+    if (isFromHandover) {
       this.#attempts = this.#lastCall.attempts + 1;
       this.#lastSlowRound = round;
     }
@@ -155,6 +158,7 @@ export class Handover {
     this.#tenure = {
       term,
       firstRound: round,
+      isFromHandover,
       resumeRound,
       nextCorruptRound: round,
       commitIndex,
@@ -224,7 +228,7 @@ export class Handover {
     const links = peers
       .filter(({ id }) => configuration.voters.includes(id))
       .map(({ id, isRecentlyActive }) => ({ id, isActive: isRecentlyActive, roundTripMs: roundTripsMs.get(id) ?? 0 }));
-    const fault = diagnoseLinks(links, this.#chosenTerm === tenure.term);
+    const fault = diagnoseLinks(links, this.#chosenTerm === tenure.term && !tenure.isFromHandover);
     if (tenure.suspicion?.reason !== fault?.reason) tenure.suspicion = fault && { reason: fault.reason, history: [] };
     if (fault !== null) void this.#leaveIfMisplaced(tenure, fault, commitIndex);
   }
@@ -257,7 +261,8 @@ export class Handover {
 
   #listExcluded(tenure: Tenure): MemberId[] {
     // The operator and administrators move leadership off a member that they are about to restart or remove.
-    const vacated = this.#round - tenure.firstRound < MEMORY_ROUNDS ? [this.#predecessor] : [];
+    const vacated =
+      !tenure.isFromHandover && this.#round - tenure.firstRound < MEMORY_ROUNDS ? [this.#predecessor] : [];
     return [...vacated, ...this.#deps.state.servingStore().overQuota];
   }
 
