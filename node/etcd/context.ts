@@ -6,6 +6,7 @@ import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import { type AdminCredentials, AuthorizedMember } from '../server/auth/authorized-member.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
+import { PROGRESS_CHECK } from '../server/status.ts';
 import type { Member, MemberInfo, MemberPosition } from '../server/types.ts';
 import type { EngineReader } from '../store/engine.ts';
 import { etcdClusterId, etcdMemberId, etcdTerm } from '../store/etcd-ids.ts';
@@ -212,7 +213,9 @@ export class EtcdContext {
         message: 'ALARM NOSPACE',
       },
     ].filter(({ ok }) => !ok);
-    const checks = [...this.#readiness().checks, ...alarms].filter(({ name }) => !ignored.includes(name));
+    // Manifests that were written for etcd use every kind of health check as a liveness probe.
+    const skipped = this.hasEtcdFlags ? [...ignored, PROGRESS_CHECK] : ignored;
+    const checks = [...this.#readiness().checks, ...alarms].filter(({ name }) => !skipped.includes(name));
     return { ready: checks.every(({ ok }) => ok), checks };
   }
 

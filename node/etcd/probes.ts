@@ -1,5 +1,6 @@
 /** etcd's `/livez` and `/readyz`, with a subpath per check and the parameters `exclude` and `verbose`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { PROGRESS_CHECK } from '../server/status.ts';
 import type { Member } from '../server/types.ts';
 import type { Range } from '../store/types.ts';
 
@@ -22,9 +23,10 @@ const ONE_KEY: Range = {
 };
 
 function readCheck(consistency: 'serializable' | 'linearizable'): Check {
+  const required = ['storage', 'data_directory', ...(consistency === 'linearizable' ? [PROGRESS_CHECK] : [])];
   return async (member, timeoutMs) => {
     // Name the cause, instead of waiting for a read that may hang too.
-    const fault = member.readiness().checks.find(({ name, ok }) => !ok && ['storage', 'data_directory'].includes(name));
+    const fault = member.readiness().checks.find(({ name, ok }) => !ok && required.includes(name));
     if (fault !== undefined) throw new Error(fault.message);
     await member.range(ONE_KEY, { consistency, timeoutMs });
   };

@@ -4,6 +4,7 @@ export type MoveCause =
   | 'Draining'
   | 'Removed'
   | 'LeaderUnreachable'
+  | 'NoProgress'
   | 'StorageStalled'
   | 'Corrupt'
   | 'NoLeader'
@@ -28,8 +29,9 @@ export const MOVE_POLICIES: Readonly<Record<MoveCause, MovePolicy>> = {
   Draining: { delayMs: UNREADY_MS, needsQuorumReport: false, endsAllWatches: true },
   // Every call fails here, so a client has nothing to lose.
   Removed: { delayMs: 0, needsQuorumReport: false, endsAllWatches: true },
-  // These three know a leader, which would have stepped down without a quorum.
+  // These four know a leader, which would have stepped down without a quorum.
   LeaderUnreachable: { delayMs: UNREADY_MS, needsQuorumReport: false, endsAllWatches: false },
+  NoProgress: { delayMs: UNREADY_MS, needsQuorumReport: false, endsAllWatches: false },
   StorageStalled: { delayMs: UNREADY_MS, needsQuorumReport: false, endsAllWatches: false },
   Corrupt: { delayMs: UNREADY_MS, needsQuorumReport: false, endsAllWatches: false },
   NoLeader: { delayMs: UNREADY_MS, needsQuorumReport: true, endsAllWatches: false },

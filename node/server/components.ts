@@ -210,6 +210,7 @@ function consensusParts(
     clock,
     electionTimeoutMs,
     isStorageStalled: () => log.stall.stalledMs !== null || state.isStalled,
+    isApplying: () => state.batchAgeMs > 0,
     appliedIndex: () => state.appliedIndex,
   });
   const snapshots = new SnapshotExchange({

@@ -1,9 +1,10 @@
 /**
- * Decides whether this member still takes part in the cluster's progress. Heartbeats do not prove that: they also reach
- * a follower that cannot respond to them, or whose storage hangs.
+ * Decides whether this member still takes part in the cluster's progress. A member that applies nothing while its leader
+ * has applied further is out of service, whatever the cause. So is a member that has no leader to compare itself with.
  */
 import type { Clock } from '../runtime/clock.ts';
 import { RequestError } from '../runtime/request-error.ts';
+import { UnknownCall } from './peers/calls.ts';
 import { type KnownLeader, LOST_AFTER_ELECTION_TIMEOUTS } from './peers/known-leader.ts';
 import type { Peers } from './peers/peers.ts';
 import type { Outage } from './types.ts';
@@ -14,16 +15,35 @@ export type ProgressMonitorDependencies = {
   readonly clock: Clock;
   readonly electionTimeoutMs: number;
   readonly isStorageStalled: () => boolean;
+  readonly isApplying: () => boolean;
   readonly appliedIndex: () => number;
 };
+
+/**
+ * The evidence against this member since it last applied an entry, or found that the leader is not ahead. It counts the
+ * leader's responses instead of time. They queue behind the entries in transit, so neither a large entry on a narrow
+ * link nor a paused process adds to it.
+ */
+type Standstill = {
+  readonly appliedIndex: number;
+  /** The comparisons that found the leader ahead, by what this member was doing. */
+  readonly timesBehind: { waiting: number; applying: number };
+  hasLostLeader: boolean;
+};
+
+/** The comparisons are an election timeout apart. One entry may be much slower here than on the leader, but may not hang. */
+const MAX_TIMES_BEHIND = { waiting: 5, applying: 60 };
+const IDLE_COMPARISON_INTERVAL_MS = 3000;
+/** A snapshot transfer can fill the link's buffers, and delay every response. */
+const RESPONSE_ELECTION_TIMEOUTS = 5;
 
 export class ProgressMonitor {
   readonly #deps: ProgressMonitorDependencies;
   /** Null while this member has a leader that it can send to. */
   #withoutLeaderSinceMs: number | null;
+  #standstill = beginStandstill(0);
   #nextComparisonMs = 0;
-  /** How many consecutive comparisons during this storage stall found a working leader ahead of this member. */
-  #timesBehind = 0;
+  #isComparing = false;
 
   constructor(dependencies: ProgressMonitorDependencies) {
     this.#deps = dependencies;
@@ -32,10 +52,18 @@ export class ProgressMonitor {
 
   /** Null while this member makes progress, or has been interrupted only briefly. */
   get outage(): Exclude<Outage, 'Removed' | 'Parked'> | null {
-    const { leader, electionTimeoutMs } = this.#deps;
-    const isOverdue = this.withoutLeaderMs >= LOST_AFTER_ELECTION_TIMEOUTS * electionTimeoutMs;
-    if (isOverdue || leader.isLost) return leader.isKnown ? 'LeaderUnreachable' : 'NoLeader';
-    return this.#timesBehind > LOST_AFTER_ELECTION_TIMEOUTS ? 'StorageStalled' : null;
+    const { leader, isStorageStalled } = this.#deps;
+    if (this.#isCutOff) return leader.isKnown ? 'LeaderUnreachable' : 'NoLeader';
+    if (!this.#isLeftBehind) return null;
+    return isStorageStalled() ? 'StorageStalled' : 'NoProgress';
+  }
+
+  /**
+   * Whether this member has a leader, but does not follow it. After a partition, the member must first show that it
+   * does. Otherwise it would attract new clients during the first seconds of a snapshot transfer.
+   */
+  get lacksProgress(): boolean {
+    return !this.#isCutOff && (this.#isLeftBehind || (this.#standstill.hasLostLeader && !this.#hasAdvanced));
   }
 
   get withoutLeaderMs(): number {
@@ -51,6 +79,7 @@ export class ProgressMonitor {
       NoLeader: `has had no leader for ${seconds} s`,
       LeaderUnreachable: `has been unable to reach its leader for ${seconds} s`,
       StorageStalled: 'cannot follow its leader because its storage has stalled',
+      NoProgress: 'is behind its leader and applies no entries',
     }[outage];
     throw new RequestError('no_leader', `this member ${why}, so its data may be stale: use another member`);
   }
@@ -62,8 +91,13 @@ export class ProgressMonitor {
 
   tick(nowMs: number): void {
     this.checkLeader();
-    if (!this.#deps.isStorageStalled()) this.#timesBehind = 0;
-    else if (nowMs >= this.#nextComparisonMs) void this.#compareWithLeader(nowMs);
+    if (this.#hasAdvanced) this.#discardEvidence(nowMs + this.#deps.electionTimeoutMs);
+    if (this.#isCutOff) {
+      this.#standstill.hasLostLeader = true;
+      this.#nextComparisonMs = nowMs;
+    } else if (nowMs >= this.#nextComparisonMs && this.#withoutLeaderSinceMs === null && !this.#isComparing) {
+      void this.#compareWithLeader(nowMs);
+    }
   }
 
   /** Call on every role change and new connection. */
@@ -74,15 +108,54 @@ export class ProgressMonitor {
     else this.#withoutLeaderSinceMs ??= clock.nowMs();
   }
 
+  get #isCutOff(): boolean {
+    const { leader, electionTimeoutMs } = this.#deps;
+    return leader.isLost || this.withoutLeaderMs >= LOST_AFTER_ELECTION_TIMEOUTS * electionTimeoutMs;
+  }
+
+  get #hasAdvanced(): boolean {
+    return this.#deps.appliedIndex() > this.#standstill.appliedIndex;
+  }
+
+  get #isLeftBehind(): boolean {
+    const { waiting, applying } = this.#standstill.timesBehind;
+    return (waiting > MAX_TIMES_BEHIND.waiting || applying > MAX_TIMES_BEHIND.applying) && !this.#hasAdvanced;
+  }
+
   /**
-   * Raft's messages cannot show whether the others commit. The leader stops sending entries to a stalled follower, and
-   * caps the commit index in its heartbeats at what that follower has acknowledged.
+   * Raft's messages cannot show whether the others advance. The leader caps the commit index in its heartbeats at what
+   * the follower has acknowledged.
    */
   async #compareWithLeader(nowMs: number): Promise<void> {
-    const { leader, electionTimeoutMs, appliedIndex } = this.#deps;
+    const { electionTimeoutMs, isApplying, isStorageStalled } = this.#deps;
+    const standstill = this.#standstill;
     this.#nextComparisonMs = nowMs + electionTimeoutMs;
-    // A leader of an earlier release rejects the call, which proves nothing.
-    const ofLeader = await leader.ask('appliedIndex', null, { timeoutMs: electionTimeoutMs }).catch(() => null);
-    this.#timesBehind = ofLeader !== null && ofLeader > appliedIndex() ? this.#timesBehind + 1 : 0;
+    this.#isComparing = true;
+    const position = await this.#locateLeader(standstill.appliedIndex);
+    this.#isComparing = false;
+    if (position === 'NotAhead') this.#discardEvidence(nowMs + IDLE_COMPARISON_INTERVAL_MS);
+    if (position === 'Ahead') standstill.timesBehind[isApplying() && !isStorageStalled() ? 'applying' : 'waiting'] += 1;
   }
+
+  /** A stalled leader is never ahead, because clients would gain nothing by moving. */
+  async #locateLeader(appliedIndex: number): Promise<'Ahead' | 'NotAhead' | 'Unknown'> {
+    const { leader, electionTimeoutMs } = this.#deps;
+    const timeoutMs = RESPONSE_ELECTION_TIMEOUTS * electionTimeoutMs;
+    try {
+      const leaderIndex = await leader.ask('appliedIndex', null, { timeoutMs });
+      return leaderIndex !== null && leaderIndex > appliedIndex ? 'Ahead' : 'NotAhead';
+    } catch (error) {
+      // Under an idle leader before 0.6.0, nothing else would make this member ready again.
+      return error instanceof UnknownCall ? 'NotAhead' : 'Unknown';
+    }
+  }
+
+  #discardEvidence(earliestComparisonMs: number): void {
+    this.#standstill = beginStandstill(this.#deps.appliedIndex());
+    this.#nextComparisonMs = Math.max(this.#nextComparisonMs, earliestComparisonMs);
+  }
+}
+
+function beginStandstill(appliedIndex: number): Standstill {
+  return { appliedIndex, timesBehind: { waiting: 0, applying: 0 }, hasLostLeader: false };
 }

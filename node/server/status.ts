@@ -123,6 +123,10 @@ const STALLED = 'RocksDB has stalled writes: nothing was applied for several ele
 
 const JOINING = 'waiting for its first snapshot, or for log entries that it had acknowledged';
 const CATCHING_UP = 'catching up on the entries that were committed before it started';
+const NO_PROGRESS = "it is not applying its leader's entries, for example because it is waiting for a snapshot";
+
+/** This check fails throughout a snapshot transfer, so a probe that may restart the member must ignore it. */
+export const PROGRESS_CHECK = 'progress';
 
 export function buildReadiness(phase: Phase): ApiReadiness {
   if (phase.state === 'Parked')
@@ -143,6 +147,7 @@ export function buildReadiness(phase: Phase): ApiReadiness {
       ? { name: 'same_keys', ok: false, message: 'its keys differ from those of a quorum (alarm CORRUPT)' }
       : { name: 'same_keys', ok: true },
     storageCheck(replica),
+    ...(replica.progress.lacksProgress ? [{ name: PROGRESS_CHECK, ok: false, message: NO_PROGRESS }] : []),
     ...(replica.space.isDirectoryDeleted ? [{ name: 'data_directory', ok: false, message: DIRECTORY_DELETED }] : []),
     ...standbyChecks(replica.state.store?.replication ?? PRIMARY),
   ];

@@ -119,9 +119,10 @@ export type InitialSnapshot = {
  * Why a member cannot serve current data:
  * - `NoLeader`: it has known no leader for three election timeouts. The whole cluster may lack a quorum.
  * - `LeaderUnreachable`: it hears a leader, but has been unable to send to one for as long.
- * - `StorageStalled`: its storage has stayed stalled for as long, while the leader has applied more.
+ * - `NoProgress`: it applies nothing, although the leader has applied further. It may be waiting for a snapshot.
+ * - `StorageStalled`: the same, while its storage is stalled.
  */
-export type Outage = 'NoLeader' | 'LeaderUnreachable' | 'StorageStalled' | 'Removed' | 'Parked';
+export type Outage = 'NoLeader' | 'LeaderUnreachable' | 'NoProgress' | 'StorageStalled' | 'Removed' | 'Parked';
 
 /** The member's own condition. It needs no permission, and includes no keys. */
 export interface MemberInfo {

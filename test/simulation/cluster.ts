@@ -4,6 +4,7 @@ import type { Membership } from '../../node/store/types.ts';
 import { call, sleep } from './actors/calls.ts';
 import type { Step } from './checkers/history.ts';
 import { Observers } from './checkers/observers.ts';
+import { ReadyMembers } from './checkers/ready-members.ts';
 import { Machine } from './machine/machine.ts';
 import { SimulatedNetwork } from './machine/network.ts';
 import type { Plan } from './plan.ts';
@@ -27,6 +28,7 @@ export class Cluster {
   readonly network: SimulatedNetwork;
   readonly observers: Observers;
   readonly machines: readonly Machine[];
+  readonly #readyMembers: ReadyMembers;
   /** The cluster ID. It changes on quorum recovery. */
   clusterId: string;
   /** Whether the cluster has been abandoned. */
@@ -39,6 +41,7 @@ export class Cluster {
     this.random = prefix === '' ? world.random : world.random.fork(prefix);
     this.network = new SimulatedNetwork(world.scheduler, this.random.fork('network'), world.trace, plan.network);
     this.observers = new Observers(world, this.network, plan, () => this.machines);
+    this.#readyMembers = new ReadyMembers(world, plan);
     this.machines = Array.from(
       { length: plan.machineCount },
       (_, at) => new Machine(world, plan, this.network, this.observers, `${prefix}m${at + 1}`),
@@ -126,6 +129,7 @@ export class Cluster {
     while (!isDone()) {
       if (this.world.failure !== null || scheduler.nowMs > untilMs || !scheduler.step()) return false;
       this.observers.afterStep(this.machines);
+      this.#readyMembers.afterStep(this.machines);
     }
     return this.world.failure === null;
   }

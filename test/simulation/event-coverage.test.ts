@@ -37,6 +37,7 @@ const EXERCISED = [
   'crash at syncDirectory',
   'crashAll',
   'damagedBlock',
+  'delayed snapshots',
   'depose',
   'diskFull',
   'diskStall',

@@ -44,10 +44,33 @@ async function stallEngines(scene: Scenario, machines: readonly Machine[]): Prom
   }
 }
 
+function dropEntries({ member }: Machine, { cluster }: Scenario): void {
+  const { raft } = member!.replica!;
+  const step = raft.step.bind(raft);
+  const untilMs = cluster.world.nowMs + STALL_MS;
+  raft.step = (message) => {
+    if (message.kind !== 'AppendRequest' || cluster.world.nowMs > untilMs) step(message);
+  };
+}
+
+async function hangInEntry(machine: Machine, scene: Scenario): Promise<void> {
+  const toleratedMs = 60 * ELECTION_TIMEOUT_MS;
+  slowDownEntry(machine, ({ kind }) => kind === 'Put', toleratedMs + STALL_MS);
+  write(scene, 'hangs');
+  await scene.sleep(toleratedMs);
+  assert.equal(machine.member!.outage(), null);
+}
+
+function listFailedChecks({ member }: Machine): string[] {
+  return member!.readiness().checks.flatMap(({ name, ok }) => (ok ? [] : [name]));
+}
+
 type Fault = (machine: Machine, scene: Scenario) => unknown;
 
 const OUTAGES: readonly (readonly ['leader' | 'follower', string, Outage, Fault])[] = [
   ['follower', 'that only hears its leader', 'LeaderUnreachable', blockOutput],
+  ['follower', 'that gets heartbeats but no entries', 'NoProgress', dropEntries],
+  ['follower', 'that never finishes an entry', 'NoProgress', hangInEntry],
   ['follower', 'whose disk hangs', 'StorageStalled', ({ disk }) => disk.stall(STALL_MS)],
   ['leader', 'whose disk hangs', 'StorageStalled', ({ disk }) => disk.stall(STALL_MS)],
   ['follower', 'whose engine stalls', 'StorageStalled', (machine, scene) => stallEngines(scene, [machine])],
@@ -76,6 +99,13 @@ for (const [role, fault, outage, inject] of OUTAGES) {
 const HARMLESS: Record<string, (scene: Scenario, machines: readonly Machine[]) => unknown> = {
   'an election': (scene) => scene.leader()!.kill(),
   'a slow entry': (scene) => slowDownEntry(scene.followers()[0]!, ({ kind }) => kind === 'Put', STALL_MS),
+  'a large entry on a narrow link': (scene) => {
+    scene.cluster.network.congest(scene.leader()!.address, scene.followers()[0]!.address, 'Narrow');
+    write(scene, 'takes 15 election timeouts'.padEnd(90_000));
+  },
+  'a follower that lags but advances': (scene) => {
+    scene.followers()[0]!.disk.extraSyncMs = 1.8 * ELECTION_TIMEOUT_MS;
+  },
   'a short disk stall': (scene) => scene.followers()[0]!.disk.stall(4 * ELECTION_TIMEOUT_MS),
   'a slow disk on every member': (_, machines) => {
     for (const { disk } of machines) disk.extraSyncMs = 0.8 * ELECTION_TIMEOUT_MS;
@@ -101,4 +131,59 @@ test('if all engines stall, no member concludes that the others serve', () =>
     await stallEngines(scene, scene.cluster.machines);
     for (const outage of await observeOutages(scene)) assert.match(outage, /NoLeader/);
     assert.ok(scene.cluster.machines.every(({ member }) => member!.replica!.state.isStalled));
+  }));
+
+test('a follower that returns from a partition stays unready until its snapshot is installed, also across an election', () =>
+  scenario({ ...SIZE, maxLogBytes: 4_000 }, async (scene) => {
+    const { network, world } = scene.cluster;
+    const [behind, successor] = scene.followers() as [Machine, Machine];
+    await scene.until('it has started', () => behind.member!.readiness().ready);
+    for (const other of [scene.leader()!, successor]) scene.cut(behind, other);
+    for (let n = 0; n < 50; n++) await scene.propose(putOf('k', `${n}`.padEnd(1_000), 0n));
+    await scene.until('it is cut off', () => behind.member!.outage() === 'NoLeader');
+    await scene.sleep(1_000);
+    network.heldSnapshotReceivers.add(behind.address);
+    scene.heal();
+    await scene.until('it ends its streams', () => {
+      assert.equal(behind.member!.readiness().ready, false);
+      return behind.member!.outage() === 'NoProgress';
+    });
+
+    void scene.leader()!.member!.transferLeader(successor.memberId, { timeoutMs: 5_000, proposer: BY_MEMBER });
+    for (const untilMs = world.nowMs + OBSERVED_MS; world.nowMs < untilMs; await scene.sleep(10))
+      assert.deepEqual([behind.member!.outage(), ...listFailedChecks(behind)], ['NoProgress', 'progress']);
+    network.heldSnapshotReceivers.clear();
+    await scene.until('it is ready', () => behind.member!.readiness().ready);
+    assert.equal(behind.member!.position().revision, successor.member!.position().revision);
+  }));
+
+for (const release of ['this', 'an earlier']) {
+  test(`a follower that missed nothing in a partition is soon ready under an idle leader of ${release} release`, () =>
+    scenario(SIZE, async (scene) => {
+      const follower = scene.followers()[0]!;
+      const { calls } = follower.member!.replica!;
+      if (release !== 'this') calls.ask = (to, name) => Promise.reject(new UnknownCall(to, name));
+      await scene.sleep(OBSERVED_MS);
+      scene.cut(follower, scene.leader()!);
+      await scene.until('it is cut off', () => follower.member!.outage() !== null);
+      await scene.sleep(ELECTION_TIMEOUT_MS);
+      scene.heal();
+      await scene.until('it has a leader', () => follower.member!.outage() === null);
+      await scene.sleep(ELECTION_TIMEOUT_MS / 3);
+      assert.deepEqual(listFailedChecks(follower), []);
+    }));
+}
+
+test('an idle follower stays ready, and calls its leader once in three seconds', () =>
+  scenario(SIZE, async (scene) => {
+    const { network, world } = scene.cluster;
+    const follower = scene.followers()[0]!;
+    await scene.sleep(OBSERVED_MS);
+    let callCount = 0;
+    network.onSent = (from, _to, frame) => {
+      if (from === follower.address && frame.kind === 'Call' && frame.method === 'appliedIndex') callCount++;
+    };
+    for (const untilMs = world.nowMs + 15_000; world.nowMs < untilMs; await scene.sleep(100))
+      assert.deepEqual(listFailedChecks(follower), []);
+    assert.ok(callCount === 4 || callCount === 5, `${callCount} calls`);
   }));

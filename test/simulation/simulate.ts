@@ -13,6 +13,7 @@ import { DiskLossBudget } from './actors/disk-loss-budget.ts';
 import { Faults } from './actors/faults.ts';
 import { LeaseBurst } from './actors/lease-burst.ts';
 import { LogArchiver } from './actors/log-archiver.ts';
+import { runLongPartition } from './actors/long-partition.ts';
 import { replayAndCheck } from './actors/point-in-time-restores.ts';
 import { PrefixClient } from './actors/prefixes.ts';
 import { QuorumLoss } from './actors/quorum-loss.ts';
@@ -209,6 +210,7 @@ function demandProgress(
   if (!demand(cluster, 'every member is up', () => members().length > 0 && members().every(({ isMember }) => isMember)))
     return;
   for (const client of clients) client.isStopped = true;
+  runLongPartition(cluster, cluster.machines);
   const served = new Set<number>();
   void writeThroughEach(cluster, served);
   const isServedByAll = (): boolean => cluster.newestMembership()?.members.every(({ id }) => served.has(id)) ?? false;

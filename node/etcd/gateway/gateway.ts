@@ -14,6 +14,7 @@ import { Upload } from '../../admission/upload.ts';
 import type { ClientMover } from '../../http2/client-mover.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes, reserveBody } from '../../http2/port-sharing.ts';
+import { PROGRESS_CHECK } from '../../server/status.ts';
 import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import { documentText } from '../../text/utf8.ts';
 import { type EtcdContext, QUOTA_CHECK } from '../context.ts';
@@ -124,7 +125,7 @@ export class Gateway {
   #health(response: ServerResponse, query: URLSearchParams): void {
     const isLocal = query.get('serializable') === 'true';
     const ignored = [
-      ...(isLocal ? ['leader', 'caught_up', 'data_directory'] : []),
+      ...(isLocal ? ['leader', 'caught_up', PROGRESS_CHECK, 'data_directory'] : []),
       ...(query.getAll('exclude').includes('CORRUPT') ? ['data_corruption', 'same_keys'] : []),
       ...(query.getAll('exclude').includes('NOSPACE') ? [QUOTA_CHECK] : []),
     ];

@@ -55,7 +55,7 @@ export type MemberCalls = {
   readonly scrubFinished: Call<null, null>;
   /** Reports that the calling voter cannot keep up with the writes. */
   readonly reportLag: Call<null, null>;
-  /** Returns the member's applied index, or null while its storage is stalled. */
+  /** Returns the member's applied index, or null while its storage is stalled. The response must not overtake entries. */
   readonly appliedIndex: Call<null, number | null>;
   /** A slow leader asks how fast a voter is, and passes on the number of recent handovers. */
   readonly health: Call<{ readonly attempts: number }, HealthReport | null>;
@@ -77,9 +77,17 @@ export function isUrgentCall(name: string): boolean {
   return name === 'keepAlive' || name === 'keepAlives';
 }
 
+const REPEATABLE_LEADER_CALLS: readonly CallName[] = [
+  'keepAlive',
+  'keepAlives',
+  'leaseRemaining',
+  'membersWithoutSpace',
+  'appliedIndex',
+];
+
 /** Whether a call is for the leader, and may be sent to its successor although the first attempt may still execute. */
 export function isRepeatableLeaderCall(name: CallName): boolean {
-  return name === 'keepAlive' || name === 'keepAlives' || name === 'leaseRemaining' || name === 'membersWithoutSpace';
+  return REPEATABLE_LEADER_CALLS.includes(name);
 }
 
 const integer = z.int();

@@ -17,7 +17,19 @@ export type Bug = {
   readonly lastFoundBy: number;
 };
 
+/** Both modes of the simulation must find this bug. */
+export const readyWithoutProgress: Bug = {
+  name: 'compares itself with its leader only while its storage is stalled',
+  finds: /is ready, but applied nothing/,
+  file: 'node/server/progress-monitor.ts',
+  find: 'if (this.#hasAdvanced) this.#discardEvidence',
+  replace: 'if (!this.#deps.isStorageStalled()) this.#discardEvidence',
+  seeds: 200,
+  lastFoundBy: 3,
+};
+
 export const bugs: readonly Bug[] = [
+  readyWithoutProgress,
   {
     name: 'votes twice in a term',
     finds: /vot(es|ed) for \d|election safety/,

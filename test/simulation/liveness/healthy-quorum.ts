@@ -3,6 +3,7 @@
  * faults. Healing every member would hide the bugs in which a faulty minority blocks the majority.
  */
 import type { Command } from '../../../node/store/types.ts';
+import { runLongPartition } from '../actors/long-partition.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';
 import { slowDownEntry } from '../machine/slow-entry.ts';
@@ -66,6 +67,8 @@ export function demandLiveness(cluster: Cluster): void {
     demand('a watch event', () => client.watcher.seenRevision >= revision);
     cluster.run(world.nowMs + random.between(0, plan.electionTimeoutMs), () => false);
   }
+  const minority = cluster.machines.filter((machine) => !quorum.includes(machine));
+  runLongPartition(cluster, minority);
   const endMs = world.nowMs;
   demand('a keep-alive', () => client.renewedMs >= endMs);
   for (const { name } of quorum)

@@ -2,7 +2,7 @@
 
 import { test } from 'node:test';
 import { assertFound } from '../bugs/assert-found.ts';
-import type { Bug } from '../bugs/table.ts';
+import { type Bug, readyWithoutProgress } from '../bugs/table.ts';
 import { assertSeedsPass, listFirstSeeds } from '../passing-seeds.ts';
 
 test('in 10 seeds, a healthy quorum serves its clients beside permanently faulty members', async () => {
@@ -10,6 +10,7 @@ test('in 10 seeds, a healthy quorum serves its clients beside permanently faulty
 });
 
 const bugs: readonly Bug[] = [
+  { ...readyWithoutProgress, lastFoundBy: 3 },
   {
     name: 'lets leases expire while their keep-alives wait for a slow entry',
     finds: /expired although it was renewed in time/,

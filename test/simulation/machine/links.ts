@@ -37,6 +37,8 @@ export class Links {
   settings: LinkSettings;
   /** The one-way latency of a link, in addition to the random delay of each frame. */
   distanceMs: (from: string, to: string) => number = () => 0;
+  /** The addresses whose snapshot transfers stay open but do not advance, which stands for a large store. */
+  readonly heldSnapshotReceivers: Set<string> = new Set();
   readonly #blocked = new Set<string>();
   readonly #congestions = new Map<string, Congestion>();
 

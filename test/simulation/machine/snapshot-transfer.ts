@@ -115,6 +115,8 @@ export class SnapshotTransfer {
     const startedMs = scheduler.nowMs;
     const attempt = (): void => {
       if (!to.life.isAlive) this.cut('no response');
+      else if (this.#receiver !== null && this.#links.heldSnapshotReceivers.has(to.address))
+        scheduler.after(50, attempt);
       else if (!this.#links.isBlocked(from.address, to.address)) to.life.deliver(resolve);
       else if (scheduler.nowMs - startedMs > GIVE_UP_AFTER_MS) this.cut('timed out');
       else scheduler.after(50, attempt);
