@@ -7,9 +7,9 @@
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { ArchiveKeys } from '../archive/encryption.ts';
-import { type Destination, ObjectExists, ObjectMissing } from '../destination/types.ts';
+import { type Destination, ObjectExists, ObjectMissing, ObjectOffline } from '../destination/types.ts';
 import { takenAtOf } from './backup-id.ts';
-import { type BackupRecord, parseRecord, RecordUnreadable } from './record.ts';
+import { type BackupRecord, parseRecord, RecordOffline, RecordUnreadable } from './record.ts';
 
 const RECORD = '.json';
 const SNAPSHOT = '.snapshot';
@@ -52,13 +52,16 @@ export class Catalog {
    * All backups, ordered by revision, log index and time.
    * @param onUnreadable a callback for each unreadable record; the other backups remain usable
    */
-  async records(onUnreadable: (error: RecordUnreadable) => void = () => {}): Promise<readonly BackupRecord[]> {
-    const names = (await this.destination.list(this.#directory)).filter((name) => name.endsWith(RECORD));
+  async records(
+    onUnreadable: (error: RecordUnreadable, id: string) => void = () => {},
+  ): Promise<readonly BackupRecord[]> {
+    const ids = await this.ids();
     const records: BackupRecord[] = [];
-    for (let from = 0; from < names.length; from += RECORDS_AT_ONCE) {
-      const some = names.slice(from, from + RECORDS_AT_ONCE);
-      for (const record of await Promise.all(some.map((name) => this.#read(`${this.#directory}/${name}`)))) {
-        if (record instanceof RecordUnreadable) onUnreadable(record);
+    for (let from = 0; from < ids.length; from += RECORDS_AT_ONCE) {
+      const some = ids.slice(from, from + RECORDS_AT_ONCE);
+      const results = await Promise.all(some.map((id) => this.#read(this.#recordName(id))));
+      for (const [at, record] of results.entries()) {
+        if (record instanceof RecordUnreadable) onUnreadable(record, some[at]!);
         else if (record !== null) records.push(record);
       }
     }
@@ -118,6 +121,7 @@ export class Catalog {
       return new RecordUnreadable(`${name} belongs to a backup of another cluster, ${record.cluster_id}`);
     } catch (error) {
       if (error instanceof ObjectMissing) return null;
+      if (error instanceof ObjectOffline) return new RecordOffline(error.message, { cause: error });
       if (error instanceof RecordUnreadable) return error;
       throw error;
     }

@@ -46,6 +46,9 @@ export type BackupRecord = z.infer<typeof recordSchema>;
 
 export class RecordUnreadable extends BackupError {}
 
+/** Unlike a corrupt record, one in an archive tier can be made readable again. */
+export class RecordOffline extends RecordUnreadable {}
+
 /** @throws RecordUnreadable if the record is corrupt or has a newer format */
 export function parseRecord(name: string, text: string): BackupRecord {
   try {

@@ -14,7 +14,7 @@ export async function openDestination(
   { s3Endpoint, retryPolicy }: StoreOptions,
 ): Promise<Destination> {
   if (!/^[a-z][a-z\d+.-]*:\/\//i.test(address)) return new DirectoryDestination(address);
-  const [, scheme, name, path] = /^(s3|azure):\/\/([a-z\d][a-z\d.-]+)(?:\/+(.*?))?\/*$/i.exec(address) ?? [];
+  const [, scheme, name, path] = /^(s3|azure):\/\/([a-z\d][\w.-]+)(?:\/+(.*?))?\/*$/i.exec(address) ?? [];
   if (scheme === undefined || name === undefined) {
     throw new BackupError(
       `${address}: unsupported backup destination; use a directory, s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX`,

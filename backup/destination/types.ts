@@ -14,7 +14,7 @@ export interface Destination {
    * @throws ObjectExists
    */
   create(name: string, content: AsyncIterable<Uint8Array>, sizeBytes?: number): Promise<void>;
-  /** @throws ObjectMissing during iteration */
+  /** @throws ObjectMissing or ObjectOffline during iteration */
   read(name: string): AsyncIterable<Uint8Array>;
   /** Removes an object. Removing a missing object is not an error. */
   remove(name: string): Promise<void>;
@@ -41,6 +41,13 @@ export class ObjectExists extends BackupError {
 export class ObjectMissing extends BackupError {
   constructor(name: string, options?: ErrorOptions) {
     super(`${name} does not exist`, options);
+  }
+}
+
+/** The object exists, but is in a storage class that serves no downloads, such as S3 Glacier or Azure's archive tier. */
+export class ObjectOffline extends BackupError {
+  constructor(name: string, options?: ErrorOptions) {
+    super(`${name} is in an archive tier: to use it, rehydrate or restore it in the object store`, options);
   }
 }
 

@@ -18,7 +18,14 @@ test('skips a backup with entries after the time, whatever its own timestamp say
   let restores = 0;
   const restoreTo = async (time: number): Promise<Restored> => {
     const file = join(scratchDirectory, `${++restores}.snapshot`);
-    return restore({ catalog, records: await catalog.records(), to: new Date(time), scratchDirectory, file });
+    return restore({
+      catalog,
+      records: await catalog.records(),
+      unreadable: [],
+      to: new Date(time),
+      scratchDirectory,
+      file,
+    });
   };
   const began = Date.now();
   const first = await take();
@@ -48,7 +55,14 @@ test('refuses a state in which a standby had no complete copy', async (t) => {
   await new ArchivedLog(catalog).add([{ index: index + 1, term, kind: EntryKind.Normal, data }]);
   const file = join(scratchDirectory, 'restored.snapshot');
   await assert.rejects(
-    restore({ catalog, records: await catalog.records(), to: Number.POSITIVE_INFINITY, scratchDirectory, file }),
+    restore({
+      catalog,
+      records: await catalog.records(),
+      unreadable: [],
+      to: Number.POSITIVE_INFINITY,
+      scratchDirectory,
+      file,
+    }),
     /standby without a complete copy of its source/,
   );
 });
@@ -75,7 +89,15 @@ async function damageableBackups(t: TestContext) {
     const skipped: string[] = [];
     const onDamaged = ({ id }: BackupRecord): void => void skipped.push(id);
     const records = await catalog.records();
-    const { record, revision, isTarget } = await restore({ catalog, records, to, scratchDirectory, file, onDamaged });
+    const { record, revision, isTarget } = await restore({
+      catalog,
+      records,
+      unreadable: [],
+      to,
+      scratchDirectory,
+      file,
+      onDamaged,
+    });
     return { base: record.id, revision, isTarget, skipped };
   };
   return { subject, take, pathOf, archive, applyAndArchive, corrupt, restoreTo };

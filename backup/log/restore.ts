@@ -9,7 +9,8 @@ import { isIncomplete } from '../../node/store/replication/state.ts';
 import { ArchivedLog } from '../catalog/archived-log.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { CLOCK_SKEW_MS, datedBefore, newestUpTo, takenBefore } from '../catalog/choose.ts';
-import { type BackupRecord, lineageOf } from '../catalog/record.ts';
+import { type BackupRecord, lineageOf, RecordOffline } from '../catalog/record.ts';
+import { findNewer, type UnreadableBackup } from '../catalog/unreadable-backup.ts';
 import { BackupError } from '../error.ts';
 import { writeSnapshotFile } from '../snapshots/restore.ts';
 import { extendsState } from '../timelines/assign.ts';
@@ -19,6 +20,8 @@ import { findPositions, mayHavePassed, shownAt } from './position-at-time.ts';
 import { committedEntriesAfter, replay } from './replay.ts';
 
 export type RestoreOptions = BackupLoaderOptions & {
+  /** The timeline's backups that `records` lacks. */
+  readonly unreadable: readonly UnreadableBackup[];
   /** The snapshot file to create. It must not exist, and its content is valid only if the restore succeeds. */
   readonly file: string;
 };
@@ -41,16 +44,35 @@ type Reached = {
 
 /**
  * Writes the state at a time or revision to a snapshot file. If the archive does not reach it, writes the closest
- * earlier state.
+ * earlier state, unless a closer one is in an archive tier.
  * @throws BackupError, NewerFormat
  */
 export async function restore(options: RestoreOptions): Promise<Restored> {
-  const { catalog, records, to, file } = options;
+  const { unreadable, to } = options;
+  const restored = await restoreFromReadable(options);
+  const { record, revision, isTarget, writtenAt } = restored;
+  const isLatest = to === Number.POSITIVE_INFINITY;
+  if (isTarget && !isLatest) return restored;
+  const asOfMs = Math.max(Date.parse(record.taken_at), writtenAt?.getTime() ?? 0);
+  const closer = findNewer(unreadable, { revision, asOfMs }, to);
+  const offline = closer.findLast(({ error }) => error instanceof RecordOffline);
+  if (offline !== undefined) {
+    throw new BackupError(
+      `the restore needs backup ${offline.id}, but ${offline.error.message}. To accept the loss of later changes, ` +
+        `restore revision ${revision} with --to, or revision on Kubernetes`,
+    );
+  }
+  if (closer.length === 0 || !isLatest) return restored;
+  return { ...restored, isTarget: false, shortfall: `the record of the later backup ${closer[0]!.id} is unreadable` };
+}
+
+async function restoreFromReadable(options: RestoreOptions): Promise<Restored> {
+  const { catalog, records, unreadable, to, file } = options;
   const loader = new BackupLoader(options);
   const newest = newestUpTo(records);
   const archive = new ArchivedLog(catalog);
-  const ids = await catalog.ids();
   const last = await archive.last();
+  const highestRevision = unreadable.reduce((highest, { revision }) => Math.max(highest, revision), newest.revision);
   const isOfTime = to instanceof Date;
   const reachedAt = async (record: BackupRecord, revision: number, state: Lineage): Promise<Reached> => {
     if (state.index < record.index) {
@@ -58,12 +80,10 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
       return { revision, isTarget: false, shortfall };
     }
     if (to !== Number.POSITIVE_INFINITY) return { revision, isTarget: revision === to };
-    // A backup ID starts with the revision.
-    const later = ids.find((id) => Number.parseInt(id, 10) > revision);
-    const shortfall = await shortfallOf(catalog, state, last, later);
+    const shortfall = await shortfallOf(catalog, state, last);
     return { revision, isTarget: shortfall === undefined, shortfall };
   };
-  if (!isOfTime && to >= newest.revision && last <= newest.index && (await loader.copy(newest, file))) {
+  if (!isOfTime && to >= highestRevision && last <= newest.index && (await loader.copy(newest, file))) {
     return { record: newest, ...(await reachedAt(newest, newest.revision, lineageOf(newest))), writtenAt: null };
   }
   const dated = new Set(isOfTime ? datedBefore(records, to) : []);
@@ -86,7 +106,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
       if (isOfTime || Number.isFinite(to)) {
         // Clients have seen revisions after the restored one. Bump the revision above them, so that none is reused. To
         // estimate the highest one, count one revision for each log entry after the newest backup.
-        await engine.write(await raisedRevision(engine, newest.revision + Math.max(0, last - newest.index)));
+        await engine.write(await raisedRevision(engine, highestRevision + Math.max(0, last - newest.index)));
       }
       await writeSnapshot(engine, file, record.size_bytes);
       const writtenMs = await newestWallMs(engine);
@@ -101,15 +121,8 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
 /**
  * Why a restored state is not the newest one at the destination; undefined if it is.
  * @param last the timeline's highest archived index
- * @param later the ID of a backup with a higher revision
  */
-async function shortfallOf(
-  catalog: Catalog,
-  state: Lineage,
-  last: number,
-  later?: string,
-): Promise<string | undefined> {
-  if (later !== undefined) return `the record of the later backup ${later} is unreadable`;
+async function shortfallOf(catalog: Catalog, state: Lineage, last: number): Promise<string | undefined> {
   if (state.index < last) return 'the archived log has a gap after it, and no later backup exists';
   for (const other of await readTimelines(catalog)) {
     const { timeline } = other.catalog;

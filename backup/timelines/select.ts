@@ -19,9 +19,32 @@ const ADVICE = 'list the timelines with quorate backup list, and select one with
  */
 export function selectTimeline(timelines: readonly Timeline[], { timeline, id, to }: Selection): Timeline {
   const all = allRecords(timelines);
+  const wanted = timelines.flatMap(({ unreadable }) => unreadable).findLast((one) => all.length === 0 || one.id === id);
+  if (wanted !== undefined) throw wanted.error;
   if (timeline !== undefined) return numbered(timelines, timeline);
   if (id !== undefined) return numbered(timelines, withId(all, id).timeline);
-  if (to instanceof Date) return liveAt(timelines, to);
+  const selected = to instanceof Date ? liveAt(timelines, to) : liveNow(timelines, to);
+  assertNotSuperseded(selected, timelines, to instanceof Date ? to.getTime() : Number.POSITIVE_INFINITY);
+  return selected;
+}
+
+/** Records order the timelines, so an unreadable one can make an abandoned timeline look live. */
+function assertNotSuperseded(selected: Timeline, timelines: readonly Timeline[], untilMs: number): void {
+  const lastBackupMs = [
+    ...selected.records.map(({ taken_at }) => Date.parse(taken_at)),
+    ...selected.unreadable.map(({ takenAt }) => takenAt.getTime()),
+  ].reduce((lastMs, timeMs) => (timeMs <= untilMs ? Math.max(lastMs, timeMs) : lastMs), 0);
+  for (const { catalog, unreadable } of timelines) {
+    const later = unreadable.find(({ takenAt }) => takenAt.getTime() > lastBackupMs && takenAt.getTime() <= untilMs);
+    if (later === undefined) continue;
+    throw new BackupError(
+      `timeline ${catalog.timeline} has the later backup ${later.id}, but ${later.error.message}. Otherwise, ${ADVICE}`,
+    );
+  }
+}
+
+function liveNow(timelines: readonly Timeline[], to: number | 'latest' | undefined): Timeline {
+  const all = allRecords(timelines);
   const live = timelines.at(-1)!;
   const limit = typeof to === 'number' ? to : Number.POSITIVE_INFINITY;
   if (live.records.length === all.length || live.records.some(({ revision }) => revision <= limit)) return live;

@@ -14,7 +14,8 @@ import type { Lineage } from '../../node/store/lineage.ts';
 import { ArchivedLog } from '../catalog/archived-log.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { type BackupRecord, lineageSchema, RecordUnreadable } from '../catalog/record.ts';
-import { ObjectExists, ObjectMissing } from '../destination/types.ts';
+import { parseUnreadableBackup, type UnreadableBackup } from '../catalog/unreadable-backup.ts';
+import { ObjectExists, ObjectMissing, ObjectOffline } from '../destination/types.ts';
 
 const startSchema = z.object({ started_at: z.iso.datetime(), sequence: z.int(), lineage: lineageSchema });
 type Start = z.infer<typeof startSchema>;
@@ -22,6 +23,7 @@ type Start = z.infer<typeof startSchema>;
 export type Timeline = {
   readonly catalog: Catalog;
   readonly records: readonly BackupRecord[];
+  readonly unreadable: readonly UnreadableBackup[];
   /** Null for the first timeline, or if the start record is missing or unreadable. */
   readonly start: Start | null;
 };
@@ -36,10 +38,16 @@ export async function readTimelines(
   for (const number of await timelineNumbers(cluster)) {
     const catalog = cluster.onTimeline(number);
     const start = number === 1 ? null : await readStart(catalog, onUnreadable);
-    const records = await catalog.records(onUnreadable);
+    const unreadable: UnreadableBackup[] = [];
+    const records = await catalog.records((error, id) => {
+      onUnreadable(error);
+      const backup = parseUnreadableBackup(id, error);
+      if (backup !== null) unreadable.push(backup);
+    });
     // A file system keeps the directory of a timeline whose objects have all expired.
-    const isEmpty = start === null && records.length === 0 && (await new ArchivedLog(catalog).last()) === 0;
-    (isEmpty ? empty : timelines).push({ catalog, start, records });
+    const isEmpty =
+      start === null && records.length + unreadable.length === 0 && (await new ArchivedLog(catalog).last()) === 0;
+    (isEmpty ? empty : timelines).push({ catalog, start, records, unreadable });
   }
   return [...empty, ...timelines.sort((a, b) => lastSequence(a) - lastSequence(b))];
 }
@@ -99,7 +107,8 @@ export function allRecords(timelines: readonly Timeline[]): readonly BackupRecor
 async function readStart(catalog: Catalog, onUnreadable: (error: RecordUnreadable) => void): Promise<Start | null> {
   const name = startName(catalog);
   const content = await text(catalog.destination.read(name)).catch((error: unknown) => {
-    if (!(error instanceof ObjectMissing)) throw error;
+    // Lifecycle rules move the start record first, and nothing requires it.
+    if (!(error instanceof ObjectMissing || error instanceof ObjectOffline)) throw error;
   });
   if (content === undefined) return null;
   try {

@@ -37,7 +37,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   const { out } = options;
   if (existsSync(out)) throw new UserError(`${out} already exists: remove it, or choose another --out`);
   const timelines = await timelinesOf(options);
-  const { catalog, records } = selectTimeline(timelines, options);
+  const { catalog, records, unreadable } = selectTimeline(timelines, options);
   const live = timelines.at(-1)!.catalog.timeline;
   const to = options.to === 'latest' ? Number.POSITIVE_INFINITY : options.to;
   const { record, revision, isTarget, shortfall, writtenAt } = await createAtomically(out, async (file) => {
@@ -45,6 +45,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
       restoreTo({
         catalog,
         records,
+        unreadable,
         to,
         scratchDirectory,
         file,

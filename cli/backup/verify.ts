@@ -2,6 +2,8 @@
 
 import { join } from 'node:path';
 import { newestUpTo, withId } from '../../backup/catalog/choose.ts';
+import { RecordOffline } from '../../backup/catalog/record.ts';
+import { findNewer } from '../../backup/catalog/unreadable-backup.ts';
 import { verifyReplay } from '../../backup/log/verify-replay.ts';
 import { readBack } from '../../backup/snapshots/read-back.ts';
 import { readBackup } from '../../backup/snapshots/read-snapshot.ts';
@@ -15,8 +17,12 @@ export type VerifyOptions = TimelineOptions & { replay?: true };
 
 /** @param id the ID of the backup to verify; undefined for the newest backup */
 export async function verify(id: string | undefined, options: VerifyOptions): Promise<void> {
-  const { catalog, records } = selectTimeline(await timelinesOf(options), { ...options, id });
+  const { catalog, records, unreadable } = selectTimeline(await timelinesOf(options), { ...options, id });
   const record = id === undefined ? newestUpTo(records) : withId(records, id);
+  if (id === undefined) {
+    const newer = findNewer(unreadable, { revision: record.revision, asOfMs: Date.parse(record.taken_at) });
+    for (const { error } of newer) if (error instanceof RecordOffline) throw error;
+  }
   const { snapshot, earlier } = await inScratchDirectory(async (directory) => {
     const { snapshot, keysHash } = await readBack(readBackup(catalog, record), join(directory, 'store'));
     const replayed = options.replay && verifyReplay(catalog, records, record, keysHash, join(directory, 'replayed'));

@@ -19,7 +19,7 @@ const s3 = z.object({
     .string()
     .min(3)
     .max(63)
-    .regex(/^[a-z0-9][a-z0-9.-]*[a-z0-9]$/)
+    .regex(/^[a-z0-9][a-z0-9._-]*[a-z0-9]$/)
     .describe('Name of the bucket.'),
   prefix: prefix.optional().describe('Key prefix in the bucket, such as quorate/production.'),
   endpoint: endpoint.optional().describe('URL of an S3-compatible object store. Defaults to AWS.'),

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { ArchivedLog } from '../../backup/catalog/archived-log.ts';
 import { Catalog } from '../../backup/catalog/catalog.ts';
 import { newestUpTo } from '../../backup/catalog/choose.ts';
-import type { BackupRecord } from '../../backup/catalog/record.ts';
+import { type BackupRecord, RecordOffline } from '../../backup/catalog/record.ts';
 import { BackupError } from '../../backup/error.ts';
 import { ArchiveSessions, type TimelineStatus } from '../../backup/log/archive-sessions.ts';
 import { replay } from '../../backup/log/replay.ts';
@@ -58,7 +58,10 @@ export class Archive {
       scratchDirectory: this.#scratch.path,
       onStep: () => {},
     });
-    await pruneBackups(this.catalog, keep, record);
+    // Like `backup run`, keep the new backup although pruning is blocked.
+    await pruneBackups(this.catalog, keep, record).catch((error: unknown) => {
+      if (!(error instanceof RecordOffline)) throw error;
+    });
     this.#onMessage(`backup ${record.id} at entry ${record.index} on timeline ${record.timeline}`);
     const after = await this.records();
     assert.ok(
@@ -109,11 +112,11 @@ export class Archive {
 
   /** `quorate backup restore`. It is slower than `restore`, because it uses RocksDB and files. */
   async restoreFile(to: Date | number | 'latest'): Promise<Restored & { readonly rows: readonly Row[] }> {
-    const { catalog, records } = selectTimeline(await readTimelines(this.catalog), { to });
+    const timeline = selectTimeline(await readTimelines(this.catalog), { to });
     using scratch = mkdtempDisposableSync(join(this.#scratch.path, 'restore-'));
     const file = join(scratch.path, 'snapshot');
     const target = to === 'latest' ? Number.POSITIVE_INFINITY : to;
-    const restored = await restore({ catalog, records, to: target, scratchDirectory: scratch.path, file });
+    const restored = await restore({ ...timeline, to: target, scratchDirectory: scratch.path, file });
     const engine = new MemoryEngine();
     await loadSnapshot(verifiedChunks(createReadStream(file)), engine);
     return { ...restored, rows: engine.rows };

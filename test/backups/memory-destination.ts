@@ -1,9 +1,11 @@
 import { buffer } from 'node:stream/consumers';
-import { type Destination, ObjectExists, ObjectMissing } from '../../backup/destination/types.ts';
+import { type Destination, ObjectExists, ObjectMissing, ObjectOffline } from '../../backup/destination/types.ts';
 
 export class MemoryDestination implements Destination {
   /** In the order of their creation. */
   readonly objects = new Map<string, Buffer>();
+  /** Whether an object is in an archive tier. */
+  isOffline: (name: string) => boolean = () => false;
   /** Expired objects whose directories remain, as on a file system. */
   readonly #expired: string[] = [];
 
@@ -33,6 +35,7 @@ export class MemoryDestination implements Destination {
   async *read(name: string): AsyncGenerator<Uint8Array> {
     const bytes = this.objects.get(name);
     if (bytes === undefined) throw new ObjectMissing(name);
+    if (this.isOffline(name)) throw new ObjectOffline(name);
     yield bytes;
   }
 

@@ -219,6 +219,62 @@ test('a restore reports a newer backup with an unreadable record, but not an aba
   assert.equal((await archive.restoreFile('latest')).shortfall, `the record of the later backup ${id} is unreadable`);
 });
 
+async function backUpLater(archive: Archive, cluster: Cluster, writes = 1) {
+  archive.clock.advance(60_000);
+  await cluster.write(writes);
+  return archive.backUp(cluster);
+}
+
+test('backups, archiving and restores continue after all older objects have moved to an archive tier', async () => {
+  using archive = new Archive();
+  const { cluster, saved } = await archived(archive);
+  cluster.state = saved;
+  await cluster.start();
+  await backUpLater(archive, cluster);
+  const old = new Set(archive.destination.objects.keys());
+  archive.destination.isOffline = (name) => old.has(name);
+  await assert.rejects(archive.restoreFile('latest'), /is in an archive tier/);
+  assert.equal((await backUpLater(archive, cluster)).timeline, 2);
+  await cluster.write(1);
+  await archive.follow(cluster);
+  await archive.checkLatest(cluster);
+  assert.equal((await archive.restoreFile('latest')).isTarget, true);
+});
+
+test('a restore fails if it needs a backup in an archive tier, and only then', async () => {
+  using archive = new Archive();
+  const { cluster } = await archived(archive);
+  const older = await backUpLater(archive, cluster);
+  const newest = await backUpLater(archive, cluster, 3);
+  archive.destination.isOffline = (name) => name.includes(newest.id);
+  const advice = new RegExp(`needs backup ${newest.id}, .* archive tier.* restore revision ${older.revision} with`);
+  for (const to of ['latest', newest.revision, new Date(Date.now() + 1000)] as const)
+    await assert.rejects(archive.restoreFile(to), advice);
+  for (const to of [older.revision, new Date(Date.now() - 30_000)])
+    assert.equal((await archive.restoreFile(to)).revision, older.revision);
+  await cluster.write(1);
+  await archive.follow(cluster);
+  assert.equal((await archive.restoreFile('latest')).isTarget, true, 'the log leads past that backup');
+
+  await backUpLater(archive, cluster);
+  const sameRevision = await backUpLater(archive, cluster, 0);
+  archive.destination.isOffline = (name) => name.includes(sameRevision.id);
+  await assert.rejects(archive.restoreFile('latest'), /needs backup/);
+});
+
+test('an unreadable live timeline does not make a restore select an abandoned one', async () => {
+  using archive = new Archive();
+  const { cluster, saved, lost } = await archived(archive);
+  cluster.state = saved;
+  await cluster.start();
+  const { revision } = await backUpLater(archive, cluster);
+  archive.destination.isOffline = (name) => name.includes('timelines/2');
+  for (const to of ['latest', revision, new Date(Date.now() + 1000)] as const)
+    await assert.rejects(archive.restore({ to }), /timeline 2 has the later backup/);
+  assert.equal(await archive.restore({ timeline: 1 }), lost);
+  assert.equal(await archive.restore({ to: new Date(Date.now() - 30_000) }), lost);
+});
+
 for (const hasLog of [false, true]) {
   for (const [step, ms] of Object.entries({ 'ten minutes': 600_000, 'an hour': 3_600_000, 'a year': 31_536_000_000 })) {
     test(`a time is ambiguous after the clock is set back by ${step}, ${hasLog ? 'with' : 'without'} a log`, async () => {

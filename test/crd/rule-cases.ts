@@ -331,7 +331,7 @@ export const ruleCases: readonly RuleCase[] = [
   },
   {
     rule: 'destination requires exactly one of s3, azure and volume',
-    accepted: { backup: { destination: { s3: { bucket: 'mine', credentialsSecretName: 'mine' } } } },
+    accepted: { backup: { destination: { s3: { bucket: 'my_bucket', credentialsSecretName: 'mine' } } } },
     rejected: { backup: { destination: {} } },
   },
   {

@@ -62,7 +62,14 @@ test('a backup and the archive restore each later revision with the keys that me
   const restoreTo = async (to: number | Date): Promise<number> => {
     const directory = await newDirectory(`restore-${Number(to)}`);
     const file = join(directory, 'restored.snapshot');
-    const restored = await restore({ catalog, records: [record], to, scratchDirectory: directory, file });
+    const restored = await restore({
+      catalog,
+      records: [record],
+      unreadable: [],
+      to,
+      scratchDirectory: directory,
+      file,
+    });
     const { keysHash, snapshot } = await readBack(chunksOf(file), join(directory, 'read'));
     assert.equal(keysHash, await client.keysHash(restored.revision), `revision ${restored.revision}`);
     assert.ok(snapshot.header.revision >= revision, 'no revision that the cluster has reached is given again');

@@ -5,7 +5,7 @@ import { after, before, describe, test } from 'node:test';
 import { openDestination } from '../open.ts';
 import { startAzureStore } from '../testing/azure-store.ts';
 import { contentOf, pieces, testContract } from '../testing/contract.ts';
-import { type Destination, ObjectExists } from '../types.ts';
+import { type Destination, ObjectExists, ObjectOffline } from '../types.ts';
 
 const LARGE = Buffer.alloc(40_000_000, 'large');
 
@@ -32,6 +32,14 @@ describe('Azure Blob Storage', () => {
       return fault;
     };
   };
+
+  test('recognizes a blob in the archive tier', async () => {
+    const destination = await open();
+    for (const code of ['BlobArchived', 'BlobBeingRehydrated']) {
+      meetOnce({ status: 409, code }, 'GET blob');
+      await assert.rejects(contentOf(destination, 'old'), ObjectOffline);
+    }
+  });
 
   test('recognizes its own blob after a lost response', async () => {
     const destination = await open();

@@ -12,6 +12,7 @@ import {
   IDLE_TIMEOUT_MS,
   ObjectExists,
   ObjectMissing,
+  ObjectOffline,
   type RetryPolicy,
   StoreUnavailable,
 } from '../types.ts';
@@ -187,6 +188,7 @@ function toBackupError(error: unknown, address: string): BackupError {
   const { code = error.name, statusCode: status } = error as { code?: string; statusCode?: number };
   if (code === 'BlobAlreadyExists') return new ObjectExists(address, options);
   if (code === 'BlobNotFound') return new ObjectMissing(address, options);
+  if (code === 'BlobArchived' || code === 'BlobBeingRehydrated') return new ObjectOffline(address, options);
   const [what] = error.message.split('\n');
   const message = `${address}: ${what} (${/^Credential|Authentication/.test(error.name) ? HINT : code})`;
   // No status means a network error.

@@ -1,6 +1,6 @@
 /** Translates SDK errors, which name neither the object nor the setting to change. */
 import { BackupError, PermanentError } from '../../error.ts';
-import { ObjectExists, ObjectMissing, StoreUnavailable } from '../types.ts';
+import { ObjectExists, ObjectMissing, ObjectOffline, StoreUnavailable } from '../types.ts';
 
 const HINTS: ReadonlyMap<string, string> = new Map([
   ['CredentialsProviderError', 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'],
@@ -15,6 +15,7 @@ export function toBackupError(error: unknown, address: string): BackupError {
   const code = codeOf(error);
   if (code === 'PreconditionFailed') return new ObjectExists(address, options);
   if (code === 'NoSuchKey' || code === 'NotFound') return new ObjectMissing(address, options);
+  if (code === 'InvalidObjectState') return new ObjectOffline(address, options);
   const message = `${address}: ${error.message || code} (${HINTS.get(code) ?? code})`;
   return isRetryable(error, code) ? new StoreUnavailable(message, options) : new BackupError(message, options);
 }

@@ -4,10 +4,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BackupError } from '../../error.ts';
+import { openDestination } from '../open.ts';
 import { contentOf, pieces } from '../testing/contract.ts';
 import { useS3Store } from '../testing/credentials.ts';
 import { type Fault, type Quirks, type S3Store, startS3Store } from '../testing/s3-store.ts';
-import { ObjectExists, StoreUnavailable } from '../types.ts';
+import { ObjectExists, ObjectOffline, StoreUnavailable } from '../types.ts';
 import { S3Destination } from './s3.ts';
 
 const LARGE = Buffer.alloc(40_000_000, 'large');
@@ -34,6 +35,19 @@ test('sends a checksum with every part, as Object Lock requires', async () => {
     await destination.create(name, pieces(content));
     assert.ok((await contentOf(destination, name)).equals(content));
   }
+});
+
+test('recognizes an object in Glacier', async () => {
+  const { store, destination } = await open({ fault: () => ({ status: 403, code: 'InvalidObjectState' }) });
+  await using _ = store;
+  await assert.rejects(contentOf(destination, 'old'), ObjectOffline);
+});
+
+test('a bucket name can have an underscore, as in Google Cloud Storage', async () => {
+  await using _ = (await open({})).store;
+  const destination = await openDestination('s3://my_bucket/p', { retryPolicy: { retryForMs: 0, onRetry: () => {} } });
+  await destination.create('small', pieces(Buffer.from('small')));
+  assert.deepEqual(await destination.list(''), ['small']);
 });
 
 test('removing a missing object succeeds even if the store responds with 404', async () => {

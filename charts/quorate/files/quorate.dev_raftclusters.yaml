@@ -1426,7 +1426,7 @@ spec:
                                       minLength: 3
                                       maxLength: 63
                                       type: string
-                                      pattern: ^[a-z0-9][a-z0-9.-]*[a-z0-9]$
+                                      pattern: ^[a-z0-9][a-z0-9._-]*[a-z0-9]$
                                     prefix:
                                       description: Key prefix in the bucket, such as quorate/production.
                                       minLength: 1
@@ -1617,7 +1617,7 @@ spec:
                               minLength: 3
                               maxLength: 63
                               type: string
-                              pattern: ^[a-z0-9][a-z0-9.-]*[a-z0-9]$
+                              pattern: ^[a-z0-9][a-z0-9._-]*[a-z0-9]$
                             prefix:
                               description: Key prefix in the bucket, such as quorate/production.
                               minLength: 1
