@@ -29,7 +29,7 @@ export function define(command: Command): void {
       .addOption(
         new Option(
           '--format <FORMAT>',
-          'read the file as one object or a .env file, instead of detecting its format',
+          'read the file as settings in this format, instead of detecting the format',
         ).choices(FORMATS),
       )
       .option('--dry-run', 'run the checks and list what would change, but change no key')
@@ -42,7 +42,7 @@ export function define(command: Command): void {
         `
 Reads these formats:
   - a JSON or YAML object; nested names are joined with /, a list becomes one JSON value, and null an empty value
-  - a .env file
+  - a .env file, or a Java .properties file
   - lines such as {"key":"config/color","value":"green"}
   - the output of quorate export, quorate get --json, etcdctl get -w json or consul kv export
 
@@ -67,8 +67,9 @@ async function importKeys(file: string, options: Options): Promise<void> {
   if (file === '-' && (options.passwordFile === '-' || options.tokenFile === '-'))
     throw new UserError('standard input cannot hold both the keys and the credentials: pass one of them as a file', 2);
   await using source = await openSource(file);
-  const name = file === '-' ? 'standard input' : file;
-  const read = await openEntries(() => chunksOf(source), name, options.format);
+  const isStandardInput = file === '-';
+  const name = isStandardInput ? 'standard input' : file;
+  const read = await openEntries(() => chunksOf(source), { name, isStandardInput }, options.format);
   const progress = new Progress();
   try {
     await importEntries((warn) => renameEntries(read(warn), name, options, warn), options, progress);

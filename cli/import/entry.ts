@@ -17,6 +17,6 @@ export type Entry = {
 export type Warn = (message: string) => void;
 
 export const FORMAT_ADVICE =
-  'import reads a JSON or YAML object, a .env file, {"key":"KEY","value":"VALUE"} lines, and the output of ' +
+  'import reads a JSON or YAML object, a .env or .properties file, {"key":"KEY","value":"VALUE"} lines, and the output of ' +
   'quorate export, quorate get --json, etcdctl get -w json or consul kv export. ' +
   'To store a file as one value, use quorate put KEY < FILE';

@@ -3,7 +3,7 @@
  * understand. So it gets one assignment at a time, and none that other programs would read differently. Pure.
  */
 import { parseEnv } from 'node:util';
-import type { Entry } from './entry.ts';
+import type { Entry, Warn } from './entry.ts';
 import { Problems } from './problems.ts';
 import { countNewlines } from './text.ts';
 
@@ -12,9 +12,13 @@ const STATEMENT =
   /[ \t]*(?:(?:export[ \t]+)?(?<key>[\p{L}\p{M}\p{N}_./-]+)[ \t]*=(?<quoted>[ \t]*(?:"[^"]*"|'[^']*'))?)?(?<rest>[^\n]*)\n/gu;
 
 const VARIABLE = /\$[\w{($]/;
+const PROPERTIES_ESCAPE = /\\(?:[:=#!]|u[\da-fA-F]{4})/;
 
-/** @throws {UserError} with the line of each mistake */
-export function parseEnvFile(text: string, name: string): Entry[] {
+/**
+ * @param warn reports signs of another format; omit it if the format is certain
+ * @throws {UserError} with the line of each mistake
+ */
+export function parseEnvFile(text: string, name: string, warn?: Warn): Entry[] {
   const entries = new Map<string, Entry>();
   const problems = new Problems();
   let line = 1;
@@ -31,6 +35,11 @@ export function parseEnvFile(text: string, name: string): Entry[] {
     const ambiguity = findAmbiguity(typed);
     // The value may be a secret, so the message omits it.
     if (ambiguity !== null) report(`the value of ${key} ${ambiguity}: ${suggestRemedy(typed)}`);
+    if (quoted === '' && PROPERTIES_ESCAPE.test(typed)) {
+      warn?.(
+        `${name}, ${position}: the value of ${key} keeps its backslashes, as in a .env file: to decode Java's escapes, use --format properties`,
+      );
+    }
     const earlier = entries.get(key);
     if (earlier !== undefined) report(`${key} is already set on ${earlier.position}: remove one of them`);
     entries.set(key, {

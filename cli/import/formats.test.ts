@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import fc from '../../test/fast-check.ts';
-import { read, savings } from './testing/read.ts';
+import { read, readWarnings, savings } from './testing/read.ts';
 
 const files = [
   '{\n\t"db": {\n\t\t"version": 1.10,\n\t\t"tls": "no"\n\t},\n\t"none": "",\n\t"id": "007",\n\t"header": "grüße\\n#"\n}\n',
@@ -55,18 +55,35 @@ test('null is an empty value, also before a line that is commented out', async (
   assert.deepEqual(await read(yaml), ['a=', 'b=', 'c=', 'null=', 'd=']);
 });
 
-test('an error response needs --format, but settings with similar names do not', async () => {
+test('an error response needs --format in a pipe, and causes a warning in a named file', async () => {
   for (const body of [
     '{"error":{"code":"key_not_found","message":"no such key"}}',
     '{"code":16,"message":"invalid auth token"}',
     '{"errors":["permission denied"]}',
     '{"title":"Not Found","status":404}',
   ]) {
-    await assert.rejects(read(body), /an error response.*--format json/);
-    await read(body, { format: 'json' });
+    await assert.rejects(read(body, { isStandardInput: true }), /an error response.*--format json/);
+    assert.match(await readWarnings(body), /an error response.*--fail/);
+    assert.equal(await readWarnings(body, { format: 'json', isStandardInput: true }), '');
   }
   for (const settings of ['{"message":"hi"}', '{"error":"red","ok":"green"}', '{"error":{"color":"red"}}'])
-    await read(settings);
+    await read(settings, { isStandardInput: true });
+});
+
+test('a comment in JSON is named as the cause, wherever it is', async () => {
+  const long = `{"a": "${'x'.repeat(65_525)}",\n// note\n"b": 1}`;
+  for (const input of [
+    '{\n  // note\n  "a": 1}',
+    '{"a": 1 /* x */}',
+    '{"a": /**/ 1}',
+    '{"a": 1}\n# x',
+    '/*\n*/{}',
+    long,
+  ])
+    await assert.rejects(read(input), /comment/, input.slice(0, 30));
+  await assert.rejects(read('{"a": "http://x" "b": "#1", "c": 12345678}'), /invalid JSON/);
+  await assert.rejects(read('{"a": "//x'), /truncated/);
+  assert.deepEqual(await read('/*: index.html'), ['/*=index.html']);
 });
 
 test('one run reports all problems, up to 20', async () => {

@@ -4,44 +4,66 @@ import { beginsEntries, readEntries } from './entries.ts';
 import { type Entry, FORMAT_ADVICE, type Warn } from './entry.ts';
 import { parseEnvFile } from './env-file.ts';
 import { parseObjectFile } from './object-file.ts';
+import { MAX_PROBLEMS } from './problems.ts';
+import { parsePropertiesFile } from './properties-file.ts';
 import { type JsonFields, type JsonRecord, readRecords } from './records.ts';
-import { describeResponse } from './responses.ts';
+import { isRangeResponse, looksLikeErrorResponse } from './responses.ts';
 import { decodeText } from './text.ts';
 
-export const FORMATS = ['json', 'yaml', 'env'] as const;
+export const FORMATS = ['json', 'yaml', 'env', 'properties'] as const;
 export type Format = (typeof FORMATS)[number];
 
 /** Reads the input from its start. */
 export type EntryReader = (warn?: Warn) => AsyncIterable<Entry> | Iterable<Entry>;
 
+type Input = {
+  /** The file name, or another name for messages. */
+  readonly name: string;
+  readonly isStandardInput: boolean;
+};
+
 type TextReader = () => AsyncIterable<string>;
 
-/** Objects and .env files are parsed in memory. Entries are streamed, and have no limit. */
+/** Settings files are parsed in memory. Entries are streamed, and have no limit. */
 const MAX_DOCUMENT_MIB = 4;
 const HEAD_CHARACTERS = 64 * 1024;
+const ENV_FILE_NAME = /\.env$/i;
 
-/** @throws {UserError} if the format is unknown, or an object or .env file has a mistake */
+/** @throws {UserError} if the format is unknown, or a settings file has a mistake */
 export async function openEntries(
   readChunks: () => AsyncIterable<Buffer>,
-  name: string,
+  input: Input,
   chosen?: Format,
 ): Promise<EntryReader> {
+  const { name } = input;
+  const warnings: string[] = [];
+  const collect: Warn = (message) => {
+    if (warnings.length < MAX_PROBLEMS) warnings.push(message);
+  };
   const readText = () => decodeText(readChunks(), name);
-  const format = chosen ?? (await detectFormat(readText, name));
+  const format = chosen ?? (await detectFormat(readText, input, collect));
   if (format === 'entries') return (warn = () => {}) => readEntries(readRecords(readText(), name), name, warn);
   const text = await readStart(readText, MAX_DOCUMENT_MIB * 2 ** 20);
   if (Buffer.byteLength(text) > MAX_DOCUMENT_MIB * 2 ** 20) {
     throw new UserError(
-      `${name} exceeds ${MAX_DOCUMENT_MIB} MiB, the limit for an object or a .env file: split it, or convert it to {"key":"KEY","value":"VALUE"} lines`,
+      `${name} exceeds ${MAX_DOCUMENT_MIB} MiB, the limit for an object, a .env file or a .properties file: split it, or convert it to {"key":"KEY","value":"VALUE"} lines`,
     );
   }
   if (format === 'json') await assertOneDocument(readText, name);
-  const entries = format === 'env' ? parseEnvFile(text, name) : parseObjectFile(text, name);
+  const isCertainlyEnv = chosen === 'env' || ENV_FILE_NAME.test(name);
+  let entries: Entry[];
+  if (format === 'env') entries = parseEnvFile(text, name, isCertainlyEnv ? undefined : collect);
+  else if (format === 'properties') entries = parsePropertiesFile(text, name, collect);
+  else entries = parseObjectFile(text, name);
   if (entries.length === 0) throw new UserError(`${name} has no keys; ${FORMAT_ADVICE}`);
-  return () => entries;
+  return (warn) => {
+    for (const message of warnings) warn?.(message);
+    return entries;
+  };
 }
 
-async function detectFormat(readText: TextReader, name: string): Promise<Format | 'entries'> {
+async function detectFormat(readText: TextReader, input: Input, warn: Warn): Promise<Format | 'entries'> {
+  const { name } = input;
   const head = (await readStart(readText, HEAD_CHARACTERS)).trimStart();
   if (head.startsWith('```')) throw new UserError(`${name} starts with a Markdown code fence: remove the fence lines`);
   const isNamedYaml = /\.ya?ml$/i.test(name);
@@ -49,7 +71,7 @@ async function detectFormat(readText: TextReader, name: string): Promise<Format 
   if (/^(?:[{[]|$)/.test(head)) {
     try {
       for await (const [first] of readRecords(readText(), name))
-        if (first !== undefined) return detectJsonFormat(first, name);
+        if (first !== undefined) return detectJsonFormat(first, input, warn);
       return 'entries';
     } catch (error) {
       // YAML's flow style also begins with a brace, but does not need to quote names.
@@ -57,11 +79,13 @@ async function detectFormat(readText: TextReader, name: string): Promise<Format 
     }
   }
   if (isNamedYaml) return 'yaml';
-  if (/\.env$/i.test(name)) return 'env';
+  if (ENV_FILE_NAME.test(name)) return 'env';
+  if (/\.properties$/i.test(name)) return 'properties';
   // These formats can look like a .env file or YAML, but quote and escape differently.
-  if (!/\.(?:toml|ini|properties|[ct]sv)$/i.test(name)) {
+  if (!/\.(?:toml|ini|[ct]sv)$/i.test(name)) {
     const firstLine = /^[ \t]*([^#\s].*)/m.exec(head)?.[1] ?? '';
-    if (/^(?:\/[/*]\s|\{)/.test(firstLine))
+    // A name can also start like a comment, as the path `/*` does.
+    if (/^(?:\/[/*](?!\S*[=:]|\S+\s+[=:])|\{)/.test(firstLine))
       throw new UserError(`${name} starts with a comment, which JSON does not allow: remove it`);
     if (/^(?:export\s+)?[\p{L}\p{N}_./-]+\s*=/u.test(firstLine)) return 'env';
     if (/^(?:---|%YAML|(?:"[^"]*"|'[^']*'|[^\s,]+) *:)(?:\s|$)/.test(firstLine)) return 'yaml';
@@ -69,11 +93,22 @@ async function detectFormat(readText: TextReader, name: string): Promise<Format 
   throw new UserError(`${name} has an unknown format: convert it, or specify --format. quorate ${FORMAT_ADVICE}`);
 }
 
-function detectJsonFormat(first: JsonRecord, name: string): 'entries' | 'json' {
+function detectJsonFormat(first: JsonRecord, { name, isStandardInput }: Input, warn: Warn): 'entries' | 'json' {
   if (beginsEntries(first)) return 'entries';
-  const response = describeResponse(first.value as JsonFields);
-  if (response === null) return 'json';
-  throw new UserError(`${name} looks like ${response}. To import its fields as keys, use --format json`);
+  const fields = first.value as JsonFields;
+  const override = 'To import its fields as keys, use --format json';
+  if (isRangeResponse(fields)) {
+    throw new UserError(
+      `${name} looks like a page of GET /v1/kv: use quorate export, or filter it with jq '.items[]'. ${override}`,
+    );
+  }
+  if (looksLikeErrorResponse(fields)) {
+    // Settings can look the same. A failed download is the likelier explanation only in a pipe.
+    const guess = `${name} looks like an error response: check the command that produced it, and use curl with --fail`;
+    if (isStandardInput) throw new UserError(`${guess}. ${override}`);
+    warn(`${guess}. To omit this warning, use --format json`);
+  }
+  return 'json';
 }
 
 /** Returns the whole text, or a start that is longer than `characters`. */

@@ -13,6 +13,8 @@ const END = none as unknown as string;
 /** A record is held in memory. These limits leave room for the largest value that a member can be set to accept. */
 const MAX_RECORD_TOKENS = 1_000_000;
 const MAX_RECORD_CHARACTERS = 400 * 2 ** 20;
+/** The verifier looks ahead, so it can report an error this far before the current chunk. */
+const LOOKAHEAD_CHARACTERS = 16;
 
 export type JsonFields = Readonly<Record<string, unknown>>;
 
@@ -40,6 +42,9 @@ class RecordReader {
   readonly #verify = jsonVerifier({ jsonStreaming: true });
   readonly #parse = jsonParser({ jsonStreaming: true, streamValues: false });
   readonly #assembler = new Assembler();
+  /** The end of the input so far, and the length of all of it. */
+  #recentText = '';
+  #characterCount = 0;
   #line = 1;
   #elementCount = 0;
   #pending = { tokens: 0, characters: 0 };
@@ -49,13 +54,19 @@ class RecordReader {
   }
 
   read(text: string): JsonRecord[] {
+    if (text !== END) {
+      this.#recentText = this.#recentText.slice(-LOOKAHEAD_CHARACTERS) + text;
+      this.#characterCount += text.length;
+    }
     try {
       void this.#verify(text);
     } catch (error) {
-      const { line, pos, message } = error as VerifierError;
+      const { line, pos, offset, message } = error as VerifierError;
       const reason = message.split(': ').at(-1)!;
       let why = `invalid JSON (${reason})`;
-      if (text === END) why = 'the JSON ends early; the file is truncated';
+      const rejected = this.#recentText.slice(this.#recentText.length - (this.#characterCount - offset));
+      if (/^(?:#|\/(?:[/*]|$))/.test(rejected)) why = 'JSON does not allow comments: remove this one and any others';
+      else if (text === END) why = 'the JSON ends early; the file is truncated';
       else if (line === 1 && pos <= 2) why += `; ${FORMAT_ADVICE}`;
       else if (/^unexpected token '[}\]]'/.test(reason)) why += ': check for a trailing comma';
       throw new UserError(`${this.#name}, line ${line}, column ${pos}: ${why}`);

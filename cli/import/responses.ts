@@ -5,15 +5,12 @@ import type { JsonFields } from './records.ts';
 const ERROR_FIELD =
   /^(?:errors?|error_?(?:code|description|message)|message|code|status(?:_?code)?|details?|reason|title|type|instance|timestamp|path|request_?id|documentation_url)$/i;
 
-/** Returns what the document is and what to do, or null if it looks like settings. */
-export function describeResponse(fields: JsonFields): string | null {
-  if (isErrorBody(fields)) return 'an error response: check the command that produced it';
-  const isRange = Array.isArray(fields['items']) && ['revision', 'count', 'more'].every((name) => name in fields);
-  return isRange ? "a page of GET /v1/kv: use quorate export, or filter it with jq '.items[]'" : null;
+export function isRangeResponse(fields: JsonFields): boolean {
+  return Array.isArray(fields['items']) && ['revision', 'count', 'more'].every((name) => name in fields);
 }
 
 /** Settings can have names such as `message` or `path` too, so one of the fields must also report a failure. */
-function isErrorBody(fields: JsonFields): boolean {
+export function looksLikeErrorResponse(fields: JsonFields): boolean {
   if (fields['kind'] === 'Status' && fields['status'] === 'Failure') return true;
   const names = Object.keys(fields);
   if (!names.every((name) => ERROR_FIELD.test(name))) return false;

@@ -9,6 +9,7 @@ export const bundledOnly: readonly string[] = [
   '@kubernetes/client-node',
   'bcryptjs',
   'croner',
+  'dot-properties',
   'express',
   'openid-client',
   'pino',

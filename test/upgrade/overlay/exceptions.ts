@@ -46,4 +46,12 @@ export const exceptionsByVersion: Readonly<Record<string, readonly Exception[]>>
       change: 'The new command `quorate alarm` was unknown.',
     },
   ],
+  '0.6.0': [
+    {
+      file: 'cli/import/formats.test.ts',
+      test: 'an error response needs --format, but settings with similar names do not',
+      reason: 'RefusalNowSucceeds',
+      change: 'A named file that looks like an error response is imported with a warning.',
+    },
+  ],
 };

@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { read, readWarnings, savings } from './testing/read.ts';
+
+const named = { name: 'app.properties' };
+
+test('a .properties file has the values that Java reads, however it was saved', async () => {
+  const lines = [
+    '! comment \\',
+    'db.url = jdbc\\:mysql\\://db',
+    'two\\ words: Gr\\u00fcße \\ud83d\\ude00',
+    'list=a,\\',
+    '    b',
+    'path=C:\\\\users\\\\',
+    'literal="$HOME" #1\\ ',
+    'none= ',
+  ];
+  const expected = [
+    'db.url=jdbc:mysql://db',
+    'two words=Grüße 😀',
+    'list=a,b',
+    'path=C:\\users\\',
+    'literal="$HOME" #1 ',
+    'none=',
+  ];
+  const text = lines.join('\n');
+  // That variant also adds trailing spaces, which belong to the values.
+  const { 'blank lines and no final newline': _, ...encodings } = savings;
+  for (const [how, save] of Object.entries(encodings)) assert.deepEqual(await read(save(text), named), expected, how);
+  assert.deepEqual(await read(text, { format: 'properties' }), expected);
+  assert.equal(await readWarnings(text, named), '');
+});
+
+test('a mistake is rejected with its line', async () => {
+  for (const [text, message] of [
+    ['a=1\\\n2\n\na=3', /line 4: 'a' is already set on line 1/],
+    ['a=C:\\users', /four hexadecimal digits/],
+    ['a=\\ud83d', /unpaired surrogate/],
+    ['=1', /empty name/],
+    ['a\u00a0= 1', /no-break space/],
+    ['a=1\n#---\nb=2', /line 3: a second document/],
+  ] as const)
+    await assert.rejects(read(text, named), message);
+  assert.deepEqual(await read('#---\na=1\n#------\nb=2\n#---\n', named), ['a=1', 'b=2']);
+});
+
+test('valid text with a surprising result causes a warning', async () => {
+  for (const [text, entry, warning] of [
+    ['a=C:\\data', 'a=C:data', /loses a backslash/],
+    ['a=1 ', 'a=1 ', /keeps the spaces/],
+    ['a=\u00a01', 'a=\u00a01', /no-break space/],
+    ['My settings', 'My=settings', /no '=' or ':'/],
+  ] as const) {
+    assert.deepEqual(await read(text, named), [entry]);
+    assert.match(await readWarnings(text, named), warning);
+  }
+});
+
+test("text that is only guessed to be a .env file keeps Java's escapes, with a warning", async () => {
+  for (const text of ['url=jdbc\\:mysql', 'a=b\\=c', 'a=Gr\\u00fc']) {
+    assert.deepEqual(await read(text), [text]);
+    assert.match(await readWarnings(text), /line 1: .*--format properties/);
+    assert.equal(await readWarnings(text, { format: 'env' }), '');
+    assert.equal(await readWarnings(text, { name: 'prod.env' }), '');
+  }
+  assert.equal(await readWarnings("A=C:\\users\\new\nB='a\\:b'"), '');
+});

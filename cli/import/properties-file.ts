@@ -1,0 +1,54 @@
+/** Reads a .properties file as Java does. Java accepts almost any text, so likely mistakes cause a warning. Pure. */
+import { Comment, Pair, parseLines } from 'dot-properties';
+import { UserError } from '../../node/text/user-error.ts';
+import { printable } from '../terminal/printable.ts';
+import type { Entry, Warn } from './entry.ts';
+import { Problems } from './problems.ts';
+import { countNewlines } from './text.ts';
+
+/** Spring Boot separates the settings of its profiles with this comment. */
+const DOCUMENT_SEPARATOR = /^[#!]---\s*$/;
+const VALID_ESCAPE = /\\(?:u[\da-fA-F]{4}|[tnrf\\:=#!"' \n])/g;
+
+/** @throws {UserError} with the line of each mistake */
+export function parsePropertiesFile(text: string, name: string, warn: Warn): Entry[] {
+  const entries = new Map<string, Entry>();
+  const problems = new Problems();
+  let [line, offset] = [1, 0];
+  let hasDocumentEnded = false;
+  for (const node of parseLines(text, true)) {
+    line += countNewlines(text.slice(offset, node.range[0]));
+    [offset] = node.range;
+    if (node instanceof Comment && entries.size > 0) hasDocumentEnded ||= DOCUMENT_SEPARATOR.test(node.comment);
+    if (!(node instanceof Pair)) continue;
+    const position = `line ${line}`;
+    if (hasDocumentEnded)
+      problems.abort(new UserError(`${name}, ${position}: a second document begins: import each one separately`));
+    // The value may be a secret, so the messages omit it.
+    const subject = `${name}, ${position}: '${printable(node.key)}'`;
+    const bareText = text.slice(offset, node.range.at(-1)).replace(VALID_ESCAPE, '_');
+    const mistake = findMistake(node, bareText, entries.get(node.key));
+    if (mistake !== null) problems.add(`${subject} ${mistake}`);
+    const surprise = findSurprise(node, bareText, node.separator(text) ?? '');
+    if (surprise !== null) warn(`${subject} ${surprise}`);
+    entries.set(node.key, { key: Buffer.from(node.key), value: Buffer.from(node.value), position });
+  }
+  problems.throwIfAny();
+  return [...entries.values()];
+}
+
+/** @param bareText the pair as typed, with a placeholder for each valid escape */
+function findMistake({ key, value }: Pair, bareText: string, earlier: Entry | undefined): string | null {
+  if (key === '') return 'is an empty name: add a name, or remove the line';
+  if (/[\u00a0\u200b\ufeff]/.test(key)) return 'has a no-break space or an invisible character: retype the name';
+  if (bareText.includes('\\u')) return 'has \\u without four hexadecimal digits: write a literal backslash as \\\\';
+  if (!key.isWellFormed() || !value.isWellFormed()) return 'has an unpaired surrogate: correct its \\u escapes';
+  return earlier === undefined ? null : `is already set on ${earlier.position}: remove one of them`;
+}
+
+function findSurprise({ value }: Pair, bareText: string, separator: string): string | null {
+  if (!/[=:]/.test(separator)) return "is imported as a key, although no '=' or ':' follows it";
+  if (bareText.includes('\\')) return 'loses a backslash that starts no escape: write a literal backslash as \\\\';
+  if (/^[\u00a0\u200b]/.test(value)) return 'has a value that starts with a no-break space or an invisible character';
+  return value !== '' && /\s$/.test(bareText) ? 'keeps the spaces at the end of its value' : null;
+}
