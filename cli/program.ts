@@ -78,7 +78,7 @@ const definitions: readonly Definition[] = [
   },
   {
     name: 'import',
-    summary: 'load keys from JSON, YAML, a .env file or an export',
+    summary: 'load keys from JSON, YAML, .env, .properties or an export',
     group: KEYS,
     load: () => import('./commands/import.ts'),
   },
@@ -220,7 +220,9 @@ export async function runQuorate(args: readonly string[]): Promise<void> {
       if (!acceptsPath && candidates.length === 0) process.exitCode = 1;
     } else await program.parseAsync(resolveWords(program, words).args, { from: 'user' });
   } catch (error) {
-    reportError('quorate', explainBindingError(error) ?? error, errorTexts);
+    // A usage error can end the parsing before it reaches the flag.
+    const wantsJson = args.find((arg) => arg === '--json' || arg === '--') === '--json';
+    reportError('quorate', explainBindingError(error) ?? error, errorTexts, wantsJson);
   }
 }
 

@@ -9,6 +9,24 @@ const FLAG_PAGES: Readonly<Record<string, string>> = {
   'quorate etcd': '[etcd flags](etcd-flags.md)',
 };
 
+const ERRORS_SECTION = `### Errors in scripts
+
+The exit code is 2 for a usage error, and 1 for any other error. With \`--json\`, the last line on standard error repeats the error as
+\`{"error":{"code":"key_not_found","message":"…"}}\`.
+
+| Code | Meaning |
+|---|---|
+| \`key_not_found\` | The key does not exist. |
+| \`precondition_failed\` | A condition such as \`--if-absent\` is not met. |
+| \`unreachable\`, \`no_leader\`, \`timeout\` | The cluster is unavailable. A write may have been applied. |
+| Another code of the [HTTP API](http-api.md#errors) or the client | As documented there |
+| \`usage\`, \`failed\` | A usage error; any other error |
+
+A command whose result is negative, such as \`status\` with an unhealthy member, prints that result and exits with 1 without an error.
+
+To read an optional key, use \`value=$(quorate get KEY --default VALUE) || exit\`, which still fails during an outage. With \`--json\`, the default is
+printed as \`{"key":"KEY","value":"VALUE","is_default":true}\`.`;
+
 export async function cliPage(): Promise<string> {
   const [quorate, plugin] = [await quorateProgram(() => true), pluginProgram()];
   const commands = descendantsOf(quorate);
@@ -22,6 +40,7 @@ export async function cliPage(): Promise<string> {
     '### Shared flags',
     'The commands that call a cluster accept these flags.',
     optionTable([...shared.values()]),
+    ERRORS_SECTION,
     ...commands.flatMap((command) => section(command, shared)),
     '## kubectl quorate',
     'See [The kubectl plugin](../kubernetes/kubectl-plugin.md) for installation and permissions.',

@@ -40,6 +40,6 @@ async function blame(key: string, { limit, ...options }: Options): Promise<void>
     count += 1;
     if (count === limit) break;
   }
-  if (count === 0) throw new UserError(`no history found for key '${printable(key)}'`);
+  if (count === 0) throw new UserError(`no history found for key '${printable(key)}'`, 1, 'key_not_found');
   if (!options.json) printLines(renderTable(['REVISION', 'TIME', 'USER', 'VALUE'], rows));
 }

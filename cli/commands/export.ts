@@ -50,6 +50,8 @@ async function exportKeys(prefix: string, options: ConnectionOptions & { revisio
     if (!(error instanceof CompactedError)) throw error;
     throw new UserError(
       `revision ${revision} was compacted during the export: run it again, or raise --auto-compaction-retention on the members`,
+      1,
+      error.code,
     );
   }
   await writeLines([EXPORT_END]);

@@ -10,6 +10,7 @@ import { suggestPrefix } from '../usage-advice.ts';
 
 type Options = ConnectionOptions & {
   prefix?: true;
+  default?: string;
   revision?: number;
   serializable?: true;
   keysOnly?: true;
@@ -22,6 +23,7 @@ export function define(command: Command): void {
     command
       .argument('[KEY]', 'the key, or the prefix if --prefix is set (default: all keys)')
       .option('--prefix', 'print all keys that start with KEY, one tab-separated key and value per line')
+      .option('--default <VALUE>', 'print this value if the key does not exist; any other error still fails')
       .option('--revision <N>', 'read at this past revision', parsePositive)
       .option('--serializable', 'read the local state of the first member that responds; faster, but possibly stale')
       .option('--keys-only', 'with --prefix: omit the values')
@@ -34,7 +36,8 @@ With --prefix, a key or value that contains control characters or invalid UTF-8 
 A terminal also shows invisible characters that way. A single value is exact when it is piped or redirected.
 
 Examples:
-  quorate get greeting                 print the value; exit code 1 if the key does not exist
+  quorate get greeting                 print the value; exit code 1 if the key does not exist, or on an error
+  quorate get greeting --default hi    print hi if the key does not exist
   quorate get --prefix config/         all keys under config/
   quorate get --prefix                 all keys
   quorate get greeting --revision 41   the value at revision 41
@@ -47,6 +50,7 @@ Examples:
 async function get(key: string | undefined, options: Options): Promise<void> {
   if (key === undefined && options.prefix === undefined)
     throw new UserError('specify a key, or use --prefix for all keys', 2);
+  if (options.prefix && options.default !== undefined) throw new UserError('--default cannot be used with --prefix', 2);
   const client = await connect(options);
   if (options.prefix) return getMany(client, key ?? '', options);
   for (const other of ['keysOnly', 'count', 'limit'] as const) {
@@ -54,8 +58,15 @@ async function get(key: string | undefined, options: Options): Promise<void> {
   }
   const item = await client.get(key!, readOptions(options));
   if (item === null) {
+    const value = options.default;
+    if (value !== undefined)
+      return options.json ? printJson({ key, value, is_default: true }) : printValue(Buffer.from(value));
     const advice = suggestPrefix(key!);
-    throw new UserError(`key '${printable(key!)}' not found${advice === null ? '' : `; ${advice}`}`);
+    throw new UserError(
+      `key '${printable(key!)}' not found${advice === null ? '' : `; ${advice}`}`,
+      1,
+      'key_not_found',
+    );
   }
   if (options.json) printJson(item);
   else printValue(item.valueBytes);

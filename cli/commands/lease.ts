@@ -84,7 +84,7 @@ async function keepAlive(id: string, options: ConnectionOptions & { once?: true 
   await new Promise<void>((resolve) => {
     for (const end of [interruption(), lease.lost]) end.addEventListener('abort', () => resolve(), { once: true });
   });
-  if (lease.lost.aborted) throw new UserError((lease.lost.reason as Error).message);
+  if (lease.lost.aborted) throw new UserError((lease.lost.reason as Error).message, 1, 'lease_lost');
   // This only stops the renewals, because `revokeLease` above is a no-op. The lease stays until its TTL ends.
   await lease.release();
 }

@@ -61,5 +61,7 @@ function changedSince(changes: Step): UserError {
   const others = changes.length > named.length ? ` and ${changes.length - named.length} more` : '';
   return new UserError(
     `${named.join(', ')}${others} changed in the meantime, so this transaction was not applied: run the command again`,
+    1,
+    'precondition_failed',
   );
 }

@@ -13,18 +13,36 @@ export type ErrorTexts = {
 
 const EXPECTED_BY_ALL: ReadonlySet<string> = new Set(['UserError', 'QuorateError', 'SnapshotDamaged', 'NewerFormat']);
 
-/** @param program the prefix of the message */
-export function reportError(program: string, error: unknown, errorTexts: ErrorTexts): void {
-  if (error instanceof CommanderError) {
-    // Commander has already printed the message. Requested help is not an error.
-    process.exitCode = error.exitCode === 0 || error.code === 'commander.help' ? error.exitCode : 2;
-    return;
-  }
+/**
+ * @param program the prefix of the message
+ * @param addsJson whether a last line repeats the error for scripts, in the shape of the HTTP API's errors
+ */
+export function reportError(program: string, error: unknown, errorTexts: ErrorTexts, addsJson = false): void {
+  const exitCode = exitCodeOf(error);
+  process.exitCode = exitCode;
+  const print = (text: string, kept = '') =>
+    process.stderr.write(`${escapeHidden(text, process.stderr.isTTY, kept)}\n`);
+  const isPrinted = error instanceof CommanderError;
+  const message = isPrinted ? error.message.replace(/^error: /, '') : messageOf(error, errorTexts);
   // A member's message is one line, so a newline in it comes from a key or a name.
-  const kept = error instanceof Error && error.name === 'QuorateError' ? '' : '\n';
-  process.stderr.write(`${program}: ${escapeHidden(messageOf(error, errorTexts), process.stderr.isTTY, kept)}\n`);
-  process.exitCode =
-    error instanceof Error && 'exitCode' in error && typeof error.exitCode === 'number' ? error.exitCode : 1;
+  if (!isPrinted) print(`${program}: ${message}`, error instanceof Error && error.name === 'QuorateError' ? '' : '\n');
+  if (!addsJson || exitCode === 0) return;
+  const code = apiCodeOf(error) ?? (exitCode === 2 ? 'usage' : 'failed');
+  print(JSON.stringify({ error: { code, message } }));
+}
+
+function exitCodeOf(error: unknown): number {
+  // Requested help is not an error.
+  if (error instanceof CommanderError)
+    return error.exitCode === 0 || error.code === 'commander.help' ? error.exitCode : 2;
+  return error instanceof Error && 'exitCode' in error && typeof error.exitCode === 'number' ? error.exitCode : 1;
+}
+
+/** Errors are recognized by name, because each bundle has its own copy of their classes. */
+function apiCodeOf(error: unknown): string | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const { name, code, apiCode, cause } = error as Error & { code?: string; apiCode?: string };
+  return name === 'QuorateError' || name === 'CompactedError' ? code : (apiCode ?? apiCodeOf(cause));
 }
 
 /** Errors that the user can fix get one line. Any other error is a bug and gets a stack trace. */

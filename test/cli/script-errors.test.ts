@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
+import { run } from './testing/program.ts';
+
+test('a script can tell a missing key, a failed condition and an outage apart', async (t) => {
+  const api = await startTestApi(t);
+  await api.put('/v1/kv/empty', '');
+  const quorate = (...args: string[]) => run([...args, `--endpoints=${api.url}`]);
+  const failure = async (...args: string[]) => {
+    const { code, stdout, stderr } = await quorate(...args, '--json');
+    assert.equal(stdout, '');
+    assert.match(stderr, /^quorate: /);
+    return [code, JSON.parse(stderr.trimEnd().split('\n').at(-1)!).error.code];
+  };
+  assert.deepEqual(await failure('get', 'missing'), [1, 'key_not_found']);
+  assert.deepEqual(await failure('put', 'empty', 'x', '--if-absent'), [1, 'precondition_failed']);
+  assert.deepEqual(await failure('get', 'a', '--revision=x'), [2, 'usage']);
+  assert.deepEqual(await failure('import', import.meta.dirname), [1, 'failed']);
+
+  assert.partialDeepStrictEqual(await quorate('get', 'missing', '--default=x'), { code: 0, stdout: 'x' });
+  assert.partialDeepStrictEqual(await quorate('get', 'empty', '--default=x'), { code: 0, stdout: '' });
+  const { stdout } = await quorate('get', 'missing', '--default', '', '--json');
+  assert.deepEqual(JSON.parse(stdout), { key: 'missing', value: '', is_default: true });
+
+  await api.server.close(0);
+  assert.deepEqual(await failure('get', 'missing', '--default=x', '--timeout=500ms'), [1, 'unreachable']);
+});
