@@ -130,28 +130,53 @@ export class RocksDbReader implements EngineReader {
 
   async scan({ from, to }: KeyRange, options: ScanOptions): Promise<Row[]> {
     const { limit, maxBytes, hasSmallValues = false, reverse = false, keysOnly = false } = options;
-    if (limit <= 0 || Buffer.compare(from, to) >= 0) return [];
+    if (limit <= 0 || (maxBytes ?? 1) <= 0 || Buffer.compare(from, to) >= 0) return [];
     const perFetch = maxBytes === undefined ? ROWS_PER_FETCH : rowsPerBoundedFetch(hasSmallValues || keysOnly);
     // With space for one extra row, the binding detects the end of the scan without another fetch.
     const capacity = Math.min(limit + 1, perFetch);
-    const iterator = this.db.iterator({ gte: from, lt: to }, { reverse, values: !keysOnly, limit, capacity });
-    return withDatabaseErrors(this.directory, takePage(iterator, maxBytes ?? Number.POSITIVE_INFINITY));
+    for (;;) {
+      const iterator = this.db.iterator({ gte: from, lt: to }, { reverse, values: !keysOnly, limit, capacity });
+      const rows = await withDatabaseErrors(this.directory, takePage(iterator, maxBytes ?? Number.POSITIVE_INFINITY));
+      if (rows.length > 0 || !reverse || (await this.#confirmEmpty({ from, to }))) return rows;
+    }
   }
 
   async *pages({ from, to }: KeyRange, options: PageOptions): AsyncGenerator<Row[], void, undefined> {
-    const { pageRows, pageBytes, hasSmallValues = false, reverse = false, keysOnly = false } = options;
-    if (Buffer.compare(from, to) >= 0) return;
+    if (options.pageRows <= 0 || (options.pageBytes ?? 1) <= 0 || Buffer.compare(from, to) >= 0) return;
     if (options.avoidsReadAhead) return yield* scannedPages(this, { from, to }, options);
+    for (;;) {
+      const hasRows = yield* this.#iteratedPages({ from, to }, options);
+      if (hasRows || !options.reverse || (await this.#confirmEmpty({ from, to }))) return;
+    }
+  }
+
+  /**
+   * Verifies a reverse read that found nothing. Such a read starts with a seek to the end of the range, and the binding
+   * takes a failure of that seek for the end of the database. Forward reads report their errors.
+   *
+   * @returns false if the read must be repeated, because the error was transient or a row has been written since
+   */
+  async #confirmEmpty(range: KeyRange): Promise<boolean> {
+    const oneKey = { limit: 1, keysOnly: true };
+    if ((await this.scan(range, oneKey)).length === 0) return true;
+    // The same seek throws here if its error persists.
+    await this.scan({ from: range.to, to: keyAfter(range.to) }, oneKey);
+    return false;
+  }
+
+  /** @returns whether there were any rows */
+  async *#iteratedPages({ from, to }: KeyRange, options: PageOptions): AsyncGenerator<Row[], boolean, undefined> {
+    const { pageRows, pageBytes, hasSmallValues = false, reverse = false, keysOnly = false } = options;
     const capacity = rowsPerBoundedFetch(hasSmallValues || keysOnly);
     const rows = new RowIterator(this.db.iterator({ gte: from, lt: to }, { reverse, values: !keysOnly, capacity }));
     this.#iterators.add(rows);
     try {
-      for (;;) {
+      for (let hasRows = false; ; hasRows = true) {
         const page = await withDatabaseErrors(
           this.directory,
           rows.page(pageRows, pageBytes ?? Number.POSITIVE_INFINITY),
         );
-        if (page.length === 0) return;
+        if (page.length === 0) return hasRows;
         yield page;
       }
     } finally {
