@@ -2,6 +2,7 @@
 
 import type { ApiReadiness } from '../../client/api/status.ts';
 import { LIMITS } from '../admission/limit-table.ts';
+import type { ClientMover } from '../http2/client-mover.ts';
 import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import { type AdminCredentials, AuthorizedMember } from '../server/auth/authorized-member.ts';
@@ -62,6 +63,7 @@ export type ReconfigurationRules = {
 
 export type EtcdOptions = {
   readonly member: Member;
+  readonly mover: ClientMover;
   /** Readiness as reported by `/readyz`, which includes whether the process is shutting down. */
   readonly readiness: () => ApiReadiness;
   readonly limits: EtcdLimits;
@@ -93,6 +95,7 @@ export type EtcdOptions = {
 export class EtcdContext {
   /** Use `memberOf` for operations. */
   readonly member: MemberInfo;
+  readonly mover: ClientMover;
   readonly limits: EtcdLimits;
   readonly policies: EtcdPolicies;
   readonly version: string;
@@ -109,6 +112,7 @@ export class EtcdContext {
 
   constructor({
     member,
+    mover,
     readiness,
     limits,
     policies,
@@ -127,6 +131,7 @@ export class EtcdContext {
     this.#adminCredentialsOf = adminCredentialsOf;
     this.#unchecked = member;
     this.member = member;
+    this.mover = mover;
     this.limits = limits;
     this.etcdSnapshotOf = etcdSnapshotOf;
     this.policies = policies;

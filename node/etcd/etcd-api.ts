@@ -6,7 +6,6 @@
  *     await startHttpServer({ …, http2: new Http2Server({ service: grpc, … }) });
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import type { ClientMover } from '../http2/client-mover.ts';
 import { EtcdContext, type EtcdOptions } from './context.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { Gateway } from './gateway/gateway.ts';
@@ -25,10 +24,7 @@ const GRPC_OVERHEAD_BYTES = 512 * 1024;
 export type EtcdApi = { readonly grpc: GrpcServer; readonly gateway: Gateway };
 
 /** @param assertSameOrigin the HTTP API's cross-origin check, reused by the gateway */
-export function createEtcdApi(
-  options: EtcdOptions & { readonly mover: ClientMover },
-  assertSameOrigin: (headers: IncomingHttpHeaders) => void,
-): EtcdApi {
+export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: IncomingHttpHeaders) => void): EtcdApi {
   const { limits, member, mover, meter, observe: onCall } = options;
   const etcd = new EtcdContext(options);
   const served = options.started === undefined ? allMethods(etcd) : holdCalls(allMethods(etcd), options.started);
@@ -66,5 +62,5 @@ export function createEtcdApi(
     tooMany: etcdError('tooManyRequests'),
     overloaded: etcdError('overloaded'),
   });
-  return { grpc, gateway: new Gateway({ etcd, methods, mover, assertSameOrigin, before, onStart, observe, log }) };
+  return { grpc, gateway: new Gateway({ etcd, methods, assertSameOrigin, before, onStart, observe, log }) };
 }

@@ -116,3 +116,26 @@ for (const [method, path, body, ending] of [
     assert.match(await received, ending);
   });
 }
+
+test('a waiting lock call outlasts a drain, but ends on a member that is cut off, and keeps its entry', async (t) => {
+  const { client, call, post, watch, moveUntil, member } = await start(t);
+  const types = ['v3lockpb.LockRequest', 'v3lockpb.LockResponse'] as const;
+  const lock = (lease: number) => client.outcome('/v3lockpb.Lock/Lock', types, { name: key, lease });
+  for (const ID of [1, 2, 3, 4]) await call('Lease/LeaseGrant', 'LeaseGrantRequest', { ID, TTL: 600 });
+  await lock(1);
+  const next = lock(2);
+  await until(() => member.watchesOpen === 2);
+  const [overGrpc, overJson] = [lock(3), post('/v3/lock/lock', { name: 'aw==', lease: 4 })];
+  await until(() => member.watchesOpen === 6);
+  const { http2 } = await watch();
+
+  await moveUntil('Draining', () => http2.closed);
+  await post('/v3/lease/revoke', { ID: 1 });
+  assert.equal((await next).code, Code.Ok);
+
+  await moveUntil('LeaderUnreachable', () => member.watchesOpen === 0);
+  assert.deepEqual(await overGrpc, { code: Code.Unavailable, message: 'etcdserver: server stopped', replies: [] });
+  assert.match(await (await overJson).text(), /etcdserver: server stopped/);
+  const queue = await post('/v3/kv/range', { key: btoa('k/'), range_end: btoa('k0') });
+  assert.equal(((await queue.json()) as Message)['count'], '3');
+});

@@ -4,7 +4,7 @@
  *
  * 1. The member reports not ready, and keeps serving. HTTP/1.1 responses close their connections.
  * 2. Each HTTP/2 connection gets GOAWAY, so that its client opens a new connection for new calls.
- * 3. The watch and keep-alive streams of that connection end. All other calls finish normally.
+ * 3. The watches, keep-alives and waiting lock calls of that connection end. All other calls finish normally.
  */
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../runtime/clock.ts';
@@ -23,6 +23,8 @@ export type ClientMoverOptions = {
 export type MovableStream = {
   /** Whether the client is known to reopen the stream, or has asked for it to end without a leader. */
   readonly expectsInterruption: boolean;
+  /** Whether it is a call that waits for a lock or an election. */
+  readonly isWaitingCall?: boolean;
   end(): void;
 };
 
@@ -129,7 +131,7 @@ export class ClientMover {
   }
 
   /** Yields after each GOAWAY and each ended stream. */
-  *#move({ endsAllWatches }: MovePolicy): Generator<void> {
+  *#move({ endsAllWatches, keepsWaitingCalls }: MovePolicy): Generator<void> {
     const nowMs = this.#options.clock.nowMs();
     for (const { sinceMs, http2, streams } of this.#connections.values()) {
       if (nowMs - sinceMs < MIN_STAY_MS) continue;
@@ -138,6 +140,7 @@ export class ClientMover {
       if (http2 !== null && http2.phase !== 'Closing') continue;
       for (const stream of streams) {
         if (!endsAllWatches && !stream.expectsInterruption) continue;
+        if (keepsWaitingCalls && stream.isWaitingCall) continue;
         streams.delete(stream);
         yield stream.end();
       }

@@ -20,13 +20,15 @@ export type MovePolicy = {
   readonly needsQuorumReport: boolean;
   /** Some clients never resume a watch. Their watches stay open on a member that may recover. */
   readonly endsAllWatches: boolean;
+  /** Whether the member can still grant the locks that calls wait for. */
+  readonly keepsWaitingCalls?: boolean;
 };
 
 /** How long a load balancer usually takes to drop an unready member. */
 const UNREADY_MS = 2000;
 
 export const MOVE_POLICIES: Readonly<Record<MoveCause, MovePolicy>> = {
-  Draining: { delayMs: UNREADY_MS, needsQuorumReport: false, endsAllWatches: true },
+  Draining: { delayMs: UNREADY_MS, needsQuorumReport: false, endsAllWatches: true, keepsWaitingCalls: true },
   // Every call fails here, so a client has nothing to lose.
   Removed: { delayMs: 0, needsQuorumReport: false, endsAllWatches: true },
   // These four know a leader, which would have stepped down without a quorum.

@@ -11,7 +11,6 @@ import { isInMemory } from '../../admission/chunk.ts';
 import { SharedLimit } from '../../admission/shared-limit.ts';
 import { streamChunks } from '../../admission/streamed-response.ts';
 import { Upload } from '../../admission/upload.ts';
-import type { ClientMover } from '../../http2/client-mover.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes, reserveBody } from '../../http2/port-sharing.ts';
 import { PROGRESS_CHECK } from '../../server/status.ts';
@@ -31,7 +30,6 @@ import { type GatewayRoute, gatewayRoutes } from './routes.ts';
 export type GatewayOptions = {
   readonly etcd: EtcdContext;
   readonly methods: Methods;
-  readonly mover: ClientMover;
   /** Rejects cross-origin browser requests. */
   readonly assertSameOrigin: (headers: IncomingHttpHeaders) => void;
   /** Runs before each call's method. @throws any error that `errorOf` handles */
@@ -103,7 +101,7 @@ export class Gateway {
     }
     const name = /^\/v3(?:beta)?\/(.*)$/.exec(path)?.[1];
     if (name === undefined) return false;
-    if (this.#options.mover.isMoving) response.setHeader('Connection', 'close');
+    if (this.#options.etcd.mover.isMoving) response.setHeader('Connection', 'close');
     this.#respond(name, request, response).catch((error: unknown) => {
       this.#options.log(error, path);
       response.destroy();

@@ -152,7 +152,7 @@ export class Call {
     return this.#controller.signal;
   }
 
-  /** Cancels a streaming call, with this error as the abort reason. */
+  /** Cancels a streaming or waiting call, with this error as the abort reason. */
   cancel(error: GrpcError): void {
     if (this.#onAbort !== null) this.#abort(error);
   }

@@ -106,9 +106,10 @@ export async function startTestEtcd(
 }
 
 /** A context for tests of the method table. */
-export function contextOf(member: TestMember): EtcdContext {
+export function contextOf(member: TestMember, mover = testMover()): EtcdContext {
   return new EtcdContext({
     member,
+    mover,
     readiness: () => member.readiness(),
     limits: testLimits,
     policies: testPolicies,

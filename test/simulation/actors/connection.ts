@@ -3,6 +3,7 @@
 import { EventEmitter } from 'node:events';
 import { EtcdContext, type EtcdOptions, fixedLimits } from '../../../node/etcd/context.ts';
 import { Call } from '../../../node/etcd/grpc/call.ts';
+import { testMover } from '../../../node/http2/testing/test-mover.ts';
 import { etcdSnapshotOf } from '../../../node/migration/snapshot-file/to-etcd.ts';
 import type { AuthorizedMember } from '../../../node/server/auth/authorized-member.ts';
 import { SimpleTokens } from '../../../node/server/auth/user-tokens.ts';
@@ -70,6 +71,7 @@ class Socket {
 function etcdOptions(member: LocalMember): EtcdOptions {
   return {
     member,
+    mover: testMover(),
     readiness: () => member.readiness(),
     limits: {
       ...fixedLimits,

@@ -14,7 +14,7 @@ import { Code, GrpcError } from '../../grpc/status.ts';
 import { type HeaderMessage, headerMessage } from '../../proto/header.ts';
 import { reflected } from '../../proto/reflected.ts';
 import { write } from '../write.ts';
-import { dequeue, enqueue, head, prefixOf, type QueueEntry, underPrefix, waitForHead } from './queue-entry.ts';
+import { acquire, dequeue, head, prefixOf, type QueueEntry, underPrefix } from './queue-entry.ts';
 
 type HeaderOnly = { readonly header: HeaderMessage };
 type LeaderKey = {
@@ -45,15 +45,13 @@ const resignResponse = reflected<HeaderOnly>('v3electionpb.ResignResponse');
 export function electionMethods(etcd: EtcdContext): Methods {
   const headerAt = (revision: number): HeaderOnly => ({ header: headerMessage(etcd.header(revision)) });
   return {
-    '/v3electionpb.Election/Campaign': unary(
-      campaignRequest.decode,
-      campaignResponse.encode,
-      async ({ name, lease, value }, call) => {
-        const place = await campaign(etcd, name, lease, value, call);
-        const leader = { name, key: place.key, rev: place.revision, lease: place.lease };
-        return { header: headerMessage(etcd.header()), leader };
-      },
-    ),
+    '/v3electionpb.Election/Campaign': unary(campaignRequest.decode, campaignResponse.encode, async (request, call) => {
+      const held = await acquire(etcd, request, call);
+      if (held === null) throw new GrpcError(Code.Unknown, 'election: not leader');
+      const { key, revision, lease } = held.entry;
+      const leader = { name: request.name, key, rev: revision, lease };
+      return { header: headerMessage(etcd.header()), leader };
+    }),
     '/v3electionpb.Election/Proclaim': unary(
       proclaimRequest.decode,
       proclaimResponse.encode,
@@ -75,29 +73,10 @@ export function electionMethods(etcd: EtcdContext): Methods {
         observe(etcd, prefixOf(name), call, (revision, kv) => send({ ...headerAt(revision), kv: messageOf(kv) })),
     ),
     '/v3electionpb.Election/Resign': unary(resignRequest.decode, resignResponse.encode, async ({ leader }, call) => {
-      const { revision } = await dequeue(etcd, placeOf(leader), call);
+      const { revision } = await dequeue(etcd, placeOf(leader), 'Create', call);
       return headerAt(revision);
     }),
   };
-}
-
-async function campaign(
-  etcd: EtcdContext,
-  name: Buffer,
-  lease: LeaseId,
-  value: Buffer,
-  call: Call,
-): Promise<QueueEntry> {
-  const place = await enqueue(etcd, name, lease, value, call);
-  try {
-    // A repeated campaign with the same lease keeps its position in the queue and updates the value.
-    if (place.present !== null && !place.present.value.equals(value)) await proclaim(etcd, place, value, call);
-    if ((await waitForHead(etcd, place, call)) === null) throw new GrpcError(Code.Unknown, 'election: not leader');
-    return place;
-  } catch (error) {
-    await dequeue(etcd, place, call).catch(() => undefined);
-    throw error;
-  }
 }
 
 type Held = Pick<QueueEntry, 'key' | 'revision' | 'lease'>;

@@ -8,7 +8,7 @@ import { Code, GrpcError } from '../../grpc/status.ts';
 import { type HeaderMessage, headerMessage } from '../../proto/header.ts';
 import { reflected } from '../../proto/reflected.ts';
 import { write } from '../write.ts';
-import { dequeue, enqueue, waitForHead } from './queue-entry.ts';
+import { acquire } from './queue-entry.ts';
 
 type LockRequest = { readonly name: Buffer; readonly lease: LeaseId };
 type LockResponse = { readonly header: HeaderMessage; readonly key: Buffer };
@@ -32,14 +32,7 @@ export function lockMethods(etcd: EtcdContext): Methods {
 }
 
 async function lock(etcd: EtcdContext, { name, lease }: LockRequest, call: Call): Promise<LockResponse> {
-  const place = await enqueue(etcd, name, lease, NOTHING, call);
-  try {
-    const revision = await waitForHead(etcd, place, call);
-    if (revision === null) throw new GrpcError(Code.Unknown, 'mutex: session is expired');
-    return { header: headerMessage(etcd.header(revision)), key: place.key };
-  } catch (error) {
-    // Leave the queue. Otherwise all later waiters would be blocked until this lease expires.
-    await dequeue(etcd, place, call).catch(() => undefined);
-    throw error;
-  }
+  const held = await acquire(etcd, { name, lease, value: NOTHING }, call);
+  if (held === null) throw new GrpcError(Code.Unknown, 'mutex: session is expired');
+  return { header: headerMessage(etcd.header(held.headRevision)), key: held.entry.key };
 }

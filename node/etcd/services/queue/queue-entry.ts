@@ -1,6 +1,10 @@
 /**
  * An entry in the wait queue of Lock and Election. As in etcd's recipes, it is a key under a common prefix, named after
  * the client's lease. The oldest key is the head.
+ *
+ * All calls with one lease share the entry, and the writes of an abandoned call can arrive after those of its retry. So
+ * a failed call deletes the entry only if it created the key, and the key has not been written since. A call that finds
+ * the key takes it over by writing it.
  */
 
 import { RequestError } from '../../../runtime/request-error.ts';
@@ -9,7 +13,8 @@ import type { Keys, KeyValue, LeaseId, Range, RangeResult, Txn, TxnResult } from
 import { nextBatch } from '../../../store/watch/next-batch.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError } from '../../errors.ts';
-import type { Call } from '../../grpc/call.ts';
+import { type Call, untilAborted } from '../../grpc/call.ts';
+import { trackWaitingCall, wasMoved } from '../../movable-calls.ts';
 import { write } from '../write.ts';
 
 /**
@@ -24,35 +29,64 @@ export type QueueEntry = {
   readonly lease: LeaseId;
   /** The entry's create revision. */
   readonly revision: number;
-  /** The existing key if this lease was already queued, otherwise null. */
-  readonly present: KeyValue | null;
 };
+
+type QueueRequest = { readonly name: Buffer; readonly lease: LeaseId; readonly value: Buffer };
 
 export function prefixOf(name: Buffer): Buffer {
   return Buffer.concat([name, Buffer.from('/')]);
 }
 
-/** Joins the end of the queue, or reuses this lease's existing entry. */
-export async function enqueue(
+/**
+ * Joins the queue, and waits until the entry is its head.
+ *
+ * @returns the entry and a revision at which it was the head, or null if it has left the queue
+ * @throws GrpcError, RequestError, also if the call is canceled
+ */
+export async function acquire(
   etcd: EtcdContext,
-  name: Buffer,
-  givenLease: LeaseId,
-  value: Buffer,
+  request: QueueRequest,
   call: Call,
-): Promise<QueueEntry> {
+): Promise<{ readonly entry: QueueEntry; readonly headRevision: number } | null> {
+  const { entry, isCreator } = await enqueue(etcd, request, call);
+  try {
+    trackWaitingCall(call, etcd.mover);
+    const headRevision = await untilAborted(waitForHead(etcd, entry, call), call);
+    return headRevision === null ? null : { entry, headRevision };
+  } catch (error) {
+    // An abandoned entry would block later waiters until its lease ends. A moved client keeps its position.
+    if (isCreator && !wasMoved(call)) await dequeue(etcd, entry, 'Mod', call).catch(() => undefined);
+    throw error;
+  }
+}
+
+/** Joins the end of the queue, or takes over this lease's entry, which keeps its position and gets the new value. */
+async function enqueue(
+  etcd: EtcdContext,
+  { name, lease: givenLease, value }: QueueRequest,
+  call: Call,
+): Promise<{ readonly entry: QueueEntry; readonly isCreator: boolean }> {
   const lease = givenLease === 0n ? await ownLease(etcd, call) : givenLease;
   if (lease < 0n) throw etcdError('leaseNotFound');
   const prefix = prefixOf(name);
   const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
-  const take: Txn = {
-    kind: 'Txn',
-    compares: [{ key, rangeEnd: null, comparison: 'Equal', target: 'Create', number: 0 }],
-    success: [{ kind: 'Put', key, value, lease, returnPrevious: false }],
-    failure: [rangeOf({ key, rangeEnd: null })],
-  };
-  const result = await write(etcd, take, 'Txn', call);
-  const present = presentOf(result);
-  return { prefix, key, lease, revision: present?.createRevision ?? result.revision, present };
+  for (let present: KeyValue | null = null; ; ) {
+    // The comparison keeps a late write from replacing a value that the client has proclaimed since.
+    const put: Txn = {
+      kind: 'Txn',
+      compares: [{ key, rangeEnd: null, comparison: 'Equal', target: 'Mod', number: present?.modRevision ?? 0 }],
+      success: [{ kind: 'Put', key, value, lease, returnPrevious: false }],
+      failure: [rangeOf({ key, rangeEnd: null })],
+    };
+    const result = await write(etcd, put, 'Txn', call);
+    if (!result.succeeded) present = presentOf(result);
+    const isTakenOver = present !== null && present.version > 1 && present.value.equals(value);
+    if (result.succeeded || isTakenOver) {
+      const revision = present?.createRevision ?? result.revision;
+      return { entry: { prefix, key, lease, revision }, isCreator: present === null };
+    }
+    call.signal.throwIfAborted();
+  }
 }
 
 /**
@@ -61,7 +95,7 @@ export async function enqueue(
  * @returns a revision at which the entry was the head, or null if it has left the queue, as when its lease expires
  * @throws GrpcError, RequestError, also if the call is canceled
  */
-export async function waitForHead(
+async function waitForHead(
   etcd: EtcdContext,
   { prefix, key, revision }: QueueEntry,
   call: Call,
@@ -84,17 +118,19 @@ export function head(etcd: EtcdContext, prefix: Buffer, call: Call): Promise<Ran
 }
 
 /**
- * Removes the entry, unless its key has been recreated. Callers also use this to clean up after the client has
- * disconnected.
+ * Removes the entry, even after the client has disconnected.
+ *
+ * @param target `Create` spares a key that has been recreated, and `Mod` also one that has been written again
  */
 export async function dequeue(
   etcd: EtcdContext,
   { key, revision }: Pick<QueueEntry, 'key' | 'revision'>,
+  target: 'Create' | 'Mod',
   call: Call,
 ): Promise<TxnResult> {
   const leave: Txn = {
     kind: 'Txn',
-    compares: [{ key, rangeEnd: null, comparison: 'Equal', target: 'Create', number: revision }],
+    compares: [{ key, rangeEnd: null, comparison: 'Equal', target, number: revision }],
     success: [{ kind: 'DeleteRange', key, rangeEnd: null, returnPrevious: false }],
     failure: [],
   };

@@ -1,0 +1,180 @@
+/** Clients that repeat `Lock` and `Campaign` with the same lease, while members freeze and are cut off. */
+import assert from 'node:assert/strict';
+import { after, afterEach, test } from 'node:test';
+import fc from '../../../../test/fast-check.ts';
+import { until } from '../../../../test/harness/until.ts';
+import { PATIENT, startTestCluster } from '../../../server/testing/test-cluster.ts';
+import { BY_MEMBER } from '../../../store/auth/proposer.ts';
+import { rangeOf } from '../../../store/reads/range-of.ts';
+import type { Command } from '../../../store/types.ts';
+import { type Attempt, QueueMember, type QueueRpc } from '../../testing/queue-member.ts';
+import { prefixOf, underPrefix } from './queue-entry.ts';
+
+const LEASES = [1n, 2n, 3n];
+
+const { machines, network } = await startTestCluster({ after }, 3);
+for (const machine of machines) machine.stopClock();
+const leader = machines.find(({ member }) => member.replica!.leader.isSelf)!;
+const members = [leader, ...machines.filter((one) => one !== leader)].map((one) => new QueueMember(one));
+const [healthy, faulty] = members as [QueueMember, QueueMember];
+const propose = (command: Command) => leader.member.propose(command, { ...PATIENT, proposer: BY_MEMBER });
+for (const id of LEASES) await propose({ kind: 'LeaseGrant', id, ttlSeconds: 3600 });
+
+const partition = () => network.links.set(faulty.member.machine.id, 'Partitioned');
+const outcomeOf = (attempt: Attempt) => until('the call to end', () => attempt.state !== 'Running' && attempt.state);
+
+function endFaults(): void {
+  network.heal();
+  for (const member of members) member.resume();
+}
+
+afterEach(endFaults);
+
+let queueCount = 0;
+
+function newQueue(rpc: QueueRpc) {
+  const name = Buffer.from(`queue-${queueCount++}`);
+  const range = rangeOf(underPrefix(prefixOf(name)));
+  const entries = async () => (await leader.member.range(range, { ...PATIENT, consistency: 'linearizable' })).items;
+  const leases = async () => (await entries()).map(({ lease }) => lease);
+  const call = (member: QueueMember, lease: bigint, value = '') =>
+    member.call(rpc, { name, lease, value: Buffer.from(value) });
+  return {
+    entries,
+    leases,
+    call,
+    /** Makes a call that has to wait. */
+    wait: async (member: QueueMember, lease: bigint): Promise<Attempt> => {
+      const countWatches = () => member.member.calls.filter(([method]) => method === 'watch').length;
+      const before = countWatches();
+      const attempt = call(member, lease);
+      await until('the call to wait', () => countWatches() > before);
+      return attempt;
+    },
+    release: (lease: bigint) =>
+      propose({ kind: 'DeleteRange', key: Buffer.from(`${name}/${lease}`), rangeEnd: null, returnPrevious: false }),
+  };
+}
+
+for (const rpc of ['Lock', 'Campaign'] as const) {
+  test(`${rpc}: a late cleanup spares the entry that a retry has taken over`, async () => {
+    const { call, wait, release, leases } = newQueue(rpc);
+    await outcomeOf(call(healthy, 1n));
+    const first = await wait(faulty, 2n);
+    faulty.freeze();
+    first.abandon();
+    await release(1n);
+    assert.equal(await outcomeOf(call(healthy, 2n)), 'Granted');
+    faulty.resume();
+    await outcomeOf(first);
+    assert.deepEqual(await leases(), [2n]);
+  });
+
+  for (const isReleased of [false, true]) {
+    test(`${rpc}: a late enqueue changes nothing after its retry has ${isReleased ? 'released' : 'won'}`, async () => {
+      const { call, release, entries } = newQueue(rpc);
+      faulty.freeze();
+      const first = call(faulty, 1n, 'old');
+      first.abandon();
+      assert.equal(await outcomeOf(call(healthy, 1n, 'new')), 'Granted');
+      if (isReleased) await release(1n);
+      const before = await entries();
+      faulty.resume();
+      await outcomeOf(first);
+      assert.deepEqual(await entries(), before);
+    });
+  }
+
+  test(`${rpc}: a moved waiter keeps its position, and wins while its member is still cut off`, async () => {
+    const { call, wait, release, leases } = newQueue(rpc);
+    await outcomeOf(call(healthy, 1n));
+    const [moved, last] = [await wait(faulty, 2n), await wait(healthy, 3n)];
+    partition();
+    await release(1n);
+    faulty.moveClients();
+    assert.equal(await outcomeOf(moved), 'Failed');
+    assert.equal(await outcomeOf(call(healthy, 2n)), 'Granted');
+    assert.deepEqual([await leases(), last.state], [[2n, 3n], 'Running']);
+    await release(2n);
+    assert.equal(await outcomeOf(last), 'Granted');
+  });
+
+  test(`${rpc}: concurrent calls with one lease all succeed, and write the key twice`, async () => {
+    const { call, entries } = newQueue(rpc);
+    const attempts = Array.from({ length: 30 }, (_, at) => call(members[at % members.length]!, 1n));
+    for (const attempt of attempts) assert.equal(await outcomeOf(attempt), 'Granted');
+    assert.equal((await entries())[0]?.version, 2);
+  });
+
+  test(`${rpc}: under random faults, there is at most one holder, and every waiter that retries wins`, async () => {
+    const step: fc.Arbitrary<Step> = fc.record({
+      kind: fc.oneof(
+        fc.constant('Call' as const),
+        fc.constantFrom('Release', 'Freeze', 'Resume', 'Partition', 'Heal', 'Move'),
+      ),
+      lease: fc.constantFrom(...LEASES),
+      memberIndex: fc.nat(members.length - 1),
+      roundTrips: fc.nat(4),
+    });
+    const schedules = fc.noBias(fc.array(step, { minLength: 30, maxLength: 30 }));
+    await fc.assert(
+      fc.asyncProperty(schedules, (steps) => checkSchedule(rpc, steps)),
+      { numRuns: 25, endOnFailure: true },
+    );
+  });
+}
+
+type Step = {
+  readonly kind: 'Call' | 'Release' | 'Freeze' | 'Resume' | 'Partition' | 'Heal' | 'Move';
+  readonly lease: bigint;
+  readonly memberIndex: number;
+  /** How far the calls get before the next step. */
+  readonly roundTrips: number;
+};
+
+async function checkSchedule(rpc: QueueRpc, steps: readonly Step[]): Promise<void> {
+  const queue = newQueue(rpc);
+  const attempts: Attempt[] = [];
+  const latest = new Map<bigint, Attempt>();
+  const leasesIn = (state: Attempt['state']) => LEASES.filter((lease) => latest.get(lease)?.state === state);
+  const call = (member: QueueMember, lease: bigint): void => {
+    if (latest.get(lease)?.state === 'Granted') return;
+    latest.get(lease)?.abandon();
+    attempts.push(queue.call(member, lease));
+    latest.set(lease, attempts.at(-1)!);
+  };
+  const checkHolder = async (): Promise<bigint | undefined> => {
+    const [holder, ...others] = leasesIn('Granted');
+    assert.deepEqual(others, [], 'two clients hold the lock');
+    const queued = await queue.leases();
+    assert.ok(holder === undefined || queued.includes(holder), "the holder's entry was deleted");
+    return holder;
+  };
+  const release = async (): Promise<void> => {
+    const holder = await checkHolder();
+    if (holder === undefined) return;
+    latest.delete(holder);
+    await queue.release(holder);
+  };
+
+  for (const { kind, lease, memberIndex, roundTrips } of steps) {
+    const member = members[memberIndex]!;
+    if (kind === 'Call') call(member, lease);
+    else if (kind === 'Release') await release();
+    else if (kind === 'Freeze') member.freeze();
+    else if (kind === 'Resume') member.resume();
+    else if (kind === 'Partition') partition();
+    else if (kind === 'Heal') network.heal();
+    else member.moveClients();
+    for (let trip = 0; trip < roundTrips; trip++) await checkHolder();
+  }
+
+  endFaults();
+  const isFinished = async (): Promise<boolean> => {
+    for (const lease of leasesIn('Failed')) call(healthy, lease);
+    await release();
+    return latest.size === 0 && attempts.every(({ state }) => state !== 'Running');
+  };
+  await until('every waiter to win', isFinished, { maxIntervalMs: 1 });
+  assert.deepEqual(await queue.leases(), []);
+}

@@ -1,0 +1,83 @@
+/** Serves locks and elections on a real member without sockets, so that a test decides when each step of a call runs. */
+import { EventEmitter } from 'node:events';
+import { Socket } from 'node:net';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
+import { type TestMember, testMemberOn } from '../../http-api/testing/test-member.ts';
+import type { MoveCause } from '../../http2/move-policies.ts';
+import { testMover } from '../../http2/testing/test-mover.ts';
+import { PATIENT, type TestMachine } from '../../server/testing/test-cluster.ts';
+import { Call } from '../grpc/call.ts';
+import type { Method, Methods } from '../grpc/method.ts';
+import { allMethods } from '../methods.ts';
+import { frame, type Message } from './grpc-client.ts';
+import { contextOf } from './start-test-etcd.ts';
+
+const PATHS = { Lock: '/v3lockpb.Lock/Lock', Campaign: '/v3electionpb.Election/Campaign' } as const;
+const REQUESTS = { Lock: 'v3lockpb.LockRequest', Campaign: 'v3electionpb.CampaignRequest' } as const;
+const FRAME_HEAD_BYTES = 5;
+
+export type QueueRpc = keyof typeof PATHS;
+
+export type Attempt = {
+  /** A call is `Running` until its cleanup has finished. */
+  state: 'Running' | 'Granted' | 'Failed';
+  abandon(): void;
+};
+
+export class QueueMember {
+  readonly member: TestMember;
+  readonly #clock = new ManualClock();
+  readonly #methods: Methods;
+  #cause: MoveCause | null = null;
+  #frozen: PromiseWithResolvers<void> | null = null;
+
+  constructor(machine: TestMachine) {
+    this.member = testMemberOn(machine);
+    const { propose } = this.member;
+    // A frozen write is already on its way, so the end of its call cannot withdraw it.
+    this.member.propose = (command, options) => propose(command, { ...options, isWanted: () => true });
+    this.#methods = allMethods(contextOf(this.member, testMover({ clock: this.#clock, cause: () => this.#cause })));
+  }
+
+  call(rpc: QueueRpc, message: Message): Attempt {
+    const { admission } = this.member;
+    const socket = new Socket();
+    const stream = Object.assign(new EventEmitter(), { destroyed: false, socket });
+    const request = admission.begin(admission.clients.of(socket), PATHS[rpc]);
+    const close = (): void => {
+      stream.destroyed = true;
+      stream.emit('close');
+      socket.destroy();
+      request.end('Canceled');
+    };
+    const attempt: Attempt = { state: 'Running', abandon: close };
+    const finish = (state: Attempt['state']): void => {
+      attempt.state = state;
+      close();
+    };
+    const { run } = this.#methods[PATHS[rpc]] as Method & { kind: 'Unary' };
+    const call = new Call(request, {}, stream, null, PATIENT.timeoutMs);
+    run(frame(REQUESTS[rpc], message).subarray(FRAME_HEAD_BYTES), call).then(
+      () => finish('Granted'),
+      () => finish('Failed'),
+    );
+    return attempt;
+  }
+
+  /** Holds the reads and writes of all calls. */
+  freeze(): void {
+    this.#frozen ??= Promise.withResolvers();
+    this.member.gate = this.#frozen.promise;
+  }
+
+  resume(): void {
+    this.#frozen?.resolve();
+    this.#frozen = null;
+  }
+
+  moveClients(): void {
+    this.#cause = 'LeaderUnreachable';
+    for (let seconds = 0; seconds < 5; seconds++) this.#clock.advance(1000);
+    this.#cause = null;
+  }
+}
