@@ -9,6 +9,7 @@ import type { MemberStatus, RaftClusterStatus } from '../api/types.ts';
 import { type ClusterView, type Instance, isoTime } from '../decide/view/cluster-view.ts';
 import { isLost } from '../decide/view/lost-members.ts';
 import { snapshotSeenMs } from '../decide/view/snapshot-transfer.ts';
+import { notReadyReason } from '../decide/view/status-reasons.ts';
 
 export function memberStatuses(view: ClusterView, previous: RaftClusterStatus): readonly MemberStatus[] {
   return view.instances
@@ -68,21 +69,6 @@ function roleOf(
   // that lost its data must still count as a voter, or a quorum loss could not be detected.
   if (configuration !== null || before === undefined || reported?.reason === 'Removed') return 'None';
   return before.role === 'Leader' ? 'Follower' : before.role;
-}
-
-/** Checks the likeliest root cause first: a node that is gone, for example, also makes the member unreachable. */
-function notReadyReason({ pod, reported, differs }: Instance): string {
-  if (pod === null) return 'PodMissing';
-  if (pod.deletionDueMs !== null) return 'Terminating';
-  if (pod.node !== null && !pod.node.exists) return 'NodeGone';
-  if (pod.node !== null && !pod.node.isReady) return 'NodeNotReady';
-  if (pod.unschedulable !== null) return 'Unschedulable';
-  if (pod.waitingReason !== null) return pod.waitingReason;
-  if (pod.phase !== 'Running') return `Pod${pod.phase}`;
-  if (reported === null) return 'Unreachable';
-  if (reported.state === 'Parked') return reported.reason ?? 'Parked';
-  if (reported.state === 'Joining') return 'Joining';
-  return differs ? 'DataDiffers' : 'NotReady';
 }
 
 /** The time at which the member's loss, or that of its disk, was first observed. Omitted while `isSo` is false. */

@@ -19,11 +19,11 @@ import {
   quorumOf,
 } from '../view/cluster-view.ts';
 import { certificateAdvice, hasCertificateError, isElectionStuck } from '../view/connectivity.ts';
+import { diagnose } from '../view/diagnosis.ts';
 import { digest } from '../view/digest.ts';
 import { isTemplateRuledOut } from '../view/failed-template.ts';
 import { holdsVoterData } from '../view/last-copy.ts';
-import { isKeptFromRunning, isOnLostNode, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
-import { isDiskAtFault } from '../view/mount-failure.ts';
+import { isOnLostNode, lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
 import {
   fileRestoreBlocker,
   hasUnknownCause,
@@ -53,7 +53,7 @@ export const quorumLoss: Rule = (view) => {
   if (
     voters.length === 0 &&
     view.instances.length > 0 &&
-    view.instances.every((instance) => isWithoutUse(instance) || isVacant(instance))
+    view.instances.every((instance) => reportsNoUsableData(view, instance) || isVacant(instance))
   ) {
     return wait('quorum is lost', [
       'no member has data to recover from, and the previous voters are unknown: restore a backup',
@@ -134,11 +134,15 @@ function mayStartAll({ spec, status }: ClusterView): boolean {
 /** Why an unavailable member will return with its data, so that neither a recovery nor a restore is needed; or null. */
 function whyDataReturns(view: ClusterView, name: string): string | null {
   const instance = instanceNamed(view, name);
-  if (instance === null || isOnLostNode(instance)) return null;
+  if (instance === null) return null;
+  const { cause, recovery } = diagnose(view, instance);
   if (hasCertificateError(instance)) return certificateAdvice(instance);
-  if (instance.status?.reason === 'NewerFormat')
+  if (cause === 'ImageTooOld')
     return `the data of ${name} is intact, but its image is too old for it: upgrade the operator, or set spec.image to a newer image`;
-  return fileRestoreBlocker(view, instance) ?? (isOnlyPodBroken(view, instance) ? brokenPodAdvice(instance) : null);
+  const restoring = isOnLostNode(instance) ? null : fileRestoreBlocker(view, instance);
+  if (restoring !== null || !keepsVoterData(view, instance)) return restoring;
+  const mayReturn = recovery === 'Never' || (recovery === 'UnlessTemplate' && isTemplateSuspect(view, instance));
+  return mayReturn ? brokenPodAdvice(instance) : null;
 }
 
 function brokenPodAdvice(instance: Instance): string {
@@ -149,30 +153,18 @@ function brokenPodAdvice(instance: Instance): string {
   return `${state}: ${lostDiskAdvice(instance)}`;
 }
 
-/** Whether an unresponsive member still has its volume, and no known cause counts against that volume. */
-function isOnlyPodBroken(view: ClusterView, instance: Instance): boolean {
-  const { pod, volume, status, warning } = instance;
-  if (status !== null || !holdsVoterData(view, instance) || volume?.isTerminating === true) return false;
-  // A pod that an interrupted recovery has stopped does not return. Any other only waits for its StatefulSet.
-  if (pod === null) return warning !== null || isRequested(view, instance);
-  // The scheduler's message cannot tell a dead zone from a full one, because it also lists unrelated nodes.
-  if (pod.node === null && !hasStrandedDisk(instance)) return true;
-  if (pod.phase === 'Pending' && pod.node !== null && pod.snapshot === null) return !isDiskAtFault(view, instance);
+/** Whether an unresponsive voter still has its claim. By deleting the claim, the user gives the member up. */
+function keepsVoterData(view: ClusterView, instance: Instance): boolean {
+  return instance.status === null && holdsVoterData(view, instance) && instance.volume?.isTerminating === false;
+}
+
+function isTemplateSuspect(view: ClusterView, instance: Instance): boolean {
   const responding = view.instances.filter((other) => other.set === instance.set && hasData(other.status));
-  const isTemplateSuspect =
+  return (
     !isTemplateRuledOut(view, instance) &&
     responding.length > 0 &&
-    responding.every((other) => other.pod?.templateHash !== pod.templateHash);
-  return isTemplateSuspect || isKeptFromRunning(view, instance);
-}
-
-function isRequested({ sets }: ClusterView, { set, ordinal }: Instance): boolean {
-  const { start = 0, replicas = 0 } = sets[set] ?? {};
-  return ordinal >= start && ordinal < start + replicas;
-}
-
-function hasStrandedDisk({ volume }: Instance): boolean {
-  return volume !== null && volume.disk.kind !== 'NotKnown' && volume.disk.isStranded === true;
+    responding.every((other) => other.pod?.templateHash !== instance.pod?.templateHash)
+  );
 }
 
 function damageOf(view: ClusterView, name: string): string | null {
@@ -232,12 +224,11 @@ function isAlive(view: ClusterView, { name, incarnation }: Voter): boolean {
 function isGone(view: ClusterView, { name, incarnation }: Voter): boolean {
   const instance = instanceNamed(view, name);
   if (instance === null || (instance.incarnation !== null && instance.incarnation !== incarnation)) return true;
-  return isWithoutUse(instance);
+  return reportsNoUsableData(view, instance);
 }
 
-/** Whether the member reports that it has no usable data. */
-function isWithoutUse({ status }: Instance): boolean {
-  return status?.state === 'Parked' && status.reason !== 'NewerFormat';
+function reportsNoUsableData(view: ClusterView, instance: Instance): boolean {
+  return diagnose(view, instance).recovery === 'AtOnce';
 }
 
 /**

@@ -7,6 +7,7 @@
 
 import type { PodView, VolumeView } from '../../observe/types.ts';
 import { consequence, externalBlocker, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from '../rule.ts';
+import { startTimeouts } from '../view/causes.ts';
 import {
   type ClusterView,
   type ConfiguredView,
@@ -16,7 +17,7 @@ import {
 } from '../view/cluster-view.ts';
 import { isIsolated } from '../view/connectivity.ts';
 import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
-import { canBeUpdated, isInRollout, RECOVERY_TIMEOUT_MS } from '../view/held-template.ts';
+import { canBeUpdated, isInRollout } from '../view/held-template.ts';
 import { findInvalidSettings, invalidSettingsAdvice } from '../view/invalid-settings.ts';
 import { lacksCapacity, problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
 import { findProvenTemplate, needsTrials, remainingReadyMs } from '../view/proven-template.ts';
@@ -202,7 +203,7 @@ function isStuck(view: ClusterView, instance: Instance): boolean {
   if (pod === null || pod.isReady || !instance.isOutdated || isReceivingSnapshot(view, instance)) return false;
   if ((status?.state !== 'Member' && !isIsolated(view, instance)) || differs) return false;
   const unreadyMs = view.nowMs - Math.max(pod.readyChangedMs ?? pod.createdMs, snapshotSeenMs(view, instance));
-  return pod.containerProblem !== undefined || (!isHealthy && unreadyMs >= RECOVERY_TIMEOUT_MS);
+  return pod.containerProblem !== undefined || (!isHealthy && unreadyMs >= startTimeouts.Busy.repairMs);
 }
 
 function rank(view: ClusterView, instance: Instance): number {

@@ -1,7 +1,9 @@
 /** Decides how a trial ends. Its *subject* is the healthy member that restarts with the new template. */
+
 import { note, type Outcome, SOON_MS, skip } from '../rule.ts';
 import { type ClusterView, type Instance, instanceNamed } from '../view/cluster-view.ts';
 import { toleratesRestart } from '../view/connectivity.ts';
+import { diagnose } from '../view/diagnosis.ts';
 import { describeFailure } from '../view/failed-template.ts';
 import { isInRollout } from '../view/held-template.ts';
 import { isOnLostNode } from '../view/lost-members.ts';
@@ -43,8 +45,8 @@ function checkNodeAndVolume(view: ClusterView, trial: Trial, subject: Instance):
 }
 
 function hasOwnFault(view: ClusterView, instance: Instance): boolean {
-  const { status, member, differs } = instance;
-  const hasLostData = status?.state === 'Parked' && status.reason !== 'NewerFormat';
+  const { member, differs } = instance;
+  const hasLostData = diagnose(view, instance).recovery === 'AtOnce';
   const isRemoved = view.configuration !== null && member === null;
   return hasLostData || isRemoved || differs || isOnLostNode(instance) || isMountOverdue(view, instance);
 }

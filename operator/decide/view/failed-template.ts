@@ -1,12 +1,15 @@
 /** Computes `status.failedTemplate`, which outlasts the pod that showed the failure. */
+
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { type ClusterView, type Instance, instanceNamed, isoTime } from './cluster-view.ts';
 import { hasCertificateError, isolationAdvice, toleratesRestart } from './connectivity.ts';
+import { diagnose } from './diagnosis.ts';
 import { invalidSettingsAdvice } from './invalid-settings.ts';
 import { awaitsScheduler, whyUnresponsive } from './pod-diagnosis.ts';
 import { findProvenTemplate, runsProvenTemplate } from './proven-template.ts';
 import { readRollout } from './rollout-state.ts';
 import { diagnoseStart, isOverdue } from './start-delay.ts';
+import { templateFailureReason } from './status-reasons.ts';
 
 type FailedTemplate = NonNullable<RaftClusterStatus['failedTemplate']>;
 
@@ -49,8 +52,12 @@ export function findDirectFailure(view: ClusterView): FailedTemplate | undefined
   return known?.hash === hash ? known : undefined;
 }
 
-export function describeFailure({ observed }: ClusterView, instance: Instance): FailedTemplate {
-  return { hash: observed.templateHashes.Voters, reason: reasonOf(instance), message: explainFailure(instance) };
+export function describeFailure(view: ClusterView, instance: Instance): FailedTemplate {
+  return {
+    hash: view.observed.templateHashes.Voters,
+    reason: templateFailureReason(instance),
+    message: explainFailure(view, instance),
+  };
 }
 
 export function failedTemplateAdvice(view: ClusterView, { message }: Pick<FailedTemplate, 'message'>): string {
@@ -70,18 +77,12 @@ function failsToStart(view: ClusterView, instance: Instance): boolean {
   return diagnoseStart(view, instance)?.kind === 'Error' || isOverdue(view, instance);
 }
 
-function explainFailure(instance: Instance): string {
+function explainFailure(view: ClusterView, instance: Instance): string {
   const { name, pod, status } = instance;
   if (awaitsScheduler(instance)) return `no scheduler handles pod ${name}; check spec.scheduling.schedulerName`;
   if (status === null || pod?.containerProblem !== undefined)
     return whyUnresponsive({ ...instance, error: hasCertificateError(instance) ? instance.error : null });
-  if (status.reason === 'NewerFormat') return `the image of ${name} is too old for its data`;
+  if (diagnose(view, instance).cause === 'ImageTooOld') return `the image of ${name} is too old for its data`;
   if (status.state === 'Parked') return `${name} is parked as ${status.reason}`;
   return (status.leader ?? 0) === 0 ? isolationAdvice(instance) : `${name} does not become ready`;
-}
-
-function reasonOf({ pod, status }: Instance): string {
-  if (pod === null) return 'PodRefused';
-  if (pod.unschedulable !== null) return 'Unschedulable';
-  return pod.waitingReason ?? status?.reason ?? (pod.phase === 'Running' ? 'NotReady' : `Pod${pod.phase}`);
 }

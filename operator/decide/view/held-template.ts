@@ -1,5 +1,7 @@
 /** Determines which pod template each StatefulSet should hold now, and which pods a restart would therefore change. */
+
 import type { SetName } from '../../api/names.ts';
+import { startTimeouts } from './causes.ts';
 import { type ClusterView, type Instance, instancesOf } from './cluster-view.ts';
 import { hasCertificateError, isElectionStuck, toleratesRestart } from './connectivity.ts';
 import { isOnLostNode } from './lost-members.ts';
@@ -8,11 +10,6 @@ import { fileRestoreBlocker, lacksCapacity } from './pod-diagnosis.ts';
 import { findProvenTemplate, needsTrials, runsNewTemplate } from './proven-template.ts';
 import { readRollout } from './rollout-state.ts';
 import { diagnoseStart, isOverdue } from './start-delay.ts';
-
-/** The shortest healing timeout, so that the new template is tried before a volume is given up. */
-const REPAIR_ERROR_AFTER_MS = 10_000;
-/** How long an outdated member may take to become healthy without a restart. */
-export const RECOVERY_TIMEOUT_MS = 60_000;
 
 /** Returns the template's hash. A StatefulSet holds the new template only until the pods of an attempt exist. */
 export function chooseTemplate(view: ClusterView, set: SetName): string {
@@ -62,8 +59,7 @@ export function needsRepair(view: ClusterView, instance: Instance): boolean {
   if (isRepairAnOutage(view, instance) && (backoff !== null || failedRepair?.wasOutage === true)) return false;
   // A restart cancels an image pull, which a template that has already failed does not justify.
   if (delay.kind === 'Loading' && backoff !== null) return isOverdue(view, instance);
-  const timeoutMs = delay.kind === 'Error' ? REPAIR_ERROR_AFTER_MS : RECOVERY_TIMEOUT_MS;
-  return isElectionStuck(view, instance) || delay.elapsedMs >= timeoutMs;
+  return isElectionStuck(view, instance) || delay.elapsedMs >= startTimeouts[delay.kind].repairMs;
 }
 
 function isRepairable(view: ClusterView, instance: Instance): boolean {

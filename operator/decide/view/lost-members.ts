@@ -6,15 +6,12 @@
 import { isLeaving } from '../../api/deletion.ts';
 import type { PodView } from '../../observe/types.ts';
 import { type ClusterView, type Instance, instanceNamed } from './cluster-view.ts';
-import { lacksObject } from './pod-diagnosis.ts';
 
 /**
  * The timeout multiplier for a member that is opening its data. It gets more time because a replacement would have to
  * start from an empty volume.
  */
 const OPENING_TIMES = 12;
-/** The maximum interval between terminations in a crash loop. The kubelet backs off for up to five minutes. */
-const OOM_LOOP_MS = 600_000;
 
 /**
  * Whether the member is expected to participate but does not, which starts the timer. The member's own status overrides
@@ -48,18 +45,6 @@ export function runnableSinceMs({ createdMs, advancedMs = 0, node }: PodView): n
 
 export function isOnLostNode({ pod, volume }: Instance): boolean {
   return pod?.node?.isReady === false || (volume?.disk.kind === 'InNode' && volume.disk.isNodeGone);
-}
-
-/** Whether something other than its volume keeps the member from running: an image, a Secret, memory or a container. */
-export function isKeptFromRunning({ nowMs }: ClusterView, instance: Instance): boolean {
-  const { pod } = instance;
-  if (pod === null) return false;
-  return (
-    pod.containerProblem !== undefined ||
-    (pod.waitingReason !== null && pod.waitingReason !== 'CrashLoopBackOff') ||
-    (pod.oomKilledMs !== undefined && nowMs - pod.oomKilledMs < OOM_LOOP_MS) ||
-    lacksObject(instance)
-  );
 }
 
 /**

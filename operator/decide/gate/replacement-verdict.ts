@@ -1,0 +1,107 @@
+/** The verdicts with which a member keeps its volume. Each tells the user why, and what to do. */
+import { labels } from '../../api/names.ts';
+import type { Cause } from '../view/causes.ts';
+import type { ClusterView, Instance } from '../view/cluster-view.ts';
+import { certificateAdvice, isIsolated, isolationAdvice } from '../view/connectivity.ts';
+import { isKeptFromRunning } from '../view/diagnosis.ts';
+import { lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
+import {
+  eventsOfSet,
+  fileRestoreBlocker,
+  hasUnknownCause,
+  lostDiskAdvice,
+  nodeFencingAdvice,
+  whyUnresponsive,
+} from '../view/pod-diagnosis.ts';
+
+export type Verdict =
+  | { readonly kind: 'Replace'; readonly why: string }
+  /** The member may return with its data once the cause is fixed. */
+  | { readonly kind: 'Await'; readonly why: string }
+  /** The member is left alone. `why` is null if there is nothing to report. */
+  | { readonly kind: 'Leave'; readonly why: string | null };
+
+type Kept = Exclude<Verdict, { kind: 'Replace' }>;
+
+/** Omits the elapsed time: a changing plan would cause a status write in every reconciliation. */
+export function describeUnavailability({ spec }: ClusterView): string {
+  return `it has been unavailable for more than ${spec.healing.notReadyAfterSeconds} s`;
+}
+
+export function explainRunning(view: ClusterView, instance: Instance, cause: Cause): Kept {
+  const { status } = instance;
+  if (status === null) return { kind: 'Await', why: certificateAdvice(instance) };
+  const parked = `it is parked as ${status.reason}: ${status.message ?? ''}`;
+  switch (cause) {
+    case 'ForeignData':
+      return {
+        kind: 'Leave',
+        why: `${parked}; to discard its data and replace it, delete its PersistentVolumeClaim and its pod`,
+      };
+    case 'ImageTooOld':
+      return { kind: 'Leave', why: parked };
+    default:
+      return isIsolated(view, instance)
+        ? { kind: 'Await', why: isolationAdvice(instance) }
+        : { kind: 'Leave', why: null };
+  }
+}
+
+export function explainGracePeriod(view: ClusterView, instance: Instance): Kept {
+  const why = whyUnresponsive({ ...instance, error: null });
+  const mayRecover = instance.pod?.unschedulable == null && !isKeptFromRunning(view, instance);
+  return {
+    kind: 'Await',
+    why: mayRecover ? `${why}; it has ${view.spec.healing.notReadyAfterSeconds} s to recover` : why,
+  };
+}
+
+export function explainKeptVolume(view: ClusterView, instance: Instance, cause: Cause): Kept {
+  if (instance.pod === null) return explainMissingPod(view, instance);
+  const { node } = instance.pod;
+  if (node === null) return explainUnscheduled(instance);
+  const unavailable = describeUnavailability(view);
+  switch (cause) {
+    case 'NodeLost':
+      return {
+        kind: 'Leave',
+        why: `${unavailable}, but may still be running on node ${node.name}: ${nodeFencingAdvice(node)}`,
+      };
+    case 'Terminating':
+    case 'StopUnconfirmed':
+      return { kind: 'Leave', why: `${unavailable}, and its pod is still terminating` };
+    default:
+      return findDataWait(view, instance) ?? { kind: 'Await', why: explainWait(instance) };
+  }
+}
+
+/** Null unless the member's files are being restored or opened. */
+export function findDataWait(view: ClusterView, instance: Instance): Kept | null {
+  const restoring = fileRestoreBlocker(view, instance);
+  if (restoring !== null) return { kind: 'Await', why: restoring };
+  // This wait has a timeout too, because a hung disk would keep the member opening its data forever.
+  if (!instance.isOpening || (lostForMs(view, instance.name) ?? 0) >= lostTimeoutMs(view, instance)) return null;
+  return { kind: 'Leave', why: `${describeUnavailability(view)}, but it is running and still opening its data` };
+}
+
+function explainMissingPod(view: ClusterView, { name, volume, warning }: Instance): Kept {
+  const why = `${describeUnavailability(view)} because it has no pod (${warning?.message ?? eventsOfSet(name)})`;
+  if (volume?.isLabelled !== false) return { kind: 'Leave', why };
+  const label = `${labels.cluster}: ${view.cluster.metadata.name}`;
+  return { kind: 'Leave', why: `${why}; restore the label ${label} on its PersistentVolumeClaim ${volume.name}` };
+}
+
+function explainUnscheduled(instance: Instance): Kept {
+  const { name, pod, volume } = instance;
+  const why = explainWait(instance);
+  if (volume?.disk.kind !== 'InNode') return { kind: 'Await', why };
+  const advice = pod?.unschedulable?.causes.includes('AntiAffinity')
+    ? `; if another member has taken that node, delete PersistentVolumeClaim ${volume.name} and pod ${name}`
+    : '';
+  return { kind: 'Await', why: `${why}; its disk is local to node ${volume.disk.node}${advice}` };
+}
+
+function explainWait(instance: Instance): string {
+  const why = whyUnresponsive(instance);
+  return hasUnknownCause(instance) ? `${why}; ${lostDiskAdvice(instance)}` : why;
+}

@@ -1,0 +1,117 @@
+/**
+ * Assigns each member the one cause that explains its state. Symptoms overlap, so the order matters: a cause that
+ * protects the data precedes one that blames the disk.
+ */
+import type { ApiStatus } from '../../../client/api/status.ts';
+import type { PodView } from '../../observe/types.ts';
+import { type Cause, type CausePolicy, causes } from './causes.ts';
+import type { ClusterView, Instance } from './cluster-view.ts';
+import { hasCertificateError, isElectionStuck, isIsolated } from './connectivity.ts';
+import { isOnLostNode } from './lost-members.ts';
+import { isDiskAtFault } from './mount-failure.ts';
+import { awaitsScheduler, lacksObject } from './pod-diagnosis.ts';
+import { isReceivingSnapshot } from './snapshot-transfer.ts';
+
+export type Diagnosis = CausePolicy & { readonly cause: Cause };
+
+/** The maximum interval between terminations in a crash loop. The kubelet backs off for up to five minutes. */
+const OOM_LOOP_MS = 600_000;
+
+export function diagnose(view: ClusterView, instance: Instance): Diagnosis {
+  const cause = findCause(view, instance);
+  return { cause, ...causes[cause] };
+}
+
+/** Whether the member responds, if only with a failing TLS handshake. */
+export function isKnownToRun(instance: Instance): boolean {
+  return instance.status !== null || hasCertificateError(instance);
+}
+
+function findCause(view: ClusterView, instance: Instance): Cause {
+  const { pod, status } = instance;
+  if (pod === null) return classifyMissingPod(view, instance);
+  if (status?.state === 'Parked') return parkedCauses[status.reason ?? 'NoData'] ?? 'NoData';
+  if (isReceivingSnapshot(view, instance)) return 'ReceivingSnapshot';
+  if (isKnownToRun(instance)) return classifyRunning(view, instance, pod);
+  if (isOnLostNode(instance)) return pod.node === null ? 'LocalDiskGone' : 'NodeLost';
+  const cause = classifyPod(view, instance, pod);
+  if (pod.deletionDueMs === null) return cause;
+  return causes[cause].recovery === 'Never' ? 'Terminating' : 'StopUnconfirmed';
+}
+
+/** A newer member may report a reason that is not listed. */
+const parkedCauses: Readonly<Record<NonNullable<ApiStatus['reason']>, Cause | undefined>> = {
+  Damaged: 'DataUnusable',
+  NotAMember: 'DataUnusable',
+  Removed: 'DataUnusable',
+  ForeignCluster: 'ForeignData',
+  NewerFormat: 'ImageTooOld',
+  NoData: 'NoData',
+  Starting: 'NoData',
+  Stopped: 'NoData',
+};
+
+function classifyMissingPod({ sets }: ClusterView, { set, ordinal, volume, warning }: Instance): Cause {
+  if (warning !== null) return volume === null ? 'PodMissing' : 'PodRefused';
+  const { start = 0, replicas = 0 } = sets[set] ?? {};
+  return ordinal >= start && ordinal < start + replicas ? 'PodMissing' : 'Stopped';
+}
+
+function classifyRunning(view: ClusterView, instance: Instance, pod: PodView): Cause {
+  const { status, isOutdated } = instance;
+  if (isOnLostNode(instance)) return 'NodeDisconnected';
+  // An outdated pod may mount a peer certificate that the leader rejects.
+  if (status?.state === 'Joining') return isOutdated && isIsolated(view, instance) ? 'JoinBlocked' : 'Joining';
+  if (reportsError(instance, pod)) return 'SidecarFailing';
+  if (status === null) return 'CertificateError';
+  if (pod.isReady) return 'Serving';
+  if (view.configuration === null) return isElectionStuck(view, instance) ? 'NoLeader' : 'NoQuorum';
+  return (status.leader ?? 0) === 0 ? 'NoLeader' : 'CatchingUp';
+}
+
+/** Classifies the pod of a member that does not respond. */
+function classifyPod(view: ClusterView, instance: Instance, pod: PodView): Cause {
+  // The scheduler's message cannot tell a dead zone from a full one, because it also lists unrelated nodes.
+  if (pod.unschedulable !== null) return hasStrandedDisk(instance) ? 'DiskStranded' : 'Unschedulable';
+  if (awaitsScheduler(instance)) return hasStrandedDisk(instance) ? 'NoSchedulerOrNode' : 'NoScheduler';
+  const isDiskExcused = isKeptFromRunning(view, instance) || isVolumeUntried(view, instance, pod);
+  if (reportsError(instance, pod)) return isDiskExcused ? 'ContainerError' : 'Crashing';
+  if (pod.phase === 'Pending') return classifyPending(instance, pod, isDiskExcused);
+  if (instance.isOpening && !pod.isReady) return isDiskExcused ? 'OpeningImpeded' : 'Opening';
+  return isDiskExcused ? 'UnresponsiveImpeded' : 'Unresponsive';
+}
+
+function classifyPending({ warning }: Instance, pod: PodView, isDiskExcused: boolean): Cause {
+  const isWaiting = warning !== null || pod.containerProblem !== undefined;
+  if (isDiskExcused) return isWaiting ? 'PodWaiting' : 'PullingImage';
+  if (pod.snapshot === null) return 'DiskFailing';
+  return isWaiting ? 'FetchBlocked' : 'FetchingBackup';
+}
+
+function reportsError(instance: Instance, pod: PodView): boolean {
+  if (pod.isReady) return false;
+  // The kubelet often shows a crash loop as a terminated container, without a waiting reason.
+  if (pod.exitMessage !== undefined && instance.status === null && !instance.isOpening) return true;
+  return pod.waitingReason !== null || pod.containerProblem?.cause === 'Failing' || lacksObject(instance);
+}
+
+/** A pod that has not started has not read its volume. A late initial member, which fetches a snapshot, has no data. */
+function isVolumeUntried(view: ClusterView, instance: Instance, { node, phase, snapshot }: PodView): boolean {
+  return node === null || (phase === 'Pending' && snapshot === null && !isDiskAtFault(view, instance));
+}
+
+/** Whether something other than its volume keeps the member from running: an image, a Secret, memory or a container. */
+export function isKeptFromRunning({ nowMs }: ClusterView, instance: Instance): boolean {
+  const { pod } = instance;
+  if (pod === null) return false;
+  return (
+    pod.containerProblem !== undefined ||
+    (pod.waitingReason !== null && pod.waitingReason !== 'CrashLoopBackOff') ||
+    (pod.oomKilledMs !== undefined && nowMs - pod.oomKilledMs < OOM_LOOP_MS) ||
+    lacksObject(instance)
+  );
+}
+
+function hasStrandedDisk({ volume }: Instance): boolean {
+  return volume !== null && volume.disk.kind !== 'NotKnown' && volume.disk.isStranded === true;
+}
