@@ -63,7 +63,8 @@ const MAX_STATES = 2_000;
 
 for (const { name, start, faults } of spaces) {
   test(`no action violates an invariant in any state: ${name}`, () => {
-    const { states } = explore(start, decide, faults, MAX_STATES);
+    const { states, isComplete } = explore(start, decide, faults, MAX_STATES);
+    assert.ok(isComplete, `the space has more than ${MAX_STATES} states`);
     assert.ok(states > 10, `${states} states`);
   });
 }

@@ -10,6 +10,7 @@ import { tlsSecret } from '../../api/names.ts';
 import { verb } from '../../api/sentence.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { type Outcome, type Rule, record, SOON_MS, skip, wait } from '../rule.ts';
+import type { Cause } from '../view/causes.ts';
 import {
   type ClusterView,
   type ConfiguredView,
@@ -142,11 +143,13 @@ function whyDataReturns(view: ClusterView, name: string): string | null {
   const restoring = isOnLostNode(instance) ? null : fileRestoreBlocker(view, instance);
   if (restoring !== null || !keepsVoterData(view, instance)) return restoring;
   const mayReturn = recovery === 'Never' || (recovery === 'UnlessTemplate' && isTemplateSuspect(view, instance));
-  return mayReturn ? brokenPodAdvice(instance) : null;
+  return mayReturn ? brokenPodAdvice(instance, cause) : null;
 }
 
-function brokenPodAdvice(instance: Instance): string {
+function brokenPodAdvice(instance: Instance, cause: Cause): string {
   const { name, pod } = instance;
+  if (cause === 'Terminating')
+    return `pod ${name} is still terminating (check its finalizers): ${lostDiskAdvice(instance)}`;
   if (!hasUnknownCause(instance))
     return `the data of ${name} is intact: fix the cause, or revert the last change of the spec`;
   const state = pod === null ? whyUnresponsive(instance) : `${name} may return with its data`;

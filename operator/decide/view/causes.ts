@@ -176,13 +176,13 @@ export const causes = {
     start: 'Silent',
   },
   Terminating: {
-    description: 'The pod is terminating, and nothing counts against its disk.',
+    description: 'The pod is terminating on a ready node, or had a cause that protects its data.',
     replacement: 'Never',
     recovery: 'Never',
     start: null,
   },
   StopUnconfirmed: {
-    description: 'The pod is terminating, and its node or its disk may have failed.',
+    description: 'The pod is terminating, and its claim is deleted or its node is not known to be ready.',
     replacement: 'Never',
     recovery: 'UnlessTemplate',
     start: null,

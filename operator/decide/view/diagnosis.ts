@@ -36,7 +36,9 @@ function findCause(view: ClusterView, instance: Instance): Cause {
   if (isOnLostNode(instance)) return pod.node === null ? 'LocalDiskGone' : 'NodeLost';
   const cause = classifyPod(view, instance, pod);
   if (pod.deletionDueMs === null) return cause;
-  return causes[cause].recovery === 'Never' ? 'Terminating' : 'StopUnconfirmed';
+  // A node that the operator may not read passes as ready, but has no such time.
+  const isOnlyHeld = pod.node?.readySinceMs !== undefined && instance.volume?.isTerminating === false;
+  return isOnlyHeld || causes[cause].recovery === 'Never' ? 'Terminating' : 'StopUnconfirmed';
 }
 
 /** A newer member may report a reason that is not listed. */

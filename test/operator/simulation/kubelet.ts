@@ -29,11 +29,11 @@ export class Kubelet {
   }
 
   step(pod: Live): void {
-    const { store, nodes } = this.#world;
-    const { namespace = '', name, deletionTimestamp, annotations } = pod.metadata;
+    const { nodes } = this.#world;
+    const { deletionTimestamp, annotations } = pod.metadata;
     if (nodeOf(pod) !== '' ? !nodes.isUp(nodeOf(pod)) : deletionTimestamp === undefined) return;
     const { phase } = podStatus(pod);
-    if (deletionTimestamp !== undefined) store.delete('Pod', namespace, name);
+    if (deletionTimestamp !== undefined) this.#stop(pod);
     else if (phase === 'Pending' && annotations?.[RESTORING] === undefined) this.#start(pod);
     else if (phase === 'Running' && isMemberPod(pod)) this.#restartAfterCrash(pod);
     else if (phase === 'Running') this.#finish(pod);
@@ -44,6 +44,13 @@ export class Kubelet {
     if (podImage(pod).endsWith(CRASHING)) return { reason: 'Error', exitCode: 1, message: 'exec format error' };
     if (this.#world.policies.isOutOfMemory(pod)) return { reason: 'OOMKilled', exitCode: 137 };
     return this.#diskFault(pod) === undefined ? null : { reason: 'Error', exitCode: 1, message: 'EIO: i/o error' };
+  }
+
+  /** A finalizer keeps the pod's object, but not its containers. */
+  #stop(pod: Live): void {
+    const { namespace = '', name, finalizers = [] } = pod.metadata;
+    if (finalizers.length > 0) this.#report(pod, { phase: 'Succeeded' });
+    else this.#world.store.delete('Pod', namespace, name);
   }
 
   #start(pod: Live): void {

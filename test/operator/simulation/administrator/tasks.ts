@@ -4,6 +4,7 @@ import { endureLastingFaults } from '../progress/lasting-faults.ts';
 import { deleteInForeground, reuseClaimName } from './deletions.ts';
 import { damageMajority, rollBackOneDisk } from './disks.ts';
 import { abandonBadEdit, combineDisruptions } from './disruptions.ts';
+import { holdPods } from './held-pods.ts';
 import { changeNodePool, fillNodes } from './node-pools.ts';
 import { cloneCluster, restoreNamespace, restoreVolumesLate } from './restores.ts';
 import { requireAuthentication, rollOperatorBack } from './settings.ts';
@@ -24,6 +25,7 @@ export const taskNames = [
   'endureLastingFaults',
   'changeNodePool',
   'fillNodes',
+  'holdPods',
 ] as const;
 
 export type TaskName = (typeof taskNames)[number];
@@ -43,4 +45,5 @@ export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<voi
   endureLastingFaults,
   changeNodePool,
   fillNodes,
+  holdPods,
 };
