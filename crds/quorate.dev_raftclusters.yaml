@@ -2416,7 +2416,7 @@ spec:
                     type: object
                     properties:
                       type:
-                        description: "Type of the condition: Ready (all members are healthy and match the spec), Available (a quorum serves requests), Progressing, Degraded, MembersUpToDate, StorageReady, MemorySufficient (only while False), DrainBlocked, ClusterIDConsistent, DataConsistent, DisruptionBudget, SurvivesNodeLoss, EvenVoters, BackedUp (only with spec.backup), SoleOperator (only while a second operator watches the cluster), Paused or Stalled (manual intervention is needed)."
+                        description: "Type of the condition: Ready (all members are healthy and match the spec), Available (a quorum serves requests), Progressing, Degraded, MembersUpToDate, StorageReady, MemorySufficient (only while False), DrainBlocked, ClusterIDConsistent, DataConsistent, DisruptionBudget, SurvivesNodeLoss, SurvivesZoneLoss (only while False), EvenVoters, BackedUp (only with spec.backup), SoleOperator (only while a second operator watches the cluster), Paused or Stalled (manual intervention is needed)."
                         type: string
                       status:
                         description: "Status of the condition: True, False or Unknown."

@@ -21,6 +21,7 @@ const expected: Readonly<Record<Exclude<ConditionType, 'Ready'>, Condition['stat
   DataConsistent: 'True',
   DisruptionBudget: 'True',
   SurvivesNodeLoss: 'True',
+  SurvivesZoneLoss: 'True',
   EvenVoters: 'False',
   BackedUp: 'True',
   SoleOperator: 'True',

@@ -23,6 +23,7 @@ import { isDetachedFrom, orphansDetachedObjects } from './ownership.ts';
 import { classifyRefusal, explainPending, findDeploymentRefusal } from './pod-causes.ts';
 import { nodeView, podView } from './pod-view.ts';
 import { queryMembers, readConfiguration } from './query-members.ts';
+import { findQuorumZone } from './quorum-zone.ts';
 import { restorerPod, restorerView } from './restorer-view.ts';
 import { findSettingsError } from './settings-error.ts';
 import { slotsOf } from './slots.ts';
@@ -122,6 +123,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     slots,
     ...reading,
     criticalNode: await findCriticalNode(cluster, reading.configuration, slots, claims, source),
+    quorumZone: await findQuorumZone(reading.configuration?.members ?? [], slots, source),
     comparison: comparisonOf(slots, cluster.status.clusterID, reading.configuration),
     restorer: await viewRestorer(cluster, pods, parts.warningsOf),
     ...(parts.readTemplateTest && { templateTest: await parts.readTemplateTest(cluster) }),

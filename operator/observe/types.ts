@@ -52,6 +52,7 @@ export type Observed = {
    * failure.
    */
   readonly criticalNode: CriticalNode | null;
+  readonly quorumZone?: QuorumZone | undefined;
   /** The pod that restores the bootstrap archive; null if there is none. */
   readonly restorer: RestorerView | null;
   /** The state of the Job that tests the spec's pod template. Absent if the operator cannot run Jobs. */
@@ -320,6 +321,9 @@ export type CriticalNode = {
   /** For each voter, the nodes that could run it if they have capacity. */
   readonly ways: Readonly<Record<string, readonly string[]>>;
 };
+
+/** A zone that holds a quorum, although the voters could span three zones. */
+export type QuorumZone = { readonly name: string; readonly voters: readonly string[] };
 
 export type NodeView = {
   readonly name: string;

@@ -32,6 +32,7 @@ import { soleOperator } from './conditions/sole-operator.ts';
 import { stalled } from './conditions/stalled.ts';
 import { storageReady } from './conditions/storage-ready.ts';
 import { membersUpToDate } from './conditions/up-to-date.ts';
+import { survivesZoneLoss } from './conditions/zone-loss.ts';
 import { type Facts, factsOf } from './facts.ts';
 import { memberStatuses } from './member-status.ts';
 
@@ -48,6 +49,7 @@ const finders: Readonly<Record<ConditionType, Finder>> = {
   DataConsistent: dataConsistent,
   DisruptionBudget: disruptionBudget,
   SurvivesNodeLoss: survivesNodeLoss,
+  SurvivesZoneLoss: survivesZoneLoss,
   EvenVoters: evenVoters,
   BackedUp: backedUp,
   SoleOperator: soleOperator,
@@ -97,6 +99,7 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
       .filter((type) => type !== 'BackedUp' || cluster.spec.backup !== undefined)
       .filter((type) => type !== 'SoleOperator' || previous.operator?.other !== undefined)
       .filter((type) => type !== 'MemorySufficient' || memorySufficient(facts).status === 'False')
+      .filter((type) => type !== 'SurvivesZoneLoss' || observed.quorumZone !== undefined)
       .map((type) => conditionOf(type, facts, now)),
   };
 }
