@@ -44,7 +44,10 @@ export const trimNode: Trim<Node> = ({ apiVersion, kind, metadata, spec, status 
   kind,
   metadata: trimMetadata(metadata),
   spec: spec === undefined ? {} : definedOf({ taints: spec.taints, unschedulable: spec.unschedulable }),
-  status: { conditions: (status?.conditions ?? []).filter(({ type }) => type === 'Ready').map(withoutHeartbeat) },
+  status: {
+    ...definedOf({ allocatable: status?.allocatable }),
+    conditions: (status?.conditions ?? []).filter(({ type }) => type === 'Ready').map(withoutHeartbeat),
+  },
 });
 
 /** Keeps only the disk location of a PersistentVolume. */

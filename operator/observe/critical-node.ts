@@ -8,8 +8,7 @@ import type { ApiMember } from '../../client/api/membership.ts';
 import type { RaftClusterSpec } from '../api/types.ts';
 import type { Node, PersistentVolume } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
-import { isSelected, isTolerated, selects, type Toleration } from './node-constraints.ts';
-import { nodeView } from './pod-view.ts';
+import { isSuitable, selects } from './node-constraints.ts';
 import type { CriticalNode, Slot } from './types.ts';
 
 /**
@@ -44,22 +43,12 @@ export function nodesFor(
   taken: ReadonlySet<string>,
   disk: PersistentVolume | null,
 ): readonly string[] {
-  const { defaults, affinity, tolerations = [] } = scheduling;
+  const { defaults, affinity } = scheduling;
   // Move no voter if the spec does not ask to spread the members, because the user may want them colocated.
   if (disk === null || defaults === 'None' || affinity?.podAffinity !== undefined) return [];
   if (affinity?.podAntiAffinity !== undefined) return [];
   return nodes
-    .filter((node) => {
-      const { isReady, isCordoned } = nodeView(node.metadata.name, node);
-      const { labels = {} } = node.metadata;
-      return (
-        isReady &&
-        !isCordoned &&
-        !taken.has(node.metadata.name) &&
-        (node.spec?.taints ?? []).every((taint) => isTolerated(taint, tolerations as readonly Toleration[])) &&
-        isSelected(node, scheduling) &&
-        selects(disk.spec?.nodeAffinity?.required, labels)
-      );
-    })
+    .filter((node) => !taken.has(node.metadata.name) && isSuitable(node, scheduling))
+    .filter(({ metadata }) => selects(disk.spec?.nodeAffinity?.required, metadata.labels ?? {}))
     .map(({ metadata }) => metadata.name);
 }

@@ -1,5 +1,8 @@
 /** Evaluates node selectors, affinities and tolerations against Node objects, as the scheduler does. */
+
 import type { Node } from '../kube/kinds.ts';
+import type { Stored } from '../kube/types.ts';
+import { nodeView } from './pod-view.ts';
 
 /** The fields of a pod spec or of `spec.scheduling` that select nodes. */
 type NodeChoice = {
@@ -9,6 +12,16 @@ type NodeChoice = {
     | undefined;
 };
 
+/** Whether the node accepts such a pod, apart from its capacity and its other pods. */
+export function isSuitable(
+  node: Stored<Node>,
+  pod: NodeChoice & { readonly tolerations?: readonly object[] | undefined },
+): boolean {
+  const { isReady, isCordoned } = nodeView(node.metadata.name, node);
+  const toleratesAll = (node.spec?.taints ?? []).every((taint) => isTolerated(taint, pod.tolerations ?? []));
+  return isReady && !isCordoned && toleratesAll && isSelected(node, pod);
+}
+
 export function isSelected({ metadata }: Node, { nodeSelector = {}, affinity }: NodeChoice): boolean {
   const labels = metadata?.labels ?? {};
   const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution as Selector | undefined;
@@ -16,14 +29,14 @@ export function isSelected({ metadata }: Node, { nodeSelector = {}, affinity }: 
 }
 
 type Taint = { readonly key: string; readonly value?: string; readonly effect: string };
-export type Toleration = {
+type Toleration = {
   readonly key?: string;
   readonly operator?: string;
   readonly value?: string;
   readonly effect?: string;
 };
 
-export function isTolerated(taint: Taint, tolerations: readonly Toleration[]): boolean {
+function isTolerated(taint: Taint, tolerations: readonly Toleration[]): boolean {
   if (taint.effect === 'PreferNoSchedule') return true;
   return tolerations.some(
     ({ key, operator, value, effect }) =>

@@ -24,6 +24,7 @@ import { classifyRefusal, explainPending, findDeploymentRefusal } from './pod-ca
 import { nodeView, podView } from './pod-view.ts';
 import { queryMembers, readConfiguration } from './query-members.ts';
 import { findQuorumZone } from './quorum-zone.ts';
+import { hasRaisedRequest } from './requests.ts';
 import { restorerPod, restorerView } from './restorer-view.ts';
 import { findSettingsError } from './settings-error.ts';
 import { slotsOf } from './slots.ts';
@@ -282,5 +283,9 @@ async function viewSet(
   const found = sets.find(({ metadata }) => metadata.name === setName(cluster.metadata.name, set));
   if (found === undefined) return null;
   const isOwned = isDetachedFrom(cluster, found.metadata) && !(await orphansDetachedObjects(cluster, source));
-  return isOwned ? { ...setView(found), ownerUid: cluster.metadata.uid } : setView(found);
+  return {
+    ...setView(found),
+    ...(isOwned && { ownerUid: cluster.metadata.uid }),
+    ...(hasRaisedRequest(cluster.spec, found) && { hasRaisedRequest: true }),
+  };
 }

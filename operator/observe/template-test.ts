@@ -5,6 +5,7 @@ import type { RaftCluster } from '../api/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import { type Job, type Node, type Pod, podKind } from '../kube/kinds.ts';
 import type { Cache, KubeApi, Stored } from '../kube/types.ts';
+import { awaitsNode } from './awaited-node.ts';
 import { replaceName } from './message-patterns.ts';
 import { isSelected } from './node-constraints.ts';
 import { classifyRefusal, classifyStartFailure } from './pod-causes.ts';
@@ -39,7 +40,10 @@ export async function readTemplateTest(
     ({ metadata, status }) => controllerOf(metadata)?.uid === job.metadata.uid && status?.phase !== 'Failed',
   );
   const warnings = await warningsOf({ namespace, by: { uid: (pod ?? job).metadata.uid } });
-  return keepWording(judgeTest(job.metadata.name, pod, warnings, nodes), failedTemplate?.message ?? '');
+  const test = judgeTest(job.metadata.name, pod, warnings, nodes);
+  if (test.kind === 'NoCapacity' && pod !== undefined && (await awaitsNode(pod, nodes?.list() ?? [], api)))
+    return { kind: 'AwaitsNode' };
+  return keepWording(test, failedTemplate?.message ?? '');
 }
 
 /** Each attempt to create the pod uses another name, which must not change the status. */

@@ -142,6 +142,8 @@ export type RestorerView =
 
 export type TemplateTest =
   | { readonly kind: 'NoPod' | 'NoCapacity' | 'Running' | 'StandInRunning' | 'Passed' }
+  /** Like `NoCapacity`, but no node is large enough, or an autoscaler has announced one. */
+  | { readonly kind: 'AwaitsNode' }
   | { readonly kind: 'Failing'; readonly reason: string; readonly message: string };
 
 export type ProvenTemplate = {
@@ -162,6 +164,8 @@ export type SetView = {
   readonly templateHash: string | null;
   /** The template that the StatefulSet's annotation saves. */
   readonly proven?: ProvenTemplate;
+  /** Set if the spec requests more resources than that template. */
+  readonly hasRaisedRequest?: true;
   /** The last restart request of `kubectl rollout restart` or Reloader; null if there was none. */
   readonly restartedAt: string | null;
   /** The snapshot that new pods restore; null for none. */

@@ -1,5 +1,7 @@
 /** The steps that precede the restart of a healthy member with the new template. */
-import { note, type Outcome, SOON_MS } from '../rule.ts';
+
+import { externalBlocker, note, type Outcome, SOON_MS } from '../rule.ts';
+import { startTimeouts } from '../view/causes.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { toleratesRestart } from '../view/connectivity.ts';
 import type { BetweenAttempts, History } from '../view/rollout-state.ts';
@@ -20,6 +22,8 @@ export function prepareTrial(view: ClusterView, state: BetweenAttempts, subject:
 
 function needsTest(view: ClusterView, { set }: Instance): boolean {
   if (set !== 'Voters' || toleratesRestart(view)) return false;
+  // Each voter may need a node of its own, which the Job's pod requests from an autoscaler.
+  if (view.sets.Voters?.hasRaisedRequest) return true;
   // Once the first of two voters runs the new template, a Job would show nothing more.
   return view.instances.every(({ member, isOutdated }) => member?.role !== 'Voter' || isOutdated);
 }
@@ -40,6 +44,9 @@ function awaitTest(view: ClusterView, state: BetweenAttempts): Outcome | null {
       return note(`the pod template has failed its test (${test.message}): fix the cause, or revert the spec`);
     case 'Running':
       return waiting;
+    case 'AwaitsNode':
+      if (view.nowMs - testingSinceMs >= startTimeouts.Capacity.trialMs) return null;
+      return externalBlocker('the rollout is waiting for a node that fits the new pod template (check spec.resources)');
     case 'NoCapacity':
     case 'NoPod':
     case 'StandInRunning':

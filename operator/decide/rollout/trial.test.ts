@@ -629,3 +629,42 @@ test('the time to catch up counts from the end of a snapshot transfer', () => {
     assert.equal(after(30, 'Snapshot').status.members?.[2]?.snapshotSeenAt, ago(-30));
   }
 });
+
+const raised = { set: { hasRaisedRequest: true }, rollout: { trial } } as const;
+const isStalled = ({ conditions }: RaftClusterStatus) =>
+  conditions?.find(({ type }) => type === 'Stalled')?.status === 'True';
+
+test('a raised request gets ten minutes for a node, which never double, and then fails persistently', () => {
+  const after = (seconds: number, failures = 0) =>
+    reconcile({ ...raised, rollout: { trial, failures }, slots: { 2: down(2, 'now', seconds, unschedulable) } });
+  assert.equal(after(599).step, 'Wait');
+  assert.equal(after(599).status.failedTemplate, undefined);
+  assert.equal(after(600).step, 'TrialFailed db-2');
+  assert.ok(isStalled(after(600).status));
+  assert.equal(after(600, 3).status.rollout?.failures, 4);
+});
+
+test('no other unschedulable pod gets ten minutes, and a second failure ends the wait', () => {
+  const crowded = { ...unschedulable, unschedulable: { causes: ['AntiAffinity'], message: '' } } as const;
+  for (const situation of [
+    { rollout: { trial }, slots: { 2: down(2, 'now', 30, unschedulable) } },
+    { ...raised, slots: { 2: down(2, 'now', 30, crowded) } },
+    { ...raised, slots: { 1: down(1, 'old', 1), 2: down(2, 'now', 1, unschedulable) } },
+  ])
+    assert.partialDeepStrictEqual(reconcile(situation), {
+      step: 'TrialFailed db-2',
+      status: { rollout: { failures: 1 } },
+    });
+});
+
+test('the only voter serves for ten minutes while the test Job awaits a node, without a progress deadline', () => {
+  const after = (seconds: number) =>
+    reconcile({
+      voters: 1,
+      rollout: { testingSince: ago(seconds) },
+      observed: { templateTest: { kind: 'AwaitsNode' } },
+    });
+  assert.match(after(599).plan.reason, /waiting for a node/);
+  assert.deepEqual(after(599).withoutDeadline, after(599).plan.blockers);
+  assert.equal(after(600).step, 'TrialStarted db-0');
+});

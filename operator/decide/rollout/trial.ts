@@ -9,7 +9,7 @@ import { isInRollout } from '../view/held-template.ts';
 import { isOnLostNode } from '../view/lost-members.ts';
 import { isMountOverdue } from '../view/mount-failure.ts';
 import { isServing, needsTrials, remainingReadyMs, runsNewTemplate } from '../view/proven-template.ts';
-import type { StateOf } from '../view/rollout-state.ts';
+import { PERSISTENT_FAILURES, type StateOf } from '../view/rollout-state.ts';
 import { diagnoseStart, isOverdue } from '../view/start-delay.ts';
 import { areMembersStopping, findOtherVoterDown } from './obstacles.ts';
 import { excuseTrial, failTemplate, interruptAttempt, passTrial } from './transitions.ts';
@@ -66,13 +66,23 @@ function checkStop(view: ClusterView, trial: Trial, subject: Instance): Outcome 
 }
 
 function checkStart(view: ClusterView, trial: Trial, subject: Instance): Outcome {
-  if (isOverdue(view, subject, trial.history.failures)) return failTemplate(view, trial, subject);
-  const hasError = diagnoseStart(view, subject)?.kind === 'Error';
+  const kind = diagnoseStart(view, subject)?.kind;
+  if (isOverdue(view, subject, trial.history.failures))
+    return failTemplate(view, kind === 'Capacity' ? skipQuickRetries(trial) : trial, subject);
+  const hasError = kind === 'Error' || kind === 'Capacity';
   const obstacle = findObstacle(view, subject);
   // Another voter fails while the subject crashes. The trial cannot wait for its timeout, but the error must count, or
   // the next trial would start without a delay.
   if (obstacle !== null) return hasError ? failTemplate(view, trial, subject) : interruptAttempt(view, trial, obstacle);
   return hasError ? note(describeFailure(view, subject).message, SOON_MS) : awaitReadiness(view, subject);
+}
+
+/** One wait for capacity takes longer than all quick retries, so its failure is already a persistent one. */
+function skipQuickRetries(trial: Trial): Trial {
+  return {
+    ...trial,
+    history: { ...trial.history, failures: Math.max(trial.history.failures, PERSISTENT_FAILURES - 1) },
+  };
 }
 
 /** Why the trial must end now; null if it can continue. */

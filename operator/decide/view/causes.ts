@@ -28,6 +28,7 @@ export const startTimeouts = {
   Error: { trialMs: 30_000, repairMs: 10_000 },
   Silent: { trialMs: 60_000, repairMs: 60_000 },
   Busy: { trialMs: 600_000, repairMs: 60_000 },
+  Capacity: { trialMs: 600_000, repairMs: 10_000 },
   Loading: { trialMs: 3_600_000, repairMs: 60_000 },
 } as const;
 
@@ -156,6 +157,12 @@ export const causes = {
     replacement: 'Never',
     recovery: 'UnlessTemplate',
     start: 'Error',
+  },
+  AwaitingCapacity: {
+    description: 'No node has room for the raised request of a trial pod, and the cluster serves without it.',
+    replacement: 'Never',
+    recovery: 'Never',
+    start: 'Capacity',
   },
   Unschedulable: {
     description: 'The scheduler rejects the pod for another reason.',

@@ -2,14 +2,16 @@
  * Assigns each member the one cause that explains its state. Symptoms overlap, so the order matters: a cause that
  * protects the data precedes one that blames the disk.
  */
+
 import type { ApiStatus } from '../../../client/api/status.ts';
-import type { PodView } from '../../observe/types.ts';
+import type { PodView, Unschedulable } from '../../observe/types.ts';
 import { type Cause, type CausePolicy, causes } from './causes.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
-import { hasCertificateError, isElectionStuck, isIsolated } from './connectivity.ts';
+import { hasCertificateError, isElectionStuck, isIsolated, toleratesRestart } from './connectivity.ts';
 import { isOnLostNode } from './lost-members.ts';
 import { isDiskAtFault } from './mount-failure.ts';
 import { awaitsScheduler, lacksObject } from './pod-diagnosis.ts';
+import { readRollout } from './rollout-state.ts';
 import { isReceivingSnapshot } from './snapshot-transfer.ts';
 
 export type Diagnosis = CausePolicy & { readonly cause: Cause };
@@ -73,14 +75,28 @@ function classifyRunning(view: ClusterView, instance: Instance, pod: PodView): C
 
 /** Classifies the pod of a member that does not respond. */
 function classifyPod(view: ClusterView, instance: Instance, pod: PodView): Cause {
-  // The scheduler's message cannot tell a dead zone from a full one, because it also lists unrelated nodes.
-  if (pod.unschedulable !== null) return hasStrandedDisk(instance) ? 'DiskStranded' : 'Unschedulable';
+  if (pod.unschedulable !== null) return classifyUnschedulable(view, instance, pod.unschedulable);
   if (awaitsScheduler(instance)) return hasStrandedDisk(instance) ? 'NoSchedulerOrNode' : 'NoScheduler';
   const isDiskExcused = isKeptFromRunning(view, instance) || isVolumeUntried(view, instance, pod);
   if (reportsError(instance, pod)) return isDiskExcused ? 'ContainerError' : 'Crashing';
   if (pod.phase === 'Pending') return classifyPending(instance, pod, isDiskExcused);
   if (instance.isOpening && !pod.isReady) return isDiskExcused ? 'OpeningImpeded' : 'Opening';
   return isDiskExcused ? 'UnresponsiveImpeded' : 'Unresponsive';
+}
+
+function classifyUnschedulable(view: ClusterView, instance: Instance, unschedulable: Unschedulable): Cause {
+  // The scheduler's message cannot tell a dead zone from a full one, because it also lists unrelated nodes.
+  if (hasStrandedDisk(instance)) return 'DiskStranded';
+  const needsLargerNode =
+    view.sets[instance.set]?.hasRaisedRequest && unschedulable.causes.includes('InsufficientResources');
+  return needsLargerNode && isSparedForTrial(view, instance) ? 'AwaitingCapacity' : 'Unschedulable';
+}
+
+/** Whether the member is down for its own trial, which interrupts no service. */
+function isSparedForTrial(view: ClusterView, { name, set, isOutdated }: Instance): boolean {
+  const rollout = readRollout(view);
+  const isSubject = rollout.kind === 'Trial' && rollout.member === name && !isOutdated;
+  return isSubject && (set === 'Readers' || toleratesRestart(view));
 }
 
 function classifyPending({ warning }: Instance, pod: PodView, isDiskExcused: boolean): Cause {

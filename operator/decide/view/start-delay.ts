@@ -53,6 +53,8 @@ export function isOverdue(view: ClusterView, instance: Instance, failures = 0): 
 
 /** @param failures each earlier failure doubles the timeout, up to 16 times, so that a slow start succeeds eventually */
 export function startTimeoutMs(view: ClusterView, { pod }: Instance, kind: StartKind, failures: number): number {
+  // A longer wait would not bring a node that an autoscaler has failed to provide.
+  if (kind === 'Capacity') return startTimeouts.Capacity.trialMs;
   const awaitsNode = pod?.unschedulable != null && !toleratesRestart(view);
   const timeoutMs = awaitsNode ? ONLY_SCHEDULING_ATTEMPT_MS : startTimeouts[kind].trialMs;
   return timeoutMs * 2 ** Math.min(failures, 4);

@@ -2,6 +2,7 @@
 
 import { labels } from '../../../operator/api/names.ts';
 import { TOO_MANY_CPUS } from '../../../operator/decide/testing/world.ts';
+import { Autoscaler } from './autoscaler.ts';
 import type { DiskDelays } from './disk-delays.ts';
 import type { Fields, Live, ObjectStore } from './object-store.ts';
 import { findClaim, isMemberPod, memberPods, podSpec } from './pods.ts';
@@ -37,6 +38,7 @@ export class Nodes {
   wording: Wording = wordings['1.37'];
   readonly diskDelays: DiskDelays;
   readonly #store: ObjectStore;
+  readonly #autoscaler: Autoscaler;
   readonly #disks: DiskKind;
   readonly #nowMs: () => number;
   readonly #faults = new Map<string, { readonly fault: Fault; readonly sinceMs: number }>();
@@ -47,6 +49,7 @@ export class Nodes {
 
   constructor(store: ObjectStore, disks: DiskKind, diskDelays: DiskDelays, nowMs: () => number) {
     this.#store = store;
+    this.#autoscaler = new Autoscaler(store);
     this.#disks = disks;
     this.#nowMs = nowMs;
     this.diskDelays = diskDelays;
@@ -181,6 +184,7 @@ export class Nodes {
     if (nodeOf(pod) !== '' || pod.metadata.deletionTimestamp !== undefined) return;
     if (claim === null && isMemberPod(pod)) return;
     if (wantsLatePool(pod)) this.#latePoolDueMs = Math.min(this.#latePoolDueMs, this.#nowMs() + LATE_POOL_MS);
+    if (!this.#autoscaler.provideRoom(pod, this.#nowMs())) return this.#refuse(pod, this.wording.cpu);
     const hosts = this.#store.list('Node').map(({ metadata }) => metadata.name);
     const refusals = Map.groupBy(hosts, (host) => this.#podRefusal(host, pod) ?? this.#nodeRefusal(host, claim));
     const ordinal = Number(name.slice(name.lastIndexOf('-') + 1)) || 0;

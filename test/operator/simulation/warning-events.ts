@@ -1,4 +1,4 @@
-/** Records the warning events of Kubernetes' controllers, and the event that ends a mount failure. */
+/** Records the warning events of Kubernetes' controllers, and the normal events that the operator reads. */
 import type { Live, ObjectStore } from './object-store.ts';
 
 /** How often a warning event is repeated, and a container in a crash loop restarted. */
@@ -9,7 +9,7 @@ export function hasBackedOff(sinceIso: string, nowIso: string): boolean {
 }
 
 export type PodEvent = {
-  readonly reason: 'FailedCreate' | 'FailedAttachVolume' | 'FailedMount' | 'Pulling';
+  readonly reason: 'FailedCreate' | 'FailedAttachVolume' | 'FailedMount' | 'Pulling' | 'TriggeredScaleUp';
   readonly note: string;
 };
 
@@ -23,7 +23,7 @@ export function recordEvent(store: ObjectStore, { metadata }: Live, { reason, no
       apiVersion: 'events.k8s.io/v1',
       kind: 'Event',
       metadata: { namespace, name },
-      type: reason === 'Pulling' ? 'Normal' : 'Warning',
+      type: reason.startsWith('Failed') ? 'Warning' : 'Normal',
       reason,
       regarding: { uid },
       note,
