@@ -1,4 +1,5 @@
 /** `npm run docs`: generates the references that derive from the code. `--check` only verifies them. */
+import { CAUSES_PAGE, causesPage } from './causes-page.ts';
 import { cliPage } from './cli-page.ts';
 import { etcdFlagsPage } from './etcd-flags-page.ts';
 import { writeGeneratedFile } from './generated-file.ts';
@@ -13,6 +14,7 @@ writeGeneratedFile(
   'does not match the schema in node/config/settings.ts',
 );
 writeGeneratedFile('docs/reference/etcd-flags.md', etcdFlagsPage(), 'does not match node/config/etcd/flag-table.ts');
+writeGeneratedFile(CAUSES_PAGE, causesPage(), 'does not match operator/decide/view/causes.ts');
 writeGeneratedFile(LIMITS_PAGE, limitsPage(), 'does not match node/admission/limit-table.ts');
 writeGeneratedFile(
   'docs/reference/metrics.md',

@@ -1,4 +1,4 @@
-/** Reports measurements from the tests, which docs/kubernetes/operator-behavior.md quotes. */
+/** Reports measurements from the tests, which docs/reference/performance.md quotes. */
 import { type Gap, gapLength } from '../../cli/drill/report/gaps.ts';
 
 export function report(what: string, value: string): void {
