@@ -1,12 +1,13 @@
 /** Downloads a snapshot over HTTP into a file, resuming after a broken connection. */
 import { open } from 'node:fs/promises';
+import querystring from 'node:querystring';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import { withoutSecrets } from '../server/snapshots/snapshot-source-name.ts';
 
 export type DownloadOptions = {
-  /** An HTTP or HTTPS URL. */
+  /** An HTTP or HTTPS URL. A user and password in it are sent as basic authentication. */
   readonly source: string;
   /** The destination file. Any existing content is replaced. */
   readonly downloadTo: string;
@@ -64,11 +65,12 @@ async function receive(
   progress: Progress,
   write: (chunk: Uint8Array) => Promise<void>,
 ): Promise<string | null> {
+  const { url, headers } = requestFor(source);
   const silence = new AbortController();
   const timer = setTimeout(() => silence.abort(new Error('no data received for 30 s')), SILENCE_TIMEOUT_MS);
   try {
-    const response = await fetch(source, {
-      headers: rangeFrom(progress),
+    const response = await fetch(url, {
+      headers: { ...headers, ...rangeFrom(progress) },
       signal: AbortSignal.any([signal, silence.signal]),
     });
     const { status } = response;
@@ -106,6 +108,20 @@ async function receive(
   } finally {
     clearTimeout(timer);
   }
+}
+
+/** Moves credentials to a header, because `fetch` rejects a URL that has them, and quotes it in the error. */
+function requestFor(source: string): { readonly url: URL; readonly headers: Record<string, string> } {
+  const url = URL.parse(source);
+  if (url === null || !/^https?:$/.test(url.protocol)) {
+    const advice = 'use http:// or https://, and percent-encode special characters in a password';
+    throw new RequestError('invalid_request', `the snapshot URL is invalid: ${advice}`);
+  }
+  if (url.username === '' && url.password === '') return { url, headers: {} };
+  const credentials = Buffer.from(querystring.unescape(`${url.username}:${url.password}`));
+  url.username = '';
+  url.password = '';
+  return { url, headers: { Authorization: `Basic ${credentials.toString('base64')}` } };
 }
 
 function rangeFrom({ sizeBytes, version }: Progress): Record<string, string> {

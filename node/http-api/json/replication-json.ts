@@ -29,9 +29,26 @@ export function followedToJson(
 }
 
 /**
+ * The `replication` field of the status, which needs no login. Keys are removed here and not where the messages are
+ * written, because the messages are replicated state, and may come from an earlier release.
+ */
+export function anonymousReplicationField(stored: Replication): { readonly replication?: ApiReplication } {
+  const { replication } = replicationField(stored);
+  if (replication === undefined) return {};
+  for (const field of ['reason', 'problem'] as const) {
+    const message = replication[field];
+    if (message !== undefined) replication[field] = message.replace(QUOTED_KEY, '(redacted)');
+  }
+  return { replication };
+}
+
+/** A JSON string, which truncation may have left open, or the rest of a permission error, which escapes no quotes. */
+const QUOTED_KEY = /(?<=\bkey )"(?:\\.|[^"])*"?|(?<=\b(?:key|range from) )'.*/gs;
+
+/**
  * Returns the `replication` field of a response. Omits it for the simple states that already existed in data format 5.
  */
-export function replicationField(replication: Replication): { readonly replication?: ApiReplication } {
+function replicationField(replication: Replication): { readonly replication?: ApiReplication } {
   const { role, follower } = replication;
   const { epoch, activeMs, problem, sourceProcess, mayRecopy } = follower;
   if ((role.state === 'Primary' || role.state === 'Unverified') && epoch === 0 && problem === null && !mayRecopy)

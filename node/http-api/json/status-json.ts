@@ -10,7 +10,7 @@ import type {
   ShownMembership,
 } from '../../server/member-status.ts';
 import { sourceOf } from '../../store/replication/state.ts';
-import { replicationField } from './replication-json.ts';
+import { anonymousReplicationField } from './replication-json.ts';
 
 export function statusToJson(status: MemberStatus): ApiStatus {
   const json: ApiStatus = {
@@ -58,7 +58,7 @@ function runningToJson(status: RunningStatus): Partial<ApiStatus> {
     json.auth_enabled = store.isAuthEnabled;
     const source = sourceOf(store.replication);
     if (source !== null) json.following = source;
-    Object.assign(json, replicationField(store.replication));
+    Object.assign(json, anonymousReplicationField(store.replication));
   }
   if (membership !== null) {
     Object.assign(json, membershipToJson(membership));

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
+import type { ApiFollowed } from '../../../client/types.ts';
 import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import { encodeReplays } from '../../store/codec/replays-codec.ts';
 import { replayOf } from '../../store/testing/replays.ts';
@@ -75,4 +76,22 @@ test('the admin token keeps working after users are replicated from the source',
   const limited = await request('/v1/limits?prefix=a', { method: 'PUT', body: '{"keys":1}', headers });
   assert.equal(limited.status, 200, 'limits are set by administrators');
   assert.equal((await put('/v1/kv/a', '1', headers)).status, 401, 'keys are written by users');
+});
+
+test('only an administrator sees the keys in the messages of a standby', async (t) => {
+  const { request, post } = await startTestApi(t);
+  const replicationAt = async (path: string) => ((await (await request(path)).json()) as ApiFollowed).replication!;
+  await post('/v1/follow', { source: SOURCE, revision: 1 });
+  for (const [problem, shown] of [
+    ['key "a\\"b" differs at revision 3', 'key (redacted) differs at revision 3'],
+    ['the source wrote key "trunca\\', 'the source wrote key (redacted)'],
+    ["no permission on the range from 'a'b' to 'c'", 'no permission on the range from (redacted)'],
+    ["the source's key count is unknown", "the source's key count is unknown"],
+  ]) {
+    await post('/v1/replication', { kind: 'Report', problem });
+    assert.equal((await replicationAt('/v1/status')).problem, shown);
+  }
+  await post('/v1/replication', { kind: 'Diverge', epoch: 0, reason: 'key "a" differs' });
+  assert.equal((await replicationAt('/v1/status')).reason, 'key (redacted) differs');
+  assert.equal((await replicationAt('/v1/follow')).reason, 'key "a" differs');
 });

@@ -5,7 +5,8 @@
  * presigned URL. Access to a member's status must not give access to the backups.
  */
 export function withoutSecrets(source: string): string {
-  if (!URL.canParse(source) || !/^https?:/.test(source)) return source;
+  if (!/^https?:/i.test(source)) return source;
+  if (!URL.canParse(source)) return 'an invalid URL';
   const { origin, pathname } = new URL(source);
   return origin + pathname;
 }

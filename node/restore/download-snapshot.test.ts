@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { temporaryDirectory } from '../../test/harness/temporary-directory.ts';
+import { downloadSnapshot } from './download-snapshot.ts';
+
+test('credentials in the URL are sent as basic authentication, and appear in no error', async (t) => {
+  const server = createServer(({ headers }, response) =>
+    response.writeHead(headers.authorization === `Basic ${btoa('me:s3cret/@')}` ? 200 : 401).end('snapshot'),
+  );
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  await using directory = await temporaryDirectory();
+  const downloadTo = join(directory.path, 'snapshot');
+  const download = (start: string): Promise<void> => {
+    const source = `${start}@127.0.0.1:${(server.address() as AddressInfo).port}/a?signature=s3cret`;
+    return downloadSnapshot({ source, downloadTo, signal: t.signal, log: () => undefined });
+  };
+  await download('http://me:s3cret%2F%40');
+  assert.equal(await readFile(downloadTo, 'utf8'), 'snapshot');
+  for (const start of ['http://me:s3cret%', 'HTTP://me:s3cret', 'http://me:s3cret/', 'ftp://me:s3cret'])
+    await assert.rejects(download(start), { code: 'invalid_request', message: /^(?!.*s3cret)/ });
+});
