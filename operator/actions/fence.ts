@@ -16,15 +16,16 @@ export type Fence = {
 };
 
 /**
- * Creates the fence for one reconciliation. Its deadline is fixed: if this process loses leadership and regains it,
- * decisions from before the loss still cannot be written.
+ * Reads the Lease's validity at each write, so that a slow reconciliation completes while the Lease is being renewed. A
+ * decision from before a lost Lease is never written, because a lost `Leadership` is never regained.
  */
 export function fenceOf(leadership: Leadership, clock: Pick<Clock, 'nowMs'>): Fence {
-  const notAfterMs = leadership.validUntilMs;
   return {
-    options: { notAfterMs },
+    get options() {
+      return { notAfterMs: leadership.validUntilMs };
+    },
     check: (what) => {
-      if (clock.nowMs() >= notAfterMs)
+      if (clock.nowMs() >= leadership.validUntilMs)
         throw new KubeError('TooLate', `${what}: not sent, because the operator's leader lease may have expired`);
     },
   };

@@ -258,6 +258,7 @@ export interface Cache<T extends KubeObject> {
 
 /**
  * Whether this operator may act. Check `isLeader` before every reconciliation, and pass `validUntilMs` to every write.
+ * A loss is final: the process must restart to lead again.
  */
 export interface Leadership {
   readonly isLeader: boolean;

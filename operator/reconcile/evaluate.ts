@@ -21,6 +21,8 @@ export type DecidedView = { readonly view: ClusterView; readonly decision: Decis
 export type Evaluation = DecidedView & {
   /** The pending writes, except those that were recently refused. */
   readonly writes: readonly ResourceWrite[];
+  /** The monotonic time at which the members were queried. */
+  readonly queriedAtMs: number;
 };
 
 export type EvaluationParts = {
@@ -51,9 +53,15 @@ export async function evaluate(
     sets = await source.statefulSets(name);
     return sets;
   };
+  let queriedAtMs = parts.clock.nowMs();
+  const membersOf: ObserverParts['membersOf'] = async (cluster) => {
+    const members = await parts.observer.membersOf(cluster);
+    queriedAtMs = parts.clock.nowMs();
+    return members;
+  };
   const refused = () => memory.refusals.all;
   const blocked = () => memory.blockedActions.all;
-  const observed = await observe(name, { ...source, statefulSets }, { ...parts.observer, refused, blocked });
+  const observed = await observe(name, { ...source, statefulSets }, { ...parts.observer, membersOf, refused, blocked });
   if (observed === null) return null;
   const decidedView = decideOn(observed, parts);
   const due = pendingWrites(observed, decidedView.decision, sets, memory, parts);
@@ -64,7 +72,11 @@ export async function evaluate(
   const hasForgotten =
     !isIncomplete &&
     [memory.refusals.keepOnly(due), forgetObsoleteActions(memory, decidedView.decision)].includes(true);
-  return { ...(hasForgotten ? decideAgain(observed, memory, parts) : withRetry(decidedView, memory, parts)), writes };
+  return {
+    ...(hasForgotten ? decideAgain(observed, memory, parts) : withRetry(decidedView, memory, parts)),
+    writes,
+    queriedAtMs,
+  };
 }
 
 /**

@@ -2,12 +2,15 @@
  * Tests reconciliations with unreadable input or an expired deadline. The simulation in test/operator covers the rest.
  */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { mockTime } from '../../client/testing/mock-time.ts';
+import { recordingMembers } from '../actions/testing/observed.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { Decision } from '../decide/types.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Pod } from '../kube/kinds.ts';
-import type { Stored } from '../kube/types.ts';
+import type { RequestOptions, Stored } from '../kube/types.ts';
 import { cacheSource, freshSource, type Source } from '../observe/source.ts';
 import { decisionOf, settledOf } from '../status/testing/healthy.ts';
 import { createLog } from '../telemetry/logging.ts';
@@ -228,4 +231,62 @@ test('a refusal is remembered while only the cache lacks the StatefulSet of a po
   };
   assert.equal(await countRefusalsAfter(cacheSource(parts.caches)), 1);
   assert.equal(await countRefusalsAfter(freshSource(parts.api, parts.caches)), 0);
+});
+
+/** Reconciles a cluster whose hung member is to be evicted, while the Lease is being renewed. Returns the writes. */
+async function evictHungMember(t: TestContext, readMs: number, writeMs: number): Promise<readonly string[]> {
+  const time = mockTime(t);
+  const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+  const parts = partsOf(
+    [],
+    () => undefined,
+    () => ({ leader: 'db-1' }),
+  );
+  const metadata = { name: 'db-0', uid: 'u', resourceVersion: '1', labels: { 'quorate.dev/cluster': 'db' } };
+  const pods = [{ metadata, status: { phase: 'Running' } }];
+  const writes: string[] = [];
+  const write = async (what: string, { notAfterMs = 0 }: RequestOptions) => {
+    if (performance.now() >= notAfterMs) throw new KubeError('TooLate', 'not sent');
+    writes.push(what);
+    await pause(writeMs);
+    return { metadata };
+  };
+  const hung = recordingMembers([], {
+    status: () => pause(2000).then(() => Promise.reject(new Error('no response'))),
+    isOpening: () => pause(2000).then(() => false),
+  });
+  const reconciler = new Reconciler({
+    ...parts,
+    clock: { nowMs: () => performance.now() },
+    leadership: {
+      isLeader: true,
+      get validUntilMs() {
+        return performance.now() + 8000;
+      },
+    },
+    caches: { ...parts.caches, pods: { list: () => pods } },
+    api: {
+      get: (...call: Parameters<typeof parts.api.get>) => pause(readMs).then(() => parts.api.get(...call)),
+      list: ({ kind }: { kind: string }) => pause(readMs).then(() => ({ items: kind === 'Pod' ? pods : [] })),
+      patch: (...call: RequestOptions[]) => write('status', call.at(-1)!),
+      evict: (...call: RequestOptions[]) => write('eviction', call.at(-1)!),
+    },
+    observer: { ...parts.observer, membersOf: async () => ({ status: hung.status, isOpening: hung.isOpening }) },
+    decide: () => ({ ...decisionOf({}, { mayApply: false }), action: { kind: 'EvictPod', pod: metadata } }),
+  } as unknown as ReconcilerParts);
+  const reconciling = reconciler.reconcile('apps/db');
+  while ((await Promise.race([reconciling, setImmediate(null)])) === null) time.advance(100);
+  return writes;
+}
+
+test('a hung member and an API server that takes two seconds per request do not prevent writes', async (t) => {
+  assert.deepEqual(await evictHungMember(t, 2000, 2000), ['status', 'eviction']);
+});
+
+test('slow reads before the members are queried do not age their reports', async (t) => {
+  assert.deepEqual(await evictHungMember(t, 15_000, 2000), ['status', 'eviction']);
+});
+
+test('an eviction is dropped if earlier writes have delayed it for 30 seconds', async (t) => {
+  assert.deepEqual(await evictHungMember(t, 0, 30_000), ['status']);
 });

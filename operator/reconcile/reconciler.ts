@@ -110,8 +110,7 @@ export class Reconciler {
       }
       if (isKubeError(error, 'TooLate')) {
         log.write('warn', 'request_deadline_passed', { message: error.message });
-        // The leader lease that was valid when this reconciliation started has expired. Requeue the cluster anyway: if
-        // the lease was renewed in the meantime, this process is still responsible for the cluster.
+        // Requeue the cluster, because a renewal may have succeeded while the request waited to be sent.
         return { againAfterMs: STALE_VIEW_MS };
       }
       const staleViewMs = isStaleView(error) ? memory.requeueBackoff.afterStaleView() : null;
@@ -149,7 +148,7 @@ export class Reconciler {
   }
 
   /** Writes the child objects, then the status, and then performs the action that `status.plan` announces. */
-  async #write(context: ReconcileContext, { writes, ...seen }: Evaluation): Promise<Work> {
+  async #write(context: ReconcileContext, { writes, queriedAtMs, ...seen }: Evaluation): Promise<Work> {
     const { memory, reporter } = context;
     const { action } = seen.decision;
     let decidedView: DecidedView = seen;
@@ -181,7 +180,7 @@ export class Reconciler {
       throw error;
     }
     if (decidedView.decision.action !== null) {
-      return runAction(decidedView.decision.action, decidedView, cluster, { ...this.#parts, ...context });
+      return runAction(decidedView.decision.action, decidedView, cluster, { ...this.#parts, ...context, queriedAtMs });
     }
     memory.requeueBackoff.idle();
     return this.#requeue(context, decidedView.decision);

@@ -23,6 +23,7 @@ function expanding(patch: () => Promise<unknown>) {
     metrics: createOperatorMetrics(),
     observer: { membersOf: async () => ({}) },
     reporter: { emit: () => undefined, showProblem: async () => undefined },
+    queriedAtMs: 0,
     fence: { options: {} },
     log: createLog('silent'),
   } as unknown as RunActionParts;

@@ -19,6 +19,7 @@ import type { Log } from '../telemetry/logging.ts';
 import type { OperatorMetrics } from '../telemetry/metrics.ts';
 import { type ClusterMemory, DEFERRED_MS } from './cluster-memory.ts';
 import type { DecidedView } from './evaluate.ts';
+import { whyOutdated } from './outdated-action.ts';
 import type { Reporter } from './reporter.ts';
 import { STALE_VIEW_MS } from './requeue-backoff.ts';
 
@@ -46,6 +47,8 @@ export type RunActionParts = {
   readonly reporter: Reporter;
   readonly fence: Fence;
   readonly log: Log;
+  /** The monotonic time at which the members were queried for the decision. */
+  readonly queriedAtMs: number;
 };
 
 /**
@@ -56,7 +59,7 @@ export async function runAction(
   action: Action,
   decidedView: DecidedView,
   cluster: RaftCluster,
-  { api, clock, metrics, observer, memory, reporter, fence, log }: RunActionParts,
+  { api, clock, metrics, observer, memory, reporter, fence, log, queriedAtMs }: RunActionParts,
 ): Promise<Work> {
   const { view, decision } = decidedView;
   const { blockedActions, requeueBackoff } = memory;
@@ -94,6 +97,12 @@ export async function runAction(
   let outcome: Awaited<ReturnType<typeof perform>>;
   try {
     const members = await observer.membersOf(cluster);
+    const why = whyOutdated(action, view.observed, clock.nowMs() - queriedAtMs);
+    if (why !== null) {
+      metrics.actions.inc({ kind: action.kind, outcome: 'Superseded' });
+      log.write('info', 'act_superseded', { kind: action.kind, why });
+      return { againAfterMs: STALE_VIEW_MS };
+    }
     outcome = await perform(action, { ...view.observed, cluster }, { api, members, fence });
   } catch (error) {
     metrics.actions.inc({ kind: action.kind, outcome: 'Failed' });

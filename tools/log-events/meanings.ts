@@ -114,7 +114,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
 export const operatorMeanings: Readonly<Record<string, string>> = {
   act: 'The operator starts an action on a cluster.',
   act_refused: 'An action was refused.',
-  act_superseded: 'An action was dropped, because the cluster changed after the decision.',
+  act_superseded: 'An action was dropped, because the cluster changed after the decision, or the decision is too old.',
   action_details: 'All parameters of the action that starts.',
   api_server_not_answering: 'The API server does not respond at startup. The operator retries.',
   backup_step: 'The backup controller starts a step.',

@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Action } from '../decide/types.ts';
+import { settledOf } from '../status/testing/healthy.ts';
+import { whyOutdated } from './outdated-action.ts';
+
+test('scaling needs recent reports only if it stops a pod', () => {
+  const isDropped = (start: number, replicas: number, ageMs: number): boolean => {
+    const action = { kind: 'ScaleSet', set: 'Voters', start, replicas, resourceVersion: '1' } satisfies Action;
+    return whyOutdated(action, settledOf({}, {}), ageMs) !== null;
+  };
+  assert.equal(isDropped(0, 2, 30_000), false);
+  assert.equal(isDropped(0, 2, 30_001), true);
+  assert.equal(isDropped(1, 3, 30_001), true);
+  assert.equal(isDropped(0, 4, 30_001), false);
+});
