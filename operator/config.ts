@@ -53,7 +53,7 @@ const settings: { readonly [Name in keyof OperatorConfig]: Setting<OperatorConfi
     placeholder: 'COUNT',
     type: integer(1, 100),
     fallback: 8,
-    help: 'Maximum number of RaftClusters reconciled concurrently',
+    help: 'Maximum number of RaftClusters reconciled concurrently. Members, backups and users each have this many workers',
   },
   chartAlerts: {
     flag: 'chart-alerts',

@@ -42,6 +42,7 @@ export type OperatorParts = {
   readonly operatorNamespace: string;
   /** The DNS domain of the Kubernetes cluster. */
   readonly clusterDomain: string;
+  /** The workers of each queue. A queue's keys are RaftClusters, so one cluster occupies at most one of them. */
   readonly workers: number;
   /** Whether the Helm chart provides the alerts for all members; see `MonitoringContext`. */
   readonly chartInstallsAlerts: boolean;
@@ -63,7 +64,7 @@ export class Operator {
 
   constructor(parts: OperatorParts) {
     this.#parts = parts;
-    const { api, caches, clock, random, log, metrics, leadership, image } = parts;
+    const { api, caches, clock, random, log, metrics, leadership, image, workers } = parts;
     const memories = new ClusterMemories(random);
     this.#access = new MemberAccess(api, caches, clock, memories);
     const membersOf = (cluster: RaftCluster) => this.#access.membersOf(cluster);
@@ -90,7 +91,7 @@ export class Operator {
     const observer = queueObserver(metrics, log);
     this.#queue = new WorkQueue({
       worker: (key) => reconciler.reconcile(key),
-      workers: parts.workers,
+      workers,
       clock,
       random,
       observer: {
@@ -108,7 +109,7 @@ export class Operator {
       deployments: caches.deployments,
       fetch,
     });
-    this.#backupQueue = new WorkQueue({ worker: (key) => controller.reconcile(key), workers: 1, clock, random });
+    this.#backupQueue = new WorkQueue({ worker: (key) => controller.reconcile(key), workers, clock, random });
     const isLeader = () => leadership.isLeader;
     const userController = new UserController({
       ...parts,
@@ -116,7 +117,7 @@ export class Operator {
       caOf: (cluster) => this.#access.caOf(cluster),
       newPassword: () => randomBytes(PASSWORD_BYTES).toString('base64url'),
     });
-    this.#userQueue = new WorkQueue({ worker: (key) => userController.reconcile(key), workers: 1, clock, random });
+    this.#userQueue = new WorkQueue({ worker: (key) => userController.reconcile(key), workers, clock, random });
     this.#memberPoller = new MemberPoller({
       clock,
       caches,

@@ -6,6 +6,7 @@ import type { QuorateError } from '../../client/errors.ts';
 import { podHost, ports } from '../api/names.ts';
 import type { Fetch } from './connections.ts';
 import { httpUsers } from './http-users.ts';
+import { podFetch } from './pod-fetch.ts';
 import type { Members } from './types.ts';
 
 export type HttpMembersOptions = {
@@ -54,7 +55,7 @@ export function httpMembers(options: HttpMembersOptions): Members {
       token: token ?? undefined,
       timeoutMs,
       attemptTimeoutMs: timeoutMs,
-      fetch,
+      fetch: podFetch(fetch),
       onRetry: (error: QuorateError) => {
         failures++;
         if (failures >= names.length) ending.abort(error);
@@ -67,7 +68,7 @@ export function httpMembers(options: HttpMembersOptions): Members {
     isOpening: async (name) => {
       const url = `http://${podHost(peerServiceName, namespace, name)}:${ports.health}/readyz`;
       try {
-        const response = await fetch(url, { signal: AbortSignal.timeout(LOCAL_DEADLINE_MS + distanceMs) });
+        const response = await podFetch(fetch)(url, { signal: AbortSignal.timeout(LOCAL_DEADLINE_MS + distanceMs) });
         return ((await response.json()) as { readonly opening?: unknown } | null)?.opening === true;
       } catch {
         return false;
@@ -82,8 +83,8 @@ export function httpMembers(options: HttpMembersOptions): Members {
     stopTogether: (name) => call([name], LOCAL_DEADLINE_MS, (client, signal) => client.stopTogether({ signal })),
     leaveServices: async (name) => {
       const url = `http://${podHost(peerServiceName, namespace, name)}:${ports.health}/prestop/${prestopKey}`;
-      const response = await fetch(url, { signal: AbortSignal.timeout(HOOK_DEADLINE_MS) }).catch(() => null);
-      await response?.body?.cancel();
+      const response = await podFetch(fetch)(url, { signal: AbortSignal.timeout(HOOK_DEADLINE_MS) }).catch(() => null);
+      await response?.body?.cancel().catch(() => undefined);
     },
     quorumElsewhere: (name) => call([name], LOCAL_DEADLINE_MS, (client, signal) => client.quorumElsewhere({ signal })),
     addMember: (names, member) =>
@@ -100,7 +101,7 @@ export function httpMembers(options: HttpMembersOptions): Members {
     },
     users: (names) => {
       const timeoutMs = CHANGE_DEADLINE_MS + distanceMs;
-      // Unlike the responses above, the lists of users, roles, permissions and quotas have no size limit.
+      // The lists of users, roles, permissions and quotas can be long, so only `USER_LIST_LIMITS` bounds their transfer.
       return httpUsers({
         endpoints: names.map(urlOf),
         token: token ?? undefined,

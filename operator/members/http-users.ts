@@ -5,6 +5,8 @@ import { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { AuthApi } from '../../client/gateway/auth-api.ts';
 import type { ClientOptions } from '../../client/options.ts';
+import type { Fetch } from './connections.ts';
+import { CALL_LIMITS, type PodLimits, podFetch, USER_LIST_LIMITS } from './pod-fetch.ts';
 import { type Permission, type PrefixLimit, ROOT, type StoredUsers, type UserChange, type Users } from './users.ts';
 
 /** The number of users or roles that are read concurrently. */
@@ -15,7 +17,23 @@ const permTypes = { Read: 'READ', Write: 'WRITE', ReadWrite: 'READWRITE' } as co
 /** The gateway omits zero values: the type READ, and the range end of a single key. */
 type PermissionMessage = { readonly permType?: string; readonly key: string; readonly range_end?: string };
 
+/** Run one operation at a time. Each gets new limits, but they share the clients, which remember a working member. */
 export function httpUsers(options: ClientOptions): Users {
+  let limitedFetch: Fetch;
+  const users = connect({ ...options, fetch: (url, init) => limitedFetch(url, init) });
+  const within = (limits: PodLimits): Users => {
+    limitedFetch = podFetch(options.fetch ?? fetch, limits);
+    return users;
+  };
+  return {
+    read: (prefix) => within(USER_LIST_LIMITS).read(prefix),
+    change: (change) => within(CALL_LIMITS).change(change),
+    checkPassword: (name, password) => within(CALL_LIMITS).checkPassword(name, password),
+    setAuthentication: (isEnabled) => within(USER_LIST_LIMITS).setAuthentication(isEnabled),
+  };
+}
+
+function connect(options: ClientOptions): Users {
   const auth = new AuthApi(options);
   const client = new Client(options);
   const rolesOf = async (name: string): Promise<readonly string[]> =>

@@ -4,6 +4,7 @@
  */
 import { isIPv6 } from 'node:net';
 import * as z from 'zod';
+import { podFetch } from '../../members/pod-fetch.ts';
 
 /** The health response of `quorate backup follow`, in the same format as a member's readiness response. */
 const readiness = z.object({
@@ -23,7 +24,7 @@ export async function archiverHealth(
 ): Promise<ArchiverHealth | null> {
   try {
     const url = `http://${isIPv6(ip) ? `[${ip}]` : ip}:${port}/readyz`;
-    const response = await fetch(url, { signal: AbortSignal.timeout(DEADLINE_MS) });
+    const response = await podFetch(fetch)(url, { signal: AbortSignal.timeout(DEADLINE_MS) });
     const { checks, timeline } = readiness.parse(await response.json());
     return { problem: checks.find(({ ok, message }) => !ok && message)?.message ?? null, timeline };
   } catch {
