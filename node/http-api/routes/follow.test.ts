@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import type { ApiFollowed } from '../../../client/types.ts';
+import type { ApiFollowed } from '../../../client/api/replication.ts';
 import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import { encodeReplays } from '../../store/codec/replays-codec.ts';
 import { replayOf } from '../../store/testing/replays.ts';
