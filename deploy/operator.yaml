@@ -103,7 +103,7 @@ rules:
     verbs: [list, watch, create, delete]
   - apiGroups: ['']
     resources: [serviceaccounts]
-    verbs: [create, patch]
+    verbs: [create]
   # Manage the members' StatefulSets. The operator never deletes them; garbage collection does.
   - apiGroups: [apps]
     resources: [statefulsets]

@@ -7,8 +7,7 @@ import type { RaftCluster } from './api/types.ts';
 import { BackupController } from './backups/controller/backup-controller.ts';
 import { monitoringKinds, type OperatorCaches, onBackupChange, onClusterChange, onUserChange } from './cache/caches.ts';
 import { decide } from './decide/decide.ts';
-import type { Events } from './kube/events.ts';
-import type { KubeApi, Leadership, Random } from './kube/types.ts';
+import type { EventRecorder, KubeApi, Leadership, Random } from './kube/types.ts';
 import { WorkQueue } from './kube/work-queue.ts';
 import { announceQuorum } from './reconcile/announce-quorum.ts';
 import { ClusterMemories } from './reconcile/cluster-memory.ts';
@@ -32,7 +31,7 @@ export type OperatorParts = {
   readonly random: Random;
   readonly log: Log;
   readonly metrics: OperatorMetrics;
-  readonly events: Events;
+  readonly events: EventRecorder;
   readonly image: string;
   /** The namespace and name of the Lease. This identifies the managing operator in a RaftCluster's status. */
   readonly operatorName: string;

@@ -4,8 +4,9 @@ import { labels } from '../api/names.ts';
 import { serviceKind, statefulSetKind } from '../kube/kinds.ts';
 import type { KubeObject, Stored } from '../kube/types.ts';
 import type { ChildObject } from '../resources/types.ts';
-import { type ChildWrite, childWrites, NameTaken, writeChild } from './children.ts';
+import { type ChildWrite, childWrites, writeChild } from './children.ts';
 import { fenceOf } from './fence.ts';
+import { NameTaken } from './ownership-proof.ts';
 import { MemoryApi } from './testing/memory-api.ts';
 
 const owner = { apiVersion: 'quorate.dev/v1', kind: 'RaftCluster', name: 'db', uid: 'u1', controller: true };
@@ -92,11 +93,13 @@ test('an object of the same name with another owner is not modified', async () =
   api.put('Service', { metadata: { name: 'db', uid: 'x', resourceVersion: '1' } });
   const [creation] = childWrites([service], [], () => null);
   await assert.rejects(writeChild(creation!, api, fence), NameTaken);
+  const [fromStaleCache] = childWrites([service], [], () => written(creation!, { spec: {} }));
+  await assert.rejects(writeChild(fromStaleCache!, api, fence), NameTaken);
   const former = { ...metadata, ownerReferences: [{ ...owner, uid: 'former' }], uid: 'x', resourceVersion: '1' };
   api.put('Service', { metadata: former });
   await assert.rejects(writeChild(creation!, api, fence), {
     name: 'NameTaken',
-    message: 'Service db still belongs to a deleted RaftCluster',
+    message: 'NameTaken: Service db still belongs to a deleted RaftCluster',
   });
   assert.deepEqual(api.writes, []);
 });

@@ -8,19 +8,20 @@ import { annotations, labels } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import { isKubeError } from '../kube/errors.ts';
-import { jobKind, secretKind, statefulSetKind } from '../kube/kinds.ts';
+import { type Job, jobKind, secretKind, statefulSetKind } from '../kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, ObjectMeta, Stored } from '../kube/types.ts';
-import { raftClusterKind } from '../observe/cluster-kind.ts';
-import { isDetachedFrom, ownerUidOf } from '../observe/ownership.ts';
+import { isDetachedFrom } from '../observe/ownership.ts';
 import { childMeta } from '../resources/child-meta.ts';
 import { prunedKinds } from '../resources/child-objects.ts';
 import { detachedAnnotations } from '../resources/deletion-protection.ts';
 import { hashOf } from '../resources/hash.ts';
 import type { ChildObject } from '../resources/types.ts';
 import type { ActionContext } from './context.ts';
+import { createJob } from './create-job.ts';
 import type { Fence } from './fence.ts';
 import { upgradeManagedFields } from './field-ownership.ts';
 import { differences, holds, partNamedBy, withoutAdditions } from './object-diff.ts';
+import { isOurs, NameTaken } from './ownership-proof.ts';
 import { requireUnchanged } from './preconditions.ts';
 
 export type ChildWrite = {
@@ -77,7 +78,7 @@ export function childWrites(
 
 /**
  * @returns the object as the API server stored it; null after a deletion
- * @throws KubeError; `Conflict` if the object changed since it was read
+ * @throws NameTaken, KubeError; `Conflict` if the object changed since it was read
  */
 export async function writeChild(write: ChildWrite, api: KubeApi, fence: Fence): Promise<Stored<KubeObject> | null> {
   const { kind, object, live } = write;
@@ -86,9 +87,11 @@ export async function writeChild(write: ChildWrite, api: KubeApi, fence: Fence):
     await api.delete(kind, { namespace, name }, { ...requireUnchanged(live!.metadata), ...fence.options });
     return null;
   }
-  // The operator has no permission to get or patch Jobs.
-  if (kind.kind === jobKind.kind) return api.create(kind, object, fence.options);
-  if (live === null) await refuseForeign(kind, object, api);
+  if (kind.kind === jobKind.kind) return createJob(object as Job, api, fence);
+  // Except for a StatefulSet, `live` comes from a cache, and another object may have replaced it.
+  const present = isSized(kind) && live !== null ? live : await api.get(kind, { namespace, name });
+  if (present !== null && !isOurs(present.metadata, object.metadata))
+    throw new NameTaken(kind.kind, present.metadata, object.metadata);
   // A StatefulSet is applied with the replica count that was read, so the write must fail if the object has changed.
   // Otherwise a delayed apply request could undo scaling, or reset an existing cluster to its initial size.
   if (isSized(kind) && live === null) return api.create(kind, object, fence.options);
@@ -127,33 +130,6 @@ export function hadNoEffect({ write, stored }: KeptChild): boolean {
 /** Serializes the operator-managed fields of an object for comparison. */
 export function contentOf({ kind, object }: ChildWrite, stored: Stored<KubeObject>): string {
   return JSON.stringify(partNamedBy(withoutSize(kind, object), stored));
-}
-
-/**
- * Refuses to modify an existing object of the same name that does not belong to this RaftCluster.
- *
- * @throws KubeError, NameTaken
- */
-async function refuseForeign(kind: Kind<KubeObject>, object: ChildWrite['object'], api: KubeApi): Promise<void> {
-  const { name, namespace = '', labels: wanted } = object.metadata;
-  const present = await api.get(kind, { namespace, name });
-  if (present === null) return;
-  const owner = controllerOf(present.metadata);
-  const isLabelled = present.metadata.labels?.[labels.cluster] === wanted?.[labels.cluster];
-  if (ownerUidOf(present.metadata) === ownerUidOf(object.metadata) || (owner === undefined && isLabelled)) return;
-  // The object is left over from a deleted RaftCluster. Report that instead of waiting for garbage collection. Deletion
-  // can hang, as with a Service whose load balancer is never removed.
-  if (isLabelled && owner?.kind === raftClusterKind.kind) {
-    throw new NameTaken(`${kind.kind} ${name} still belongs to a deleted RaftCluster`);
-  }
-  throw new NameTaken(
-    `${kind.kind} ${name} exists but does not belong to this RaftCluster: delete it, or use another name for ` +
-      'the RaftCluster',
-  );
-}
-
-export class NameTaken extends Error {
-  override readonly name = 'NameTaken';
 }
 
 /**

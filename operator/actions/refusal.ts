@@ -5,7 +5,7 @@ import { stableMessage } from '../api/stable-message.ts';
 import { isKubeError } from '../kube/errors.ts';
 import type { KubeErrorCode } from '../kube/types.ts';
 import { says } from '../observe/message-patterns.ts';
-import { NameTaken } from './children.ts';
+import { NameTaken } from './ownership-proof.ts';
 import { objectOf, type ResourceWrite } from './resource-writes.ts';
 
 /**

@@ -3,6 +3,7 @@
  * of the number of objects. Pure.
  */
 
+import { labels } from '../api/names.ts';
 import { type RefusedWrite, refusalWithAdvice } from '../api/refused-write.ts';
 import { listed, sentence, verb } from '../api/sentence.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
@@ -23,6 +24,13 @@ export function writeEvents(done: readonly ResourceWrite[]): readonly ActionEven
 /** The event for a refused write, with the API server's message and advice. */
 export function refusedWriteEvent(refused: RefusedWrite): ActionEvent {
   return { type: 'Warning', reason: 'WriteRefused', message: refusalWithAdvice(refused) };
+}
+
+export function expiringCaEvent(cluster: string, secret: string, notAfter: string): ActionEvent {
+  const message =
+    `The CA in Secret ${secret} expires at ${notAfter}, and the operator does not own it. Renew the CA, or let the ` +
+    `operator rotate it by adding the label ${labels.cluster}=${cluster}.`;
+  return { type: 'Warning', reason: 'CaExpiring', message };
 }
 
 /** The event for objects that an admission webhook modified during the write. */

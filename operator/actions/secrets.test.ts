@@ -58,6 +58,7 @@ test('due Secrets are issued once and stay valid until renewal', async () => {
       { group: 'client', names: ['db-client-tls'] },
     ],
     certificates: [],
+    expiringCas: [],
   });
 });
 

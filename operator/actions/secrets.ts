@@ -1,6 +1,6 @@
 /**
  * Creates the Secrets of a RaftCluster that hold random tokens or issued certificates. They are generated once, and are
- * never overwritten based on a cached copy.
+ * never overwritten based on a cached copy. A usable token or CA that is not the cluster's own is used unchanged.
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -20,8 +20,10 @@ import {
   type CertificateRequest,
   type CertificateSecret,
   type CurrentCertificates,
+  canSign,
   dueCertificates,
   freshCertificates,
+  isIssuedFor,
   notAfterMs,
 } from '../certificates/rotation.ts';
 import { controllerOf } from '../kube/controller-of.ts';
@@ -34,6 +36,7 @@ import { detachedAnnotations, detachedIfProtected } from '../resources/deletion-
 import { type MetadataPatch, metadataPatch, secretMetadata, withCommonMetadata } from '../resources/user-metadata.ts';
 import { detachChild } from './children.ts';
 import type { Fence } from './fence.ts';
+import { isOurSecret, NameTaken } from './ownership-proof.ts';
 
 export type ReadSecret = (name: string) => Stored<Secret> | null;
 
@@ -45,6 +48,8 @@ export type Environment = {
 };
 
 const TOKEN_BYTES = 32;
+/** From this time before a CA expires, the certificates that it signs have a shortened lifetime. */
+const CA_WARNING_MS = 90 * 86_400_000;
 const uses = ['peer', 'client'] as const;
 type Use = (typeof uses)[number];
 
@@ -53,7 +58,7 @@ export type SecretGroup = 'token' | Use;
 
 export type DueSecrets = {
   readonly group: SecretGroup;
-  /** The names of the Secrets that are missing or due for renewal; never empty. */
+  /** The names of the Secrets that are missing, due for renewal or taken; never empty. */
   readonly names: readonly string[];
 };
 
@@ -61,36 +66,48 @@ export type SecretsState = {
   readonly due: readonly DueSecrets[];
   /** The certificates that are still valid, as listed in the status. */
   readonly certificates: { name: string; notAfter: string }[];
+  /** The CAs that expire soon, and that the operator may not rotate. */
+  readonly expiringCas: readonly { name: string; notAfter: string }[];
 };
+
+/** The names of all Secrets that the operator generates for the cluster. */
+export function secretNames(cluster: RaftCluster): readonly string[] {
+  return groupsOf(cluster).flatMap((group) => namesOf(cluster, group));
+}
 
 /** Finds the Secrets that are missing or due for renewal. Pure: only `writeSecrets` issues them. */
 export function checkSecrets(cluster: RaftCluster, read: ReadSecret, around: Environment): SecretsState {
   const { name } = cluster.metadata;
   const due: DueSecrets[] = [];
-  const token = read(adminTokenSecret(name));
-  const needsPatch = (secret: Stored<Secret> | null): boolean =>
-    hasWrongOwner(cluster, secret) || templatePatch(cluster, secret) !== null;
-  if (token === null || needsPatch(token)) due.push({ group: 'token', names: [adminTokenSecret(name)] });
-  const certificates: { name: string; notAfter: string }[] = [];
-  for (const use of managedUses(cluster)) {
-    const current = currentOf(cluster, use, read);
-    const { isCaChanged, isCertificateChanged } = dueCertificates(requestOf(cluster, use, around), current);
-    const isDue = (secret: string, isChanged: boolean): boolean => isChanged || needsPatch(read(secret));
-    const names = [
-      ...(isDue(caSecret(name, use), isCaChanged) ? [caSecret(name, use)] : []),
-      ...(isDue(tlsSecret(name, use), isCertificateChanged) ? [tlsSecret(name, use)] : []),
-    ];
-    if (names.length > 0) due.push({ group: use, names });
-    if (!isCertificateChanged) certificates.push({ name: tlsSecret(name, use), notAfter: endOf(current) });
+  const certificates: SecretsState['certificates'] = [];
+  const expiringCas: SecretsState['certificates'] = [];
+  for (const group of groupsOf(cluster)) {
+    const { own, taken } = sortByOwnership(cluster, group, read, around);
+    if (taken !== undefined) {
+      due.push({ group, names: [taken.metadata.name] });
+      continue;
+    }
+    const outdated = new Set(own.filter((one) => needsPatch(cluster, one)).map(({ metadata }) => metadata.name));
+    if (group !== 'token') {
+      const current = currentOf(cluster, group, read);
+      const { isCaChanged, isCertificateChanged } = dueCertificates(requestOf(cluster, group, around), current);
+      if (isCaChanged) outdated.add(caSecret(name, group));
+      if (isCertificateChanged) outdated.add(tlsSecret(name, group));
+      else certificates.push({ name: tlsSecret(name, group), notAfter: endOf(current.certificate!['tls.crt']) });
+      if (current.isCaReadOnly && notAfterMs(current.ca!['ca.crt']) - around.nowMs < CA_WARNING_MS)
+        expiringCas.push({ name: caSecret(name, group), notAfter: endOf(current.ca!['ca.crt']) });
+    }
+    const names = namesOf(cluster, group).filter((secret) => read(secret) === null || outdated.has(secret));
+    if (names.length > 0) due.push({ group, names });
   }
-  return { due, certificates };
+  return { due, certificates, expiringCas };
 }
 
 /**
  * Writes the due Secrets of a group. It rereads them first, because a stale cache could cause a token to be generated
  * twice.
  *
- * @throws KubeError
+ * @throws KubeError, NameTaken
  */
 export async function writeSecrets(
   cluster: RaftCluster,
@@ -101,14 +118,21 @@ export async function writeSecrets(
 ): Promise<void> {
   const { name, namespace } = cluster.metadata;
   const present = new Map<string, Stored<Secret>>();
-  for (const secret of group === 'token' ? [adminTokenSecret(name)] : [caSecret(name, group), tlsSecret(name, group)]) {
+  for (const secret of namesOf(cluster, group)) {
     const found = await api.get(secretKind, { namespace, name: secret });
-    if (found !== null)
-      present.set(secret, hasWrongOwner(cluster, found) ? await setOwner(cluster, found, api, fence) : found);
+    if (found !== null) present.set(secret, found);
   }
   const read: ReadSecret = (secret) => present.get(secret) ?? null;
+  const { own, taken } = sortByOwnership(cluster, group, read, around);
+  if (taken !== undefined) throw new NameTaken(secretKind.kind, taken.metadata, childMeta(cluster, name));
+  for (let secret of own) {
+    if (lacksLabel(cluster, secret)) secret = await setLabel(cluster, secret, api, fence);
+    if (hasWrongOwner(cluster, secret)) secret = await setOwner(cluster, secret, api, fence);
+    present.set(secret.metadata.name, secret);
+  }
+  const writable = own.map(({ metadata }) => present.get(metadata.name)!);
   if (group === 'token') {
-    if (present.size > 0) return applyTemplate(cluster, present.values(), api, fence);
+    if (present.size > 0) return applyTemplate(cluster, writable, api, fence);
     const token = randomBytes(TOKEN_BYTES).toString('hex');
     await api.create(
       secretKind,
@@ -122,7 +146,7 @@ export async function writeSecrets(
     currentOf(cluster, group, read),
   );
   // Apply `spec.secretTemplate` in a separate write, so that an invalid label never blocks a renewal.
-  if (!isCaChanged && !isCertificateChanged) return applyTemplate(cluster, present.values(), api, fence);
+  if (!isCaChanged && !isCertificateChanged) return applyTemplate(cluster, writable, api, fence);
   // Write the CA first. Otherwise a crash between the two writes would lose the CA of a certificate that is in use, and
   // the certificate could not be renewed.
   if (isCaChanged) await write(cluster, caSecret(name, group), 'Opaque', ca, read, api, fence);
@@ -131,12 +155,51 @@ export async function writeSecrets(
   }
 }
 
+/** The existing Secrets of a group that the operator may write, and the first that it can neither write nor use. */
+function sortByOwnership(
+  cluster: RaftCluster,
+  group: SecretGroup,
+  read: ReadSecret,
+  { nowMs, clusterDomain }: Environment,
+): { readonly own: readonly Stored<Secret>[]; readonly taken: Stored<Secret> | undefined } {
+  const { name } = cluster.metadata;
+  const isIssuedForCluster = ({ metadata }: Stored<Secret>): boolean => {
+    if (group === 'token' || metadata.name !== tlsSecret(name, group)) return false;
+    // The cluster domain and the external names may have changed since the certificate was issued.
+    const hosts = hostsOf(cluster, group, clusterDomain).filter((host) => host.endsWith('.svc'));
+    return isIssuedFor(hosts, currentOf(cluster, group, read));
+  };
+  const isUsable = ({ metadata, data }: Stored<Secret>): boolean => {
+    if (group === 'token') return Boolean(data?.['token']);
+    const { ca } = currentOf(cluster, group, read);
+    return metadata.name === caSecret(name, group) && ca !== null && canSign(ca, nowMs);
+  };
+  const present = namesOf(cluster, group).flatMap((secret) => read(secret) ?? []);
+  const own = present.filter((one) => isOurSecret(one.metadata, childMeta(cluster, name), isIssuedForCluster(one)));
+  return { own, taken: present.find((one) => !own.includes(one) && !isUsable(one)) };
+}
+
+function needsPatch(cluster: RaftCluster, secret: Stored<Secret>): boolean {
+  return lacksLabel(cluster, secret) || hasWrongOwner(cluster, secret) || templatePatch(cluster, secret) !== null;
+}
+
+function lacksLabel(cluster: RaftCluster, { metadata }: Stored<Secret>): boolean {
+  return metadata.labels?.[labels.cluster] !== cluster.metadata.name;
+}
+
+/** The label puts the Secret into the cache, and remains as proof of ownership if the CA is replaced. */
+function setLabel(cluster: RaftCluster, secret: Stored<Secret>, api: KubeApi, fence: Fence): Promise<Stored<Secret>> {
+  const { name, namespace = '', uid, resourceVersion } = secret.metadata;
+  const metadata = { labels: { [labels.cluster]: cluster.metadata.name } };
+  return api.patch(secretKind, { namespace, name }, { metadata }, { uid, resourceVersion, ...fence.options });
+}
+
 /**
  * Whether a generated Secret must be adopted, because it was orphaned or restored, or whether its owner reference does
  * not match `spec.deletionProtection`.
  */
-function hasWrongOwner(cluster: RaftCluster, secret: Stored<Secret> | null): boolean {
-  if (secret?.metadata.labels?.[labels.managedBy] !== operatorName) return false;
+function hasWrongOwner(cluster: RaftCluster, secret: Stored<Secret>): boolean {
+  if (secret.metadata.labels?.[labels.managedBy] !== operatorName) return false;
   const owner = controllerOf(secret.metadata);
   if (!cluster.spec.deletionProtection) return owner === undefined;
   return owner === undefined ? !isDetachedFrom(cluster, secret.metadata) : owner.uid === cluster.metadata.uid;
@@ -159,8 +222,8 @@ function setOwner(cluster: RaftCluster, secret: Stored<Secret>, api: KubeApi, fe
 /**
  * The patch that applies `spec.secretTemplate`; null if the Secret already matches or the operator did not generate it.
  */
-function templatePatch({ spec }: RaftCluster, secret: Stored<Secret> | null): MetadataPatch | null {
-  if (secret?.metadata.labels?.[labels.managedBy] !== operatorName) return null;
+function templatePatch({ spec }: RaftCluster, secret: Stored<Secret>): MetadataPatch | null {
+  if (secret.metadata.labels?.[labels.managedBy] !== operatorName) return null;
   return metadataPatch(secret.metadata, secretMetadata(spec.commonMetadata, spec.secretTemplate));
 }
 
@@ -178,24 +241,31 @@ async function applyTemplate(
   }
 }
 
-function managedUses({ spec }: RaftCluster): readonly Use[] {
-  return uses.filter((use) => spec.tls[use].mode === 'OperatorManaged');
+function groupsOf({ spec }: RaftCluster): readonly SecretGroup[] {
+  return ['token', ...uses.filter((use) => spec.tls[use].mode === 'OperatorManaged')];
+}
+
+function namesOf({ metadata: { name } }: RaftCluster, group: SecretGroup): readonly string[] {
+  return group === 'token' ? [adminTokenSecret(name)] : [caSecret(name, group), tlsSecret(name, group)];
 }
 
 function requestOf(cluster: RaftCluster, use: Use, { nowMs, clusterDomain }: Environment): CertificateRequest {
   return { commonName: `${cluster.metadata.name} ${use}`, hosts: hostsOf(cluster, use, clusterDomain), nowMs };
 }
 
-function currentOf({ metadata: { name } }: RaftCluster, use: Use, read: ReadSecret): CurrentCertificates {
+function currentOf(cluster: RaftCluster, use: Use, read: ReadSecret): CurrentCertificates {
+  const { name } = cluster.metadata;
+  const ca = read(caSecret(name, use));
   return {
-    ca: dataOf<CaSecret>(read(caSecret(name, use)), ['ca.crt', 'ca.key']),
+    isCaReadOnly: ca !== null && !isOurSecret(ca.metadata, childMeta(cluster, name), false),
+    ca: dataOf<CaSecret>(ca, ['ca.crt', 'ca.key']),
     certificate: dataOf<CertificateSecret>(read(tlsSecret(name, use)), ['tls.crt', 'tls.key', 'ca.crt']),
   };
 }
 
 /** The certificate's expiry time in RFC 3339 format. */
-function endOf({ certificate }: CurrentCertificates): string {
-  return new Date(notAfterMs(certificate!['tls.crt'])).toISOString();
+function endOf(certificatePem: string): string {
+  return new Date(notAfterMs(certificatePem)).toISOString();
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Issues CAs and certificates as PEM (RFC 5280, ECDSA on P-256). It does not store them. */
 import 'reflect-metadata'; // @peculiar/x509 throws unless this is imported first
-import { randomBytes, type webcrypto } from 'node:crypto';
+import { createPrivateKey, X509Certificate as NodeCertificate, randomBytes, type webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import {
   AuthorityKeyIdentifierExtension,
@@ -17,6 +17,7 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509';
+import { signingAlgorithmOf } from './signing-algorithm.ts';
 
 export type KeyPair = { readonly certificatePem: string; readonly keyPem: string };
 
@@ -76,22 +77,28 @@ async function issue(
   validity: Validity,
   extensions: readonly Extension[],
 ): Promise<KeyPair> {
-  const issuer = new X509Certificate(ca.certificatePem);
-  const [signingKey, keys] = await Promise.all([importKey(ca.keyPem), generateKeys()]);
+  const issuer = new X509Certificate(new Uint8Array(new NodeCertificate(ca.certificatePem).raw));
+  const issuerKeyId = issuer.getExtension(SubjectKeyIdentifierExtension)?.keyId;
+  const caKey = createPrivateKey(ca.keyPem);
+  const signingAlgorithm = signingAlgorithmOf(caKey);
+  if (signingAlgorithm === null) throw new Error(`cannot sign with the CA ${issuer.subject}: use an RSA or ECDSA key`);
+  const pkcs8 = caKey.export({ type: 'pkcs8', format: 'der' });
+  const signingKey = await crypto.subtle.importKey('pkcs8', pkcs8, signingAlgorithm, false, ['sign']);
+  const keys = await generateKeys();
   const certificate = await X509CertificateGenerator.create({
     serialNumber: serialNumber(),
     subject,
-    issuer: issuer.subject,
+    issuer: issuer.subjectName,
     publicKey: keys.publicKey,
     signingKey,
-    signingAlgorithm: algorithm,
+    signingAlgorithm,
     ...period(validity),
     extensions: [
       new BasicConstraintsExtension(false, undefined, true),
       new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
       ...extensions,
       await SubjectKeyIdentifierExtension.create(keys.publicKey),
-      await AuthorityKeyIdentifierExtension.create(issuer.publicKey),
+      ...(issuerKeyId === undefined ? [] : [new AuthorityKeyIdentifierExtension(issuerKeyId)]),
     ],
   });
   return { certificatePem: pemOf(certificate), keyPem: await exportKey(keys.privateKey) };
@@ -126,8 +133,4 @@ function generateKeys(): Promise<webcrypto.CryptoKeyPair> {
 
 async function exportKey(key: webcrypto.CryptoKey): Promise<string> {
   return PemConverter.encode(await crypto.subtle.exportKey('pkcs8', key), PemConverter.PrivateKeyTag);
-}
-
-function importKey(pem: string): Promise<webcrypto.CryptoKey> {
-  return crypto.subtle.importKey('pkcs8', PemConverter.decodeFirst(pem), algorithm, true, ['sign']);
 }

@@ -10,6 +10,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import type { KeyPair } from './issue.ts';
+import { signingAlgorithmOf } from './signing-algorithm.ts';
 
 /** Loaded on demand, because the X.509 library would account for a sixth of the operator's startup cost. */
 const loadIssuer = (): Promise<typeof import('./issue.ts')> => import('./issue.ts');
@@ -59,6 +60,8 @@ export type CertificateRequest = {
 export type CurrentCertificates = {
   readonly ca: CaSecret | null;
   readonly certificate: CertificateSecret | null;
+  /** Set for a CA that signs, but that the operator may not rotate. It must pass `canSign`. */
+  readonly isCaReadOnly?: boolean;
 };
 
 export type DueCertificates = {
@@ -76,11 +79,9 @@ export type Certificates = DueCertificates & {
 };
 
 /** Reports what `freshCertificates` would change. It generates no keys, so it can run in every reconciliation. */
-export function dueCertificates(
-  { hosts, nowMs }: CertificateRequest,
-  { ca, certificate }: CurrentCertificates,
-): DueCertificates {
-  const step = caStep(nowMs, ca, certificate?.['ca.crt'] ?? '');
+export function dueCertificates({ hosts, nowMs }: CertificateRequest, current: CurrentCertificates): DueCertificates {
+  const { ca, certificate } = current;
+  const step = caStep(nowMs, current);
   // A new CA also changes the certificate's Secret, which contains the trust bundle.
   if (step.kind !== 'Keep') return { isCaChanged: true, isCertificateChanged: true };
   const trusted = trustedOf(step.ca);
@@ -96,12 +97,28 @@ export function notAfterMs(certificatePem: string): number {
   return new X509Certificate(certificatePem).validToDate.getTime();
 }
 
+/** Whether the operator can issue certificates with a CA that it may not have generated. */
+export function canSign({ 'ca.crt': pem, 'ca.key': key }: CaSecret, nowMs: number): boolean {
+  return isUsable(pem, key, nowMs) && new X509Certificate(pem).ca && signingAlgorithmOf(createPrivateKey(key)) !== null;
+}
+
+/** Whether a CA of the CA Secret signed the certificate for all of these hosts. The certificate may have expired. */
+export function isIssuedFor(hosts: readonly string[], { ca, certificate }: CurrentCertificates): boolean {
+  if (ca === null || certificate === null) return false;
+  try {
+    const parsed = new X509Certificate(certificate['tls.crt']);
+    return isSignedBy(trustedOf(ca), parsed) && hasHosts(parsed, hosts);
+  } catch {
+    return false;
+  }
+}
+
 export async function freshCertificates(
   request: CertificateRequest,
   current: CurrentCertificates,
 ): Promise<Certificates> {
   const { commonName, nowMs } = request;
-  const step = caStep(nowMs, current.ca, current.certificate?.['ca.crt'] ?? '');
+  const step = caStep(nowMs, current);
   const ca = step.kind === 'Keep' ? step.ca : await issued(step, commonName, nowMs);
   const certificate = await freshCertificate(request, ca, current.certificate);
   return {
@@ -155,8 +172,10 @@ async function issued(step: Exclude<CaStep, { kind: 'Keep' }>, commonName: strin
     : { ...step.kept, 'next.crt': certificatePem, 'next.key': keyPem };
 }
 
-function caStep(nowMs: number, current: CaSecret | null, trustedByMembers: string): CaStep {
+function caStep(nowMs: number, { ca: current, certificate, isCaReadOnly }: CurrentCertificates): CaStep {
+  const trustedByMembers = certificate?.['ca.crt'] ?? '';
   const keep = (ca: CaSecret): CaStep => ({ kind: 'Keep', ca });
+  if (current !== null && isCaReadOnly) return keep(current);
   if (current === null || !isUsable(current['ca.crt'], current['ca.key'], nowMs)) {
     // The CA is missing or unusable, so issue a new one. Keep the CAs that the members trust now in the bundle: members
     // still use certificates from those CAs and would otherwise reject each other.
@@ -206,7 +225,7 @@ async function freshCertificate(
 
 /** The members' trust bundle, with the signing CA first. */
 function trustedOf(ca: CaSecret): string {
-  return ca['ca.crt'] + (ca['next.crt'] ?? '') + (ca['former.crt'] ?? '');
+  return splitBundle(ca['ca.crt'] + (ca['next.crt'] ?? '') + (ca['former.crt'] ?? '')).join('');
 }
 
 function isCurrent(
@@ -219,15 +238,27 @@ function isCurrent(
   const certificate = new X509Certificate(pem);
   // Any trusted issuer is acceptable, so a new CA or a lost CA key never forces an early renewal. The regular renewal
   // switches to the new CA after the members have had time to trust it.
-  const issuer = splitBundle(trustedPem)
-    .map((trusted) => new X509Certificate(trusted))
-    .find((trusted) => certificate.checkIssued(trusted) && certificate.verify(trusted.publicKey));
-  if (issuer === undefined) return false;
-  const remainingMs = certificate.validToDate.getTime() - nowMs;
-  if (remainingMs <= CERTIFICATE_RENEW_BEFORE_MS) return false;
-  const names = (certificate.subjectAltName ?? '').split(', ');
+  if (!isSignedBy(trustedPem, certificate)) return false;
+  const endMs = certificate.validToDate.getTime();
+  // A renewal cannot extend a certificate that already ends with the signing CA.
+  if (endMs - nowMs <= CERTIFICATE_RENEW_BEFORE_MS && endMs < notAfterMs(trustedPem)) return false;
   // A host name that was removed from the spec must also leave the certificate. A user's certificate has no hosts.
-  if (hosts.length > 0 && names.length > hosts.length) return false;
+  if (hosts.length > 0 && namesOf(certificate).length > hosts.length) return false;
+  return hasHosts(certificate, hosts);
+}
+
+function isSignedBy(trustedPem: string, certificate: X509Certificate): boolean {
+  return splitBundle(trustedPem)
+    .map((trusted) => new X509Certificate(trusted))
+    .some((trusted) => certificate.checkIssued(trusted) && certificate.verify(trusted.publicKey));
+}
+
+function namesOf({ subjectAltName = '' }: X509Certificate): readonly string[] {
+  return subjectAltName.split(', ');
+}
+
+function hasHosts(certificate: X509Certificate, hosts: readonly string[]): boolean {
+  const names = namesOf(certificate);
   return hosts.every((host) =>
     isIP(host) === 0 ? names.includes(`DNS:${host}`) : certificate.checkIP(host) !== undefined,
   );
@@ -247,7 +278,8 @@ function isUsable(certificatePem: string, keyPem: string, nowMs: number): boolea
 }
 
 function splitBundle(pem: string): string[] {
-  return pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n/g) ?? [];
+  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  return blocks.map((block) => `${block.replaceAll('\r', '')}\n`);
 }
 
 function isSame<T extends object>(wanted: T, current: T | null): boolean {

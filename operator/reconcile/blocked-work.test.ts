@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NameTaken } from '../actions/children.ts';
+import { NameTaken } from '../actions/ownership-proof.ts';
 import { adviceOn, refusalOf } from '../actions/refusal.ts';
 import type { ResourceWrite } from '../actions/resource-writes.ts';
 import { annotations } from '../api/names.ts';
@@ -81,7 +81,7 @@ test('an error that is not specific to the object ends the reconciliation', () =
   const ofAll: KubeErrorCode[] = ['Conflict', 'NotFound', 'TooLate', 'Unreachable', 'TooManyRequests'];
   assert.ok(!ofAll.some(isRefusal));
   assert.match(
-    refusalOf(creation(), new NameTaken('Service db exists but does not belong to this RaftCluster'))!.errorMessage,
+    refusalOf(creation(), new NameTaken('Service', { name: 'db' }, {}))!.errorMessage,
     /does not belong to this/,
   );
   assert.equal(refusalOf(creation(), new TypeError('a mistake')), null);

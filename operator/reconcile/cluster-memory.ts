@@ -14,6 +14,7 @@ import type { MemberTls } from '../members/connections.ts';
 import type { BlockedAction } from '../observe/types.ts';
 import { BlockedWork } from './blocked-work.ts';
 import { RequeueBackoff } from './requeue-backoff.ts';
+import { SecretReader } from './secret-reader.ts';
 import { SoleOperator } from './sole-operator.ts';
 import { WebhookMutations } from './webhook-mutations.ts';
 
@@ -26,6 +27,7 @@ export class ClusterMemory {
   readonly mutations = new WebhookMutations();
   readonly blockedActions: BlockedWork<Action, Omit<BlockedAction, 'key' | 'attempts'>>;
   readonly soleOperator = new SoleOperator();
+  readonly secrets = new SecretReader();
   /** Caches the result of validating the Secrets, because parsing certificates is expensive. */
   goodSecrets: {
     readonly versions: string;

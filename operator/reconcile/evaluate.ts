@@ -1,4 +1,4 @@
-/** Evaluates one RaftCluster: observes it, decides, and computes the pending writes. Read-only. */
+/** Evaluates one RaftCluster: observes it, decides, and computes the pending writes. Changes no object. */
 
 import type { Clock } from '../../node/runtime/clock.ts';
 import { type ResourceWrite, roleLabels } from '../actions/resource-writes.ts';
@@ -13,7 +13,7 @@ import type { Observed } from '../observe/types.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
 import { pendingChildren, pendingProtection } from './pending-children.ts';
 import { pendingMetadata } from './pending-metadata.ts';
-import { pendingSecrets } from './pending-secrets.ts';
+import { type PendingSecretsParts, pendingSecrets } from './pending-secrets.ts';
 
 /** The observed cluster and the decision based on it. They stay together so that the status describes both. */
 export type DecidedView = { readonly view: ClusterView; readonly decision: Decision };
@@ -25,7 +25,7 @@ export type Evaluation = DecidedView & {
   readonly queriedAtMs: number;
 };
 
-export type EvaluationParts = {
+export type EvaluationParts = Pick<PendingSecretsParts, 'api' | 'events'> & {
   readonly caches: OperatorCaches;
   readonly clock: Clock;
   readonly clusterDomain: string;
@@ -64,7 +64,7 @@ export async function evaluate(
   const observed = await observe(name, { ...source, statefulSets }, { ...parts.observer, membersOf, refused, blocked });
   if (observed === null) return null;
   const decidedView = decideOn(observed, parts);
-  const due = pendingWrites(observed, decidedView.decision, sets, memory, parts);
+  const due = await pendingWrites(observed, decidedView.decision, sets, memory, parts);
   const writes = due.filter((one) => memory.refusals.retryInMs(one, parts.clock.nowMs()) === 0);
   // If the cache lacks a pod's StatefulSet, it may only have lost its label. Its refusals then still apply.
   const isIncomplete =
@@ -125,18 +125,19 @@ function decideOn(observed: Observed, { decide }: Pick<EvaluationParts, 'decide'
   return { view, decision: decide(view) };
 }
 
-function pendingWrites(
+async function pendingWrites(
   observed: Observed,
   { desired }: Decision,
   sets: readonly Stored<StatefulSet>[],
   memory: ClusterMemory,
   parts: EvaluationParts,
-): readonly ResourceWrite[] {
+): Promise<readonly ResourceWrite[]> {
   if (!desired.mayApply) return pendingProtection(observed, sets, parts.caches);
+  const secrets = await pendingSecrets(observed.cluster, memory, parts);
   const children = pendingChildren(observed, desired, sets, parts.caches, parts.operatorNamespace);
   return [
     // Secrets come first, because pods refer to them.
-    ...pendingSecrets(observed.cluster, memory, parts).map((due): ResourceWrite => ({ verb: 'Issue', ...due })),
+    ...secrets.map((due): ResourceWrite => ({ verb: 'Issue', ...due })),
     ...children.filter((write) => !memory.mutations.isKnown(write)),
     ...roleLabels(observed, desired),
     ...pendingMetadata(observed, parts.caches),

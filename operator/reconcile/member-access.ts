@@ -4,7 +4,7 @@ import type { Clock } from '../../node/runtime/clock.ts';
 import { adminTokenSecret, labels, peerService, tlsSecret } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
-import { secretKind } from '../kube/kinds.ts';
+import { type Secret, secretKind } from '../kube/kinds.ts';
 import type { KubeApi } from '../kube/types.ts';
 import { MemberConnections, type MemberTls } from '../members/connections.ts';
 import { adminTokenIn, findMountedSecret, memberTlsIn } from '../members/credentials.ts';
@@ -12,10 +12,7 @@ import { httpMembers } from '../members/http-members.ts';
 import type { Members } from '../members/types.ts';
 import { clientScheme, prestopKey } from '../resources/member-arguments.ts';
 import type { ClusterMemories } from './cluster-memory.ts';
-
-/** How long a user-provided Secret is cached. It lacks the operator's label, so no watch cache contains it. */
-const USER_SECRET_MS = 60_000;
-const MISSING_SECRET_MS = 5_000;
+import { MISSING_SECRET_MS, UNWATCHED_SECRET_MS } from './secret-reader.ts';
 
 export class MemberAccess {
   readonly #api: KubeApi;
@@ -46,7 +43,7 @@ export class MemberAccess {
       peerServiceName: peerService(cluster),
       namespace,
       scheme,
-      token: adminTokenIn(this.#caches.secrets.get(namespace, adminTokenSecret(name))),
+      token: adminTokenIn(await this.#readSecret(cluster, adminTokenSecret(name))),
       prestopKey: prestopKey(cluster),
       fetch: async (url, init) => {
         const [pod = ''] = new URL(url instanceof Request ? url.url : url).hostname.split('.');
@@ -78,7 +75,7 @@ export class MemberAccess {
   async #tlsOf(cluster: RaftCluster, secretName = cluster.spec.tls.client.secretName): Promise<MemberTls | null> {
     const { namespace, name } = cluster.metadata;
     const { mode } = cluster.spec.tls.client;
-    if (mode === 'OperatorManaged') return memberTlsIn(this.#caches.secrets.get(namespace, tlsSecret(name, 'client')));
+    if (mode === 'OperatorManaged') return memberTlsIn(await this.#readSecret(cluster, tlsSecret(name, 'client')));
     if (secretName === undefined) return null;
     const { userTls } = this.#memories.of(`${namespace}/${name}`);
     const known = userTls.get(secretName);
@@ -87,9 +84,14 @@ export class MemberAccess {
     const tls = memberTlsIn(await this.#api.get(secretKind, { namespace, name: secretName })) ?? known?.tls ?? null;
     userTls.set(secretName, {
       tls,
-      untilMs: this.#clock.nowMs() + (tls === null ? MISSING_SECRET_MS : USER_SECRET_MS),
+      untilMs: this.#clock.nowMs() + (tls === null ? MISSING_SECRET_MS : UNWATCHED_SECRET_MS),
     });
     return tls;
+  }
+
+  #readSecret({ metadata: { namespace, name: cluster } }: RaftCluster, name: string): Promise<Secret | null> {
+    const { secrets } = this.#memories.of(`${namespace}/${cluster}`);
+    return secrets.read({ namespace, name }, { api: this.#api, caches: this.#caches, clock: this.#clock });
   }
 
   /** Looks up a pod's address from a host name in the `podHost` format: POD.PEERS.NAMESPACE.svc. */

@@ -1,38 +1,44 @@
 /** Finds the Secrets of a RaftCluster that must be issued: missing ones and expiring certificates. */
 
 import type { Clock } from '../../node/runtime/clock.ts';
-import { checkSecrets, type DueSecrets } from '../actions/secrets.ts';
+import { expiringCaEvent } from '../actions/resource-events.ts';
+import { checkSecrets, type DueSecrets, secretNames } from '../actions/secrets.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { OperatorCaches } from '../cache/caches.ts';
-import { ownerUidOf } from '../observe/ownership.ts';
+import type { EventRecorder } from '../kube/types.ts';
+import { clusterEventSubject } from '../observe/cluster-kind.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
+import type { SecretReaderParts } from './secret-reader.ts';
 
 /** The interval between certificate checks. */
 export const SECRETS_CHECK_MS = 600_000;
 
-export type PendingSecretsParts = {
-  readonly caches: Pick<OperatorCaches, 'secrets'>;
-  readonly clock: Pick<Clock, 'nowMs' | 'wallMs'>;
+export type PendingSecretsParts = SecretReaderParts & {
+  readonly clock: Pick<Clock, 'wallMs'>;
   readonly clusterDomain: string;
+  readonly events: EventRecorder;
 };
 
-export function pendingSecrets(
+/** Each check also warns of an expiring CA that the operator may not rotate. @throws KubeError */
+export async function pendingSecrets(
   cluster: RaftCluster,
-  memory: Pick<ClusterMemory, 'goodSecrets'>,
-  { caches: { secrets }, clock, clusterDomain }: PendingSecretsParts,
-): readonly DueSecrets[] {
+  memory: Pick<ClusterMemory, 'goodSecrets' | 'secrets'>,
+  parts: PendingSecretsParts,
+): Promise<readonly DueSecrets[]> {
+  const { clock, clusterDomain, events } = parts;
   const { uid, namespace, generation } = cluster.metadata;
-  const stored = secrets
-    .list(namespace)
-    .filter(({ metadata }) => ownerUidOf(metadata) === uid)
-    .map(({ metadata }) => metadata.resourceVersion);
-  const versions = `${uid} ${generation} ${stored.sort().join(' ')}`;
+  const names = secretNames(cluster);
+  const stored = await Promise.all(names.map((name) => memory.secrets.read({ namespace, name }, parts)));
+  const versions = [uid, generation, ...stored.map((secret) => secret?.metadata.resourceVersion)].join(' ');
   const known = memory.goodSecrets;
   if (known?.versions === versions && clock.nowMs() < known.untilMs) return [];
-  const { due, certificates } = checkSecrets(cluster, (secret) => secrets.get(namespace, secret), {
+  const { due, certificates, expiringCas } = checkSecrets(cluster, (name) => stored[names.indexOf(name)] ?? null, {
     nowMs: clock.wallMs(),
     clusterDomain,
   });
+  for (const { name, notAfter } of expiringCas) {
+    const note = expiringCaEvent(cluster.metadata.name, name, notAfter);
+    events.record(clusterEventSubject(cluster.metadata), { ...note, action: 'Observe' });
+  }
   if (due.length > 0) return due;
   memory.goodSecrets = { versions, untilMs: clock.nowMs() + SECRETS_CHECK_MS, certificates };
   return [];

@@ -229,7 +229,7 @@ test('an unrelated Job with the name of a RaftBackup fails only that backup, wit
     ['c-20260310-1200', 'Proved'],
   ]);
   const message = world.backups()[0]?.status?.conditions?.[0]?.message;
-  assert.match(message ?? '', /Job nightly exists but does not belong to this RaftBackup: delete it/);
+  assert.match(message ?? '', /NameTaken: Job nightly exists but does not belong to this RaftBackup: delete it/);
 });
 
 test('RaftBackups that are restored without UID and status do not run again', async () => {

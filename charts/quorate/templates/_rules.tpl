@@ -37,7 +37,7 @@ Server-side apply requires "patch", and also "create" for new objects.
   verbs: [list, watch, create, delete]
 - apiGroups: ['']
   resources: [serviceaccounts]
-  verbs: [create, patch]
+  verbs: [create]
 # Manage the members' StatefulSets. The operator never deletes them; garbage collection does.
 - apiGroups: [apps]
   resources: [statefulsets]

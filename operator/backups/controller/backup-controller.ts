@@ -1,10 +1,12 @@
 /**
- * Carries out the steps that `decideBackups, RUNNING_MS` returns for each RaftCluster. This controller has its own work queue, so
+ * Carries out the steps that `decideBackups` returns for each RaftCluster. This controller has its own work queue, so
  * an unavailable bucket never delays work on the members.
  */
 
 import type { Clock } from '../../../node/runtime/clock.ts';
+import { createJob } from '../../actions/create-job.ts';
 import { type Fence, fenceOf } from '../../actions/fence.ts';
+import { NameTaken } from '../../actions/ownership-proof.ts';
 import { isRefusal } from '../../actions/refusal.ts';
 import { writeStatus } from '../../actions/write-status.ts';
 import { encodeBackupResult } from '../../api/backup-result.ts';
@@ -14,9 +16,8 @@ import { stableMessage } from '../../api/stable-message.ts';
 import type { BackupStatus, RaftCluster, RaftClusterStatus } from '../../api/types.ts';
 import type { BackupCaches } from '../../cache/caches.ts';
 import type { ActionEvent } from '../../decide/types.ts';
-import { controllerOf } from '../../kube/controller-of.ts';
 import { isKubeError, isStaleView } from '../../kube/errors.ts';
-import { type Deployment, jobKind, type Pod, podKind, serviceAccountKind } from '../../kube/kinds.ts';
+import { type Deployment, jobKind, type Pod, podKind } from '../../kube/kinds.ts';
 import type { Cache, EventRecorder, KubeApi, Leadership, ObjectName } from '../../kube/types.ts';
 import type { Work } from '../../kube/work-queue.ts';
 import { backupRun, hasEnded, raftBackupKind } from '../../observe/backup-runs.ts';
@@ -31,13 +32,13 @@ import type { BackupJob, BackupRun, RefusedJob } from '../../observe/types.ts';
 import { Warnings } from '../../observe/warning-events.ts';
 import { BlockedWork } from '../../reconcile/blocked-work.ts';
 import { backupJob, scheduledBackup } from '../../resources/backup-job.ts';
-import { backupAccount } from '../../resources/backup-pod.ts';
 import { childMeta } from '../../resources/child-meta.ts';
 import type { Log } from '../../telemetry/logging.ts';
 import type { OperatorMetrics } from '../../telemetry/metrics.ts';
 import { timelineEvent, withArchive } from '../archive-summary.ts';
 import { type BackupEvent, type BackupStep, decideBackups, decideOrphans, RUNNING_MS } from '../decide-backups.ts';
 import { isOver } from '../run-status.ts';
+import { BackupAccounts } from './backup-accounts.ts';
 import { logArchiveStatus } from './log-archive-status.ts';
 
 export type BackupControllerParts = {
@@ -72,10 +73,12 @@ export class BackupController {
     (uid) => uid,
     () => RUNNING_MS,
   );
+  readonly #accounts: BackupAccounts;
   readonly #warnings: Warnings;
 
   constructor(parts: BackupControllerParts) {
     this.#parts = parts;
+    this.#accounts = new BackupAccounts(parts.api, parts.log);
     this.#warnings = new Warnings(parts.api, parts.clock);
   }
 
@@ -111,12 +114,14 @@ export class BackupController {
     }
     const runs = await this.#runsOf({ namespace, name }, backups);
     if (cluster === null) {
+      this.#accounts.forget({ namespace, name });
       for (const event of decideOrphans(name, runs, clock.wallMs())) await this.#updateStatus(namespace, event, fence);
       return {};
     }
     if (cluster.spec.backup === undefined && cluster.status.backup === undefined && runs.length === 0) return {};
     const { steps, summary, againAfterMs } = decideBackups(cluster, runs, clock.wallMs());
     for (const step of steps) await this.#run(step, cluster, fence);
+    await this.#accounts.createAfterEdit(cluster, fence);
     const backupStatus =
       summary === undefined
         ? undefined
@@ -213,39 +218,21 @@ export class BackupController {
       await api.patch(raftBackupKind, { namespace, name }, { metadata: { ownerReferences } }, version);
     }
     const ownImage = cluster.status.image ?? cluster.spec.image ?? image;
+    await this.#accounts.create(cluster, fence);
     try {
-      await api.apply(serviceAccountKind, backupAccount(cluster), fence.options);
-      await api.create(jobKind, backupJob(cluster, cluster.spec.backup!, ownImage, { name, uid }), fence.options);
+      await createJob(backupJob(cluster, cluster.spec.backup!, ownImage, { name, uid }), api, fence);
     } catch (error) {
-      const refusal = isKubeError(error, 'AlreadyExists')
-        ? await this.#whyTaken({ namespace, name }, uid)
-        : isRefusal(error)
-          ? { errorMessage: stableMessage(error), isNameTaken: false }
-          : null;
-      if (refusal === null) throw error;
+      if (!isRefusal(error)) throw error;
+      const refusal = {
+        errorMessage: stableMessage(error),
+        isNameTaken: error instanceof NameTaken && !error.isTemporary,
+      };
       this.#refused.note(uid, refusal, this.#parts.clock.wallMs());
       const message = sentence(`Backup ${name} cannot start: ${refusal.errorMessage}`);
       this.#record(cluster, { type: 'Warning', reason: 'BackupFailed', message });
       return;
     }
     this.#record(cluster, { type: 'Normal', reason: 'BackupStarted', message: `Started backup ${name}.` });
-  }
-
-  /** Explains a Job name conflict; null if the Job belongs to this RaftBackup but is not in the cache yet. */
-  async #whyTaken(
-    { namespace, name }: ObjectName,
-    run: string,
-  ): Promise<Pick<RefusedJob, 'errorMessage' | 'isNameTaken'> | null> {
-    const fieldSelector = `metadata.name=${name}`;
-    const jobs = (await this.#parts.api.list(jobKind, { namespace, fieldSelector })).items;
-    const present = jobs.find(({ metadata }) => metadata.name === name);
-    const owner = present === undefined ? undefined : controllerOf(present.metadata);
-    if (present === undefined || owner?.uid === run) return null;
-    if (owner?.kind === raftBackupKind.kind || present.metadata.deletionTimestamp !== undefined) {
-      return { errorMessage: `an earlier Job ${name} is still being deleted`, isNameTaken: false };
-    }
-    const errorMessage = `Job ${name} exists but does not belong to this RaftBackup: delete it, or use another name for the RaftBackup`;
-    return { errorMessage, isNameTaken: true };
   }
 
   async #updateStatus(namespace: string, { run, status }: BackupEvent, fence: Fence): Promise<void> {

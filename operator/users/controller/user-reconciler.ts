@@ -5,6 +5,7 @@
 import { QuorateError } from '../../../client/errors.ts';
 import type { Clock } from '../../../node/runtime/clock.ts';
 import type { Fence } from '../../actions/fence.ts';
+import { isOurs } from '../../actions/ownership-proof.ts';
 import { caSecret, labels, operatorName, userSecret } from '../../api/names.ts';
 import { wholeSentence } from '../../api/sentence.ts';
 import type { PasswordSecretRef } from '../../api/spec/secrets.ts';
@@ -157,16 +158,13 @@ export class UserReconciler {
     const owner = controllerOf(metadata);
     const texts = decodeSecretData(this.#secret);
     const isOwned = owner?.uid === this.#user.uid;
-    const isAdoptable =
-      owner === undefined &&
-      metadata.labels?.[labels.managedBy] === operatorName &&
-      metadata.labels[labels.cluster] === cluster.metadata.name &&
-      hasCredentialsOf(this.#user.id, texts);
-    if (!isOwned && !isAdoptable) return null;
+    const wanted = userSecretMeta(cluster, this.#user);
+    const mayAdopt = metadata.labels?.[labels.managedBy] === operatorName && hasCredentialsOf(this.#user.id, texts);
+    if (!isOurs(metadata, wanted, mayAdopt)) return null;
     return {
       texts,
       isOwned,
-      hasCurrentMetadata: metadataPatch(metadata, userSecretMeta(cluster, this.#user)) === null,
+      hasCurrentMetadata: metadataPatch(metadata, wanted) === null,
     };
   }
 
@@ -201,11 +199,13 @@ export class UserReconciler {
   }
 
   async #credential(connection: Connection): Promise<Credential> {
-    const { cluster, secrets, clock, newPassword } = this.#context;
+    const { api, cluster, secrets, clock, newPassword } = this.#context;
     const { id, uid, spec } = this.#user;
     if (spec.authentication === 'Password') return { kind: 'Password', generate: newPassword };
     const caName = caSecret(cluster.metadata.name, 'client');
-    const ca = secrets.get(cluster.metadata.namespace, caName);
+    const { namespace } = cluster.metadata;
+    // A CA without the operator's label is not in the cache.
+    const ca = secrets.get(namespace, caName) ?? (await api.get(secretKind, { namespace, name: caName }));
     if (ca === null || connection.ca === null)
       throw new QuorateError('not_ready', `the CA Secret ${caName} does not exist yet`);
     const current = this.#usableSecret()?.texts ?? null;

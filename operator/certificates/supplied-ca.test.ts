@@ -1,0 +1,36 @@
+import 'reflect-metadata';
+import assert from 'node:assert/strict';
+import { KeyObject } from 'node:crypto';
+import { test } from 'node:test';
+import { BasicConstraintsExtension, SubjectKeyIdentifierExtension, X509CertificateGenerator } from '@peculiar/x509';
+import { canSign, dueCertificates, freshCertificates } from './rotation.ts';
+
+const rsa = { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256', modulusLength: 2048, publicExponent: Uint8Array.of(1, 0, 1) };
+const ecdsa = { name: 'ECDSA', hash: 'SHA-384', namedCurve: 'P-384' };
+
+for (const [signingAlgorithm, type] of [
+  [rsa, 'pkcs1'],
+  [ecdsa, 'sec1'],
+] as const) {
+  test(`a CA with a ${type} key, a BOM and CRLF signs a certificate that is then current`, async () => {
+    const keys = await crypto.subtle.generateKey(signingAlgorithm, true, ['sign', 'verify']);
+    const extensions = [new BasicConstraintsExtension(true), new SubjectKeyIdentifierExtension('0102')];
+    const root = await X509CertificateGenerator.createSelfSigned({
+      name: 'CN=own',
+      keys,
+      signingAlgorithm,
+      extensions,
+    });
+    const saved = (pem: string): string => `\uFEFF${pem.trim().replaceAll('\n', '\r\n')}`;
+    const key = KeyObject.from(keys.privateKey).export({ type, format: 'pem' });
+    const ca = { 'ca.crt': saved(root.toString('pem')), 'ca.key': saved(key) };
+    const request = { commonName: 'db', hosts: ['db'], nowMs: Date.now() };
+    assert.ok(canSign(ca, request.nowMs));
+    const { certificate } = await freshCertificates(request, { ca, certificate: null, isCaReadOnly: true });
+    assert.deepEqual(dueCertificates(request, { ca, certificate, isCaReadOnly: true }), {
+      isCaChanged: false,
+      isCertificateChanged: false,
+    });
+    assert.ok(!canSign({ 'ca.crt': certificate['tls.crt'], 'ca.key': certificate['tls.key'] }, request.nowMs));
+  });
+}

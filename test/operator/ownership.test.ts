@@ -1,0 +1,162 @@
+/** The operator changes only its own objects, and keeps maintaining those that have lost their metadata. */
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { labels } from '../../operator/api/names.ts';
+import type { RaftClusterSpecInput } from '../../operator/api/spec.ts';
+import { issueCa, issueCertificate } from '../../operator/certificates/issue.ts';
+import { encodeSecretData } from '../../operator/users/controller/user-secret.ts';
+import { OperatorWorld } from './operator-world.ts';
+import type { Live } from './simulation/object-store.ts';
+import { NAME, NAMESPACE } from './simulation/stored-cluster.ts';
+
+const DAY_MS = 86_400_000;
+const backup = { destination: { volume: { claimName: 'backups' } }, continuous: true };
+const everything: RaftClusterSpecInput = {
+  readReplicas: 1,
+  deletionProtection: true,
+  commonMetadata: { labels: { team: 'a' } },
+  networkPolicy: { clientsFrom: [] },
+  services: { readOnly: { enabled: true } },
+  tls: { client: { mode: 'OperatorManaged' } },
+  backup,
+};
+
+/** No pods run, so this reports the bootstrap and the results of backups. */
+async function backUp(world: OperatorWorld): Promise<void> {
+  const conditions = [{ type: 'Available', status: 'True', reason: 'Quorum', message: '' }];
+  const lastProved = { name: 'earlier', id: 'earlier', revision: 1, takenAt: '2026-01-01T00:00:00Z' };
+  const members = [0, 1, 2].map((ordinal) => ({ name: `${NAME}-${ordinal}`, role: 'Follower', ready: false }));
+  world.patch('RaftCluster', NAME, { status: { hasFormed: true, conditions, members, backup: { lastProved } } });
+  world.create('RaftBackup', 'first', { spec: { clusterName: NAME } });
+  await world.settle();
+}
+
+/** Runs creation, a backup, a renewal and deletion. Returns the objects after each step. */
+async function runLifecycle(world: OperatorWorld): Promise<readonly Live[]> {
+  const seen: Live[] = [];
+  for (const step of [
+    () => undefined,
+    () => backUp(world),
+    () => world.clock.jumpWall(61 * DAY_MS),
+    () => {
+      world.patch('RaftCluster', NAME, { spec: { deletionProtection: false } });
+      world.store.delete('RaftCluster', NAMESPACE, NAME);
+    },
+  ]) {
+    await step();
+    await world.settle();
+    seen.push(...world.store.objects.values());
+  }
+  assert.equal(world.get('RaftCluster', NAME), null);
+  return seen;
+}
+
+const isChild = ({ kind }: Live): boolean => !kind.startsWith('Raft');
+const created = await runLifecycle(new OperatorWorld(everything));
+const children = new Map(created.filter(isChild).map((child) => [`${child.kind} ${child.metadata.name}`, child]));
+
+test('the lifecycle covers every kind that the operator may create for a cluster', () => {
+  const rules = readFileSync(new URL('../../charts/quorate/templates/_rules.tpl', import.meta.url), 'utf8');
+  const creatable = [...rules.matchAll(/resources: \[(.*)\]\s+verbs: .*create/g)]
+    .flatMap(([, plurals]) => plurals!.split(', '))
+    .filter((plural) => !plural.includes('/') && !['events', 'leases', 'raftbackups'].includes(plural));
+  const covered = [...children.values()].map(({ kind }) => `${kind.toLowerCase().replace(/y$/, 'ie')}s`);
+  assert.deepEqual(new Set(covered), new Set(creatable));
+});
+
+for (const [title, { kind, metadata }] of children) {
+  test(`a foreign ${title} stays unchanged through creation, backup, renewal and deletion`, async () => {
+    for (const marks of [{}, { labels: { [labels.cluster]: 'other', [labels.managedBy]: 'quorate' } }]) {
+      const world = new OperatorWorld(everything);
+      const content = { data: { theirs: 'eA==' }, spec: { template: {} } };
+      const foreign = world.create(kind, metadata.name, content, marks);
+      const statuses = (await runLifecycle(world)).map(({ status }) => status);
+      // A refused Job reaches the status in the same operator's next reconciliation, which backups.test.ts covers.
+      const reports = JSON.stringify(kind === 'Job' ? world.events : statuses);
+      assert.deepEqual(world.get(kind, metadata.name), foreign);
+      assert.equal(reports.includes(`NameTaken: ${title} `), kind !== 'ServiceAccount');
+    }
+  });
+}
+
+test('the backup ServiceAccount is created only once the pods use it', async () => {
+  const world = new OperatorWorld({ backup: { ...backup, serviceAccountName: 'chosen' } });
+  await backUp(world);
+  assert.ok(world.get('Job', 'first'));
+  assert.deepEqual(world.store.list('ServiceAccount'), []);
+  world.patch('RaftCluster', NAME, { spec: { backup: { serviceAccountName: null } } });
+  await world.settle();
+  assert.ok(world.get('ServiceAccount', 'c-backup'));
+});
+
+test('a full quota of ServiceAccounts does not stop backups', async () => {
+  const world = new OperatorWorld({ backup });
+  world.create('ServiceAccount', 'c-backup', {});
+  world.refusedKinds.add('ServiceAccount');
+  await backUp(world);
+  assert.ok(world.get('Job', 'first'));
+});
+
+function certificateIn(world: OperatorWorld, secret: string, key: string): X509Certificate {
+  return new X509Certificate(atob((world.get('Secret', secret)!['data'] as Record<string, string>)[key]!));
+}
+
+test('after labels and owners are stripped, certificates are renewed, and the CA and token stay unchanged', async () => {
+  const world = new OperatorWorld({});
+  await world.settle();
+  world.patch('Secret', 'c-admin-token', { data: { token: btoa('token') } });
+  const strip = (name: string) => world.patch('Secret', name, { metadata: { labels: null, ownerReferences: null } });
+  const [token, ca] = ['c-admin-token', 'c-peer-ca', 'c-peer-tls'].map(strip);
+  const daysLeftAfter = async (days: number): Promise<number> => {
+    world.clock.jumpWall(days * DAY_MS);
+    world.events.length = 0;
+    await world.settle();
+    const certificate = certificateIn(world, 'c-peer-tls', 'tls.crt');
+    assert.ok(certificate.verify(certificateIn(world, 'c-peer-ca', 'ca.crt').publicKey));
+    assert.ok(!hasEvent('WriteRefused'));
+    return Math.round((certificate.validToDate.getTime() - world.clock.wallMs()) / DAY_MS);
+  };
+  const hasEvent = (wanted: string): boolean => world.events.some(({ reason }) => reason === wanted);
+  assert.deepEqual([await daysLeftAfter(61), hasEvent('CaExpiring')], [90, false]);
+  assert.deepEqual([await daysLeftAfter(5 * 365 - 61 - 20), hasEvent('CaExpiring')], [20, true]);
+  assert.deepEqual([await daysLeftAfter(1), hasEvent('SecretsIssued')], [19, false]);
+  assert.deepEqual([world.get('Secret', 'c-admin-token'), world.get('Secret', 'c-peer-ca')], [token, ca]);
+
+  // The warning's advice works.
+  world.patch('Secret', 'c-peer-ca', { metadata: { labels: { [labels.cluster]: NAME } } });
+  await world.settle();
+  assert.deepEqual([await daysLeftAfter(1), hasEvent('CaExpiring')], [90, false]);
+});
+
+test("an unlabeled certificate needs both the cluster's CA and its host names", async () => {
+  const validity = { nowMs: Date.UTC(2026, 0, 1), lifetimeMs: 365 * DAY_MS };
+  const [ca, otherCa] = await Promise.all([issueCa('ca', validity), issueCa('other', validity)]);
+  for (const [issuer, host, isTaken] of [
+    [ca, '*.c-peers.n.svc', false],
+    [ca, '*.etcd.n.svc', true],
+    [otherCa, '*.c-peers.n.svc', true],
+  ] as const) {
+    const world = new OperatorWorld({});
+    const { certificatePem, keyPem } = await issueCertificate(issuer, [host], validity);
+    world.create('Secret', 'c-peer-ca', {
+      data: encodeSecretData({ 'ca.crt': ca.certificatePem, 'ca.key': ca.keyPem }),
+    });
+    const data = encodeSecretData({ 'tls.crt': certificatePem, 'tls.key': keyPem, 'ca.crt': issuer.certificatePem });
+    const secret = world.create('Secret', 'c-peer-tls', { data });
+    await world.settle();
+    assert.equal(world.get('Secret', 'c-peer-tls') === secret, isTaken);
+    assert.equal(JSON.stringify(world.cluster.status().conditions).includes('NameTaken'), isTaken);
+  }
+});
+
+test('a labeled Secret is maintained under any controller except a RaftUser', async () => {
+  for (const kind of ['SealedSecret', 'RaftUser']) {
+    const world = new OperatorWorld({});
+    const ownerReferences = [{ kind, name: 'x', uid: 'x', controller: true }];
+    const secret = world.create('Secret', 'c-peer-tls', {}, { labels: { [labels.cluster]: NAME }, ownerReferences });
+    await world.settle();
+    assert.equal(world.get('Secret', 'c-peer-tls') === secret, kind === 'RaftUser');
+  }
+});
