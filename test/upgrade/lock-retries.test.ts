@@ -40,6 +40,8 @@ test(`a moved waiter keeps its position when it retries on ${lastRelease.version
     moved = outcomes;
   });
   const queued = await waitForClients(2);
+  const metrics = async () => (await fetch(`${upgraded.url}/metrics`)).text();
+  await until('each call to watch two entries', async () => /^quorate_watchers\S* 4$/m.test(await metrics()));
 
   released.process.kill('SIGSTOP');
   await until('the waiting calls to end', () => post(upgraded, 'v1/quorum-elsewhere', {}).then(() => moved));

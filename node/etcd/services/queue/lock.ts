@@ -18,8 +18,6 @@ const lockResponse = reflected<LockResponse>('v3lockpb.LockResponse');
 const unlockRequest = reflected<{ readonly key: Buffer }>('v3lockpb.UnlockRequest');
 const unlockResponse = reflected<{ readonly header: HeaderMessage }>('v3lockpb.UnlockResponse');
 
-const NOTHING = Buffer.alloc(0);
-
 export function lockMethods(etcd: EtcdContext): Methods {
   return {
     '/v3lockpb.Lock/Lock': unary(lockRequest.decode, lockResponse.encode, (request, call) => lock(etcd, request, call)),
@@ -32,7 +30,7 @@ export function lockMethods(etcd: EtcdContext): Methods {
 }
 
 async function lock(etcd: EtcdContext, { name, lease }: LockRequest, call: Call): Promise<LockResponse> {
-  const held = await acquire(etcd, { name, lease, value: NOTHING }, call);
+  const held = await acquire(etcd, { name, lease }, call);
   if (held === null) throw new GrpcError(Code.Unknown, 'mutex: session is expired');
   return { header: headerMessage(etcd.header(held.headRevision)), key: held.entry.key };
 }

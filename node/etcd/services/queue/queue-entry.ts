@@ -22,6 +22,7 @@ import { write } from '../write.ts';
  * after this time.
  */
 const OWN_LEASE_SECONDS = 60;
+const NOTHING = Buffer.alloc(0);
 
 export type QueueEntry = {
   readonly prefix: Buffer;
@@ -31,7 +32,8 @@ export type QueueEntry = {
   readonly revision: number;
 };
 
-type QueueRequest = { readonly name: Buffer; readonly lease: LeaseId; readonly value: Buffer };
+/** Without a value, an existing entry keeps its own. */
+type QueueRequest = { readonly name: Buffer; readonly lease: LeaseId; readonly value?: Buffer };
 
 export function prefixOf(name: Buffer): Buffer {
   return Buffer.concat([name, Buffer.from('/')]);
@@ -60,7 +62,7 @@ export async function acquire(
   }
 }
 
-/** Joins the end of the queue, or takes over this lease's entry, which keeps its position and gets the new value. */
+/** Joins the end of the queue, or takes over this lease's entry, which keeps its position. */
 async function enqueue(
   etcd: EtcdContext,
   { name, lease: givenLease, value }: QueueRequest,
@@ -75,12 +77,12 @@ async function enqueue(
     const put: Txn = {
       kind: 'Txn',
       compares: [{ key, rangeEnd: null, comparison: 'Equal', target: 'Mod', number: present?.modRevision ?? 0 }],
-      success: [{ kind: 'Put', key, value, lease, returnPrevious: false }],
+      success: [{ kind: 'Put', key, value: value ?? present?.value ?? NOTHING, lease, returnPrevious: false }],
       failure: [rangeOf({ key, rangeEnd: null })],
     };
     const result = await write(etcd, put, 'Txn', call);
     if (!result.succeeded) present = presentOf(result);
-    const isTakenOver = present !== null && present.version > 1 && present.value.equals(value);
+    const isTakenOver = present !== null && present.version > 1 && (value?.equals(present.value) ?? true);
     if (result.succeeded || isTakenOver) {
       const revision = present?.createRevision ?? result.revision;
       return { entry: { prefix, key, lease, revision }, isCreator: present === null };

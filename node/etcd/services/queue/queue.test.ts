@@ -51,6 +51,15 @@ test('a lock has one holder at a time, in request order', async (t) => {
   await third.next();
 });
 
+test('a repeated lock request keeps the value that the holder has stored in its key', async (t) => {
+  const etcd = await startTestEtcd(t);
+  const request = { name, lease: await lease(etcd) };
+  const { key } = await ask(etcd, 'lock.Lock', 'Lock', request).next();
+  await etcd.call('KV/Put', 'PutRequest', { key, value: Buffer.from('owner'), lease: request.lease });
+  await ask(etcd, 'lock.Lock', 'Lock', request).next();
+  assert.equal(String((await etcd.call('KV/Range', 'RangeRequest', { key }))['kvs'][0].value), 'owner');
+});
+
 test('a canceled waiter leaves the queue', async (t) => {
   const etcd = await startTestEtcd(t);
   await ask(etcd, 'lock.Lock', 'Lock', { name, lease: await lease(etcd) }).next();
