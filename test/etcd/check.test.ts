@@ -25,9 +25,13 @@ test('the check runs beside a live etcd, and the start refuses what it reports b
   const files = (): unknown[] => readdirSync(path, { recursive: true, encoding: 'utf8' }).sort();
   const before = files();
 
-  const passed = await run(['etcd', 'check', ...flags], { env: { ETCD_ENABLE_V2: 'true' } });
+  const passed = await run(['etcd', 'check', ...flags], {
+    env: { ETCD_ENABLE_V2: 'true', ETCD_DISCOVERY_SRV: 'db.test' },
+  });
   assert.equal(passed.code, 0, passed.stdout + passed.stderr);
   assert.match(passed.stdout, /^warning +flags .*ETCD_ENABLE_V2.*^ok +disk space .*^ok +import time +about \d+ s$/ms);
+  assert.match(passed.stdout, /^warning +flags .*ETCD_DISCOVERY_SRV: A new or replaced member cannot start/m);
+  assert.doesNotMatch(passed.stdout, /ETCD_ENABLE_V2.*cannot start/);
 
   const env = { QUORATE_MIN_FREE_SPACE: '1TiB', QUORATE_RESUME_FREE_SPACE: '1TiB' };
   const missing = [`--peer-cert-file=${path}/missing`, `--peer-key-file=${path}/missing`];

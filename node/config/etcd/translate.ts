@@ -213,10 +213,12 @@ function leftoverWarnings({ given, values }: Flags, hasData: boolean): Warning[]
     .filter((one) => !isLeftover(one, hasData))
     .map(({ name, text, where }) => `${where}: '${text}' is not supported. ${etcdFlags[name].help}`);
   if (problems.length > 0) throw new UserError(problems.join('\n'));
-  return refused.map(({ name, where }) => ({
-    event: 'etcd_flag_ignored',
-    fields: { flag: where, why: etcdFlags[name].help },
-  }));
+  return refused.map((one) => {
+    const { help } = etcdFlags[one.name];
+    // The migration succeeds, and only the first replacement from the same template would reveal the problem.
+    const why = isLeftover(one, false) ? help : `A new or replaced member cannot start with this setting. ${help}`;
+    return { event: 'etcd_flag_ignored', fields: { flag: one.where, why } };
+  });
 }
 
 function isLeftover({ name, where }: Given, hasData: boolean): boolean {
