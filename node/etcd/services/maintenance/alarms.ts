@@ -1,19 +1,21 @@
 /**
  * `Maintenance.Alarm`. There are three alarms:
  * - CORRUPT is replicated, and lasts until an administrator disarms it.
- * - NOSPACE for the backend quota behaves the same way.
+ * - NOSPACE for the backend quota behaves the same way. With `quorate etcd`, an administrator can also raise it.
  * - NOSPACE for a nearly full disk is tracked by the leader, and clears automatically.
  */
 
 import type { MemberInfo } from '../../../server/types.ts';
+import { COMMANDS } from '../../../store/commands.ts';
 import { etcdMemberId, ownMemberId } from '../../../store/etcd-ids.ts';
 import type { MarkCorrupt, MarkOverQuota } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';
-import { errorOfCode } from '../../errors.ts';
+import { errorOfCode, etcdError } from '../../errors.ts';
 import type { Call } from '../../grpc/call.ts';
 import { Code, GrpcError } from '../../grpc/status.ts';
 import { type HeaderMessage, headerMessage } from '../../proto/header.ts';
 import { reflected } from '../../proto/reflected.ts';
+import { whileCallLasts, write } from '../write.ts';
 
 export const alarmRequest = reflected<AlarmRequest>('etcdserverpb.AlarmRequest');
 export const alarmResponse = reflected<AlarmResponse>('etcdserverpb.AlarmResponse');
@@ -23,6 +25,7 @@ export type Alarm = { readonly memberID: number; readonly alarm: number };
 type AlarmResponse = { readonly header: HeaderMessage; readonly alarms: readonly Omit<AlarmRequest, 'action'>[] };
 
 const GET = 0;
+const ACTIVATE = 1;
 const DEACTIVATE = 2;
 const names = ['NONE', 'NOSPACE', 'CORRUPT'];
 const NONE = 0;
@@ -53,12 +56,28 @@ async function respond(etcd: EtcdContext, request: AlarmRequest, call: Call): Pr
       caller.require('administer');
       return disarm(etcd, request, call);
     default:
+      // Without authentication, any client could stop all writes. Only `quorate etcd` follows etcd in that.
+      if (request.action === ACTIVATE && request.alarm === NOSPACE && etcd.hasEtcdFlags)
+        return raiseNoSpace(etcd, request, call);
       caller.require('administer');
       throw new GrpcError(
         Code.InvalidArgument,
         'etcdserver: alarms are raised automatically and cannot be activated by request',
       );
   }
+}
+
+async function raiseNoSpace(etcd: EtcdContext, request: AlarmRequest, call: Call): Promise<readonly Alarm[]> {
+  await etcd.assertAdministrator(call);
+  etcd.memberOf(call).require('administer');
+  await etcd.member.readBarrier({ timeoutMs: call.timeoutMs });
+  const { membership } = etcd.member.position();
+  const memberID = ownMemberId(membership, request.memberID);
+  const isKnown = memberID === 0 || membership?.members.some(({ id }) => id === memberID);
+  if (memberID === null || !isKnown) throw etcdError('memberNotFound');
+  const options = { ...whileCallLasts(call), preferredFormat: { format: COMMANDS.MarkOverQuota.since } };
+  await write(etcd, { kind: 'MarkOverQuota', members: [memberID], isOver: true }, 'OverQuota', call, options);
+  return [{ memberID, alarm: NOSPACE }];
 }
 
 async function disarm(etcd: EtcdContext, request: AlarmRequest, call: Call): Promise<readonly Alarm[]> {

@@ -234,3 +234,24 @@ test('a standby with an incomplete copy refuses a snapshot', async (t) => {
   assert.match(message, /no complete copy of its source/);
   assert.equal(member.snapshotsOpen, 0);
 });
+
+test('only an administrator of `quorate etcd` can activate an alarm, and only NOSPACE', async (t) => {
+  const [get, activate, deactivate] = [{ action: 0 }, { action: 1, alarm: 1 }, { action: 2, alarm: 1 }];
+  const node = await startTestEtcd(t);
+  await assert.rejects(node.call('Maintenance/Alarm', 'AlarmRequest', activate), /cannot be activated/);
+
+  const reconfiguration = { strictReconfigCheck: true, maxLearners: 1, connectedMs: () => null };
+  const { call, asRootOf } = await enableAuth(t, undefined, {}, { reconfiguration });
+  const alarms = async (request: object) => (await asRootOf('Maintenance/Alarm', 'AlarmRequest', request))['alarms'];
+  const put = () => asRootOf('KV/Put', 'PutRequest', { key: Buffer.from('k') });
+  await assert.rejects(call('Maintenance/Alarm', 'AlarmRequest', activate), /user name is empty/);
+  await assert.rejects(alarms({ ...activate, alarm: 2 }), /cannot be activated/);
+  await assert.rejects(alarms({ ...activate, memberID: 9n }), /member not found/);
+  for (const memberID of [0n, 1n]) {
+    const raised = [{ memberID, alarm: 1 }];
+    for (const request of [activate, activate, get]) assert.deepEqual(await alarms({ ...request, memberID }), raised);
+    await assert.rejects(put(), /database space exceeded/);
+    assert.deepEqual(await alarms({ ...deactivate, memberID }), raised);
+    await put();
+  }
+});
