@@ -53,7 +53,7 @@ test('gRPC and the gateway return the same complete results', async (t) => {
   const [grpc, gateway] = [await filled(t), await filled(t)];
   for (const { member } of [grpc, gateway]) {
     // The two leases were granted at different times.
-    member.timeToLive = async (id) => ({ lease: member.store.lease(id)!, remainingSeconds: 30 });
+    member.timeToLive = async (id) => ({ lease: member.store.lease(id)!, remainingMs: 30_000 });
   }
   const ask = async (service: string, name: string, request: Message): Promise<Message> => {
     const response = await grpc.call(`${service}/${name}`, `${name}Request`, request);

@@ -355,14 +355,14 @@ export class LocalMember implements Member {
   async timeToLive(
     lease: LeaseId,
     options: RequestOptions,
-  ): Promise<{ readonly lease: Lease; readonly remainingSeconds: number }> {
+  ): Promise<{ readonly lease: Lease; readonly remainingMs: number }> {
     const replica = this.#serving();
     const { remainingMs } = await this.#callLeader('leaseRemaining', { lease: lease.toString() }, options);
     await replica.reads.barrier(options);
     const store = replica.state.servingStore();
     const found = store.lease(lease);
     if (found === null) throw leaseNotFound(lease);
-    return { lease: found, remainingSeconds: Math.max(0, Math.ceil(remainingMs / 1000)) };
+    return { lease: found, remainingMs: Math.max(0, remainingMs) };
   }
 
   async leases(options: ReadOptions): Promise<readonly Lease[]> {

@@ -180,10 +180,7 @@ interface KeyOperations<By> {
 
 interface LeaseOperations<By> {
   keepAlive(lease: LeaseId, options: RequestOptions & By): Promise<{ readonly ttlSeconds: number }>;
-  timeToLive(
-    lease: LeaseId,
-    options: RequestOptions,
-  ): Promise<{ readonly lease: Lease; readonly remainingSeconds: number }>;
+  timeToLive(lease: LeaseId, options: RequestOptions): Promise<{ readonly lease: Lease; readonly remainingMs: number }>;
   leases(options: ReadOptions): Promise<readonly Lease[]>;
   /** Encodes the keys attached to a lease, or to any lease if `lease` is null. An unknown lease has no keys. */
   leaseKeys<Page extends Sized>(lease: LeaseId | null, encode: EncodeKeys<Page>, options: ReadOptions): Promise<Page[]>;

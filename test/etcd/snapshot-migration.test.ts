@@ -76,7 +76,8 @@ test('Quorate continues from an etcd snapshot, and etcd continues from a Quorate
   const same = async (path: string, type: string, message: Message, token: readonly string[] = []): Promise<void> => {
     const request = { path, type, message };
     const responses = await Promise.all(sides.map((side, n) => side.ask(request, token[n])));
-    const [expected, ...others] = responses.map((response) => comparable(response, request));
+    // A new leader extends the leases, so a restored one may still report its full TTL.
+    const [expected, ...others] = responses.map((response) => comparable(response, request, 0));
     for (const other of others) assert.deepEqual(other, expected, `${path} ${Object.keys(message)}`);
   };
 

@@ -90,3 +90,12 @@ test('a negative lease ID is an unknown lease, also where the permissions of a u
   assert.equal((await call('LeaseRevoke')).message, 'etcdserver: requested lease not found');
   assert.deepEqual(faults, []);
 });
+
+test('the remaining time is rounded down, and in the HTTP API up', async (t) => {
+  const etcd = await startTestEtcd(t);
+  etcd.member.machine.stopClock();
+  await grant(etcd, { ID: 7n, TTL: 60n });
+  etcd.member.machine.aheadMs += 1;
+  assert.equal((await etcd.call('Lease/LeaseTimeToLive', 'LeaseTimeToLiveRequest', { ID: 7n }))['TTL'], 59n);
+  assert.match(await (await etcd.request('/v1/leases/7')).text(), /"remaining_seconds":60\b/);
+});

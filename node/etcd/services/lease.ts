@@ -102,11 +102,11 @@ async function timeToLive(etcd: EtcdContext, id: bigint, withKeys: boolean, call
     const member = etcd.memberOf(call);
     // `timeToLive` has waited for the quorum when the keys are read.
     const options = { timeoutMs: call.timeoutMs, request: call.request, consistency: 'serializable' } as const;
-    const { lease, remainingSeconds } = await member.timeToLive(id, options);
+    const { lease, remainingMs } = await member.timeToLive(id, options);
     return {
       header: headerMessage(etcd.header()),
       ID: id,
-      TTL: remainingSeconds,
+      TTL: Math.floor(remainingMs / 1000),
       grantedTTL: lease.ttlSeconds,
       pages: withKeys ? await member.leaseKeys(id, encodeLeaseKeys, options) : [],
     };

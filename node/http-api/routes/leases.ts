@@ -61,11 +61,11 @@ export async function leaseStatus(exchange: Exchange, parameters: LeaseParameter
   const id = leaseOf(parameters);
   const withKeys = query.flag('keys', false);
   const options = requestOptions(query, exchange);
-  const { lease, remainingSeconds } = await exchange.member.timeToLive(id, options);
+  const { lease, remainingMs } = await exchange.member.timeToLive(id, options);
   const response: Paged<ApiLeaseStatus> = {
     id: String(lease.id),
     ttl_seconds: lease.ttlSeconds,
-    remaining_seconds: remainingSeconds,
+    remaining_seconds: Math.ceil(remainingMs / 1000),
   };
   if (withKeys) {
     // `timeToLive` has waited for the quorum.

@@ -26,7 +26,7 @@ for (const [name, changes] of Object.entries(RESUMPTIONS)) {
         'Follow',
       );
     const readHoursLeft = async (): Promise<number> =>
-      Math.round((await member.timeToLive(7n, options)).remainingSeconds / 3600);
+      Math.round((await member.timeToLive(7n, options)).remainingMs / 3_600_000);
     await member.raiseFormat(REPLICATION_FORMAT, options);
     await member.propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 3 * 3600 }, options);
     await replicate({ kind: 'Fence', cluster: TEST_CLUSTER_ID, successor: OTHER, attempt: 1 });
@@ -35,6 +35,6 @@ for (const [name, changes] of Object.entries(RESUMPTIONS)) {
     assert.equal(await readHoursLeft(), 3);
     machine.aheadMs += 120_000;
     await replicate(changes.at(-1)!, IDEMPOTENT);
-    assert.ok((await member.timeToLive(7n, options)).remainingSeconds <= 3 * 3600 - 120);
+    assert.ok((await member.timeToLive(7n, options)).remainingMs <= 3 * 3_600_000 - 120_000);
   });
 }

@@ -167,8 +167,10 @@ export function bytes(text: string): Buffer {
 /**
  * Normalizes a response by removing irrelevant differences: unspecified order, elapsed lease time, and the leases in
  * keys-only reads, which etcd omits (docs/reference/etcd-api.md).
+ *
+ * @param minElapsedSeconds the least difference between a lease's granted and remaining TTL. Rounding down makes it 1.
  */
-export function comparable(response: Reply, request: Request): Reply {
+export function comparable(response: Reply, request: Request, minElapsedSeconds = 1): Reply {
   if ('error' in response) return response;
   const message = structuredClone(response.message) as Message;
   if (request.path.startsWith('KV/') && has(request.message, 'keys_only', true)) forgetLeases(message);
@@ -176,7 +178,7 @@ export function comparable(response: Reply, request: Request): Reply {
   if (message['grantedTTL'] !== undefined) {
     message['keys'].sort();
     const passed = Number(message['grantedTTL']) - Number(message['TTL']);
-    if (Number(message['TTL']) >= 0 && passed > 0 && passed <= 30) message['TTL'] = message['grantedTTL'];
+    if (Number(message['TTL']) >= 0 && passed >= minElapsedSeconds && passed <= 30) message['TTL'] = 'counting down';
   }
   return { message };
 }
