@@ -1,6 +1,6 @@
 /**
- * etcd's JSON gateway: the gRPC methods over HTTP/1.1 and JSON. It runs before the HTTP API, which receives all other
- * requests:
+ * etcd's JSON gateway: the gRPC methods as JSON, over HTTP/1.1 and WebSockets. It runs before the HTTP API, which
+ * receives all other requests:
  *
  *     if (!gateway.serve(request, response)) api.listener(request, response);
  */
@@ -13,6 +13,7 @@ import { streamChunks } from '../../admission/streamed-response.ts';
 import { Upload } from '../../admission/upload.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes, reserveBody } from '../../http2/port-sharing.ts';
+import { isUpgradable } from '../../http2/websocket-handshake.ts';
 import { PROGRESS_CHECK } from '../../server/status.ts';
 import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import { documentText } from '../../text/utf8.ts';
@@ -26,6 +27,7 @@ import { parseDocuments } from './json-documents.ts';
 import { encodeJson } from './json-messages.ts';
 import { chunkConverter, messageToJson, responseToJson } from './json-response.ts';
 import { type GatewayRoute, gatewayRoutes } from './routes.ts';
+import { LineOutput, type StreamOutput } from './stream-output.ts';
 
 export type GatewayOptions = {
   readonly etcd: EtcdContext;
@@ -40,6 +42,9 @@ export type GatewayOptions = {
   readonly log: (error: unknown, path: string) => void;
 };
 
+type Unary = Extract<Method, { readonly kind: 'Unary' }>;
+
+const EMPTY_MESSAGE = Buffer.alloc(0);
 /** Size of the gRPC prefix in the frames that methods return. */
 const FRAME_HEAD_BYTES = 5;
 /** How many times larger JSON is than protobuf, because of base64, field names and quotes. */
@@ -78,7 +83,7 @@ const HTTP_STATUSES: Readonly<Record<Code, number>> = {
 
 export class Gateway {
   readonly #options: GatewayOptions;
-  readonly #open = new Set<ServerResponse>();
+  readonly #open = new Set<StreamOutput>();
   readonly #calls: SharedLimit;
 
   constructor(options: GatewayOptions) {
@@ -111,7 +116,7 @@ export class Gateway {
 
   /** Ends watches and other streams at shutdown. */
   endStreams(): void {
-    for (const response of this.#open) response.end(line(streamErrorBody(etcdError('stopped'))));
+    for (const output of this.#open) output.end(streamErrorDocument(etcdError('stopped')));
     this.#open.clear();
   }
 
@@ -137,7 +142,8 @@ export class Gateway {
     const route = gatewayRoutes.get(name);
     const method = route === undefined ? undefined : methods[route.method];
     if (route === undefined || method === undefined) return fail(response, 404, Code.NotFound, 'Not Found');
-    if (request.method !== 'POST') return fail(response, 405, Code.Unimplemented, 'Method Not Allowed');
+    const isWebSocket = method.kind !== 'Unary' && isUpgradable(request);
+    if (request.method !== 'POST' && !isWebSocket) return fail(response, 405, Code.Unimplemented, 'Method Not Allowed');
     const timeoutMs = parseTimeout(request.headers['grpc-timeout'] as string | undefined);
     if (Number.isNaN(timeoutMs)) return fail(response, 400, Code.InvalidArgument, 'malformed grpc-timeout');
     const { admission } = etcd.member;
@@ -151,19 +157,32 @@ export class Gateway {
     );
     this.#options.onStart?.(route.method, call.metadata('client-api-version'));
     call.request.isStream = method.kind !== 'Unary';
+    // Converting a message to JSON blocks the event loop, so limit its size.
+    call.maxReplyBytes = Math.max(MAX_JOINED_BYTES, etcd.limits.maxRequestBytes * 2);
     this.#calls.add(client, 1);
     response.once('close', () => {
       this.#calls.add(client, -1);
       call.request.end('Canceled');
     });
     let code: Code = Code.Ok;
+    let output: StreamOutput | null = null;
     try {
       assertSameOrigin(request.headers);
       if (!this.#calls.allows(client, 0)) throw etcdError('tooManyRequests', 'gateway_calls');
       call.request.hold(requestOverheadBytes(request));
+      if (isWebSocket) {
+        const { acceptWebSocket } = await import('./websocket.ts');
+        before(call, method.kind);
+        const stream = acceptWebSocket(request, call, etcd.limits.maxRequestBytes * JSON_OVERHEAD);
+        output = stream;
+        return await this.#runStream(method, route, this.#parseEach(route, stream, call), call, output);
+      }
       const messages = await this.#read(route, request, response, call);
       before(call, method.kind);
-      await this.#run(method, route, messages, call, response);
+      const [first = EMPTY_MESSAGE] = messages;
+      if (method.kind === 'Unary') return await this.#runUnary(method, route, first, call, response);
+      output = new LineOutput(response, call.request);
+      await this.#runStream(method, route, inOrder(method.kind === 'ServerStream' ? [first] : messages), call, output);
     } catch (error) {
       if (response.destroyed) {
         code = Code.Canceled;
@@ -171,69 +190,75 @@ export class Gateway {
       }
       const refusal = errorOf(error, call, log);
       code = refusal.code;
-      if (!response.headersSent) send(response, HTTP_STATUSES[refusal.code], errorBody(refusal));
+      if (output?.hasStarted) output.end(streamErrorDocument(refusal));
+      else if (!response.headersSent) send(response, HTTP_STATUSES[refusal.code], errorBody(refusal));
       // Only a broken connection can signal that a single document is incomplete.
-      else if (method.kind === 'Unary') response.destroy();
-      else response.end(line(streamErrorBody(refusal)));
+      else response.destroy();
     } finally {
-      this.#open.delete(response);
+      if (output !== null) this.#open.delete(output);
       call.request.end(codeName(code));
       observe(route.method, code, call.request.durationMs / 1000);
     }
   }
 
-  async #run(
-    method: Method,
+  async #runUnary(
+    method: Unary,
     route: GatewayRoute,
-    messages: readonly Buffer[],
+    message: Buffer,
     call: Call,
     response: ServerResponse,
   ): Promise<void> {
-    const [first = Buffer.alloc(0)] = messages;
-    // Converting a message to JSON blocks the event loop, so limit its size.
-    call.maxReplyBytes = Math.max(MAX_JOINED_BYTES, this.#options.etcd.limits.maxRequestBytes * 2);
     const output = new Http1Output(response, this.#options.etcd.member.admission.memory, call.request.client);
-    if (method.kind === 'Unary') {
-      const chunks = await method.run(first, call);
-      chunks[0] = (chunks[0] as Buffer).subarray(FRAME_HEAD_BYTES);
-      if (!isInMemory(chunks)) {
-        const toJson = chunkConverter(route.response, totalBytes(chunks));
-        response.writeHead(200, JSON_HEADERS).write('{');
-        await streamChunks(chunks, call.request, this.#options.etcd.member.admission.clock, (chunk) => {
-          const text = toJson(chunk);
-          call.request.responseBytes += text.length;
-          return output.write(text);
-        });
-        return void response.end();
-      }
-      const body = await responseToJson(route.response, chunks, call.request);
-      if (response.destroyed) return;
-      call.request.responseBytes = totalBytes(body);
-      // The response takes over the request's memory.
-      call.request.end(codeName(Code.Ok));
-      response.writeHead(200, JSON_HEADERS);
-      return void output.end(body);
+    const chunks = await method.run(message, call);
+    chunks[0] = (chunks[0] as Buffer).subarray(FRAME_HEAD_BYTES);
+    if (!isInMemory(chunks)) {
+      const toJson = chunkConverter(route.response, totalBytes(chunks));
+      response.writeHead(200, JSON_HEADERS).write('{');
+      await streamChunks(chunks, call.request, this.#options.etcd.member.admission.clock, (chunk) => {
+        const text = toJson(chunk);
+        call.request.responseBytes += text.length;
+        return output.write(text);
+      });
+      return void response.end();
     }
-    this.#open.add(response);
+    const body = await responseToJson(route.response, chunks, call.request);
+    if (response.destroyed) return;
+    call.request.responseBytes = totalBytes(body);
+    // The response takes over the request's memory.
+    call.request.end(codeName(Code.Ok));
+    response.writeHead(200, JSON_HEADERS);
+    void output.end(body);
+  }
+
+  async #runStream(
+    method: Exclude<Method, Unary>,
+    route: GatewayRoute,
+    messages: AsyncIterable<Buffer>,
+    call: Call,
+    output: StreamOutput,
+  ): Promise<void> {
+    this.#open.add(output);
     const { signal } = call;
     const sendOne = (frame: Buffer, more: readonly Buffer[] = []): Promise<void> | undefined => {
-      if (call.isOver || response.writableEnded || signal.aborted) return undefined;
-      // `no-transform` disables compression in proxies, which would buffer lines until they have enough data to
-      // compress.
-      const headers = { 'content-type': 'application/json', 'cache-control': 'no-transform' };
-      if (!response.headersSent) response.writeHead(200, headers);
-      const text = `{"result":${messageToJson(route.response, [frame.subarray(FRAME_HEAD_BYTES), ...more])}}\n`;
+      if (output.isEnded || signal.aborted) return undefined;
+      const text = `{"result":${messageToJson(route.response, [frame.subarray(FRAME_HEAD_BYTES), ...more])}}`;
       call.request.responseBytes += text.length;
-      return output.write(text);
+      return output.send(text);
     };
-    if (method.kind === 'ServerStream') await method.run(first, call, sendOne);
-    else if (method.kind === 'Pipelined') {
-      for (const message of messages) await sendOne(await method.run(message, call));
-    } else await method.run(inOrder(messages), call, sendOne);
-    if (response.writableEnded || response.destroyed) return;
+    if (method.kind === 'ServerStream') {
+      const message = await firstOf(messages);
+      if (message !== null) await method.run(message, call, sendOne);
+    } else if (method.kind === 'Pipelined') {
+      const { client, budget } = call.request;
+      for await (const message of messages) {
+        await sendOne(await method.run(message, call));
+        client.noteServed(budget.clock.nowMs());
+      }
+    } else await method.run(messages, call, sendOne);
+    if (call.isOver) return;
     // Without an error, an aborted stream would look complete.
     signal.throwIfAborted();
-    response.end();
+    output.end();
   }
 
   /** Reads the messages of a request body, up to the size limit. */
@@ -264,6 +289,16 @@ export class Gateway {
       upload.resize(0);
     }
     upload.complete(bytes);
+    return this.#parse(route, chunks, call);
+  }
+
+  async *#parseEach(route: GatewayRoute, texts: AsyncIterable<Buffer>, call: Call): AsyncGenerator<Buffer> {
+    for await (const text of texts) yield* await this.#parse(route, [text], call);
+  }
+
+  /** Converts the JSON documents of a body or a WebSocket message to protobuf. */
+  async #parse(route: GatewayRoute, chunks: readonly Buffer[], call: Call): Promise<Buffer[]> {
+    const { scheduler } = this.#options.etcd.member.admission;
     await scheduler.turn(call.request.client);
     const messages: Buffer[] = [];
     for (const document of documentsOf(chunks)) {
@@ -286,9 +321,16 @@ async function* inOrder(messages: readonly Buffer[]): AsyncGenerator<Buffer, voi
   yield* messages;
 }
 
+async function firstOf(messages: AsyncIterable<Buffer>): Promise<Buffer | null> {
+  for await (const message of messages) return message;
+  return null;
+}
+
 /** Maps the `Authorization` token (with or without `Bearer`) and `hasleader` to metadata, as etcd's gateway does. */
 function metadataOf(headers: IncomingHttpHeaders): Metadata {
-  const token = headers.authorization?.replace(/^Bearer +/i, '') ?? headers['token'];
+  // A browser cannot set headers on a WebSocket, so it offers the subprotocols `Bearer` and its token.
+  const offered = headers['sec-websocket-protocol']?.match(/^Bearer, *(\S+)$/)?.[1];
+  const token = headers.authorization?.replace(/^Bearer +/i, '') ?? headers['token'] ?? offered;
   return { ...headers, token, hasleader: headers['grpc-metadata-hasleader'] };
 }
 
@@ -302,10 +344,6 @@ function send(response: ServerResponse, status: number, body: object): void {
   response.end(JSON.stringify(body));
 }
 
-function line(body: object): string {
-  return `${JSON.stringify(body)}\n`;
-}
-
 /**
  * The error body of a unary call. etcd 3.6 sends `code` and `message`, and 3.5 also sent the text as `error`. Clients
  * of both versions are in use, so the body has the fields of both.
@@ -315,8 +353,8 @@ function errorBody({ code, message }: GrpcError): object {
 }
 
 /** The last document of a failed stream. Like `errorBody`, it has the fields of both etcd 3.5 and 3.6. */
-function streamErrorBody({ code, message }: GrpcError): object {
+function streamErrorDocument({ code, message }: GrpcError): string {
   const status = HTTP_STATUSES[code];
   const former = { grpc_code: code, http_code: status, http_status: STATUS_CODES[status] ?? '' };
-  return { error: { code, message, details: [], ...former } };
+  return JSON.stringify({ error: { code, message, details: [], ...former } });
 }

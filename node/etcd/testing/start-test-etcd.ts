@@ -3,6 +3,7 @@
 import type { TestContext } from 'node:test';
 import { adminCredentialsOf } from '../../http-api/server/admin-auth.ts';
 import { Drain } from '../../http-api/server/drain.ts';
+import { assertSameOrigin } from '../../http-api/server/same-origin.ts';
 import { startTestApi, type TestApi, type TestApiOptions } from '../../http-api/testing/start-test-api.ts';
 import type { TestMember } from '../../http-api/testing/test-member.ts';
 import { type Http2Limits, Http2Server, http2Limits } from '../../http2/server.ts';
@@ -70,7 +71,7 @@ export async function startTestEtcd(
           observe: (path, code) => void calls.push(`${path} ${code}`),
           meter,
         },
-        () => {},
+        assertSameOrigin,
       );
       gateway = etcd.gateway;
       return new Http2Server({

@@ -24,6 +24,7 @@ import {
   takeListener,
   type Undecided,
 } from '../../http2/port-sharing.ts';
+import { emitHandshakesAsRequests, isWebSocketHandshake } from '../../http2/websocket-handshake.ts';
 import { chooseCertificateName } from '../../server/auth/certificate-name.ts';
 import type { HttpApi } from '../http-api.ts';
 import { errorBody, errorTable } from './errors.ts';
@@ -92,6 +93,7 @@ const settings = {
   // A request without Content-Length or Transfer-Encoding has no body, so skip the body stream, which would have to be
   // drained.
   optimizeEmptyRequests: true,
+  shouldUpgradeCallback: isWebSocketHandshake,
 } as const satisfies ServerOptions;
 
 const idleCheckIntervalMs = 50;
@@ -116,6 +118,7 @@ export async function startHttpServer({ api, listen, tls, http2, admission }: Ht
     });
     each.on('checkExpectation', refuseExpectation);
     each.on('clientError', rejectUnreadable);
+    emitHandshakesAsRequests(each);
   }
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
