@@ -7,7 +7,7 @@ import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import { type AdminCredentials, AuthorizedMember } from '../server/auth/authorized-member.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
-import { PROGRESS_CHECK } from '../server/status.ts';
+import { PROGRESS_CHECK } from '../server/member-status.ts';
 import type { Member, MemberInfo, MemberPosition } from '../server/types.ts';
 import type { EngineReader } from '../store/engine.ts';
 import { etcdClusterId, etcdMemberId, etcdTerm } from '../store/etcd-ids.ts';

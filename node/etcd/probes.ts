@@ -1,6 +1,6 @@
 /** etcd's `/livez` and `/readyz`, with a subpath per check and the parameters `exclude` and `verbose`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { PROGRESS_CHECK } from '../server/status.ts';
+import { PROGRESS_CHECK } from '../server/member-status.ts';
 import type { Member } from '../server/types.ts';
 import type { Range } from '../store/types.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startTestApi } from '../http-api/testing/start-test-api.ts';
-import { PROGRESS_CHECK } from '../server/status.ts';
+import { PROGRESS_CHECK } from '../server/member-status.ts';
 import { serveProbe } from './probes.ts';
 import { startTestEtcd } from './testing/start-test-etcd.ts';
 

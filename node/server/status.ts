@@ -12,6 +12,7 @@ import { isQuorumCritical } from './leader/membership-guard.ts';
 import {
   type MemberStatus,
   type PeerStatus,
+  PROGRESS_CHECK,
   type RunningStatus,
   type ShownMembership,
   type StoreStatus,
@@ -124,9 +125,6 @@ const STALLED = 'RocksDB has stalled writes: nothing was applied for several ele
 const JOINING = 'waiting for its first snapshot, or for log entries that it had acknowledged';
 const CATCHING_UP = 'catching up on the entries that were committed before it started';
 const NO_PROGRESS = "it is not applying its leader's entries, for example because it is waiting for a snapshot";
-
-/** This check fails throughout a snapshot transfer, so a probe that may restart the member must ignore it. */
-export const PROGRESS_CHECK = 'progress';
 
 export function buildReadiness(phase: Phase): ApiReadiness {
   if (phase.state === 'Parked')

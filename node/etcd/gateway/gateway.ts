@@ -14,7 +14,7 @@ import { Upload } from '../../admission/upload.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes, reserveBody } from '../../http2/port-sharing.ts';
 import { isUpgradable } from '../../http2/websocket-handshake.ts';
-import { PROGRESS_CHECK } from '../../server/status.ts';
+import { PROGRESS_CHECK } from '../../server/member-status.ts';
 import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import { documentText } from '../../text/utf8.ts';
 import { type EtcdContext, QUOTA_CHECK } from '../context.ts';
