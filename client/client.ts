@@ -47,8 +47,9 @@ import {
 } from './arguments.ts';
 import { type Bytes, keyPath, setParameter, toBytes, toText } from './bytes.ts';
 import { detectCacheOption } from './calls/caching.ts';
-import { type Caller, type CallOptions, callOptions, type Request } from './calls/caller.ts';
+import { type Caller, type CallOptions, callOptions } from './calls/caller.ts';
 import { createCaller } from './calls/create-caller.ts';
+import type { Request } from './calls/http-request.ts';
 import {
   conditions,
   leasePath,
@@ -577,16 +578,15 @@ export class Client {
   async keysHash(revision: number, options: CallOptions = {}): Promise<string> {
     checkOptions(options, callOptions);
     checkArgument('the revision', revision, wholeNumber);
-    const { timeoutMs = KEYS_HASH_TIMEOUT_MS } = options;
     const query = new URLSearchParams({ revision: String(revision) });
     const request: Request = {
       method: 'GET',
       path: '/v1/hash',
       query,
       isRepeatable: true,
-      attemptTimeoutMs: timeoutMs,
+      workTimeoutMs: KEYS_HASH_TIMEOUT_MS,
     };
-    return (await this.#caller.json<ApiHash>(request, { ...options, timeoutMs })).hash;
+    return (await this.#caller.json<ApiHash>(request, options)).hash;
   }
 
   /** Lists the prefixes that have a quota, with their limits and usage. */

@@ -22,9 +22,8 @@ export type ClientOptions = {
   readonly user?: string | undefined;
   readonly password?: string | undefined;
   /**
-   * The timeout of a call, including retries. The default and maximum is 60,000 ms. The maximum exists because members
-   * eventually forget an idempotency key, after which a retry could write twice. If this option is not set and no
-   * member responds at all, a call fails after only 10,000 ms.
+   * The timeout of a call, including retries. The default and maximum is 60,000 ms. A single call may set a longer
+   * one. If this option is not set and no member responds at all, a call fails after only 10,000 ms.
    */
   readonly timeoutMs?: number | undefined;
   /**

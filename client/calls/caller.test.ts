@@ -152,6 +152,34 @@ test('a write is not retried after its idempotency key may have expired, regardl
   assert.deepEqual(sentAtMs, [0, 200_000, 400_000]);
 });
 
+for (const [moment, expected] of [
+  ['login 1', 'applied'],
+  ['attempt 1', 'outcome_unknown'],
+  ['backoff', 'outcome_unknown'],
+  ['login 2', 'outcome_unknown'],
+]) {
+  test(`a write with a lost response and a long suspend during ${moment} ends as ${expected}`, async (t) => {
+    t.mock.timers.enable({ apis: ['Date'] });
+    const reach = (step: string) => t.mock.timers.tick(step === moment ? 21 * 60_000 : 0);
+    const respond = inTurn(hangUp, failure(401, 'unauthenticated'), put);
+    let [loginCount, attemptCount] = [0, 0];
+    await using member = await FakeMember.start((response, asked) => {
+      reach(`attempt ${++attemptCount}`);
+      respond(response, asked);
+    });
+    const token = () => {
+      reach(`login ${++loginCount}`);
+      return 'token';
+    };
+    const client = createClient({ endpoints: [member.url], token, onRetry: () => reach('backoff') });
+    const outcome = await client.put('a', '1').then(
+      () => 'applied',
+      (error: QuorateError) => error.code,
+    );
+    assert.equal(outcome, expected);
+  });
+}
+
 test('a membership change is not retried after an unknown outcome', async () => {
   for (const outcome of [hangUp, failure(504, 'timeout')]) {
     await using first = await FakeMember.start(outcome);

@@ -2,36 +2,26 @@
 import { checkOptions } from '../arguments.ts';
 import { QuorateError } from '../errors.ts';
 import { type ClientOptions, clientOptions } from '../options.ts';
+import { CALL_TIMEOUT_MS } from './call-budget.ts';
 import { Caller, type CallerOptions } from './caller.ts';
 import { tokensFrom } from './credentials.ts';
 import { logIn } from './login.ts';
 
-const LONGEST_TIMEOUT_MS = 60_000;
-const SILENCE_TIMEOUT_MS = 10_000;
-const ATTEMPT_TIMEOUT_MS = 5_000;
-
 /** @throws {QuorateError} `invalid_request` if the options are invalid */
 export function createCaller(options: ClientOptions): Caller {
   checkOptions(options, clientOptions);
-  const { timeoutMs = LONGEST_TIMEOUT_MS, attemptTimeoutMs = ATTEMPT_TIMEOUT_MS, token, user, password } = options;
+  const { timeoutMs, attemptTimeoutMs, timeoutExcludesTransfers, isAttemptTimeoutDefault, token, user, password } =
+    options;
   const endpoints = (options.endpoints ?? []).map(checkedEndpoint);
   if (endpoints.length === 0) throw new QuorateError('invalid_request', 'endpoints: at least one endpoint is required');
-  if (!(timeoutMs > 0 && timeoutMs <= LONGEST_TIMEOUT_MS)) {
-    throw new QuorateError('invalid_request', `timeoutMs: ${timeoutMs} is not between 1 and ${LONGEST_TIMEOUT_MS}`);
+  if (timeoutMs !== undefined && !(timeoutMs > 0 && timeoutMs <= CALL_TIMEOUT_MS)) {
+    throw new QuorateError('invalid_request', `timeoutMs: ${timeoutMs} is not between 1 and ${CALL_TIMEOUT_MS}`);
   }
-  const isStrict = options.timeoutExcludesTransfers !== true;
   const anonymous: CallerOptions = {
     endpoints,
     headers: {},
     credentials: null,
-    timeoutMs,
-    coversTransfers: {
-      client: isStrict && options.timeoutMs !== undefined,
-      call: isStrict,
-      attempt: isStrict && options.attemptTimeoutMs !== undefined && options.isAttemptTimeoutDefault !== true,
-    },
-    silenceTimeoutMs: options.timeoutMs ?? SILENCE_TIMEOUT_MS,
-    attemptTimeoutMs,
+    timeouts: { timeoutMs, attemptTimeoutMs, timeoutExcludesTransfers, isAttemptTimeoutDefault },
     fetch: options.fetch ?? globalThis.fetch.bind(globalThis),
     onRetry: options.onRetry ?? (() => undefined),
   };

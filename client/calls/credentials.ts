@@ -5,6 +5,7 @@
 import { checkArgument, text } from '../arguments.ts';
 import { AuthChangingError, QuorateError } from '../errors.ts';
 import { waitFor, waitMs } from '../wait.ts';
+import type { CallBudget } from './call-budget.ts';
 import { backoffMs, type FailureListener, isTokenRefused } from './retry.ts';
 
 /** A bearer token, or null to send none. */
@@ -13,8 +14,8 @@ export type Token = string | null;
 type FetchToken = (onFailure: FailureListener) => Promise<Token>;
 /** `delayCause` returns the error that is delaying the current login, or null if none is known. */
 type Login = { readonly delayCause: () => QuorateError | null };
-type Limits = {
-  readonly deadlineMs: number;
+export type RunningCall = {
+  readonly budget: CallBudget;
   readonly signal: AbortSignal | undefined;
   readonly onFailure: FailureListener | undefined;
 };
@@ -24,7 +25,7 @@ export class Credentials {
   /** The token to use until a member rejects it; null to fetch one immediately. */
   readonly #first: Promise<Token> | null;
   readonly #login: Login | null;
-  readonly #waitingCalls = new Set<Limits>();
+  readonly #waitingCalls = new Set<RunningCall>();
   #token: Promise<Token> | null;
 
   /** @param login null if the application supplies the tokens */
@@ -39,11 +40,11 @@ export class Credentials {
    * Makes a call with the current token, and retries once with a new token if it is rejected. A change to any user or
    * role outdates every JWT, possibly also the new one. So that rejection is retried for as long as new tokens arrive.
    */
-  async showTo<T>(call: (token: Token) => Promise<T>, limits: Limits): Promise<T> {
+  async showTo<T>(call: (token: Token) => Promise<T>, running: RunningCall): Promise<T> {
     let rejected: Token = null;
     for (let retries = 0; ; retries++) {
       const token = this.#present();
-      const shown = await this.#waitForToken(token, limits);
+      const shown = await this.#waitForToken(token, running);
       try {
         return await call(shown);
       } catch (error) {
@@ -57,23 +58,23 @@ export class Credentials {
         if (!mayRetry) throw error;
         rejected = shown;
         this.#forget(token);
-        if (retries > 0) await backOff(error, retries - 1, limits);
+        if (retries > 0) await backOff(error, retries - 1, running);
       }
     }
   }
 
-  async #waitForToken(token: Promise<Token>, limits: Limits): Promise<Token> {
-    const { deadlineMs, signal } = limits;
-    this.#waitingCalls.add(limits);
+  async #waitForToken(token: Promise<Token>, running: RunningCall): Promise<Token> {
+    const { budget, signal } = running;
+    this.#waitingCalls.add(running);
     try {
       return await waitFor(
         token,
-        deadlineMs - performance.now(),
+        budget.deadlineAtMs - performance.now(),
         () => tooLate(this.#login?.delayCause() ?? null),
         signal,
       );
     } finally {
-      this.#waitingCalls.delete(limits);
+      this.#waitingCalls.delete(running);
     }
   }
 
@@ -105,9 +106,9 @@ export function tokensFrom(give: () => string | Promise<string>): Credentials {
   });
 }
 
-async function backOff(error: QuorateError, rounds: number, { deadlineMs, signal, onFailure }: Limits): Promise<void> {
+async function backOff(error: QuorateError, rounds: number, { budget, signal, onFailure }: RunningCall): Promise<void> {
   const delayMs = backoffMs(rounds, Math.random());
-  if (performance.now() + delayMs >= deadlineMs) throw new AuthChangingError(error);
+  if (performance.now() + delayMs >= budget.deadlineAtMs) throw new AuthChangingError(error);
   onFailure?.(error);
   await waitMs(delayMs, signal);
 }

@@ -1,8 +1,9 @@
 /** Logs a user in with etcd's Authenticate call. */
 
 import { QuorateError } from '../errors.ts';
-import { Caller, type CallerOptions, type Request } from './caller.ts';
+import { Caller, type CallerOptions } from './caller.ts';
 import { Credentials } from './credentials.ts';
+import type { Request } from './http-request.ts';
 import type { FailureListener } from './retry.ts';
 
 /**

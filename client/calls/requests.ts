@@ -3,8 +3,9 @@
 import { checkArgument, wholeNumber } from '../arguments.ts';
 import { QuorateError } from '../errors.ts';
 import { type GetOptions, getOptions, type PutOptions, type WriteOptions, writeOptions } from '../options.ts';
-import type { Caller, CallOptions, Request } from './caller.ts';
-import { LONGEST_WRITE_MS } from './retry.ts';
+import type { Caller, CallOptions } from './caller.ts';
+import type { Request } from './http-request.ts';
+import { IDEMPOTENCY_HEADER } from './http-request.ts';
 
 /** The time that an overloaded member gets to respond, in addition to a measurement. */
 const RESPONSE_TIMEOUT_MS = 15_000;
@@ -24,11 +25,8 @@ export function read<T>(
 export function write<T>(caller: Caller, request: Omit<Request, 'isRepeatable'>, options: WriteOptions): Promise<T> {
   const { idempotencyKey: key = randomKey() } = options;
   const isRepeatable = key !== null;
-  const headers = { ...request.headers, ...(isRepeatable ? { 'idempotency-key': key } : {}) };
-  const sent = { takes: writeOptions, ...request, headers, isRepeatable, mayWait: true };
-  const { timeoutMs } = options;
-  const isTooLong = isRepeatable && typeof timeoutMs === 'number' && timeoutMs > LONGEST_WRITE_MS;
-  return caller.json(sent, isTooLong ? { ...options, timeoutMs: LONGEST_WRITE_MS } : options);
+  const headers = { ...request.headers, ...(isRepeatable ? { [IDEMPOTENCY_HEADER]: key } : {}) };
+  return caller.json({ takes: writeOptions, ...request, headers, isRepeatable, mayWait: true }, options);
 }
 
 export function postRepeatable<T>(caller: Caller, path: string, body: object, options: CallOptions): Promise<T> {
@@ -54,9 +52,8 @@ export function measure<T>(
   seconds: number,
   options: CallOptions,
 ): Promise<T> {
-  const { timeoutMs = seconds * 1000 + RESPONSE_TIMEOUT_MS } = options;
-  const request = { ...target, isRepeatable: false, isReadOnly: true, attemptTimeoutMs: timeoutMs };
-  return caller.json({ ...request, isTimeoutDefault: options.timeoutMs === undefined }, { ...options, timeoutMs });
+  const workTimeoutMs = seconds * 1000 + RESPONSE_TIMEOUT_MS;
+  return caller.json({ ...target, isRepeatable: false, isReadOnly: true, workTimeoutMs }, options);
 }
 
 export function readRequest(path: string, query: URLSearchParams): Request {

@@ -1,4 +1,4 @@
-/** The pure retry policy of `caller.ts`: which failures are retried, and when. */
+/** Classifies failures, and computes the backoff between attempts. */
 
 import { AuthChangingError, QuorateError, type QuorateErrorCode } from '../errors.ts';
 import { describeConnectionFailure } from './connection-errors.ts';
@@ -21,11 +21,6 @@ export type Failure = {
 
 export type FailureListener = (error: QuorateError) => void;
 
-/**
- * The maximum timeout of a write. Members forget an idempotency key after ten minutes, so a later retry could apply the
- * write again and overwrite newer data. An abandoned attempt can keep arriving for another 65 seconds.
- */
-export const LONGEST_WRITE_MS = 530_000;
 const FIRST_BACKOFF_MS = 50;
 const LONGEST_BACKOFF_MS = 2_000;
 
@@ -122,6 +117,14 @@ export function unknownAfter(cause: unknown): QuorateError {
   const why = cause instanceof Error ? cause.message : String(cause);
   const message = `the write may have been applied: a response was lost, and the retry failed: ${why}`;
   return new QuorateError('outcome_unknown', message, { status, cause });
+}
+
+export function tooLateToRetry(): QuorateError {
+  return new QuorateError(
+    'outcome_unknown',
+    'the write may have been applied: its response was lost too long ago for a safe retry, because this process was ' +
+      'suspended or its clock was set forward; read the current state before you repeat the write',
+  );
 }
 
 /** Whether the call may succeed with a new token. */

@@ -21,7 +21,7 @@ export class Uplink {
   readonly #timersById = new Map<string, AttemptTimer>();
   readonly #pendingRequests = new Set<AbortController>();
   #interval: ReturnType<typeof setInterval> | undefined;
-  #nextPollMs = 0;
+  #nextPollAtMs = 0;
 
   constructor(fetchReport: FetchReport) {
     this.#fetchReport = fetchReport;
@@ -46,15 +46,15 @@ export class Uplink {
   }
 
   async #poll(): Promise<void> {
-    if (performance.now() < this.#nextPollMs) return;
+    if (performance.now() < this.#nextPollAtMs) return;
     const ids = [...this.#timersById].flatMap(([id, timer]) => (timer.isQuiet ? [id] : []));
     if (ids.length === 0) return;
-    const overdueMs = performance.now() + POLL_OVERDUE_MS;
-    this.#nextPollMs = overdueMs;
+    const overdueAtMs = performance.now() + POLL_OVERDUE_MS;
+    this.#nextPollAtMs = overdueAtMs;
     const updates: Promise<void>[] = [];
     while (ids.length > 0) updates.push(this.#updateTimers(ids.splice(0, MAX_IDS_PER_REQUEST)));
     await Promise.allSettled(updates);
-    if (this.#nextPollMs === overdueMs) this.#nextPollMs = 0;
+    if (this.#nextPollAtMs === overdueAtMs) this.#nextPollAtMs = 0;
   }
 
   async #updateTimers(ids: readonly string[]): Promise<void> {

@@ -1,5 +1,6 @@
 /** The user and role calls of etcd's JSON gateway (`/v3/auth/`), for the CLI and the operator. */
-import type { Caller, Request } from '../calls/caller.ts';
+import type { Caller } from '../calls/caller.ts';
+import type { Request } from '../calls/http-request.ts';
 import { REQUIRE_LEADER } from '../calls/login.ts';
 import type { ClientOptions } from '../options.ts';
 import { createGatewayCaller } from './gateway.ts';

@@ -23,8 +23,8 @@ export async function update(store: Store, key: Bytes, change: Change, options: 
   checkArgument('the change', change, callback);
   checkOptions(options, callOptions);
   const { signal, timeoutMs } = options;
-  const deadlineMs = performance.now() + (timeoutMs ?? Number.POSITIVE_INFINITY);
-  const remainingMs = () => Math.max(0, deadlineMs - performance.now());
+  const deadlineAtMs = performance.now() + (timeoutMs ?? Number.POSITIVE_INFINITY);
+  const remainingMs = () => Math.max(0, deadlineAtMs - performance.now());
   const isBounded = typeof timeoutMs === 'number';
   const limits = () => ({ signal, timeoutMs: isBounded ? remainingMs() : undefined });
   const timedOut = (why: string) =>

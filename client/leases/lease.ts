@@ -19,7 +19,7 @@ export class HeldLease {
   readonly #lost = new AbortController();
   readonly #released = new AbortController();
   readonly #renewing: Promise<void>;
-  #expiryMs: number;
+  #expiresAtMs: number;
 
   /**
    * @param sentAtMs the value of `performance.now()` just before the grant request was sent. The TTL cannot have
@@ -29,7 +29,7 @@ export class HeldLease {
     this.#leases = leases;
     this.id = id;
     this.ttlSeconds = ttlSeconds;
-    this.#expiryMs = sentAtMs + ttlSeconds * 1000;
+    this.#expiresAtMs = sentAtMs + ttlSeconds * 1000;
     this.#renewing = this.#renew(sentAtMs);
   }
 
@@ -44,7 +44,7 @@ export class HeldLease {
 
   /** @internal Also reads the clock, because no timer can abort `lost` while the event loop is blocked. */
   throwIfLost(): void {
-    if (performance.now() >= this.#expiryMs)
+    if (performance.now() >= this.#expiresAtMs)
       this.#lost.abort(new QuorateError('lease_lost', `lease ${this.id} was not renewed in time`));
     this.lost.throwIfAborted();
   }
@@ -68,13 +68,13 @@ export class HeldLease {
     try {
       for (let sentAtMs = grantSentAtMs; ; ) {
         // Count from the last request, as the TTL does, so that a slow response does not postpone the next renewal.
-        await waitMs(Math.max(0, Math.min(sentAtMs + everyMs, this.#expiryMs) - performance.now()), signal);
+        await waitMs(Math.max(0, Math.min(sentAtMs + everyMs, this.#expiresAtMs) - performance.now()), signal);
         sentAtMs = performance.now();
         this.throwIfLost();
-        const renewedAtMs = await this.#renewOnce(this.#expiryMs - sentAtMs, signal);
+        const renewedAtMs = await this.#renewOnce(this.#expiresAtMs - sentAtMs, signal);
         if (renewedAtMs === null) continue;
         sentAtMs = renewedAtMs;
-        this.#expiryMs = renewedAtMs + this.ttlSeconds * 1000;
+        this.#expiresAtMs = renewedAtMs + this.ttlSeconds * 1000;
       }
     } catch (error) {
       if (!signal.aborted) this.#lost.abort(error);

@@ -1,19 +1,17 @@
 /** Detects that a watch was without a connection for so long that it may have missed a rollback of the cluster. */
+import { type Instant, readClocks } from '../instant.ts';
 
 /** Longer than a failover from a hung member, which takes up to 10 seconds from its last heartbeat. */
 const LONG_GAP_MS = 15_000;
 
-/** The monotonic clock stops while the machine sleeps, and the wall clock can be set back, so both count. */
-type Instant = { readonly monotonicMs: number; readonly wallMs: number };
-
 export class GapDetector {
-  #lastContact = now();
+  #lastContact = readClocks();
   #lastGapEnd: Instant | null = null;
 
   /** Records that data has arrived from a member. */
   recordContact(): void {
-    if (isLongAgo(this.#lastContact)) this.#lastGapEnd = now();
-    this.#lastContact = now();
+    if (isLongAgo(this.#lastContact)) this.#lastGapEnd = readClocks();
+    this.#lastContact = readClocks();
   }
 
   /**
@@ -25,10 +23,6 @@ export class GapDetector {
   }
 }
 
-function now(): Instant {
-  return { monotonicMs: performance.now(), wallMs: Date.now() };
-}
-
-function isLongAgo({ monotonicMs, wallMs }: Instant): boolean {
-  return Math.max(performance.now() - monotonicMs, Date.now() - wallMs) >= LONG_GAP_MS;
+function isLongAgo({ monotonicAtMs, wallAtMs }: Instant): boolean {
+  return Math.max(performance.now() - monotonicAtMs, Date.now() - wallAtMs) >= LONG_GAP_MS;
 }

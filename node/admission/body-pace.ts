@@ -11,7 +11,9 @@ const SLOWEST_BYTES_PER_MS = 1.024;
  * Members forget an idempotency key 70 seconds after the client's last retry may end. An abandoned attempt can keep
  * arriving from the buffers of a kernel or proxy, and would then apply its write a second time.
  */
-const MAX_UNATTENDED_MS = 60_000;
+export const MAX_UNATTENDED_MS = 60_000;
+/** How often the server calls `chargeBody`. */
+export const BODY_CHECK_INTERVAL_MS = 5000;
 
 /** Has only the requests that a periodic check has found incomplete. */
 const bodies = new WeakMap<HttpRequest, { delayMs: number; unattendedMs: number }>();

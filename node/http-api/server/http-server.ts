@@ -14,7 +14,7 @@ import type { Duplex } from 'node:stream';
 import type { TlsOptions } from 'node:tls';
 import type { ApiErrorCode } from '../../../client/api/errors.ts';
 import type { Admission } from '../../admission/admission.ts';
-import { chargeBody } from '../../admission/body-pace.ts';
+import { BODY_CHECK_INTERVAL_MS, chargeBody } from '../../admission/body-pace.ts';
 import { LISTEN_BACKLOG } from '../../admission/scheduler.ts';
 import {
   alpnOptions,
@@ -97,7 +97,6 @@ const settings = {
 } as const satisfies ServerOptions;
 
 const idleCheckIntervalMs = 50;
-const bodyCheckIntervalMs = 5000;
 
 /** Rejects with the system's error (EADDRINUSE, EACCES) when it cannot listen. */
 export async function startHttpServer({ api, listen, tls, http2, admission }: HttpServerOptions): Promise<HttpServer> {
@@ -129,7 +128,7 @@ export async function startHttpServer({ api, listen, tls, http2, admission }: Ht
   });
   // A failed accept, for example without a free file descriptor, loses only that connection.
   server.on('error', () => {});
-  const bodyChecks = setInterval(() => servers.forEach(rejectOverdueBodies), bodyCheckIntervalMs).unref();
+  const bodyChecks = setInterval(() => servers.forEach(rejectOverdueBodies), BODY_CHECK_INTERVAL_MS).unref();
   server.once('close', () => clearInterval(bodyChecks));
   return {
     address: server.address() as AddressInfo,
@@ -247,7 +246,7 @@ function closeIdleConnections({ server, connections }: SharedServer): void {
 function rejectOverdueBodies({ connections }: SharedServer): void {
   for (const [connection, response] of connections) {
     if (response === null || response.req.complete) continue;
-    if (chargeBody(response.req, bodyCheckIntervalMs) === 'InTime') continue;
+    if (chargeBody(response.req, BODY_CHECK_INTERVAL_MS) === 'InTime') continue;
     // On a half-open connection, the rest of the body could still arrive and be applied.
     connection.once('finish', () => connection.destroy());
     rejectUnreadable({ code: 'ERR_HTTP_REQUEST_TIMEOUT' }, connection);
