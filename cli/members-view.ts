@@ -1,7 +1,8 @@
 /** Collects each member's own status, and formats it as table rows. */
 
 import type { ApiStatus } from '../client/api/status.ts';
-import type { Client, EndpointStatus } from '../client/client.ts';
+import type { Client } from '../client/client.ts';
+import type { EndpointStatus } from '../client/cluster/diagnostics.ts';
 import { type Cell, formatBytes } from './terminal/table.ts';
 
 export type MemberView = {

@@ -1,9 +1,14 @@
 /** Reads keys and ranges. */
-import type { ApiRangeResponse } from '../api/keys.ts';
-import { setParameter } from '../bytes.ts';
-import type { Caller } from '../calls/caller.ts';
-import { read } from '../calls/requests.ts';
-import { type RangeOptions, rangeOptions } from '../options.ts';
+
+import type { ApiHistory, ApiRangeResponse, ApiRevisionAt } from '../api/keys.ts';
+import { checkArgument, timeOfDay } from '../arguments.ts';
+import { type Bytes, keyPath, setParameter } from '../bytes.ts';
+import type { Caller, CallOptions } from '../calls/caller.ts';
+import { read, readRequest, setReadOptions } from '../calls/requests.ts';
+import { QuorateError } from '../errors.ts';
+import { type GetOptions, type RangeOptions, rangeOptions } from '../options.ts';
+import { type HistoryOptions, historyOptions, type KeyChange, keyChange } from './history.ts';
+import { type KeyValue, readKeyValue } from './key-value.ts';
 import { type RangePage, rangePage } from './transaction.ts';
 
 export async function* readPages(caller: Caller, options: RangeOptions): AsyncGenerator<RangePage, void, void> {
@@ -27,4 +32,45 @@ export function rangeQuery(options: RangeOptions): URLSearchParams {
   if (options.limit !== undefined) query.set('limit', String(options.limit));
   if (options.keysOnly === true) query.set('keys_only', 'true');
   return query;
+}
+
+export async function get(caller: Caller, key: Bytes, options: GetOptions): Promise<KeyValue | null> {
+  const { path, query } = keyPath(key);
+  setReadOptions(query, options);
+  try {
+    return await caller.call(readRequest(path, query), options, (response, _, onData) =>
+      readKeyValue(key, response, onData),
+    );
+  } catch (error) {
+    if (error instanceof QuorateError && error.code === 'key_not_found') return null;
+    throw error;
+  }
+}
+
+export async function count(caller: Caller, options: RangeOptions): Promise<number> {
+  const query = rangeQuery(options);
+  query.set('count_only', 'true');
+  return (await read<ApiRangeResponse>(caller, '/v1/kv', query, options, rangeOptions)).count;
+}
+
+export async function revisionAt(caller: Caller, time: Date | string, options: CallOptions): Promise<ApiRevisionAt> {
+  checkArgument('the time', time, timeOfDay);
+  const at = typeof time === 'string' ? time : time.toISOString();
+  return read(caller, '/v1/revision', new URLSearchParams({ at }), options);
+}
+
+export async function* history(
+  caller: Caller,
+  key: Bytes,
+  options: HistoryOptions,
+): AsyncGenerator<KeyChange, void, void> {
+  const query = new URLSearchParams();
+  setParameter(query, 'key', key);
+  if (options.limit !== undefined) query.set('limit', String(options.limit));
+  for (;;) {
+    const { changes, cursor } = await read<ApiHistory>(caller, '/v1/history', query, options, historyOptions);
+    for (const change of changes) yield keyChange(change);
+    if (cursor === undefined) return;
+    query.set('cursor', cursor);
+  }
 }

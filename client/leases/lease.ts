@@ -43,8 +43,13 @@ export class HeldLease {
   }
 
   /** @internal Also reads the clock, because no timer can abort `lost` while the event loop is blocked. */
+  get mayHaveExpired(): boolean {
+    return this.lost.aborted || performance.now() >= this.#expiresAtMs;
+  }
+
+  /** @internal */
   throwIfLost(): void {
-    if (performance.now() >= this.#expiresAtMs)
+    if (this.mayHaveExpired)
       this.#lost.abort(new QuorateError('lease_lost', `lease ${this.id} was not renewed in time`));
     this.lost.throwIfAborted();
   }

@@ -1,13 +1,17 @@
-/** A lock from its acquisition to its release. It is owned while its lease is alive and its key is in the queue. */
+/**
+ * A lock from its acquisition to its release. It is owned while its lease is alive and its key is in the queue. If its
+ * own client deletes the key while the lock is owned, the lock ends too, but `confirm` counts that as a release.
+ */
+
 import type { CallOptions } from '../calls/caller.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
+import { getOwnDeletions } from '../keys/own-deletions.ts';
 import type { HeldLease } from '../leases/lease.ts';
 import { getRequestQueue } from '../leases/request-queue.ts';
 import { waitFor } from '../wait.ts';
 import { getMonitor } from './lock-monitor.ts';
-import { isQueued, keyLost, type Place } from './lock-queue.ts';
-import { getOwnDeletions } from './own-deletions.ts';
+import { isSameEntry, keyLost, type Place, readEntryKey } from './lock-queue.ts';
 
 export type Lock = {
   /** The key that represents the lock while it is held. */
@@ -35,6 +39,9 @@ export class HeldLock {
   readonly #lost = new AbortController();
   readonly #monitoring = new AbortController();
   #cleanupWaitMs = CLEANUP_WAIT_MS;
+  readonly #pendingDeletions = new Set<Promise<void>>();
+  /** The revision of the client's first deletion that covered the key. A later one cannot have found the entry. */
+  #deletionRevision: number | null = null;
 
   constructor(client: Client, place: Place, lease: HeldLease) {
     this.#client = client;
@@ -43,8 +50,7 @@ export class HeldLock {
     const unlock = (options?: CallOptions) => this.#unlock(options);
     this.lock = { key: place.key, fence: place.createRevision, lost: this.#lost.signal, unlock };
     const { signal } = this.#monitoring;
-    getOwnDeletions(client).track(place.key);
-    signal.addEventListener('abort', () => getOwnDeletions(client).forget(place.key), { once: true });
+    getOwnDeletions(client).subscribe(place.key, (outcome) => this.#trackDeletion(outcome), signal);
     const report = (reason: unknown): void => {
       if (!signal.aborted) this.#lose(reason);
     };
@@ -52,7 +58,7 @@ export class HeldLock {
     getMonitor(client)
       .waitForDeparture({ role: 'Holder', entry: place, ttlSeconds: lease.ttlSeconds }, signal)
       .then(
-        () => report(keyLost(place)),
+        () => this.#waitForDeletions().then(() => report(keyLost(place))),
         (cause: Error) => report(new QuorateError('lease_lost', `lock '${place.name}': ${cause.message}`, { cause })),
       );
   }
@@ -62,14 +68,18 @@ export class HeldLock {
    * @throws {QuorateError} `lease_lost`
    */
   async confirm(): Promise<void> {
-    if (!this.#monitoring.signal.aborted) {
+    const { lost } = this.lock;
+    const isUnlocked = this.#monitoring.signal.aborted && !lost.aborted;
+    if (isUnlocked) return;
+    if (this.#deletionRevision === null) {
+      lost.throwIfAborted();
       this.#lease.throwIfLost();
-      const isReleased = getOwnDeletions(this.#client).has(this.#place.key);
-      // The watch may occupy the connection that the read needs.
-      this.#monitoring.abort();
-      if (!isReleased && (await this.#isKeyGone())) this.#lose(keyLost(this.#place));
     }
-    this.#lost.signal.throwIfAborted();
+    // The watch may occupy the connection that the read needs.
+    this.#monitoring.abort();
+    if (!(await this.#checkForLoss())) return;
+    this.#lose(keyLost(this.#place));
+    lost.throwIfAborted();
   }
 
   /** Never rejects. It waits only for the time that `confirm` has left over. */
@@ -77,23 +87,49 @@ export class HeldLock {
     return cleanUp({ release: this.lock.unlock, ttlSeconds: this.#lease.ttlSeconds }, this.#cleanupWaitMs);
   }
 
-  async #isKeyGone(): Promise<boolean> {
-    const startMs = performance.now();
+  async #checkForLoss(): Promise<boolean> {
+    const wasLeaseLost = this.#lease.lost.aborted;
+    const startedAtMs = performance.now();
     const reading = new AbortController();
     const { signal } = reading;
-    const read = () => isQueued(this.#client, this.#place, signal);
+    const read = () => this.#wasHeldToEnd(signal);
     try {
       const result = getRequestQueue(this.#client, 'Confirm').run(read, { signal });
       return !(await waitFor(result, CLEANUP_WAIT_MS, () => new Error('still reading')));
     } catch {
       reading.abort();
-      return false;
+      return wasLeaseLost;
     } finally {
-      this.#cleanupWaitMs = Math.max(0, startMs + CLEANUP_WAIT_MS - performance.now());
+      this.#cleanupWaitMs = Math.max(0, startedAtMs + CLEANUP_WAIT_MS - performance.now());
     }
   }
 
+  async #wasHeldToEnd(signal: AbortSignal): Promise<boolean> {
+    const read = (revision?: number) => readEntryKey(this.#client, this.#place, { revision, signal });
+    const item = await read();
+    if (item !== null || this.#deletionRevision === null) return isSameEntry(this.#place, item);
+    return isSameEntry(this.#place, await read(this.#deletionRevision - 1));
+  }
+
+  #trackDeletion(outcome: Promise<number | null>): void {
+    if (this.#lease.mayHaveExpired) return;
+    const pending = outcome.then((revision) => {
+      this.#pendingDeletions.delete(pending);
+      // A repeated idempotency key returns the result of a write that may precede the lock.
+      if (revision !== null && revision > this.#place.createRevision)
+        this.#deletionRevision = Math.min(revision, this.#deletionRevision ?? revision);
+    });
+    this.#pendingDeletions.add(pending);
+  }
+
+  /** A deletion's event can overtake its response. Aborting `lost` at once would cancel a call that carries that signal. */
+  async #waitForDeletions(): Promise<void> {
+    const responses = Promise.all(this.#pendingDeletions);
+    await waitFor(responses, CLEANUP_WAIT_MS, () => new Error('still deleting')).catch(() => undefined);
+  }
+
   #lose(reason: unknown): void {
+    if (this.#lost.signal.aborted) return;
     this.#monitoring.abort();
     this.#lost.abort(reason);
     // With a live lease, a key that an administrator restores would block the queue forever.

@@ -3,6 +3,7 @@
 /** Tests that a lock reports every loss, and only real ones. */
 import assert from 'node:assert/strict';
 import { createSecretKey } from 'node:crypto';
+import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { enableAuth } from '../../node/etcd/testing/enable-auth.ts';
@@ -21,6 +22,7 @@ import { mockTime } from '../testing/mock-time.ts';
 import { pooledFetch } from '../testing/pooled-fetch.ts';
 import { campaign } from './election.ts';
 import { acquireLock, type Lock, tryLock, withLock } from './lock.ts';
+import { getMonitor } from './lock-monitor.ts';
 
 const TTL_MS = 10_000;
 
@@ -46,6 +48,10 @@ test(`withLock rejects exactly if the lock was lost before the job returned (see
   const recreate = (lock: Lock) => rival.delete(lock.key).then(() => client.put(lock.key, ''));
   const random = randomFrom(seed);
   const leaseOf = ({ key }: Lock) => key.split('/')[1]!;
+  const prefixOf = ({ key }: Lock) => key.replace(/\d+$/, '');
+  const clear = (lock: Lock) =>
+    client.put(`${prefixOf(lock)}state`, '').then(() => client.deletePrefix(prefixOf(lock)));
+  const deleteRange = (key: string, range_end: string) => client.txn({ then: [{ delete: { key, range_end } }] });
   const jobs: readonly (readonly [outcome: string, job: (lock: Lock) => unknown])[] = [
     ['done', () => time.block(random() * (TTL_MS - 1))],
     ['done', (lock) => client.put(lock.key, 'new value', { lease: leaseOf(lock) })],
@@ -54,6 +60,33 @@ test(`withLock rejects exactly if the lock was lost before the job returned (see
     ['lease_lost', () => time.block((1 + random()) * TTL_MS)],
     ['done', (lock) => client.delete(lock.key)],
     ['done', commit],
+    ['done', clear],
+    ['done', (lock) => clear(lock).then(() => clear(lock))],
+    ['done', (lock) => clear(lock).then(() => time.block(TTL_MS))],
+    ['done', (lock) => clear(lock).then(({ revision }) => rival.compact(revision))],
+    ['done', (lock) => client.put(lock.key, 'new value', { lease: leaseOf(lock) }).then(() => clear(lock))],
+    ['done', () => client.deleteAll()],
+    ['done', (lock) => client.txn({ then: [{ delete: { key_base64: btoa(prefixOf(lock)), prefix: true } }] })],
+    ['done', ({ key }) => deleteRange(key, 'k')],
+    ['done', () => deleteRange('a', '\0')],
+    ['done', () => assert.rejects(client.txn({ then: [null as never] }), { code: 'invalid_request' })],
+    ['lease_lost', (lock) => rival.delete(lock.key).then(() => clear(lock))],
+    ['lease_lost', (lock) => rival.revokeLease(leaseOf(lock)).then(() => clear(lock))],
+    ['lease_lost', (lock) => client.put(lock.key, 'without a lease').then(() => clear(lock))],
+    ['lease_lost', (lock) => Promise.resolve(time.block(TTL_MS)).then(() => clear(lock))],
+    [
+      'lease_lost',
+      ({ key }) =>
+        client
+          .put('a', '')
+          .then(() => deleteRange('a', key))
+          .then(() => rival.delete(key)),
+    ],
+    [
+      'lease_lost',
+      ({ key }) =>
+        client.txn({ else: [operation.delete(key)], then: [operation.put('a', '')] }).then(() => rival.delete(key)),
+    ],
     [
       'done',
       ({ key }) => client.txn({ if: [compare.absent(key)], else: [{ txn: { then: [operation.delete(key)] } }] }),
@@ -73,6 +106,45 @@ test(`withLock rejects exactly if the lock was lost before the job returned (see
     assert.equal(outcome, expected, String(job));
   }
 });
+
+test('withLock resolves if the job continues until its own deletion has aborted the signal', async (t) => {
+  const client = createClient({ endpoints: [(await startTestApi(t)).url] });
+  const revoke = t.mock.method(client, 'revokeLease');
+  await withLock(
+    client,
+    'jobs/7',
+    async (signal, lock) => {
+      await Promise.all([once(signal, 'abort'), client.deletePrefix('jobs/7/')]);
+      await lock.unlock();
+    },
+    { ttlSeconds: 3600 },
+  );
+  await revoke.mock.calls[0]!.result;
+});
+
+for (const [delayMs, isAborted] of [
+  [999, false],
+  [1000, true],
+] as const) {
+  test(`an own deletion that responds ${delayMs} ms after its event is ${isAborted ? '' : 'not '}canceled`, async (t) => {
+    const { client, time, fetch } = await startWithoutTimers(t);
+    const lock = await acquireLock(client, 'job');
+    const response = Promise.withResolvers<Response>();
+    fetch.mock.mockImplementationOnce(() => response.promise);
+    const deleting = client.deletePrefix('job/', { signal: lock.lost });
+    // The release that follows must not outlive the member.
+    t.mock.method(client, 'revokeLease', async () => ({ revision: 0 }));
+    getMonitor(client).reportDeparture(lock.key);
+    await setImmediate();
+    time.advance(delayMs);
+    await setImmediate();
+    assert.equal(lock.lost.aborted, isAborted);
+    response.resolve(Response.json({ revision: lock.fence + 1, deleted: 1 }));
+    await deleting;
+    await setImmediate();
+    assert.ok(lock.lost.aborted);
+  });
+}
 
 test('the final read and the release share one second, and the result stands if they hang', async (t) => {
   const { client, time, fetch } = await startWithoutTimers(t);

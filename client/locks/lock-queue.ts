@@ -1,8 +1,10 @@
 /** Reads the queue of a lock, which has one key for the holder and one for each waiter. */
+
 import type { CallOptions } from '../calls/caller.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
+import type { GetOptions } from '../options.ts';
 import { rangeOfKey } from '../watches/cursor.ts';
 
 export type Entry = Pick<KeyValue, 'key' | 'lease' | 'createRevision'>;
@@ -27,10 +29,10 @@ export function keyLost({ name, key }: Place): QuorateError {
   return new QuorateError('lease_lost', `lock '${name}': its key '${key}' was deleted or replaced, or its lease ended`);
 }
 
-export async function isQueued(client: Client, entry: Entry, signal: AbortSignal): Promise<boolean> {
-  for await (const item of client.range({ ...rangeOfKey(entry.key), keysOnly: true, signal }))
-    return isSameEntry(entry, item);
-  return false;
+/** Reads the entry's key without its value. */
+export async function readEntryKey(client: Client, { key }: Entry, options: GetOptions): Promise<KeyValue | null> {
+  for await (const item of client.range({ ...options, ...rangeOfKey(key), keysOnly: true })) return item;
+  return null;
 }
 
 /** False if the entry has left the queue: its key was deleted, recreated, or detached from its lease. */

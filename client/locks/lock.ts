@@ -113,7 +113,7 @@ async function claimIfFree(contender: Contender, name: string, options: LockOpti
 
 /**
  * Acquires the lock, runs a job, and releases the lock. Rejects if the lock was lost before the job ended, even if the
- * job did not notice.
+ * job did not notice. If the job deletes the lock's key through the same client, that is a release and not a loss.
  * @param job the function to run. It receives a signal that is aborted when the lock may have been lost. Pass that
  * signal to the calls that the job makes.
  */

@@ -1,0 +1,100 @@
+/** Writes keys, ranges and transactions. */
+
+import type { ApiDeleteResponse, ApiPutResponse, ApiTxn, ApiTxnResponse } from '../api/keys.ts';
+import { checkArgument, flag, textOrBytes } from '../arguments.ts';
+import { type Bytes, jsonField, keyPath, setParameter, toBytes } from '../bytes.ts';
+import type { Caller } from '../calls/caller.ts';
+import { write } from '../calls/requests.ts';
+import { QuorateError } from '../errors.ts';
+import {
+  type DeleteOptions,
+  deleteOptions,
+  type PutOptions,
+  putOptions,
+  type WriteOptions,
+  writeOptions,
+} from '../options.ts';
+import type { OwnDeletions } from './own-deletions.ts';
+import {
+  type DeleteResponse,
+  deleteResponse,
+  type PutResponse,
+  putResponse,
+  type TxnResponse,
+  txnResponse,
+} from './transaction.ts';
+
+export async function put(caller: Caller, key: Bytes, value: Bytes, options: PutOptions): Promise<PutResponse> {
+  const { path, query } = keyPath(key);
+  checkArgument('value', value, textOrBytes);
+  if (options.lease !== undefined) query.set('lease', options.lease);
+  if (options.prev === true) query.set('prev', 'true');
+  const headers = conditions(options);
+  const request = { method: 'PUT', path, query, headers, body: toBytes(value), takes: putOptions } as const;
+  return putResponse(await write<ApiPutResponse>(caller, request, options));
+}
+
+export async function deleteKey(
+  caller: Caller,
+  deletions: OwnDeletions,
+  key: Bytes,
+  options: DeleteOptions,
+): Promise<DeleteResponse> {
+  const { path, query } = keyPath(key);
+  if (options.prev === true) query.set('prev', 'true');
+  const headers = conditions(options);
+  const request = { method: 'DELETE', path, query, headers, takes: deleteOptions } as const;
+  const response = write<ApiDeleteResponse>(caller, request, options);
+  deletions.noteDelete(jsonField('key', key), response);
+  return deleteResponse(await response);
+}
+
+export async function deletePrefix(
+  caller: Caller,
+  deletions: OwnDeletions,
+  prefix: Bytes,
+  options: WriteOptions & { readonly prev?: boolean | undefined },
+): Promise<DeleteResponse> {
+  const query = new URLSearchParams();
+  setParameter(query, 'prefix', prefix);
+  if (options.prev === true) query.set('prev', 'true');
+  const request = { method: 'DELETE', path: '/v1/kv', query, takes: { ...writeOptions, prev: flag } } as const;
+  const response = write<ApiDeleteResponse>(caller, request, options);
+  deletions.noteDelete({ ...jsonField('key', prefix), prefix: true }, response);
+  return deleteResponse(await response);
+}
+
+export async function deleteAll(
+  caller: Caller,
+  deletions: OwnDeletions,
+  options: WriteOptions,
+): Promise<DeleteResponse> {
+  const query = new URLSearchParams({ all: 'true' });
+  const response = write<ApiDeleteResponse>(caller, { method: 'DELETE', path: '/v1/kv', query }, options);
+  deletions.noteDelete({ key: '', prefix: true }, response);
+  return deleteResponse(await response);
+}
+
+export async function txn(
+  caller: Caller,
+  deletions: OwnDeletions,
+  transaction: ApiTxn,
+  options: WriteOptions,
+): Promise<TxnResponse> {
+  const request = { method: 'POST', path: '/v1/txn', body: transaction } as const;
+  const response = write<ApiTxnResponse>(caller, request, options);
+  deletions.noteTxn(transaction, response);
+  return txnResponse(await response);
+}
+
+function conditions(options: Pick<PutOptions, 'ifRevision' | 'ifAbsent'>): Record<string, string> {
+  const { ifRevision } = options;
+  if (ifRevision !== undefined && !Number.isSafeInteger(ifRevision)) {
+    const why = 'it must be a whole number; if it comes from a read, check that no proxy removes the ETag header';
+    throw new QuorateError('invalid_request', `ifRevision is ${ifRevision}: ${why}`);
+  }
+  return {
+    ...(ifRevision === undefined ? {} : { 'if-match': `"${ifRevision}"` }),
+    ...(options.ifAbsent === true ? { 'if-none-match': '*' } : {}),
+  };
+}

@@ -1,0 +1,69 @@
+/** The requests for leases. */
+
+import type {
+  ApiKeepAliveResponse,
+  ApiLeaseResponse,
+  ApiLeaseRevokeResponse,
+  ApiLeaseStatus,
+  ApiLeases,
+} from '../api/leases.ts';
+import { checkArgument, flag, seconds, wholeNumber } from '../arguments.ts';
+import type { Caller, CallOptions } from '../calls/caller.ts';
+import type { Request } from '../calls/http-request.ts';
+import { read, write } from '../calls/requests.ts';
+import type { Client } from '../client.ts';
+import { getOptions, type WriteOptions, writeOptions } from '../options.ts';
+import { HeldLease } from './lease.ts';
+
+export async function grant(
+  caller: Caller,
+  ttlSeconds: number,
+  options: WriteOptions & { readonly id?: string | undefined },
+): Promise<{ id: string; ttlSeconds: number }> {
+  checkArgument('ttlSeconds', ttlSeconds, seconds);
+  const body = { ttl_seconds: ttlSeconds, ...(options.id === undefined ? {} : { id: String(options.id) }) };
+  const takes = { ...writeOptions, id: wholeNumber };
+  const response = await write<ApiLeaseResponse>(caller, { method: 'POST', path: '/v1/leases', body, takes }, options);
+  return { id: response.id, ttlSeconds: response.ttl_seconds };
+}
+
+export async function keepAlive(caller: Caller, id: string, options: CallOptions): Promise<{ ttlSeconds: number }> {
+  const request: Request = { method: 'POST', path: `${leasePath(id)}/keepalive`, isRepeatable: true, mayWait: true };
+  // Progress must not extend a renewal, because its timeout is how a holder notices that the lease has expired.
+  const read = (response: Response) => response.json() as Promise<ApiKeepAliveResponse>;
+  return { ttlSeconds: (await caller.call(request, options, read)).ttl_seconds };
+}
+
+export async function revoke(caller: Caller, id: string, options: WriteOptions): Promise<ApiLeaseRevokeResponse> {
+  return write(caller, { method: 'DELETE', path: leasePath(id) }, options);
+}
+
+export async function describe(
+  caller: Caller,
+  id: string,
+  options: CallOptions & { readonly keys?: boolean | undefined },
+): Promise<ApiLeaseStatus> {
+  const query = new URLSearchParams(options.keys === true ? { keys: 'true' } : {});
+  return read(caller, leasePath(id), query, options, { ...getOptions, keys: flag });
+}
+
+export async function list(caller: Caller, options: CallOptions): Promise<ApiLeases['leases']> {
+  return (await read<ApiLeases>(caller, '/v1/leases', new URLSearchParams(), options)).leases;
+}
+
+export async function hold(client: Client, ttlSeconds: number, options: CallOptions): Promise<HeldLease> {
+  let sentAtMs = performance.now();
+  const granted = await client.grantLease(ttlSeconds, options);
+  if (performance.now() - sentAtMs > granted.ttlSeconds * 500) {
+    // The call took more than half of the TTL. An early attempt may have granted the lease, which would then be about
+    // to expire, so renew it now.
+    sentAtMs = performance.now();
+    await client.keepAlive(granted.id, options);
+  }
+  return new HeldLease(client, granted.id, granted.ttlSeconds, sentAtMs);
+}
+
+function leasePath(id: string): string {
+  checkArgument('the lease ID', id, wholeNumber);
+  return `/v1/leases/${id}`;
+}
