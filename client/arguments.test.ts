@@ -43,6 +43,7 @@ const calls: { readonly [Call in Name]: readonly unknown[] } = {
   status: [],
   statuses: [],
   cluster: [],
+  leaderView: [],
   bootstrap: [{ cluster_id: clusterId, founders }],
   join: [{ cluster_id: clusterId, member_id: 1, incarnation, peers: [{ id: 1, peer_address: 'h', incarnation }] }],
   addMember: [{ name: 'm3', peer_address: 'h:3', incarnation }],

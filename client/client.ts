@@ -1,6 +1,7 @@
 /** The public `Client` class, which documents each method. The directory of each concept builds the requests. */
 
 import type { ApiCompactResponse, ApiRevisionAt, ApiTxn } from './api/keys.ts';
+import type { ApiLeaderView } from './api/leader-view.ts';
 import type { ApiLeaseRevokeResponse, ApiLeaseStatus, ApiLeases } from './api/leases.ts';
 import type { ApiTop } from './api/load.ts';
 import type {
@@ -303,6 +304,11 @@ export class Client {
   /** Returns the membership, read linearizably. */
   cluster(options: CallOptions = {}): Promise<ApiCluster> {
     return membership.readCluster(this.#caller, options);
+  }
+
+  /** @internal Returns the leader's contact with its peers. The member and the leader must run 0.7.0 or later. */
+  leaderView(options: CallOptions = {}): Promise<ApiLeaderView> {
+    return membership.readLeaderView(this.#caller, options);
   }
 
   /** Sends the bootstrap record of a new cluster to a member without data. Idempotent. See also `formCluster`. */

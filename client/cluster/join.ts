@@ -12,7 +12,7 @@ import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import { waitMs } from '../wait.ts';
 import { isBetweenRuns } from './bootstrap.ts';
-import { checkLoss, readLeaderStatus } from './lost-member.ts';
+import { checkLoss, findLeaderView } from './lost-member.ts';
 
 export type JoinOptions = {
   /**
@@ -128,7 +128,7 @@ async function confirmLoss(member: ApiMember, cluster: Client, newMember: Client
     const waitedMs = performance.now() - startMs;
     const { membership, asked } = await waitForView(cluster, newMember, options);
     if (!membership.members.some(({ id }) => id === member.id)) return;
-    const verdict = checkLoss(member, await readLeaderStatus(cluster, membership, asked, signal), waitedMs);
+    const verdict = checkLoss(member, await findLeaderView(cluster, membership, asked, signal), waitedMs);
     if (verdict.kind === 'Lost') return;
     if (verdict.kind === 'Refuse') throw new QuorateError('member_exists', verdict.message);
     if (verdict.message !== lastMessage) onWait?.(verdict.message);

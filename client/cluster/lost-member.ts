@@ -1,8 +1,10 @@
 /** Confirms that a member is lost before a join removes it, because its ID may be mistyped. */
 
+import type { ApiLeaderView } from '../api/leader-view.ts';
 import type { ApiCluster, ApiMember } from '../api/membership.ts';
 import type { ApiStatus } from '../api/status.ts';
 import type { Client } from '../client.ts';
+import { QuorateError } from '../errors.ts';
 
 export type LossVerdict = { readonly kind: 'Lost' } | { readonly kind: 'Wait' | 'Refuse'; readonly message: string };
 
@@ -12,12 +14,18 @@ const SILENCE_MS = 5_000;
 const STOPPING_MS = 2_000;
 /** The wait must end. Otherwise, a mistyped ID would remove its member at that member's next restart. */
 const LONGEST_WAIT_MS = 30_000;
+/** Leaves time to ask the leader directly. */
+const FORWARDING_TIMEOUT_MS = 5_000;
 
 /**
- * @param leader the leader's status; null if it is unavailable
+ * @param leader the leader's view; null if it is unavailable
  * @param waitedMs the time since the join first wanted to remove the member
  */
-export function checkLoss({ id, name }: ApiMember, leader: ApiStatus | null, waitedMs: number): LossVerdict {
+export function checkLoss(
+  { id, name }: ApiMember,
+  leader: ApiLeaderView | ApiStatus | null,
+  waitedMs: number,
+): LossVerdict {
   const refuse = (why: string): LossVerdict => ({
     kind: 'Refuse',
     message: `cannot replace member ${id} ('${name}'): ${why}; check the ID with quorate member list, or first remove the member with quorate member remove`,
@@ -37,14 +45,20 @@ export function checkLoss({ id, name }: ApiMember, leader: ApiStatus | null, wai
   return isConnected || silentMs < SILENCE_MS ? wait('it was running a moment ago') : { kind: 'Lost' };
 }
 
-/** Returns the status of the leader that `asked` names, or null if it is unavailable. */
-export async function readLeaderStatus(
+/** Returns the leader's view of its peers, or null if it is unavailable. */
+export async function findLeaderView(
   cluster: Client,
   { cluster_id, members }: ApiCluster,
   asked: ApiStatus,
   signal: AbortSignal | undefined,
-): Promise<ApiStatus | null> {
+): Promise<ApiLeaderView | ApiStatus | null> {
   if (asked.role === 'Leader') return asked;
+  try {
+    return await cluster.leaderView({ signal, timeoutMs: FORWARDING_TIMEOUT_MS });
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+  }
+  // If the member or the leader is older than 0.7.0, only the leader's own status has the view.
   const url = members.find(({ id }) => id === asked.leader)?.client_url;
   // Behind a port mapping, only the client's own endpoints are reachable.
   for (const client of url === undefined ? [cluster] : [cluster.at(url), cluster]) {

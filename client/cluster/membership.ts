@@ -1,5 +1,6 @@
 /** The requests for bootstrap, membership changes and quorum recovery. */
 
+import type { ApiLeaderView } from '../api/leader-view.ts';
 import type {
   ApiAddMember,
   ApiAddMemberResponse,
@@ -19,6 +20,10 @@ import { onlyEndpoint, read } from '../calls/requests.ts';
 
 export function readCluster(caller: Caller, options: CallOptions): Promise<ApiCluster> {
   return read(caller, '/v1/cluster', new URLSearchParams(), options);
+}
+
+export function readLeaderView(caller: Caller, options: CallOptions): Promise<ApiLeaderView> {
+  return read(caller, '/v1/cluster/leader', new URLSearchParams(), options);
 }
 
 export function bootstrap(caller: Caller, record: ApiBootstrap, options: CallOptions): Promise<ApiBootstrap> {

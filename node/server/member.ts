@@ -143,6 +143,7 @@ export class LocalMember implements Member {
       clock: dependencies.clock,
       observer: dependencies.observer,
       electionTimeoutMs: dependencies.options.timing.electionTimeoutMs,
+      uptimeSeconds: () => this.#uptimeSeconds(),
     });
     this.#lifecycle = new Lifecycle(dependencies, {
       callHandlers: this.#leaderCalls.handlers,
@@ -190,14 +191,14 @@ export class LocalMember implements Member {
   }
 
   async status(): Promise<MemberStatus> {
-    const { options, clock } = this.#deps;
+    const { options } = this.#deps;
     const { directory } = this.#lifecycle;
     if (this.replica !== null && directory?.engine) this.#databaseBytes = await directory.engine.sizeBytes();
     return buildStatus({
       options,
       identity: this.#lifecycle.identity,
       phase: this.phase,
-      uptimeSeconds: (clock.nowMs() - this.#startedMs) / 1000,
+      uptimeSeconds: this.#uptimeSeconds(),
       databaseBytes: this.#databaseBytes,
       logBytes: this.#lifecycle.directory?.log.sizeBytes ?? 0,
     });
@@ -393,6 +394,12 @@ export class LocalMember implements Member {
     return { clusterId: replica.clusterId, membership: shown };
   }
 
+  async leaderView(options: RequestOptions): ReturnType<Member['leaderView']> {
+    // The permission is checked in this member's state, which must be current.
+    await this.#serving().reads.barrier(options);
+    return this.#callLeader('leaderView', null, options);
+  }
+
   bootstrap(given: BootstrapRecord): Promise<BootstrapRecord> {
     return this.#lifecycle.bootstrap(given);
   }
@@ -495,6 +502,10 @@ export class LocalMember implements Member {
       if (!(await this.#conditions.until(isReplaced, timeoutMs))) throw replica.state.explainReadError(store, error);
       return this.#serving().state.readOnce((current) => asRequestErrors(() => read(current)));
     }
+  }
+
+  #uptimeSeconds(): number {
+    return (this.#deps.clock.nowMs() - this.#startedMs) / 1000;
   }
 
   #serving(): Replica {

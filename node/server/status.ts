@@ -100,7 +100,7 @@ function storeStatus({ format, revision, compactedRevision, corrupt, auth, repli
   return { format, revision, compactedRevision, corruptMembers: corrupt, isAuthEnabled: auth.isEnabled, replication };
 }
 
-function peersOf(replica: Replica, raft: RaftStatus): PeerStatus[] {
+export function peersOf(replica: Replica, raft: RaftStatus): PeerStatus[] {
   const roundTripsMs = new Map(replica.peers.states().map(({ id, roundTripMs }) => [id, roundTripMs]));
   return raft.peers
     .filter(({ id }) => id !== replica.id)

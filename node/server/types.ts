@@ -33,6 +33,7 @@ import type {
   WatchOptions,
 } from '../store/types.ts';
 import type { MemberStatus, ShownMembership } from './member-status.ts';
+import type { LeaderView } from './peers/member-calls.ts';
 import type { PrefixStatus } from './writes/quota-guard.ts';
 
 export type RequestOptions = {
@@ -188,6 +189,8 @@ interface LeaseOperations<By> {
 
 interface AdminOperations<By> {
   cluster(options: RequestOptions): Promise<{ readonly clusterId: string; readonly membership: ShownMembership }>;
+  /** Rejects with `invalid_request` if the leader is older than 0.7.0. */
+  leaderView(options: RequestOptions): Promise<LeaderView>;
   bootstrap(record: BootstrapRecord): Promise<BootstrapRecord>;
   join(record: JoinRecord): Promise<void>;
   recover(record: RecoveryRecord): Promise<void>;

@@ -190,6 +190,29 @@ test('--replace removes a member with another name only after it has stopped, an
   );
 });
 
+test('a replacement that reaches only a follower refuses a running member, and removes a stopped one', async () => {
+  await using directory = await temporaryDirectory();
+  const [one, two, three, four] = (await machines(4, directory.path)) as [Machine, Machine, Machine, Machine];
+  await using _first = one.start('--bootstrap-expect=1');
+  await using _second = two.start();
+  await using _fourth = four.start();
+  const tunnel: typeof fetch = async (url, init) =>
+    new URL(url as string).origin === two.endpoint ? fetch(url, init) : new Response(null, { status: 403 });
+  const follower = createClient({ endpoints: [two.endpoint], fetch: tunnel });
+  const replace = () => joinCluster(follower, four.client, { replace: 3, asLearner: true });
+  {
+    await using _third = three.start();
+    await Promise.all([one.status(isMember), ...[two, three, four].map((machine) => machine.status(hasNoData))]);
+    for (const { client } of [two, three]) await joinCluster(one.client, client, { asLearner: true });
+    await assert.rejects(replace(), /member 3 \('m3'\): it is still running/);
+  }
+  await replace();
+  assert.deepEqual(
+    (await follower.cluster()).members.map(({ name }) => name),
+    ['m1', 'm2', 'm4'],
+  );
+});
+
 test('members with only IPv6 addresses bootstrap a cluster, and serve IPv4 too when they listen on [::]', {}, async () => {
   await using directory = await temporaryDirectory();
   const first = await freePorts(6);

@@ -119,6 +119,7 @@ export const calls: Record<string, readonly [who: Who, path?: string, body?: obj
   'POST /v1/replay': ['root', '/v1/replay', encodeReplays([replayOf(SOURCE, 1, 4)])],
   'POST /v1/replication': ['root', '/v1/replication', { kind: 'Report', problem: 'none' }],
   'GET /v1/cluster': ['user'],
+  'GET /v1/cluster/leader': ['root'],
   'POST /v1/cluster/members': ['root', '/v1/cluster/members', member],
   'PUT /v1/cluster/members': ['root', '/v1/cluster/members', { voters: [1] }],
   'DELETE /v1/cluster/members/:id': ['root', '/v1/cluster/members/7'],

@@ -1,5 +1,7 @@
 /** Routes for status, bootstrap, membership and leadership, used by the operator and `quorate member`. */
+
 import * as z from 'zod';
+import type { ApiLeaderView } from '../../../client/api/leader-view.ts';
 import type {
   ApiAddMember,
   ApiAddMemberResponse,
@@ -94,6 +96,20 @@ export async function cluster(exchange: Exchange): Promise<void> {
   const { clusterId: cluster_id, membership } = await exchange.member.cluster(options);
   const response: ApiCluster = { cluster_id, ...membershipToJson(membership) };
   if (membership.etcdCluster) response.etcd_cluster_id = etcdClusterId({ clusterId: cluster_id, membership });
+  exchange.json(200, response);
+}
+
+export async function leaderView(exchange: Exchange): Promise<void> {
+  const view = await exchange.member.leaderView(requestOptions(exchange.query(commonParameters), exchange));
+  const response: ApiLeaderView = {
+    member_id: view.memberId,
+    uptime_seconds: view.uptimeSeconds,
+    peers: view.peers.map(({ id, lastContactMs, roundTripMs }) => ({
+      id,
+      last_contact_ms: lastContactMs,
+      round_trip_ms: roundTripMs,
+    })),
+  };
   exchange.json(200, response);
 }
 

@@ -42,6 +42,7 @@ test('the administrative routes are those that change, copy or inspect the clust
     'DELETE /v1/limits',
     'DELETE /v1/top',
     'GET /v1/cluster',
+    'GET /v1/cluster/leader',
     'GET /v1/follow',
     'GET /v1/hash',
     'GET /v1/limits',

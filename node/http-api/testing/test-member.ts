@@ -97,6 +97,7 @@ const RECORDED: Partial<Record<keyof Member, readonly string[]>> = {
         'timeToLive',
         'leases',
         'cluster',
+        'leaderView',
         'bootstrap',
         'join',
         'recover',

@@ -46,6 +46,7 @@ export const OPERATIONS: { readonly [N in keyof Operations]: Rule<Parameters<Ope
   leaseKeys: { needs: ANY_USER, effect: 'Read' },
 
   cluster: { needs: ANY_USER, effect: 'Read' },
+  leaderView: { needs: ROOT_ROLE, effect: 'Read' },
   // Only a member without a cluster accepts these two, and such a member has no users.
   bootstrap: { needs: null, effect: 'Local' },
   join: { needs: null, effect: 'Local' },

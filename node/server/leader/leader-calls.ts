@@ -16,6 +16,7 @@ import type { Observer } from '../observer.ts';
 import type { LeaderCallHandlers } from '../peers/calls.ts';
 import type { CallBody, CallResult } from '../peers/member-calls.ts';
 import type { Replica } from '../replica.ts';
+import { peersOf } from '../status.ts';
 import { refusalOf } from '../store-errors.ts';
 import type { LeaderDuties } from './leader-duties.ts';
 import { rejectionOf } from './membership-guard.ts';
@@ -28,6 +29,7 @@ export type LeaderCallsDependencies = {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly electionTimeoutMs: number;
+  readonly uptimeSeconds: () => number;
 };
 
 /** A leader's components, obtained after a quorum confirmed its leadership. */
@@ -45,6 +47,7 @@ export class LeaderCalls {
     changeMembership: (body) => this.#changeMembership(body),
     transferLeader: (body) => this.#transferLeader(body),
     raiseFormat: (body) => this.#raiseFormat(body),
+    leaderView: () => this.#leaderView(),
     membersWithoutSpace: async () => this.#deps.serving().space.membersWithoutSpace(),
   };
 
@@ -104,6 +107,18 @@ export class LeaderCalls {
     const { duties } = replica.leadership;
     if (duties === null) throw replica.leader.notLeader();
     return { store: replica.state.servingStore(), duties };
+  }
+
+  async #leaderView(): Promise<CallResult<'leaderView'>> {
+    // A deposed leader would report healthy members as silent.
+    await this.#confirmed();
+    const replica = this.#deps.serving();
+    const peers = peersOf(replica, replica.raft.status());
+    return {
+      memberId: replica.id,
+      uptimeSeconds: this.#deps.uptimeSeconds(),
+      peers: peers.map(({ id, lastContactMs, roundTripMs }) => ({ id, lastContactMs, roundTripMs })),
+    };
   }
 
   async #transferLeader(body: CallBody<'transferLeader'>): Promise<CallResult<'transferLeader'>> {

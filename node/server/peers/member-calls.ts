@@ -27,6 +27,17 @@ export type HealthReport = {
   readonly peers: readonly { readonly id: MemberId; readonly roundTripMs: number }[];
 };
 
+/** Which peers the leader hears. The fields mean the same as in its status. */
+export type LeaderView = {
+  readonly memberId: MemberId;
+  readonly uptimeSeconds: number;
+  readonly peers: readonly {
+    readonly id: MemberId;
+    readonly lastContactMs: number | null;
+    readonly roundTripMs: number | null;
+  }[];
+};
+
 export type MemberCalls = {
   // Calls to the leader.
   readonly keepAlive: ProposedCall<{ readonly lease: string }, { readonly ttlSeconds: number }>;
@@ -41,6 +52,7 @@ export type MemberCalls = {
   readonly transferLeader: ProposedCall<{ readonly to: MemberId | null; readonly timeoutMs: number }, MemberId>;
   /** Raises the cluster format to one that a request needs. */
   readonly raiseFormat: ProposedCall<{ readonly format: number; readonly timeoutMs: number }, null>;
+  readonly leaderView: Call<null, LeaderView>;
   readonly membersWithoutSpace: Call<null, readonly MemberId[]>;
   /** Reports whether the calling member's disk is almost full. */
   readonly reportSpace: Call<boolean, null>;
@@ -81,6 +93,7 @@ const REPEATABLE_LEADER_CALLS: readonly CallName[] = [
   'keepAlive',
   'keepAlives',
   'leaseRemaining',
+  'leaderView',
   'membersWithoutSpace',
   'appliedIndex',
 ];
@@ -138,6 +151,16 @@ export const callSchemas: {
   },
   transferLeader: { body: z.object({ to: integer.nullable(), timeoutMs: z.number(), proposer }), response: integer },
   raiseFormat: { body: z.object({ format: integer, timeoutMs: z.number(), proposer }), response: z.null() },
+  leaderView: {
+    body: z.null(),
+    response: z.object({
+      memberId: integer,
+      uptimeSeconds: z.number(),
+      peers: z.array(
+        z.object({ id: integer, lastContactMs: z.number().nullable(), roundTripMs: z.number().nullable() }),
+      ),
+    }),
+  },
   membersWithoutSpace: { body: z.null(), response: z.array(integer) },
   reportSpace: { body: z.boolean(), response: z.null() },
   hash: { body: z.object({ revision: integer, isThrottled: z.exactOptional(z.boolean()) }), response: z.string() },
