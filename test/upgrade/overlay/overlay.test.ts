@@ -7,15 +7,16 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { join, matchesGlob } from 'node:path';
+import { dirname, join, matchesGlob } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { lastRelease } from '../../../tools/release/releases.ts';
 import { CLI, SOURCE_CLI } from '../../../tools/test-runner/programs-under-test.ts';
 import { temporaryDirectory } from '../../harness/temporary-directory.ts';
 import { exceptionsByVersion } from './exceptions.ts';
+import { movedFilesByVersion } from './moved-files.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const TESTS = ['{client,node/http-api,cli/import,test/cli}/**/*.test.ts', 'test/docs/{readme,http-api}.test.ts'];
@@ -52,6 +53,11 @@ function buildOverlay(tree: string, tests: readonly string[]): void {
   symlinkSync(join(ROOT, 'node_modules'), join(tree, 'node_modules'));
   const archive = execFileSync('git', ['archive', commit, ...SUPPORT, ...tests], { cwd: ROOT, maxBuffer: 2 ** 28 });
   execFileSync('tar', ['-x', '-C', tree], { input: archive });
+  for (const [from, to] of Object.entries(movedFilesByVersion[version] ?? {})) {
+    mkdirSync(dirname(join(tree, from)), { recursive: true });
+    // Node.js resolves the link, so both paths load the same module.
+    symlinkSync(join(tree, to), join(tree, from));
+  }
   // The runner's bundle starts several times faster than the sources.
   if (CLI !== SOURCE_CLI) writeFileSync(join(tree, 'cli/main.ts'), `import ${JSON.stringify(CLI)};`);
 }
