@@ -106,6 +106,18 @@ test('leadership does not return to the member from which an administrator moved
     assert.deepEqual(await observeLeaders(scene, ENOUGH_ROUNDS), [slow.name, third.name]);
   }));
 
+test('leadership does not return to a member that was slow when an administrator moved it', () =>
+  scenario(SIZE, async (scene) => {
+    const vacated = scene.leader()!;
+    const [slow, third] = scene.followers() as [Machine, Machine];
+    slowDownDisk(vacated);
+    assert.deepEqual(await observeLeaders(scene, 10), [vacated.name]);
+    vacated.disk.extraSyncMs = 3;
+    await scene.ask(vacated, (member) => member.transferLeader(slow.memberId, OPTIONS));
+    slowDownDisk(slow);
+    assert.deepEqual(await observeLeaders(scene, 60 + ENOUGH_ROUNDS), [slow.name, third.name]);
+  }));
+
 test('handovers become rarer if the slowness follows the leadership', () =>
   scenario(SIZE, async (scene) => {
     const moveFault = (leader: Machine): void => {

@@ -49,7 +49,7 @@ type HandoverDependencies = {
 type Tenure = {
   readonly term: number;
   readonly firstRound: number;
-  /** Whether an automatic handover began it. That expresses no administrator's wish for or against any member. */
+  /** Whether an automatic handover may have begun it. Any transfer from a slow leader looks like one. */
   readonly isFromHandover: boolean;
   /** The first round after the cooldown. */
   resumeRound: number;
@@ -213,7 +213,7 @@ export class Handover {
     const { reason, delayMs } = slowness;
     const candidates = findCandidates({ delayMs, commitIndex, voterCount: others.length + 1 }, reports);
     tenure.history = addEvidence(tenure.history, { round, candidates });
-    const successor = chooseSuccessor(tenure.history, this.#listExcluded(tenure));
+    const successor = chooseSuccessor(tenure.history, this.#listExcluded(tenure, reason));
     if (successor === null) return;
     this.#beginCooldown(tenure);
     await this.#transfer(successor.id, reason, () => this.#mayImprove(tenure), {
@@ -241,7 +241,7 @@ export class Handover {
     if (!this.#mayImprove(tenure) || suspicion === null || suspicion !== tenure.suspicion) return;
     const candidates = findBetterPlaced(fault, { commitIndex, otherVoters, roundMs: this.#roundMs }, responses);
     suspicion.history = addEvidence(suspicion.history, { round, candidates });
-    const successor = chooseSuccessor(suspicion.history, this.#listExcluded(tenure));
+    const successor = chooseSuccessor(suspicion.history, this.#listExcluded(tenure, fault.reason));
     if (successor === null) return;
     // Long links and stopped members are normal, so only an actual handover passes on the count for the cooldown.
     const asking = this.#ask([successor.id], 'health', { attempts: this.#attempts }, this.#roundMs);
@@ -259,10 +259,11 @@ export class Handover {
     tenure.resumeRound = this.#round + countCooldownRounds(this.#attempts);
   }
 
-  #listExcluded(tenure: Tenure): MemberId[] {
+  #listExcluded(tenure: Tenure, reason: HandoverReason): MemberId[] {
+    // If a healed link breaks again, the member that has handed the leadership back may be the only candidate.
+    const mayReturn = tenure.isFromHandover && reason === 'BrokenLink';
     // The operator and administrators move leadership off a member that they are about to restart or remove.
-    const vacated =
-      !tenure.isFromHandover && this.#round - tenure.firstRound < MEMORY_ROUNDS ? [this.#predecessor] : [];
+    const vacated = !mayReturn && this.#round - tenure.firstRound < MEMORY_ROUNDS ? [this.#predecessor] : [];
     return [...vacated, ...this.#deps.state.servingStore().overQuota];
   }
 
