@@ -137,13 +137,14 @@ export class ProgressMonitor {
     if (position === 'Ahead') standstill.timesBehind[isApplying() && !isStorageStalled() ? 'applying' : 'waiting'] += 1;
   }
 
-  /** A stalled leader is never ahead, because clients would gain nothing by moving. */
+  /** A stalled leader adds no evidence, because clients would gain nothing by moving. It also refutes none. */
   async #locateLeader(appliedIndex: number): Promise<'Ahead' | 'NotAhead' | 'Unknown'> {
     const { leader, electionTimeoutMs } = this.#deps;
     const timeoutMs = RESPONSE_ELECTION_TIMEOUTS * electionTimeoutMs;
     try {
       const leaderIndex = await leader.ask('appliedIndex', null, { timeoutMs });
-      return leaderIndex !== null && leaderIndex > appliedIndex ? 'Ahead' : 'NotAhead';
+      if (leaderIndex === null) return 'Unknown';
+      return leaderIndex > appliedIndex ? 'Ahead' : 'NotAhead';
     } catch (error) {
       // Under an idle leader before 0.6.0, nothing else would make this member ready again.
       return error instanceof UnknownCall ? 'NotAhead' : 'Unknown';

@@ -6,6 +6,7 @@ import type { Outage } from '../../node/server/types.ts';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { Watcher } from './actors/watcher.ts';
 import { putOf } from './actors/writer.ts';
+import { addLearner } from './add-learner.ts';
 import { FOREVER_MS } from './liveness/permanent-faults.ts';
 import type { Machine } from './machine/machine.ts';
 import { slowDownEntry } from './machine/slow-entry.ts';
@@ -155,6 +156,22 @@ test('a follower that returns from a partition stays unready until its snapshot 
     network.heldSnapshotReceivers.clear();
     await scene.until('it is ready', () => behind.member!.readiness().ready);
     assert.equal(behind.member!.position().revision, successor.member!.position().revision);
+  }));
+
+test("a stall of the leader's disk does not make a member ready that is known to be behind", () =>
+  scenario({ ...SIZE, founders: 1, machines: 2 }, async (scene) => {
+    const { machines, world } = scene.cluster;
+    const [leader, learner] = machines as [Machine, Machine];
+    await addLearner(scene, learner);
+    await scene.until('it has started', () => learner.member!.readiness().ready);
+    dropEntries(learner, scene);
+    write(scene, 'missed');
+    await scene.until('it is out of service', () => learner.member!.outage() === 'NoProgress');
+    const stallMs = 5 * ELECTION_TIMEOUT_MS;
+    leader.disk.stall(stallMs);
+    write(scene, 'stalls');
+    for (const untilMs = world.nowMs + stallMs; world.nowMs < untilMs; await scene.sleep(10))
+      assert.equal(learner.member!.readiness().ready, false);
   }));
 
 for (const release of ['this', 'an earlier']) {
