@@ -49,6 +49,7 @@ test('valid text with a surprising result causes a warning', async () => {
     ['a=C:\\data', 'a=C:data', /loses a backslash/],
     ['a=1 ', 'a=1 ', /keeps the spaces/],
     ['a=\u00a01', 'a=\u00a01', /no-break space/],
+    ['a="1"', 'a="1"', /keeps the quotes/],
     ['My settings', 'My=settings', /no '=' or ':'/],
   ] as const) {
     assert.deepEqual(await read(text, named), [entry]);

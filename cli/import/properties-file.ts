@@ -50,5 +50,6 @@ function findSurprise({ value }: Pair, bareText: string, separator: string): str
   if (!/[=:]/.test(separator)) return "is imported as a key, although no '=' or ':' follows it";
   if (bareText.includes('\\')) return 'loses a backslash that starts no escape: write a literal backslash as \\\\';
   if (/^[\u00a0\u200b]/.test(value)) return 'has a value that starts with a no-break space or an invisible character';
+  if (/^(?:"[^"]*"|'[^']*')$/.test(value)) return 'keeps the quotes around its value';
   return value !== '' && /\s$/.test(bareText) ? 'keeps the spaces at the end of its value' : null;
 }
