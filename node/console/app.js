@@ -9,6 +9,7 @@ import { Load } from './load.js';
 import { clusterHash, loadHash } from './location.js';
 import { Logs } from './logs.js';
 import { forget } from './members.js';
+import { OtherConsoles } from './other-consoles.js';
 import { Ring } from './ring.js';
 import { summarize } from './summary.js';
 import { offerThemes } from './theme.js';
@@ -20,6 +21,7 @@ const ring = new Ring(byId('ring'));
 const logs = new Logs();
 const events = new EventList();
 const tiles = new Tiles();
+const otherConsoles = new OtherConsoles();
 /** @type {import('./members.js').ClusterView | null} */
 let view = null;
 /** @type {number | undefined} */
@@ -35,6 +37,7 @@ new Connection({
     events.addView(view, next);
     view = next;
     show(next);
+    otherConsoles.hide();
     const { isStale } = healthOf(next);
     if (isStale === areReadsStale()) return;
     allowStaleReads(isStale);
@@ -42,7 +45,9 @@ new Connection({
   },
   event: (event) => events.addEvent(event, view),
   lost: () => {
-    if (view !== null) show(forget(view));
+    if (view === null) return;
+    show(forget(view));
+    otherConsoles.show(view);
   },
 });
 refreshTiles();

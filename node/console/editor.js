@@ -1,6 +1,7 @@
 /**
  * The key editor dialog. A save succeeds only if the key is still at the revision that the dialog displayed. After a
  * concurrent change, it shows the new value next to the user's input and lets the user choose.
+ * The URL names the open key.
  */
 import { previewOf } from './bytes-text.js';
 import { byId, messageOf, setText } from './dom.js';
@@ -8,6 +9,8 @@ import { History } from './history.js';
 import { isJson, layOut, putTogether } from './json-layout.js';
 import { keyText } from './key-text.js';
 import { areReadsStale, deleteKey, Refusal, readKey, revokeLease, writeKey } from './keys-api.js';
+import { LeaseCountdown } from './lease-countdown.js';
+import { hashOf, openKeyOf, placeOf } from './location.js';
 import { isLockKey } from './locks.js';
 import { bytes as sizeText } from './text.js';
 import { decode, visible } from './visible-text.js';
@@ -33,8 +36,9 @@ export class Editor {
   #download = /** @type {HTMLAnchorElement} */ (byId('editor-download'));
   #conflict = byId('conflict');
   #history = new History((old) => void this.#carryOut(() => this.#putBack(old)));
-  #changed;
-  /** The open key, or null for a new key. @type {KeyName | null} */
+  #countdown = new LeaseCountdown();
+  #listener;
+  /** The open key, or null for a new key or a closed dialog. @type {KeyName | null} */
   #item = null;
   /** The last value shown, or null if the key does not exist. @type {Value | null} */
   #known = null;
@@ -45,8 +49,10 @@ export class Editor {
   #lineEnding = '\n';
   #wasJson = false;
 
-  constructor(/** @type {() => void} */ changed) {
-    this.#changed = changed;
+  constructor(
+    /** @type {{ changed: () => void, deleted: (key: KeyName) => void, needsLogin: () => void }} */ listener,
+  ) {
+    this.#listener = listener;
     for (const button of [this.#save, this.#delete, this.#close]) ignoreRepeats(button);
     addEventListener('beforeunload', (event) => {
       if (this.#dialog.open && this.#isTyped()) event.preventDefault();
@@ -72,6 +78,10 @@ export class Editor {
       event.preventDefault();
       this.#leave();
     });
+    this.#dialog.addEventListener('close', () => {
+      // A browser closes the dialog itself after a repeated Escape.
+      if (!this.#dialog.open && this.#item !== null) this.#dismiss();
+    });
     this.#value.addEventListener('input', () => {
       if (this.#conflict.hidden) this.#clearWarning();
       if (!this.#wasJson || this.#value.value.length > largeBytes) return;
@@ -88,22 +98,38 @@ export class Editor {
   }
 
   create(/** @type {string} */ prefix) {
-    this.#item = null;
+    this.#dismiss();
     this.#key.value = prefix;
     this.#show(null);
     this.#dialog.showModal();
     this.#key.focus();
   }
 
-  async open(/** @type {KeyName} */ item) {
+  open(/** @type {KeyName} */ item) {
+    putInUrl(item);
+    this.followUrl();
+  }
+
+  /** Opens the key that the URL names, or closes the one that it no longer names. */
+  followUrl() {
+    if (this.#dialog.open && isInUrl(this.#item)) return;
+    if (this.#dialog.open && this.#isTyped() && !confirm('Discard your unsaved changes?')) return putInUrl(this.#item);
+    this.#hide();
+    const item = openKeyOf(location.hash);
+    if (item !== null) void this.#load(item);
+  }
+
+  async #load(/** @type {KeyName} */ item) {
+    const [read] = await Promise.allSettled([readKey(item)]);
+    if (!isInUrl(item) || this.#dialog.open) return;
+    // The dialog would cover the login form. The key list calls `followUrl` again after the login.
+    if (read.status === 'rejected' && read.reason.code === 'unauthenticated') return this.#listener.needsLogin();
     this.#item = item;
-    try {
-      this.#show(await readKey(item));
-    } catch (error) {
-      this.#show(null);
-      this.#showMessage(messageOf(error), 'bad');
-    }
-    if (!this.#dialog.open) this.#dialog.showModal();
+    this.#dialog.showModal();
+    this.#show(read.status === 'fulfilled' ? read.value : null);
+    this.#value.focus();
+    if (read.status === 'rejected') this.#showMessage(messageOf(read.reason), 'bad');
+    else if (read.value === null) this.#history.expand();
   }
 
   /** Fills the dialog with the key's value. */
@@ -121,7 +147,9 @@ export class Editor {
     this.#wasJson = isText && /^\s*[{[]/.test(text) && isJson(text);
     this.#value.value = isEditable ? (laidOut?.text ?? text) : previewOf(bytes, previewBytes);
     this.#shownText = this.#value.value;
-    if (!isEditable) this.#value.setSelectionRange(0, 0);
+    this.#value.setSelectionRange(0, 0);
+    this.#value.scrollTop = 0;
+    this.#countdown.follow(known?.lease ?? null);
     this.#value.readOnly = !isEditable;
     this.#save.disabled = !isEditable;
     this.#edit.hidden = isEditable || !isText;
@@ -146,6 +174,7 @@ export class Editor {
   }
 
   async #write() {
+    const item = this.#item;
     const key = this.#openKey();
     if (key.key === '') throw new Error('the key must not be empty');
     const text = this.#style === null ? this.#value.value : putTogether(this.#value.value, this.#style);
@@ -155,14 +184,18 @@ export class Editor {
       this.#known?.revision ?? null,
       this.#known?.lease ?? null,
     );
-    this.#dialog.close();
+    if (this.#item === item) this.#dismiss();
+    this.#listener.changed();
   }
 
   async #remove() {
+    const [item, key] = [this.#item, this.#openKey()];
     const lease = this.#lockLease();
     if (lease !== null) await revokeLease(lease);
-    else if (this.#known !== null) await deleteKey(this.#openKey(), this.#known.revision);
-    this.#dialog.close();
+    else if (this.#known !== null) await deleteKey(key, this.#known.revision);
+    if (this.#item === item) this.#dismiss();
+    this.#listener.changed();
+    if (lease === null) this.#listener.deleted(key);
   }
 
   /** The lease of a lock's key. etcd's clients watch only that lease, and would keep acting if just the key were gone. */
@@ -174,8 +207,18 @@ export class Editor {
   async #putBack(/** @type {Value} */ old) {
     if (this.#isTyped()) throw new Error('save or discard your changes first');
     const key = this.#openKey();
-    await writeKey(key, old.bytes, this.#known?.revision ?? null, this.#known?.lease ?? null);
-    await this.open(key);
+    // A deleted key gets its lease back. Without it, the key of a lock would block that lock forever.
+    const { lease } = this.#known ?? old;
+    await writeKey(key, old.bytes, this.#known?.revision ?? null, lease).catch((error) => {
+      if (!(error instanceof Refusal && error.code === 'lease_not_found')) throw error;
+      throw new Error(
+        `Not restored: lease ${lease} has ended. To create a permanent key, enter the value and save it.`,
+      );
+    });
+    this.#listener.changed();
+    const restored = await readKey(key);
+    if (this.#item !== key) return;
+    this.#show(restored);
     this.#showMessage(`restored the value of revision ${old.revision}`, 'good');
   }
 
@@ -183,7 +226,6 @@ export class Editor {
     this.#clearWarning();
     try {
       await act();
-      this.#changed();
     } catch (error) {
       const isOvertaken = error instanceof Refusal && error.code === 'precondition_failed';
       await (isOvertaken ? this.#showConflict() : Promise.reject(error)).catch((problem) =>
@@ -194,8 +236,11 @@ export class Editor {
 
   /** Shows the current value next to the user's input. Saving again overwrites that value. */
   async #showConflict() {
+    const item = this.#item;
     const present = await readKey(this.#openKey());
+    if (this.#item !== item) return;
     this.#known = present;
+    this.#countdown.follow(present?.lease ?? null);
     this.#showMessage('Not saved: the key has changed.', 'bad');
     const happened =
       present === null
@@ -218,7 +263,18 @@ export class Editor {
   }
 
   #leave() {
-    if (!this.#isTyped() || isAskedTwice(this.#close, 'discard changes')) this.#dialog.close();
+    if (!this.#isTyped() || isAskedTwice(this.#close, 'discard changes')) this.#dismiss();
+  }
+
+  #dismiss() {
+    this.#hide();
+    putInUrl(null);
+  }
+
+  #hide() {
+    this.#item = null;
+    this.#countdown.follow(null);
+    this.#dialog.close();
   }
 
   /** Resets the labels of the buttons that ask for confirmation. */
@@ -232,6 +288,14 @@ export class Editor {
     setText(this.#note, text);
     this.#note.className = kind;
   }
+}
+
+function putInUrl(/** @type {KeyName | null} */ key) {
+  if (!isInUrl(key)) history.pushState(null, '', hashOf(placeOf(location.hash), key));
+}
+
+function isInUrl(/** @type {KeyName | null} */ key) {
+  return hashOf({}, key) === hashOf({}, openKeyOf(location.hash));
 }
 
 /** Keeps a double-click or a held Enter key from confirming the question that it has just raised. */
@@ -257,6 +321,5 @@ function isAskedTwice(/** @type {Element} */ button, /** @type {string} */ quest
 function describe(value, isNew, notes) {
   if (value === null) return isNew ? 'Saving does not overwrite an existing key.' : 'This key does not exist.';
   const facts = [`revision ${value.revision}`, sizeText(value.bytes.length)];
-  if (value.lease !== null) facts.push(`attached to lease ${value.lease}`);
   return [...facts, ...notes].join(', ');
 }

@@ -46,9 +46,13 @@ export class History {
     this.#difference.hidden = true;
     this.#cursor = undefined;
     this.#details.open = false;
-    this.#details.hidden = item === null || present === null;
+    this.#details.hidden = item === null;
     this.#rows.replaceChildren();
     setText(this.#note, '');
+  }
+
+  expand() {
+    this.#details.open = true;
   }
 
   async #read() {
@@ -95,7 +99,7 @@ export class History {
     for (const one of [...this.#selected.keys()].filter(({ checked }) => checked).slice(0, -2)) one.checked = false;
     for (const one of this.#selected.keys()) if (!one.checked) this.#selected.delete(one);
     const [first, second = this.#present] = this.#selected.values();
-    this.#difference.hidden = first === undefined || first.revision === second?.revision;
+    this.#difference.hidden = first === undefined || second === null || first.revision === second.revision;
     if (first === undefined || second === null) return;
     this.#difference.replaceChildren(...drawDifference(first, second));
     this.#difference.scrollIntoView({ block: 'nearest' });
@@ -132,6 +136,7 @@ function authorship(/** @type {Change} */ { time, before, user, lease_ended }) {
 }
 
 function beginningOf(/** @type {Change | undefined} */ oldest) {
-  const isCreation = oldest?.type === 'put' && oldest.item.version === 1;
+  if (oldest === undefined) return 'The key never existed, or its history has been compacted.';
+  const isCreation = oldest.type === 'put' && oldest.item.version === 1;
   return isCreation ? `created at revision ${oldest.item.mod_revision}` : 'Earlier history has been compacted.';
 }

@@ -27,8 +27,14 @@ export class KeyList {
   #first = byId('first-page');
   #next = byId('next-page');
   #grants = byId('grants');
+  #deleted = byId('deleted-key');
+  #keyHistory = byId('key-history');
   #deleteFolder = byId('delete-folder');
-  #editor = new Editor(() => this.reload());
+  #editor = new Editor({
+    changed: () => this.reload(),
+    deleted: (key) => this.#offerRestore(key),
+    needsLogin: () => this.#logIn.ask(),
+  });
   #logIn = new LogIn(() => this.reload());
   #place = placeOf('');
   #left = new AbortController();
@@ -53,6 +59,10 @@ export class KeyList {
       this.#removeFolder().catch((error) => alert(messageOf(error)));
     });
     addEventListener('hashchange', () => {
+      // Opening or closing a key keeps the rows, the focus and the scroll position.
+      const isSameList =
+        isKeysTab() && !this.#left.signal.aborted && hashOf(placeOf(location.hash)) === hashOf(this.#place);
+      if (isSameList) return this.#editor.followUrl();
       this.#clear('loading …');
       scrollTo(0, 0);
       this.reload();
@@ -63,7 +73,9 @@ export class KeyList {
   /** Shows the location in the URL and keeps it updated until the user navigates away. */
   reload() {
     this.#left.abort();
-    if (location.hash === clusterHash || location.hash === loadHash) return;
+    this.#editor.followUrl();
+    this.#deleted.hidden = true;
+    if (!isKeysTab()) return;
     this.#left = new AbortController();
     this.#place = placeOf(location.hash);
     this.#prefix.value = this.#place.prefix;
@@ -113,6 +125,10 @@ export class KeyList {
     setLink(this.#up, prefix === '' ? null : hashOf({ prefix: folderAbove(prefix) }));
     setLink(this.#first, from === '' ? null : hashOf({ prefix, contains }));
     setLink(this.#next, next === null ? null : hashOf({ prefix, contains, from: next }));
+    // The list has no deleted keys, so offer the history of a name that the user has typed.
+    const mayBeDeletedKey = /[^/]$/.test(prefix) && !rows.some((row) => 'key' in row && row.key === prefix);
+    setLink(this.#keyHistory, mayBeDeletedKey ? hashOf(this.#place, { key: prefix }) : null);
+    setText(this.#keyHistory, `history of ${keyText({ key: prefix })}`);
     this.#grants.hidden = true;
     this.#deleteFolder.hidden = !prefix.endsWith('/') || contains !== '' || keyCount === 0;
     const shown = JSON.stringify(rows);
@@ -135,12 +151,17 @@ export class KeyList {
     const isFirst = this.#revisions.size === 0;
     return rows.map((row) => {
       if ('folder' in row) return drawFolder(row, parent);
-      const drawn = drawKey(row, parent, line, () => void this.#editor.open(row));
+      const drawn = drawKey(row, parent, line, () => this.#editor.open(row));
       const key = keyText(row);
       drawn.classList.toggle('is-changed', !isFirst && this.#revisions.get(key) !== row.mod_revision);
       this.#revisions.set(key, row.mod_revision);
       return drawn;
     });
+  }
+
+  #offerRestore(/** @type {import('./key-text.js').KeyName} */ key) {
+    setText(this.#deleted, `restore ${keyText(key)} …`);
+    setLink(this.#deleted, hashOf(this.#place, key));
   }
 
   async #removeFolder() {
@@ -161,7 +182,8 @@ export class KeyList {
   #clear(/** @type {string} */ message, kind = '') {
     this.#rows.replaceChildren();
     this.#shown = '';
-    for (const one of [this.#up, this.#first, this.#next, this.#grants, this.#deleteFolder]) one.hidden = true;
+    for (const one of [this.#up, this.#first, this.#next, this.#keyHistory, this.#grants, this.#deleteFolder])
+      one.hidden = true;
     this.#showMessage(message, kind);
   }
 
@@ -169,12 +191,16 @@ export class KeyList {
     this.#clear(code === 'unauthenticated' ? 'authentication is enabled: log in' : message, 'bad');
     if (code === 'unauthenticated') this.#logIn.ask();
     if (code !== 'permission_denied') return;
-    const grants = await drawGrants((key) => void this.#editor.open(key)).catch(() => null);
+    const grants = await drawGrants((key) => this.#editor.open(key)).catch(() => null);
     if (signal.aborted) return;
     const lead = grants === null ? 'Enter a prefix that this user can read.' : 'This user can read:';
     this.#grants.replaceChildren(lead, ...(grants?.length === 0 ? ['nothing'] : (grants ?? [])));
     this.#grants.hidden = false;
   }
+}
+
+function isKeysTab() {
+  return location.hash !== clusterHash && location.hash !== loadHash;
 }
 
 function setLink(/** @type {HTMLElement} */ link, /** @type {string | null} */ hash) {

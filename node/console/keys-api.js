@@ -89,6 +89,11 @@ export async function deletePrefix(/** @type {string} */ prefix) {
   return (await call(`v1/kv?${given({ prefix })}`, { method: 'DELETE' })).json();
 }
 
+/** @returns {Promise<import('../../client/api/leases.ts').ApiLeaseStatus>} */
+export async function readLease(/** @type {string} */ id, /** @type {AbortSignal} */ signal) {
+  return (await call(`v1/leases/${id}`, { signal })).json();
+}
+
 export async function revokeLease(/** @type {string} */ id) {
   await call(`v1/leases/${id}`, { method: 'DELETE' });
 }

@@ -2,6 +2,7 @@
  * Derives each member's displayed state from the cluster view, a periodic report of all members' statuses. Contains no
  * rendering.
  */
+import { describeElection, describeState } from './event-text.js';
 
 /** @typedef {import('../../client/api/status.ts').ApiMemberView} MemberView */
 /** @typedef {import('../../client/api/status.ts').ApiClusterView} ClusterView */
@@ -86,8 +87,8 @@ export function changesBetween(/** @type {ClusterView | null} */ before, /** @ty
       changes.push({ kind: 'lost', text, time_ms: lastContactMs(member, after) });
     } else if (was === 'unreachable')
       changes.push({ kind: 'found', text: `${member.name} is reachable again as ${is}` });
-    else if (is === 'parked')
-      changes.push({ kind: 'lost', text: `${member.name} is parked: ${member.status?.reason}` });
+    else if (member.status?.state === 'Parked')
+      changes.push({ kind: 'lost', text: describeState(member.name, member.status) });
     else if (is === 'candidate')
       changes.push({ kind: 'election', text: `${member.name} is a candidate in term ${term}` });
     else if (was === 'learner') changes.push({ kind: 'membership', text: `${member.name} was promoted to voter` });
@@ -158,12 +159,9 @@ export function describeEvent(
 ) {
   switch (event.kind) {
     case 'ElectionStarted':
-      return { kind: 'election', text: `${self} started an election for term ${event.term}: ${event.reason}` };
+      return { kind: 'election', text: describeElection(self, event) };
     case 'StateChanged':
-      return {
-        kind: 'membership',
-        text: `${self} is ${event.state}${event.reason === undefined ? '' : ` (${event.reason})`}`,
-      };
+      return { kind: 'membership', text: describeState(self, event) };
     case 'MembershipChanged':
     case 'RoleChanged':
       return null;

@@ -26,3 +26,9 @@ export function duration(/** @type {number | undefined} */ seconds) {
   if (seconds < 86_400) return `${Math.floor(seconds / 3600)} h`;
   return `${Math.floor(seconds / 86_400)} d`;
 }
+
+/** Like `duration`, but with the remainder, such as `1 min 59 s`. */
+export function preciseDuration(/** @type {number} */ seconds) {
+  const restSeconds = seconds % ([86_400, 3600, 60].find((unitSeconds) => unitSeconds <= seconds) ?? 1);
+  return restSeconds < 1 ? duration(seconds) : `${duration(seconds)} ${duration(restSeconds)}`;
+}

@@ -206,3 +206,29 @@ test("a browser's EventSource resumes without gaps or duplicates", inBrowser, as
     Array.from({ length: 20 }, (_, at) => at + 2),
   );
 });
+
+test('when its member is down, the page links to the same place on the others', inBrowser, async (t) => {
+  const { apis, url } = await startThree(t);
+  const page = await openPage(t, url);
+  await page.locator('#connection.live').waitFor();
+  assert.equal(await page.isVisible('#other-consoles'), false);
+  await apis[0]!.server.close(0);
+  const links = page.locator('#other-consoles a');
+  await links.first().waitFor();
+  assert.deepEqual(await links.allTextContents(), ['m2', 'm3']);
+  await page.click('#cluster-tab');
+  await links.first().click();
+  await page.waitForURL(`${apis[1]!.url}/ui#cluster`);
+  await page.locator('#ring .role-unreachable', { hasText: 'm1' }).waitFor();
+});
+
+test('events read as sentences', inBrowser, async (t) => {
+  const { apis, url } = await startThree(t);
+  apis[0]!.member.emit({ kind: 'StateChanged', state: 'Member', reason: null });
+  apis[0]!.member.emit({ kind: 'ElectionStarted', term: 3, reason: 'Timeout' });
+  apis[2]!.member.parked = { name: 'm3', reason: 'Damaged', message: 'bad checksum' };
+  const page = await openPage(t, url, '#cluster');
+  await eventText(page, 'm1 is running as a member of the cluster');
+  await eventText(page, 'm1 started an election for term 3 because it heard from no leader');
+  await eventText(page, 'm3 is parked because its data is damaged');
+});

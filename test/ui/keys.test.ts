@@ -449,3 +449,82 @@ test('leaving the page asks for confirmation only while an edit is unsaved', inB
   await page.locator('#editor').waitFor({ state: 'hidden' });
   assert.equal(await mayLeave(), true);
 });
+
+test('the URL names the open key, also a binary one, and Back closes it', inBrowser, async (t) => {
+  const api = await startWith(t, { [encodeURIComponent('a +&#%é')]: 'text', '%FB%FF': 'binary' });
+  const page = await openPage(t, api.url);
+  for (const value of ['text', 'binary']) {
+    await openKey(page, value);
+    await page.reload();
+    await page.locator('#editor[open]').waitFor();
+    assert.equal(await page.inputValue('#editor-value'), value);
+    await page.click('#editor-close');
+    assert.equal(await page.evaluate('location.hash'), '#keys');
+  }
+  await openKey(page, 'text');
+  await page.goBack();
+  await page.locator('#editor').waitFor({ state: 'hidden' });
+  await page.goForward();
+  await page.fill('#editor-value', 'unsaved');
+  const dismissed = page.waitForEvent('dialog').then((question) => question.dismiss());
+  await Promise.all([dismissed, page.evaluate('history.back()')]);
+  await page.waitForURL(/key=/);
+  assert.equal(await page.inputValue('#editor-value'), 'unsaved');
+});
+
+test('a deleted key shows its history, and can be restored', inBrowser, async (t) => {
+  const api = await startWith(t, { a: 'precious' });
+  const page = await openPage(t, api.url);
+  const restore = () => page.locator('#history-rows').getByText('restore').first().click();
+  await openKey(page, 'precious');
+  await page.click('#editor-delete');
+  await page.click('text=confirm delete');
+  await page.click('#deleted-key');
+  await page.locator('#history-rows li', { hasText: 'revision 3, deleted' }).waitFor();
+  await restore();
+  await page.locator('#editor-note', { hasText: 'restored the value of revision 2' }).waitFor();
+  assert.equal(await storedUnder(api, 'a'), 'precious');
+  await page.click('#editor-close');
+
+  await api.request('/v1/kv/a', { method: 'DELETE' });
+  await page.fill('#prefix', 'a');
+  await page.press('#prefix', 'Enter');
+  await page.click('#key-history');
+  await page.locator('#history-rows li', { hasText: 'revision 5, deleted' }).waitFor();
+  await api.put('/v1/kv/a', 'created again');
+  await restore();
+  await page.locator('#conflict-value', { hasText: 'created again' }).waitFor();
+});
+
+test('a leased key shows its time to expiry, and is not restored as a permanent key', inBrowser, async (t) => {
+  const api = await startTestApi(t);
+  await api.post('/v1/leases', { id: '7', ttl_seconds: 600 });
+  await api.put('/v1/kv/a?lease=7', 'x');
+  const { timeToLive } = api.member;
+  let remainingSeconds = 119;
+  api.member.timeToLive = async (...call) => ({ ...(await timeToLive(...call)), remainingSeconds });
+  const page = await openPage(t, api.url, '#key=a');
+  const leaseLine = (hasText: string) => page.locator('#editor-lease', { hasText }).waitFor();
+  await leaseLine('lease 7, which expires in 1 min 59 s');
+  remainingSeconds = 600;
+  await leaseLine('expires in 10 min unless');
+  await api.request('/v1/leases/7', { method: 'DELETE' });
+  await leaseLine('has ended');
+  await page.reload();
+  await page.locator('#history-rows').getByText('restore').click();
+  await page.locator('#editor-note.bad', { hasText: 'lease 7 has ended' }).waitFor();
+  assert.equal((await api.request('/v1/kv/a')).status, 404);
+});
+
+test("the editor opens at the top, and uses the page's height", inBrowser, async (t) => {
+  const api = await startWith(t, { first: 'a: 1\n'.repeat(300), second: 'b: 2\n'.repeat(300) });
+  const page = await openPage(t, api.url);
+  const value = page.locator('#editor-value');
+  for (const key of ['first', 'second']) {
+    await openKey(page, key);
+    assert.ok((await value.boundingBox())!.height > 550);
+    assert.equal(await value.evaluate((area) => area.scrollTop), 0);
+    await value.evaluate((area) => area.scrollTo(0, area.scrollHeight));
+    await page.click('#editor-close');
+  }
+});

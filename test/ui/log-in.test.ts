@@ -69,4 +69,9 @@ test('a user logs in and out when authentication is enabled', inBrowser, async (
   await page.locator('#log-out', { hasText: 'log out app' }).click();
   await note('authentication is enabled: log in');
   assert.equal(await page.locator('#key-rows tr').count(), 0);
+
+  await page.goto(`${etcd.url}/ui#key=app/a`);
+  await logIn('new');
+  await page.locator('#editor[open]').waitFor();
+  assert.equal(await page.inputValue('#editor-value'), 'changed', 'a link to a key opens it after the login');
 });
