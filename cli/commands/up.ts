@@ -1,5 +1,6 @@
 /** `quorate up` */
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { hostNames } from '../../node/text/values.ts';
 import { parseDataDirectory, parsePositive } from '../terminal/values.ts';
 import type { UpOptions } from '../up/up.ts';
 
@@ -12,6 +13,15 @@ export function define(command: Command): void {
       parsePositive,
     )
     .option('--data-dir <DIR>', "directory for the members' data and logs", parseDataDirectory, '.quorate')
+    .addOption(
+      new Option(
+        '--browser-hosts <NAMES>',
+        'comma-separated host names that browsers may use besides IP addresses and local names, or * for all',
+      )
+        .env('QUORATE_BROWSER_HOSTS')
+        .default('localhost')
+        .argParser(parseHostNames),
+    )
     .addHelpText(
       'after',
       `
@@ -26,4 +36,11 @@ Examples:
       const { up } = await import('../up/up.ts');
       process.exitCode = await up(options);
     });
+}
+
+/** Fails once here, because members with an invalid setting would restart forever. */
+function parseHostNames(text: string): string {
+  const { error } = hostNames.safeParse(text);
+  if (error !== undefined) throw new InvalidArgumentError(error.issues[0]!.message);
+  return text;
 }

@@ -21,7 +21,7 @@ export class LocalCluster {
   readonly #stopping = new AbortController();
   #isKilled = false;
 
-  constructor(dataDir: string, members: readonly PlannedMember[]) {
+  constructor(dataDir: string, members: readonly PlannedMember[], browserHosts: string) {
     const write = (text: string) => void process.stdout.write(text);
     this.#display = process.stdout.isTTY
       ? new LiveDisplay(write, () => process.stdout.columns || 80)
@@ -30,7 +30,7 @@ export class LocalCluster {
     this.#members = members;
     this.#client = createClient({ endpoints: members.map(({ endpoint }) => endpoint) });
     this.#processes = members.map(
-      (plan) => new MemberProcess(dataDir, plan, { onDeath: (...death) => this.#noteDeath(...death) }),
+      (plan) => new MemberProcess(dataDir, plan, browserHosts, { onDeath: (...death) => this.#noteDeath(...death) }),
     );
     this.#display.note(`starting ${members.length} members, data and logs in ${dataDir}`);
   }

@@ -29,6 +29,7 @@ export class MemberProcess {
   readonly plan: PlannedMember;
   readonly logFile: string;
   readonly #dataDir: string;
+  readonly #browserHosts: string;
   readonly #events: MemberProcessEvents;
   #child: ChildProcess | null = null;
   #restart: NodeJS.Timeout | null = null;
@@ -36,10 +37,11 @@ export class MemberProcess {
   #isStopping = false;
   #ended: Promise<void> = Promise.resolve();
 
-  constructor(dataDir: string, plan: PlannedMember, events: MemberProcessEvents) {
+  constructor(dataDir: string, plan: PlannedMember, browserHosts: string, events: MemberProcessEvents) {
     this.plan = plan;
     this.logFile = join(dataDir, `${plan.name}.log`);
     this.#dataDir = dataDir;
+    this.#browserHosts = browserHosts;
     this.#events = events;
     // Keep the log of the previous run.
     if (existsSync(this.logFile)) renameSync(this.logFile, `${this.logFile}.1`);
@@ -54,6 +56,7 @@ export class MemberProcess {
       'data-dir': join(this.#dataDir, directory),
       'listen-client': `${HOST}:${clientPort}`,
       'listen-peer': `${HOST}:${peerPort}`,
+      'browser-hosts': this.#browserHosts,
     };
     const args = Object.entries(settings).map(([flag, value]) => `--${flag}=${value}`);
     const child = spawn(process.execPath, [...listChildMemberFlags(), MAIN, 'node', ...args], {

@@ -9,7 +9,12 @@ import { UserError } from '../../node/text/user-error.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { decidePlan, HOST, OTHER_PORTS_REMEDY, type PlannedMember, plannedMembers, recordOf } from './plan.ts';
 
-export type UpOptions = { readonly members?: number; readonly port?: number; readonly dataDir: string };
+export type UpOptions = {
+  readonly members?: number;
+  readonly port?: number;
+  readonly dataDir: string;
+  readonly browserHosts: string;
+};
 
 /**
  * @returns the exit code
@@ -36,7 +41,7 @@ export async function up(options: UpOptions): Promise<number> {
   try {
     await assertPortsFree(members, recorded === null);
     writeAtomically(recordFile, recordOf(plan));
-    const cluster = new LocalCluster(dataDir, members);
+    const cluster = new LocalCluster(dataDir, members, options.browserHosts);
     stopOnSignal(cluster);
     if (['start', 'npx'].includes(process.env['npm_lifecycle_event'] ?? '')) stopWithParent(cluster);
     return await cluster.run();

@@ -10,6 +10,7 @@ import {
   durationOrHoursMs,
   filePath,
   hostAndPort,
+  hostNames,
   integer,
   namedAddresses,
   namedUrls,
@@ -315,6 +316,12 @@ const shape = {
     help:
       'Reject clients while authentication is disabled, so that a new cluster is never open. Use it with ' +
       '--admin-token-file: administrative calls still work, including those that enable authentication.',
+  }),
+  browserHosts: maybe(hostNames, 'Security', 'browser-hosts', {
+    placeholder: 'NAME,…',
+    help:
+      'Host names that browsers may use besides IP addresses and local names, or * for all. It protects against ' +
+      'DNS rebinding. If it is not set, all names are allowed. quorate up sets it to localhost.',
   }),
   authToken: always(authToken, 'Security', 'auth-token', 'simple', {
     placeholder: 'KIND',

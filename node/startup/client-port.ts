@@ -14,6 +14,7 @@ import { createEtcdApi } from '../etcd/etcd-api.ts';
 import type { HealthServer } from '../http-api/health-server.ts';
 import { createHttpApi } from '../http-api/http-api.ts';
 import { type AdminAuth, adminCredentialsOf } from '../http-api/server/admin-auth.ts';
+import { restrictBrowserHosts } from '../http-api/server/browser-hosts.ts';
 import type { Drain } from '../http-api/server/drain.ts';
 import type { HttpServer } from '../http-api/server/http-server.ts';
 import { type ApiLimits, fixedApiLimits } from '../http-api/server/limits.ts';
@@ -150,7 +151,7 @@ export async function startClientPort({
   const caFlag = config.clientTls?.flags?.ca ?? '--client-tls-ca';
   const optional = caFile === null ? 'None' : 'Request';
   return startListeners(addresses.listeners, {
-    http: rules?.forClients(serve) ?? serve,
+    http: rules?.forClients(serve) ?? restrictBrowserHosts(config.browserHosts, serve),
     metrics: rules?.forMetrics(serve) ?? null,
     endStreams: () => {
       api.endStreams();

@@ -99,6 +99,14 @@ export const urls: TextType<readonly string[]> = parsed(
   },
 );
 
+export const hostNames: TextType<readonly string[]> = parsed(
+  'a comma-separated list of host names without ports, such as dev.example.com, or *',
+  (text) => {
+    const list = splitList(text.toLowerCase());
+    return list.length > 0 && list.every((item) => /^(?:\*|[\w-]+(?:\.[\w-]+)*)$/.test(item)) ? list : null;
+  },
+);
+
 export type NamedUrl = { readonly name: string; readonly url: string };
 
 export const namedUrls: TextType<readonly NamedUrl[]> = parsed(

@@ -66,6 +66,7 @@ const excludedSettings: Readonly<Record<ExcludedSetting, keyof typeof etcdFlags 
   clientTlsRequireClientCert: 'client-cert-auth',
   adminCertificates: null,
   requireAuth: null,
+  browserHosts: 'host-whitelist',
   authToken: 'auth-token',
   logLevel: 'log-level',
   slowRequestMs: 'warning-unary-request-duration',

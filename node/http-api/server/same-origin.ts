@@ -11,7 +11,13 @@ export function assertSameOrigin(headers: IncomingHttpHeaders): void {
   const site = headers['sec-fetch-site'];
   // Prefer `Sec-Fetch-Site`, which stays correct behind a proxy that rewrites Host.
   const isOwn = site === undefined ? hostOf(origin) === headers.host : site === 'same-origin' || site === 'none';
-  if (!isOwn) throw new RequestError('permission_denied', `cross-origin writes from ${origin} are not allowed`);
+  if (isOwn) return;
+  // Browsers send `Sec-Fetch-Site` only over HTTPS and to loopback addresses.
+  const remedy =
+    site === undefined
+      ? `: the request's Host is ${headers.host}. If a proxy has changed that header, make it forward the browser's, with the port (nginx: proxy_set_header Host $http_host)`
+      : '';
+  throw new RequestError('permission_denied', `cross-origin writes from ${origin} are not allowed${remedy}`);
 }
 
 function hostOf(origin: string): string | null {

@@ -6,6 +6,7 @@ import { rules } from '../rules.ts';
 /** The member flags that the operator neither sets nor depends on. */
 export const FREE_SETTINGS: readonly string[] = [
   'auth-token',
+  'browser-hosts',
   'max-append-size',
   'max-appends-in-flight',
   'max-uncommitted-size',
