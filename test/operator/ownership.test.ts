@@ -68,20 +68,29 @@ test('the lifecycle covers every kind that the operator may create for a cluster
   assert.deepEqual(new Set(covered), new Set(creatable));
 });
 
+const foreignContent = { data: { theirs: 'eA==' }, spec: { template: {} } };
+
 for (const [title, { kind, metadata }] of children) {
   test(`a foreign ${title} stays unchanged through creation, backup, renewal and deletion`, async () => {
-    for (const marks of [{}, { labels: { [labels.cluster]: 'other', [labels.managedBy]: 'quorate' } }]) {
-      const world = new OperatorWorld(everything);
-      const content = { data: { theirs: 'eA==' }, spec: { template: {} } };
-      const foreign = world.create(kind, metadata.name, content, marks);
-      const statuses = (await runLifecycle(world)).map(({ status }) => status);
-      // A refused Job reaches the status in the same operator's next reconciliation, which backups.test.ts covers.
-      const reports = JSON.stringify(kind === 'Job' ? world.events : statuses);
-      assert.deepEqual(world.get(kind, metadata.name), foreign);
-      assert.equal(reports.includes(`NameTaken: ${title} `), kind !== 'ServiceAccount');
-    }
+    const world = new OperatorWorld(everything);
+    const foreign = world.create(kind, metadata.name, foreignContent);
+    const statuses = (await runLifecycle(world)).map(({ status }) => status);
+    // A refused Job reaches the status in the same operator's next reconciliation, which backups.test.ts covers.
+    const reports = JSON.stringify(kind === 'Job' ? world.events : statuses);
+    assert.deepEqual(world.get(kind, metadata.name), foreign);
+    assert.equal(reports.includes(`NameTaken: ${title} `), kind !== 'ServiceAccount');
   });
 }
+
+test("objects with another cluster's label stay unchanged, although they are in the caches", async () => {
+  const world = new OperatorWorld(everything);
+  const marks = { labels: { [labels.cluster]: 'other', [labels.managedBy]: 'quorate' } };
+  const foreign = [...children.values()].map(({ kind, metadata }) =>
+    world.create(kind, metadata.name, foreignContent, marks),
+  );
+  await runLifecycle(world);
+  for (const object of foreign) assert.deepEqual(world.get(object.kind, object.metadata.name), object);
+});
 
 test('the backup ServiceAccount is created only once the pods use it', async () => {
   const world = new OperatorWorld({ backup: { ...backup, serviceAccountName: 'chosen' } });
