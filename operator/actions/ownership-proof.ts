@@ -41,13 +41,15 @@ export class NameTaken extends Error {
   /** Whether Kubernetes is about to free the name. That is reported too, because a deletion can hang. */
   readonly isTemporary: boolean;
 
-  constructor(kind: string, present: ObjectMeta, wanted: ObjectMeta) {
+  /** @param defect what keeps the operator from using the object unchanged */
+  constructor(kind: string, present: ObjectMeta, wanted: ObjectMeta, defect: string | null = null) {
     const owner = controllerOf(wanted) ?? { kind: clusterKindName, name: wanted.labels?.[labels.cluster] };
     const controller = controllerOf(present);
     const isLeftOver = controller?.kind === owner.kind && controller.name === owner.name;
+    const advice = defect === null ? ': delete it if nothing uses it' : `, and ${defect}: correct it`;
     const problem = isLeftOver
       ? `still belongs to a deleted ${owner.kind}`
-      : `exists but does not belong to this ${owner.kind}: delete it if nothing uses it, or use another name for the ${owner.kind}`;
+      : `exists but does not belong to this ${owner.kind}${advice}, or use another name for the ${owner.kind}`;
     super(`NameTaken: ${kind} ${present.name} ${problem}`);
     this.isTemporary = isLeftOver || present.deletionTimestamp !== undefined;
   }

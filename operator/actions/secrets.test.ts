@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import type { RaftCluster } from '../api/types.ts';
+import { issueCa, issueCertificate } from '../certificates/issue.ts';
+import { KubeError } from '../kube/errors.ts';
 import { secretKind } from '../kube/kinds.ts';
 import { clusterOf } from '../resources/testing/specs.ts';
 import { fenceOf } from './fence.ts';
@@ -112,6 +114,43 @@ test('Secrets orphaned by a deleted RaftCluster are adopted without changing the
     all.slice(0, 3).map((name) => `patch Secret/${name}`),
   );
   for (const { body } of patches) assert.deepEqual(Object.keys(body as object), ['metadata']);
+});
+
+test('a refused change of the owner is reported, but does not block a renewal', async (t) => {
+  const nowMs = Date.now();
+  const api = new MemoryApi();
+  await writeAll(clusterOf(), nowMs, api);
+  const refusal = new KubeError('Forbidden', 'changing an owner requires the permission to delete');
+  const patch = api.patch.bind(api);
+  t.mock.method(api, 'patch', (...call: Parameters<typeof patch>) =>
+    JSON.stringify(call[2]).includes('ownerReferences') ? Promise.reject(refusal) : patch(...call),
+  );
+  const { length } = api.writes;
+  const around = { nowMs: nowMs + 61 * DAY_MS, clusterDomain };
+  await assert.rejects(writeSecrets(clusterOf({ deletionProtection: true }), 'peer', around, api, fence), refusal);
+  assert.deepEqual(
+    api.writes.slice(length).map(({ object, body }) => [object, Object.keys(body as object)]),
+    [['Secret/db-peer-tls', ['data']]],
+  );
+});
+
+test('the refusal of an unlabeled CA says why the operator cannot sign with it', async () => {
+  const nowMs = Date.now();
+  const validity = { nowMs, lifetimeMs: DAY_MS };
+  const [ca, expired] = [await issueCa('own', validity), await issueCa('old', { ...validity, nowMs: DAY_MS })];
+  const leaf = await issueCertificate(ca, ['db'], validity);
+  for (const [{ certificatePem, keyPem }, cause] of [
+    [expired, /NameTaken: .* ca.crt expired at 1970-01-03/],
+    [{ ...ca, certificatePem: expired.certificatePem + ca.certificatePem }, /not match the first certificate/],
+    [leaf, /not a CA certificate/],
+    [{ ...ca, keyPem: 'text' }, /unencrypted PEM/],
+  ] as const) {
+    const api = new MemoryApi();
+    const data = { 'ca.crt': btoa(certificatePem), 'ca.key': btoa(keyPem) };
+    await api.create(secretKind, { metadata: { namespace: 'apps', name: 'db-peer-ca' }, data }, fence.options);
+    await assert.rejects(writeSecrets(clusterOf(), 'peer', { nowMs, clusterDomain }, api, fence), cause);
+    assert.equal(api.writes.length, 1);
+  }
 });
 
 test('spec.secretTemplate is patched into every generated Secret, and removed again', async () => {

@@ -20,8 +20,8 @@ import {
   type CertificateRequest,
   type CertificateSecret,
   type CurrentCertificates,
-  canSign,
   dueCertificates,
+  findCaProblem,
   freshCertificates,
   isIssuedFor,
   notAfterMs,
@@ -37,6 +37,7 @@ import { type MetadataPatch, metadataPatch, secretMetadata, withCommonMetadata }
 import { detachChild } from './children.ts';
 import type { Fence } from './fence.ts';
 import { isOurSecret, NameTaken } from './ownership-proof.ts';
+import { isRefusal } from './refusal.ts';
 
 export type ReadSecret = (name: string) => Stored<Secret> | null;
 
@@ -124,15 +125,44 @@ export async function writeSecrets(
   }
   const read: ReadSecret = (secret) => present.get(secret) ?? null;
   const { own, taken } = sortByOwnership(cluster, group, read, around);
-  if (taken !== undefined) throw new NameTaken(secretKind.kind, taken.metadata, childMeta(cluster, name));
+  if (taken !== undefined) {
+    const ca = caOf(taken);
+    throw new NameTaken(
+      secretKind.kind,
+      taken.metadata,
+      childMeta(cluster, name),
+      ca && findCaProblem(ca, around.nowMs),
+    );
+  }
+  // Refused metadata must not block a renewal. On OpenShift, the operator may not change a Secret's owner.
+  let refusal: unknown;
   for (let secret of own) {
-    if (lacksLabel(cluster, secret)) secret = await setLabel(cluster, secret, api, fence);
-    if (hasWrongOwner(cluster, secret)) secret = await setOwner(cluster, secret, api, fence);
+    try {
+      if (lacksLabel(cluster, secret)) secret = await setLabel(cluster, secret, api, fence);
+      if (hasWrongOwner(cluster, secret)) secret = await setOwner(cluster, secret, api, fence);
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      refusal ??= error;
+    }
     present.set(secret.metadata.name, secret);
   }
   const writable = own.map(({ metadata }) => present.get(metadata.name)!);
+  await writeContents(cluster, group, { read, writable }, around, api, fence);
+  if (refusal !== undefined) throw refusal;
+}
+
+/** Generates or renews the data of a group. If that is current, applies `spec.secretTemplate`. */
+async function writeContents(
+  cluster: RaftCluster,
+  group: SecretGroup,
+  { read, writable }: { readonly read: ReadSecret; readonly writable: readonly Stored<Secret>[] },
+  around: Environment,
+  api: KubeApi,
+  fence: Fence,
+): Promise<void> {
+  const { name } = cluster.metadata;
   if (group === 'token') {
-    if (present.size > 0) return applyTemplate(cluster, writable, api, fence);
+    if (read(adminTokenSecret(name)) !== null) return applyTemplate(cluster, writable, api, fence);
     const token = randomBytes(TOKEN_BYTES).toString('hex');
     await api.create(
       secretKind,
@@ -172,7 +202,7 @@ function sortByOwnership(
   const isUsable = ({ metadata, data }: Stored<Secret>): boolean => {
     if (group === 'token') return Boolean(data?.['token']);
     const { ca } = currentOf(cluster, group, read);
-    return metadata.name === caSecret(name, group) && ca !== null && canSign(ca, nowMs);
+    return metadata.name === caSecret(name, group) && ca !== null && findCaProblem(ca, nowMs) === null;
   };
   const present = namesOf(cluster, group).flatMap((secret) => read(secret) ?? []);
   const own = present.filter((one) => isOurSecret(one.metadata, childMeta(cluster, name), isIssuedForCluster(one)));
@@ -258,9 +288,13 @@ function currentOf(cluster: RaftCluster, use: Use, read: ReadSecret): CurrentCer
   const ca = read(caSecret(name, use));
   return {
     isCaReadOnly: ca !== null && !isOurSecret(ca.metadata, childMeta(cluster, name), false),
-    ca: dataOf<CaSecret>(ca, ['ca.crt', 'ca.key']),
+    ca: caOf(ca),
     certificate: dataOf<CertificateSecret>(read(tlsSecret(name, use)), ['tls.crt', 'tls.key', 'ca.crt']),
   };
+}
+
+function caOf(secret: Stored<Secret> | null): CaSecret | null {
+  return dataOf<CaSecret>(secret, ['ca.crt', 'ca.key']);
 }
 
 /** The certificate's expiry time in RFC 3339 format. */

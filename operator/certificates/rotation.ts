@@ -60,7 +60,7 @@ export type CertificateRequest = {
 export type CurrentCertificates = {
   readonly ca: CaSecret | null;
   readonly certificate: CertificateSecret | null;
-  /** Set for a CA that signs, but that the operator may not rotate. It must pass `canSign`. */
+  /** Set for a CA that signs, but that the operator may not rotate. It must pass `findCaProblem`. */
   readonly isCaReadOnly?: boolean;
 };
 
@@ -97,9 +97,18 @@ export function notAfterMs(certificatePem: string): number {
   return new X509Certificate(certificatePem).validToDate.getTime();
 }
 
-/** Whether the operator can issue certificates with a CA that it may not have generated. */
-export function canSign({ 'ca.crt': pem, 'ca.key': key }: CaSecret, nowMs: number): boolean {
-  return isUsable(pem, key, nowMs) && new X509Certificate(pem).ca && signingAlgorithmOf(createPrivateKey(key)) !== null;
+/** Why the operator cannot issue certificates with a CA that it may not have generated; null if it can. */
+export function findCaProblem(ca: CaSecret, nowMs: number): string | null {
+  try {
+    const [certificate, key] = [new X509Certificate(ca['ca.crt']), createPrivateKey(ca['ca.key'])];
+    const { validToDate } = certificate;
+    if (!certificate.checkPrivateKey(key)) return 'ca.key does not match the first certificate in ca.crt';
+    if (validToDate.getTime() <= nowMs) return `ca.crt expired at ${validToDate.toISOString()}`;
+    if (!certificate.ca) return 'ca.crt is not a CA certificate';
+    return signingAlgorithmOf(key) === null ? 'ca.key is not an RSA, P-256, P-384 or P-521 key' : null;
+  } catch {
+    return 'ca.crt or ca.key is not valid, unencrypted PEM';
+  }
 }
 
 /** Whether a CA of the CA Secret signed the certificate for all of these hosts. The certificate may have expired. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { KeyObject } from 'node:crypto';
 import { test } from 'node:test';
 import { BasicConstraintsExtension, SubjectKeyIdentifierExtension, X509CertificateGenerator } from '@peculiar/x509';
-import { canSign, dueCertificates, freshCertificates } from './rotation.ts';
+import { dueCertificates, findCaProblem, freshCertificates } from './rotation.ts';
 
 const rsa = { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256', modulusLength: 2048, publicExponent: Uint8Array.of(1, 0, 1) };
 const ecdsa = { name: 'ECDSA', hash: 'SHA-384', namedCurve: 'P-384' };
@@ -25,12 +25,11 @@ for (const [signingAlgorithm, type] of [
     const key = KeyObject.from(keys.privateKey).export({ type, format: 'pem' });
     const ca = { 'ca.crt': saved(root.toString('pem')), 'ca.key': saved(key) };
     const request = { commonName: 'db', hosts: ['db'], nowMs: Date.now() };
-    assert.ok(canSign(ca, request.nowMs));
+    assert.equal(findCaProblem(ca, request.nowMs), null);
     const { certificate } = await freshCertificates(request, { ca, certificate: null, isCaReadOnly: true });
     assert.deepEqual(dueCertificates(request, { ca, certificate, isCaReadOnly: true }), {
       isCaChanged: false,
       isCertificateChanged: false,
     });
-    assert.ok(!canSign({ 'ca.crt': certificate['tls.crt'], 'ca.key': certificate['tls.key'] }, request.nowMs));
   });
 }
