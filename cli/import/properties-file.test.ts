@@ -50,11 +50,18 @@ test('valid text with a surprising result causes a warning', async () => {
     ['a=1 ', 'a=1 ', /keeps the spaces/],
     ['a=\u00a01', 'a=\u00a01', /no-break space/],
     ['a="1"', 'a="1"', /keeps the quotes/],
+    ['separator=\\\nb=2', 'separator=b=2', /includes the next line/],
+    ['a=C:\\temp\\\r\nb.c = 2', 'a=C:\tempb.c = 2', /includes the next line/],
     ['My settings', 'My=settings', /no '=' or ':'/],
   ] as const) {
     assert.deepEqual(await read(text, named), [entry]);
     assert.match(await readWarnings(text, named), warning);
   }
+});
+
+test('a deliberately continued list of settings causes no warning', async () => {
+  for (const text of ['a=\\\n  b=1', 'a=b=1,\\\nc=2', 'a=-Db=1 \\\n-Dc=2', 'a=db?\\\nb=1&\\\nc=2', 'a=\\\nhttp://db'])
+    assert.equal(await readWarnings(text, named), '', text);
 });
 
 test("text that is only guessed to be a .env file keeps Java's escapes, with a warning", async () => {

@@ -9,6 +9,8 @@ import { countNewlines } from './text.ts';
 /** Spring Boot separates the settings of its profiles with this comment. */
 const DOCUMENT_SEPARATOR = /^[#!]---\s*$/;
 const VALID_ESCAPE = /\\(?:u[\da-fA-F]{4}|[tnrf\\:=#!"' \n])/g;
+/** A deliberate continuation is usually indented, or follows a list separator. */
+const JOINED_SETTING = /[^\s,;&?]\\\n[\w.-]+ *=/;
 
 /** @throws {UserError} with the line of each mistake */
 export function parsePropertiesFile(text: string, name: string, warn: Warn): Entry[] {
@@ -26,10 +28,11 @@ export function parsePropertiesFile(text: string, name: string, warn: Warn): Ent
       problems.abort(new UserError(`${name}, ${position}: a second document begins: import each one separately`));
     // The value may be a secret, so the messages omit it.
     const subject = `${name}, ${position}: '${printable(node.key)}'`;
-    const bareText = text.slice(offset, node.range.at(-1)).replace(VALID_ESCAPE, '_');
+    const typedText = text.slice(offset, node.range.at(-1));
+    const bareText = typedText.replace(VALID_ESCAPE, '_');
     const mistake = findMistake(node, bareText, entries.get(node.key));
     if (mistake !== null) problems.add(`${subject} ${mistake}`);
-    const surprise = findSurprise(node, bareText, node.separator(text) ?? '');
+    const surprise = findSurprise(node, typedText, bareText, node.separator(text) ?? '');
     if (surprise !== null) warn(`${subject} ${surprise}`);
     entries.set(node.key, { key: Buffer.from(node.key), value: Buffer.from(node.value), position });
   }
@@ -46,8 +49,10 @@ function findMistake({ key, value }: Pair, bareText: string, earlier: Entry | un
   return earlier === undefined ? null : `is already set on ${earlier.position}: remove one of them`;
 }
 
-function findSurprise({ value }: Pair, bareText: string, separator: string): string | null {
+function findSurprise({ value }: Pair, typedText: string, bareText: string, separator: string): string | null {
   if (!/[=:]/.test(separator)) return "is imported as a key, although no '=' or ':' follows it";
+  if (JOINED_SETTING.test(typedText))
+    return 'includes the next line: write a final backslash as \\\\, or indent that line';
   if (bareText.includes('\\')) return 'loses a backslash that starts no escape: write a literal backslash as \\\\';
   if (/^[\u00a0\u200b]/.test(value)) return 'has a value that starts with a no-break space or an invisible character';
   if (/^(?:"[^"]*"|'[^']*')$/.test(value)) return 'keeps the quotes around its value';
