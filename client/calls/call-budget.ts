@@ -37,7 +37,9 @@ type Timeouts = { readonly call: Timeout; readonly silenceMs: number; readonly a
 export type TimeoutOptions = {
   readonly timeoutMs?: number | undefined;
   readonly attemptTimeoutMs?: number | undefined;
+  /** Makes the user's timeouts treat transfers as the defaults do. */
   readonly timeoutExcludesTransfers?: boolean | undefined;
+  /** The same, for `attemptTimeoutMs` only. */
   readonly isAttemptTimeoutDefault?: boolean | undefined;
 };
 
