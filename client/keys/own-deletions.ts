@@ -3,11 +3,11 @@
 import type { ApiDeleteResponse, ApiKeys, ApiTxn, ApiTxnResponse } from '../api/keys.ts';
 import { type Bytes, fromJsonField, toBytes } from '../bytes.ts';
 
-/**
- * Called when a write that may delete the key is sent. The promise never rejects. It yields the revision at which the
- * write deleted a range that contains the key, or null. The key itself may have been absent by then.
- */
-type Listener = (revision: Promise<number | null>) => void;
+/** A write that deleted the key, or a range that covers it. In a range, the key itself may have been absent. */
+export type Deletion = { readonly revision: number; readonly isRange: boolean };
+
+/** Called when a write that may delete the key is sent. The promise yields null if it fails or deletes nothing. */
+type Listener = (outcome: Promise<Deletion | null>) => void;
 
 const deletionsByClient = new WeakMap<object, OwnDeletions>();
 
@@ -42,15 +42,15 @@ export class OwnDeletions {
     response: Promise<T>,
     hasEffect: (result: T) => boolean,
   ): void {
-    for (const listener of this.#findListeners(keys))
-      listener(response.then((result) => (hasEffect(result) ? result.revision : null)).catch(() => null));
+    const describe = (result: T) => (hasEffect(result) ? { revision: result.revision, isRange: isRange(keys) } : null);
+    for (const listener of this.#findListeners(keys)) listener(response.then(describe).catch(() => null));
   }
 
   #findListeners(keys: ApiKeys): Listener[] {
     if (this.#listenersByKey.size === 0) return [];
     const start = toByteString(fromJsonField(keys.key, keys.key_base64));
     const end = toByteString(fromJsonField(keys.range_end, keys.range_end_base64));
-    if (keys.prefix !== true && end === '') {
+    if (!isRange(keys)) {
       const listener = this.#listenersByKey.get(start);
       return listener === undefined ? [] : [listener];
     }
@@ -62,6 +62,10 @@ export class OwnDeletions {
     }
     return listeners;
   }
+}
+
+function isRange({ prefix, range_end, range_end_base64 }: ApiKeys): boolean {
+  return prefix === true || (range_end ?? range_end_base64 ?? '') !== '';
 }
 
 function listDeletes(txn: ApiTxn): ApiKeys[] {

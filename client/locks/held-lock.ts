@@ -6,7 +6,8 @@
 import type { CallOptions } from '../calls/caller.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
-import { getOwnDeletions } from '../keys/own-deletions.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import { type Deletion, getOwnDeletions } from '../keys/own-deletions.ts';
 import type { HeldLease } from '../leases/lease.ts';
 import { getRequestQueue } from '../leases/request-queue.ts';
 import { waitFor } from '../wait.ts';
@@ -30,6 +31,8 @@ export type Lock = {
 /** Limits how long a cleanup retries while members are unavailable, even with a long TTL. */
 const LONGEST_UNLOCK_MS = 60_000;
 const CLEANUP_WAIT_MS = 1_000;
+/** Outlasts an election, and an attempt at a hung member. */
+const HISTORY_WAIT_MS = 15_000;
 
 export class HeldLock {
   readonly lock: Lock;
@@ -40,8 +43,8 @@ export class HeldLock {
   readonly #monitoring = new AbortController();
   #cleanupWaitMs = CLEANUP_WAIT_MS;
   readonly #pendingDeletions = new Set<Promise<void>>();
-  /** The revision of the client's first deletion that covered the key. A later one cannot have found the entry. */
-  #deletionRevision: number | null = null;
+  /** The client's first deletion that covered the key. A later one cannot have found the entry. */
+  #deletion: Deletion | null = null;
 
   constructor(client: Client, place: Place, lease: HeldLease) {
     this.#client = client;
@@ -64,20 +67,20 @@ export class HeldLock {
   }
 
   /**
-   * Replaces the monitoring, which lags, with a final check. A read that fails proves no loss.
+   * Replaces the monitoring, which lags, with a final check. A read that fails proves neither a loss nor a release.
    * @throws {QuorateError} `lease_lost`
    */
   async confirm(): Promise<void> {
     const { lost } = this.lock;
     const isUnlocked = this.#monitoring.signal.aborted && !lost.aborted;
     if (isUnlocked) return;
-    if (this.#deletionRevision === null) {
+    if (this.#deletion === null) {
       lost.throwIfAborted();
       this.#lease.throwIfLost();
     }
     // The watch may occupy the connection that the read needs.
     this.#monitoring.abort();
-    if (!(await this.#checkForLoss())) return;
+    if (await this.#wasHeldToEnd()) return;
     this.#lose(keyLost(this.#place));
     lost.throwIfAborted();
   }
@@ -87,37 +90,41 @@ export class HeldLock {
     return cleanUp({ release: this.lock.unlock, ttlSeconds: this.#lease.ttlSeconds }, this.#cleanupWaitMs);
   }
 
-  async #checkForLoss(): Promise<boolean> {
-    const wasLeaseLost = this.#lease.lost.aborted;
+  async #wasHeldToEnd(): Promise<boolean> {
+    const current = await this.#readKey(CLEANUP_WAIT_MS);
+    if (current === 'Unknown' && !this.lock.lost.aborted) return true;
+    if (current !== 'Unknown' && current !== null) return isSameEntry(this.#place, current);
+    if (this.#deletion === null) return false;
+    // The key is gone, so the job fails without evidence. That is worth a longer wait.
+    const { revision, isRange } = this.#deletion;
+    const deleted = await this.#readKey(HISTORY_WAIT_MS, revision - 1);
+    // The count of a range does not show which keys existed.
+    return deleted === 'Unknown' ? !isRange : isSameEntry(this.#place, deleted);
+  }
+
+  async #readKey(limitMs: number, revision?: number): Promise<KeyValue | null | 'Unknown'> {
     const startedAtMs = performance.now();
     const reading = new AbortController();
     const { signal } = reading;
-    const read = () => this.#wasHeldToEnd(signal);
+    const read = () => readEntryKey(this.#client, this.#place, { revision, signal });
     try {
       const result = getRequestQueue(this.#client, 'Confirm').run(read, { signal });
-      return !(await waitFor(result, CLEANUP_WAIT_MS, () => new Error('still reading')));
+      return await waitFor(result, limitMs, () => new Error('still reading'));
     } catch {
       reading.abort();
-      return wasLeaseLost;
+      return 'Unknown';
     } finally {
-      this.#cleanupWaitMs = Math.max(0, startedAtMs + CLEANUP_WAIT_MS - performance.now());
+      this.#cleanupWaitMs = Math.max(0, startedAtMs + this.#cleanupWaitMs - performance.now());
     }
   }
 
-  async #wasHeldToEnd(signal: AbortSignal): Promise<boolean> {
-    const read = (revision?: number) => readEntryKey(this.#client, this.#place, { revision, signal });
-    const item = await read();
-    if (item !== null || this.#deletionRevision === null) return isSameEntry(this.#place, item);
-    return isSameEntry(this.#place, await read(this.#deletionRevision - 1));
-  }
-
-  #trackDeletion(outcome: Promise<number | null>): void {
+  #trackDeletion(outcome: Promise<Deletion | null>): void {
     if (this.#lease.mayHaveExpired) return;
-    const pending = outcome.then((revision) => {
+    const pending = outcome.then((deletion) => {
       this.#pendingDeletions.delete(pending);
       // A repeated idempotency key returns the result of a write that may precede the lock.
-      if (revision !== null && revision > this.#place.createRevision)
-        this.#deletionRevision = Math.min(revision, this.#deletionRevision ?? revision);
+      if (deletion === null || deletion.revision <= this.#place.createRevision) return;
+      if (this.#deletion === null || deletion.revision < this.#deletion.revision) this.#deletion = deletion;
     });
     this.#pendingDeletions.add(pending);
   }

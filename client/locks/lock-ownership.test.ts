@@ -63,7 +63,7 @@ test(`withLock rejects exactly if the lock was lost before the job returned (see
     ['done', clear],
     ['done', (lock) => clear(lock).then(() => clear(lock))],
     ['done', (lock) => clear(lock).then(() => time.block(TTL_MS))],
-    ['done', (lock) => clear(lock).then(({ revision }) => rival.compact(revision))],
+    ['done', (lock) => commit(lock).then(({ revision }) => rival.compact(revision))],
     ['done', (lock) => client.put(lock.key, 'new value', { lease: leaseOf(lock) }).then(() => clear(lock))],
     ['done', () => client.deleteAll()],
     ['done', (lock) => client.txn({ then: [{ delete: { key_base64: btoa(prefixOf(lock)), prefix: true } }] })],
@@ -121,6 +121,30 @@ test('withLock resolves if the job continues until its own deletion has aborted 
   );
   await revoke.mock.calls[0]!.result;
 });
+
+for (const [isLost, history, expected] of [
+  [true, 'compacted', 'lease_lost'],
+  [true, 'slow', 'lease_lost'],
+  [false, 'slow', 'done'],
+] as const) {
+  test(`an own deletion ${isLost ? 'after' : 'without'} a loss ends in ${expected} if the history is ${history}`, async (t) => {
+    const { client, time, send, fetch } = await startWithoutTimers(t);
+    const rival = createClient({ endpoints: client.endpoints, fetch });
+    t.mock.method(client, 'revokeLease', async () => ({ revision: 0 }));
+    fetch.mock.mockImplementation((url, init) => {
+      if (history === 'slow' && (url as string).includes('revision=')) time.advance(1_500);
+      return send(url, init);
+    });
+    const outcome = await withLock(client, 'job', async (_, { key }) => {
+      await client.put('job/state', '');
+      if (isLost) await rival.delete(key);
+      const { revision } = await client.deletePrefix('job/');
+      if (history === 'compacted') await rival.compact(revision);
+      return 'done';
+    }).catch((error: QuorateError) => error.code);
+    assert.equal(outcome, expected);
+  });
+}
 
 for (const [delayMs, isAborted] of [
   [999, false],
