@@ -12,7 +12,8 @@ export type UnreadableBackup = {
 /** Returns null if the name is not a backup ID. */
 export function parseUnreadableBackup(id: string, error: RecordUnreadable): UnreadableBackup | null {
   const takenAt = takenAtOf(id);
-  return takenAt === null ? null : { id, revision: Number.parseInt(id, 10), takenAt, error };
+  if (takenAt === null || Number.isNaN(takenAt.getTime())) return null;
+  return { id, revision: Number.parseInt(id, 10), takenAt, error };
 }
 
 /** The backups that are newer than a state of their timeline, and not past the target. */

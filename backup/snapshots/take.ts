@@ -56,7 +56,7 @@ export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
     onStep('receiving a snapshot');
     const received = await receive(options, end.signal);
     const { header, lineage, timelines, takenAt, packedFile } = received;
-    const { catalog } = await assignTimeline(timelines, { lineage });
+    const { catalog } = await assignTimeline(timelines, { lineage, revision: header.revision });
     const id = backupId(header.revision, takenAt);
     onStep(`uploading revision ${header.revision}`);
     const packed = createReadStream(packedFile, { highWaterMark: 1 << 20 });

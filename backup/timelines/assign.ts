@@ -3,11 +3,13 @@ import type { Entry } from '../../node/raft/types.ts';
 import { decodeLineage } from '../../node/store/codec/lineage-codec.ts';
 import { type Continuity, continuity, type Lineage, lastWriter } from '../../node/store/lineage.ts';
 import { type ArchivedEntry, ArchivedLog, isSameEntry } from '../catalog/archived-log.ts';
-import { lineageOf } from '../catalog/record.ts';
+import { lineageOf, RecordOffline } from '../catalog/record.ts';
 import { readTimelines, renewStart, startTimeline, type Timeline } from './timelines.ts';
 
 export type ClusterState = {
   readonly lineage: Lineage;
+  /** Known only for a snapshot. */
+  readonly revision?: number;
   /** Reads an entry of the cluster's log; null if it has been truncated. A snapshot has no log. */
   readonly entryAt?: (index: number) => Promise<Entry | null>;
 };
@@ -44,6 +46,7 @@ export function knownStates({ start, records }: Timeline): readonly Lineage[] {
 }
 
 async function compareWithTimeline(timeline: Timeline, state: ClusterState): Promise<Continuity> {
+  if (isBehindOfflineBackup(timeline, state)) return 'Forked';
   const verdicts = knownStates(timeline).map((known) => compareStates(state.lineage, known));
   if (verdicts.includes('Forked')) return 'Forked';
   const log = new ArchivedLog(timeline.catalog);
@@ -55,6 +58,12 @@ async function compareWithTimeline(timeline: Timeline, state: ClusterState): Pro
   for (const archived of copies) verdicts.push(await compareWithEntry(archived, state));
   if (verdicts.includes('Forked')) return 'Forked';
   return verdicts.includes('Continues') ? 'Continues' : 'Unknown';
+}
+
+/** Only a rollback explains this. On the same timeline, that backup's higher revision would count as the latest state. */
+function isBehindOfflineBackup({ unreadable }: Timeline, { revision }: ClusterState): boolean {
+  if (revision === undefined) return false;
+  return unreadable.some((backup) => backup.error instanceof RecordOffline && backup.revision > revision);
 }
 
 function compareStates(current: Lineage, known: Lineage): Continuity {

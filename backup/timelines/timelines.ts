@@ -84,8 +84,13 @@ async function createStart(catalog: Catalog, started_at: string, sequence: numbe
   }
 }
 
+/**
+ * An unreadable record can become readable again, and must then still count as older. Its time in milliseconds is an
+ * upper bound of its unknown number.
+ */
 export function nextSequence(timelines: readonly Timeline[]): number {
-  return Math.max(...timelines.map(lastSequence)) + 1;
+  const bounds = timelines.flatMap(({ unreadable }) => unreadable.map(({ takenAt }) => takenAt.getTime()));
+  return [...timelines.map(lastSequence), ...bounds].reduce((a, b) => Math.max(a, b)) + 1;
 }
 
 export function lastSequence({ start, records }: Timeline): number {

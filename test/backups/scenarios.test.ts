@@ -241,6 +241,34 @@ test('backups, archiving and restores continue after all older objects have move
   assert.equal((await archive.restoreFile('latest')).isTarget, true);
 });
 
+test('a log in an archive tier blocks no new backup', async () => {
+  using archive = new Archive();
+  const { cluster } = await archived(archive);
+  const old = new Set(archive.destination.objects.keys());
+  archive.destination.isOffline = (name) => old.has(name);
+  assert.equal((await backUpLater(archive, cluster)).timeline, 1);
+  await cluster.write(1);
+  await archive.follow(cluster);
+  await archive.checkLatest(cluster);
+});
+
+for (const hasLog of [true, false]) {
+  test(`rehydrated backups do not revive an abandoned history ${hasLog ? 'with' : 'without'} a log`, async () => {
+    using archive = new Archive();
+    const { cluster, saved } = await archived(archive);
+    for (let count = 0; count < 3; count++) await backUpLater(archive, cluster);
+    const { objects } = archive.destination;
+    if (!hasLog) for (const name of objects.keys()) if (name.includes('/log/')) objects.delete(name);
+    const old = new Set(objects.keys());
+    archive.destination.isOffline = (name) => old.has(name);
+    cluster.state = saved;
+    await cluster.start();
+    await backUpLater(archive, cluster);
+    archive.destination.isOffline = () => false;
+    await archive.checkLatest(cluster);
+  });
+}
+
 test('a restore fails if it needs a backup in an archive tier, and only then', async () => {
   using archive = new Archive();
   const { cluster } = await archived(archive);
