@@ -94,8 +94,12 @@ export class UserWorld {
       Object.assign(this.members, { users: new Map(users), roles: new Map(roles) });
       this.patch(raftClusterKind.kind, NAME, { status: { clusterID: `restored-${++this.#restores}` } });
       // A restore takes long enough for the caches to see it.
-      for (const cache of this.#caches) cache.catchUp();
+      this.updateCaches();
     };
+  }
+
+  updateCaches(): void {
+    for (const cache of this.#caches) cache.catchUp();
   }
 
   restartOperator(): void {
@@ -119,7 +123,7 @@ export class UserWorld {
       if (this.#gate.isDead) this.restartOperator();
       // The caches lag by one reconciliation.
       unchanged = state() === before ? unchanged + 1 : 0;
-      for (const cache of this.#caches) cache.catchUp();
+      this.updateCaches();
     }
     return work.againAfterMs;
   }

@@ -41,6 +41,7 @@ import {
 } from '../readiness.ts';
 import { VerifiedPasswords } from '../verified-passwords.ts';
 import { ClusterUsers } from './cluster-users.ts';
+import { untilEdited } from './edit-fence.ts';
 import { type RaftUserObject, raftUserKind } from './user-kind.ts';
 import { missingPassword, readPassword, type UserContext, UserReconciler } from './user-reconciler.ts';
 
@@ -110,6 +111,7 @@ class Reconciliation {
    * concurrently, which is not worth reporting.
    */
   async attempt<T>(task: () => Promise<T>): Promise<T | Readiness | 'Stale'> {
+    this.fence.check('reconcile users');
     try {
       return await task();
     } catch (error) {
@@ -137,7 +139,8 @@ export class UserController {
   async reconcile(key: string): Promise<Work> {
     const { leadership, clock, log } = this.#parts;
     if (!leadership.isLeader) return {};
-    const run = new Reconciliation(key, fenceOf(leadership, clock), log);
+    const fence = untilEdited(fenceOf(leadership, clock), () => this.#specVersions(key), clock);
+    const run = new Reconciliation(key, fence, log);
     try {
       const needsResync = await this.#reconcile(run);
       return needsResync || run.againAfterMs < RESYNC_MS ? { againAfterMs: run.againAfterMs } : {};
@@ -155,7 +158,7 @@ export class UserController {
     const [namespace = '', name = ''] = run.key.split('/');
     const object = caches.clusters.get(namespace, name);
     if (isOfAnother(object, operatorName)) return false;
-    const users = (caches.users?.list() ?? []).flatMap((one) => readUser(one, run.key) ?? []);
+    const users = this.#usersOf(run.key);
     if (object === null) {
       this.#memories.delete(run.key);
       const missing = clusterMissing(namespace, name, this.#parts.namespace);
@@ -178,6 +181,17 @@ export class UserController {
     await this.#reconcileUsers(run, context, users, blocker);
     memory.isUnused = isUnused && blocker === null && run.againAfterMs === RESYNC_MS;
     return true;
+  }
+
+  #usersOf(key: string): readonly RaftUser[] {
+    return (this.#parts.caches.users?.list() ?? []).flatMap((one) => readUser(one, key) ?? []);
+  }
+
+  #specVersions(key: string): ReadonlySet<string> {
+    const [namespace = '', name = ''] = key.split('/');
+    const cluster = this.#parts.caches.clusters.get(namespace, name);
+    const objects = [...(cluster === null ? [] : [cluster.metadata]), ...this.#usersOf(key)];
+    return new Set(objects.map(({ uid, generation }) => `${uid} ${generation}`));
   }
 
   #memoryOf(key: string, { metadata, status }: RaftCluster, blocker: Readiness | null): ClusterMemory {
