@@ -68,6 +68,8 @@ function neededByCode(): Set<string> {
     for (const verb of verbsOf[call]!) needed.add(`${resource(kind)} ${verb}`);
   };
   for (const [kind, call] of written) need(kind, call);
+  // An administrator may apply the roles long before the upgrade, and operators up to 0.6.0 need this for every backup.
+  need(kinds.serviceAccountKind, 'apply');
   for (const file of globSync('**/*.ts', { cwd: OPERATOR })) {
     if (file.endsWith('.test.ts') || file.includes('testing/')) continue;
     const source = readFileSync(path.join(OPERATOR, file), { encoding: 'utf8' });

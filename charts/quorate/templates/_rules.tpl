@@ -35,9 +35,10 @@ Server-side apply requires "patch", and also "create" for new objects.
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [list, watch, create, delete]
+# Patch keeps the backups of an operator before 0.7.0 running if you apply this role ahead of the upgrade.
 - apiGroups: ['']
   resources: [serviceaccounts]
-  verbs: [create]
+  verbs: [create, patch]
 # Manage the members' StatefulSets. The operator never deletes them; garbage collection does.
 - apiGroups: [apps]
   resources: [statefulsets]
