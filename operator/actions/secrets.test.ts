@@ -142,6 +142,7 @@ test('the refusal of an unlabeled CA says why the operator cannot sign with it',
   for (const [{ certificatePem, keyPem }, cause] of [
     [expired, /NameTaken: .* ca.crt expired at 1970-01-03/],
     [{ ...ca, certificatePem: expired.certificatePem + ca.certificatePem }, /not match the first certificate/],
+    [{ ...ca, certificatePem: ca.certificatePem + expired.certificatePem.replace(/\n.*/, '') }, /not valid/],
     [leaf, /not a CA certificate/],
     [{ ...ca, keyPem: 'text' }, /unencrypted PEM/],
   ] as const) {

@@ -101,6 +101,8 @@ export function notAfterMs(certificatePem: string): number {
 export function findCaProblem(ca: CaSecret, nowMs: number): string | null {
   try {
     const [certificate, key] = [new X509Certificate(ca['ca.crt']), createPrivateKey(ca['ca.key'])];
+    // The members receive the whole bundle, so every certificate must parse.
+    for (const pem of splitBundle(trustedOf(ca))) new X509Certificate(pem);
     const { validToDate } = certificate;
     if (!certificate.checkPrivateKey(key)) return 'ca.key does not match the first certificate in ca.crt';
     if (validToDate.getTime() <= nowMs) return `ca.crt expired at ${validToDate.toISOString()}`;
