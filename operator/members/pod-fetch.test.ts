@@ -28,14 +28,14 @@ test('a redirect is not followed', async (t) => {
 });
 
 test('the size limit counts a response as it is decompressed and parsed', async (t) => {
-  for (const text of [' '.repeat(2 ** 21), '{},'.repeat(20_000)]) {
+  for (const text of [' '.repeat(2 ** 21), ' '.repeat(2 ** 19), '{},'.repeat(20_000)]) {
     const url = await serve(t, (_, response) => response.setHeader('content-encoding', 'gzip').end(gzipSync(text)));
     await assert.rejects(read(podFetch(fetch), url), /exceeds 1 MiB/);
   }
 });
 
 test('the requests of one operation share the size limit', async (t) => {
-  const url = await serve(t, (_, response) => response.end(' '.repeat(600_000)));
+  const url = await serve(t, (_, response) => response.end(' '.repeat(250_000)));
   const send = podFetch(fetch);
   await read(send, url);
   await assert.rejects(read(send, url), /exceeds 1 MiB/);

@@ -36,9 +36,11 @@ export function podFetch(
     checkLimits();
     const signal = init?.signal ? AbortSignal.any([init.signal, deadline]) : deadline;
     const response = await fetch(String(url), { ...init, signal, redirect: 'error' });
+    let receivedBytes = 0;
     const counter = new TransformStream<Uint8Array, Uint8Array>({
       transform: (chunk, stream) => {
-        decodedBytes += estimateDecodedBytes(chunk);
+        decodedBytes += estimateDecodedBytes(chunk, receivedBytes);
+        receivedBytes += chunk.length;
         checkLimits();
         stream.enqueue(chunk);
       },
@@ -51,10 +53,14 @@ export function podFetch(
 const [BRACE, BRACKET, COMMA] = Buffer.from('{[,');
 const OBJECT_BYTES = 48;
 const ELEMENT_BYTES = 16;
+/** A response is in memory as bytes, as text and as values at once. That matters only beyond this size. */
+const SMALL_RESPONSE_BYTES = 65_536;
+const EXTRA_COPIES = 2;
 
 /** Parsed JSON such as `[{},{},…]` takes twenty times the memory of its text. */
-function estimateDecodedBytes(json: Uint8Array): number {
-  let bytes = json.length;
+function estimateDecodedBytes(json: Uint8Array, offsetBytes: number): number {
+  const copiedBytes = json.subarray(Math.max(0, SMALL_RESPONSE_BYTES - offsetBytes)).length;
+  let bytes = json.length + EXTRA_COPIES * copiedBytes;
   for (let at = 0; at < json.length; at++) {
     if (json[at] === COMMA) bytes += ELEMENT_BYTES;
     else if (json[at] === BRACE || json[at] === BRACKET) bytes += OBJECT_BYTES;
