@@ -38,7 +38,7 @@ async function backUp(world: OperatorWorld): Promise<void> {
 /** Runs creation, a backup, a renewal and deletion. Returns the objects after each step. */
 async function runLifecycle(world: OperatorWorld): Promise<readonly Live[]> {
   const seen: Live[] = [];
-  for (const step of [
+  const steps: (() => Promise<void> | void)[] = [
     () => undefined,
     () => backUp(world),
     () => world.clock.jumpWall(61 * DAY_MS),
@@ -46,7 +46,8 @@ async function runLifecycle(world: OperatorWorld): Promise<readonly Live[]> {
       world.patch('RaftCluster', NAME, { spec: { deletionProtection: false } });
       world.store.delete('RaftCluster', NAMESPACE, NAME);
     },
-  ]) {
+  ];
+  for (const step of steps) {
     await step();
     await world.settle();
     seen.push(...world.store.objects.values());
