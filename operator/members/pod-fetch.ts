@@ -35,7 +35,11 @@ export function podFetch(
   return async (url, init) => {
     checkLimits();
     const signal = init?.signal ? AbortSignal.any([init.signal, deadline]) : deadline;
-    const response = await fetch(String(url), { ...init, signal, redirect: 'error' });
+    const response = await fetch(url instanceof Request ? url.url : url.toString(), {
+      ...init,
+      signal,
+      redirect: 'error',
+    });
     let receivedBytes = 0;
     const counter = new TransformStream<Uint8Array, Uint8Array>({
       transform: (chunk, stream) => {
