@@ -668,3 +668,24 @@ test('the only voter serves for ten minutes while the test Job awaits a node, wi
   assert.deepEqual(after(599).withoutDeadline, after(599).plan.blockers);
   assert.equal(after(600).step, 'TrialStarted db-0');
 });
+
+test('a member that is starting or exiting has not lost its data', () => {
+  for (const reason of ['Starting', 'Stopped'] as const) {
+    const parked = (ordinal: number, hash: string): Partial<Slot> => ({
+      ...down(ordinal, hash, 1),
+      report: { kind: 'Answered', status: reportedStatusOf(ordinal, { state: 'Parked', reason }) },
+    });
+    assert.equal(reconcile({ rollout: { trial }, slots: { 2: parked(2, 'now') } }).step, 'Wait');
+    const members = [0, 1, 2].map((n) => ({
+      name: `db-${n}`,
+      incarnation: `i${n}`,
+      role: 'Follower' as const,
+      ready: false,
+    }));
+    const slots = { 1: parked(1, 'old'), 2: parked(2, 'old') };
+    const after = (seconds: number) =>
+      reconcile({ slots, status: { members }, observed: { configuration: null, nowMs: startMs + seconds * 1000 } })
+        .step;
+    assert.deepEqual([after(0), after(300)], ['Wait', 'QuorumLost db']);
+  }
+});

@@ -60,6 +60,12 @@ export const causes = {
     recovery: 'AtOnce',
     start: null,
   },
+  BetweenRuns: {
+    description: 'The member is parked as `Starting` or `Stopped`.',
+    replacement: 'Never',
+    recovery: 'AfterTimeout',
+    start: null,
+  },
   ImageTooOld: {
     description: 'The member is parked as `NewerFormat`.',
     replacement: 'Never',

@@ -51,8 +51,8 @@ const parkedCauses: Readonly<Record<NonNullable<ApiStatus['reason']>, Cause | un
   ForeignCluster: 'ForeignData',
   NewerFormat: 'ImageTooOld',
   NoData: 'NoData',
-  Starting: 'NoData',
-  Stopped: 'NoData',
+  Starting: 'BetweenRuns',
+  Stopped: 'BetweenRuns',
 };
 
 function classifyMissingPod({ sets }: ClusterView, { set, ordinal, volume, warning }: Instance): Cause {
