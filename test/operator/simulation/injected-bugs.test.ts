@@ -1,10 +1,12 @@
 /** Checks that the operator simulation finds injected bugs. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide } from '../../../operator/decide/decide.ts';
 import { bugs } from '../../../operator/decide/testing/injected-bugs.ts';
 import type { Decide } from '../../../operator/decide/testing/model-checker.ts';
 import { viewOf } from '../../../operator/decide/view/cluster-view.ts';
+import { drawFeatures } from './features.ts';
 import { SimulationFailure, simulate } from './run.ts';
 
 /** The injected bugs that no safeguard between a decision and its effect can stop. */
@@ -18,7 +20,7 @@ const seen = [
 for (const { name, make } of bugs.filter((bug) => seen.includes(bug.name))) {
   test(`detects an injected bug: ${name}`, async () => {
     await assert.rejects(async () => {
-      for (let seed = 1; seed <= 12; seed++) await simulate(seed, { decide: make() });
+      for (let seed = 1; seed <= 100; seed++) await simulate(seed, { decide: make() });
     }, SimulationFailure);
   });
 }
@@ -81,7 +83,8 @@ test('detects an injected bug: does not expand volumes', async () => {
     return decide(viewOf({ ...observed, slots }));
   };
   await assert.rejects(async () => {
-    for (let seed = 1; seed <= 200; seed++) await simulate(seed, { decide: seesNoWay });
+    for (let seed = 1; seed <= 200; seed++)
+      if (!drawFeatures(seed).fillsVolumes) await simulate(seed, { decide: seesNoWay });
   }, /in the steady state, data-c\S* has 1Gi, not/);
 });
 
@@ -93,15 +96,17 @@ test('detects an injected bug: lets volumes fill up despite automatic expansion'
     );
   };
   await assert.rejects(async () => {
-    // Volumes fill up in every seventh run.
-    for (let seed = 7; seed <= 140; seed += 7) await simulate(seed, { decide: forgetsBound });
+    for (let seed = 1; seed <= 140; seed++)
+      if (drawFeatures(seed).fillsVolumes) await simulate(seed, { decide: forgetsBound });
   }, /is nearly full/);
 });
 
 test('detects an injected bug: lets a rejected action starve later rules', async () => {
   const ignoresRefusals: Decide = ({ observed }) => decide(viewOf({ ...observed, blocked: [] }));
   await assert.rejects(async () => {
-    // These are the runs that normally have policies. They have no webhook that overrides the memory limit.
-    for (let seed = 2; seed <= 500; seed += 5) await simulate(seed, { decide: ignoresRefusals, withPolicies: true });
+    for (let seed = 1; seed <= 500; seed++) {
+      const { hasPolicies, hasMirror } = drawFeatures(seed);
+      if (hasPolicies && !hasMirror) await simulate(seed, { decide: ignoresRefusals, withPolicies: true });
+    }
   }, /could proceed, but is starved/);
 });

@@ -35,6 +35,7 @@ import {
   waitsForRestart,
 } from './disk-growth.ts';
 import { EventAudit } from './event-audit.ts';
+import { drawFeatures } from './features.ts';
 import { BROKEN } from './images.ts';
 import { InvariantChecker } from './invariant-checker.ts';
 import { withHandshakes } from './member-tls.ts';
@@ -61,31 +62,10 @@ const LEASE_MS = 10_000;
 /** The cluster is steady after this many consecutive reconciliations without a write. */
 const IDLE_RECONCILIATIONS = 4;
 const SAME_APPLIES = 100;
-/** One in this many runs has a mutating webhook. */
-const MUTATED_EVERY = 5;
-/** One in this many runs deletes and recreates the RaftCluster. */
-const RECREATE_EVERY = 3;
-/** One in this many runs fills the volumes, with automatic expansion enabled. */
-const FILLING_EVERY = 7;
 /** Fits on the smallest volume after two expansions. */
 const FILLED_BYTES = 1.9 * 2 ** 30;
-/** One in this many runs has a second operator installation that watches the same RaftCluster. */
-const SECOND_EVERY = 4;
-/** One in this many runs that end healthy adds and then removes a NetworkPolicy. */
-const CLOSED_EVERY = 5;
-/** One in this many runs that end healthy combines disruptions, instead of a random task. */
-const DISRUPTED_EVERY = 2;
-/** In one in this many runs, mounts also fail briefly for disks that stay on their node. */
-const MOUNT_ERRORS_EVERY = 4;
 /** Gives the disks their own random sequence, so that their delays do not shift the other choices of a seed. */
 const DISK_SALT = 0x5eed_d15c;
-/** The seeds use these in turn. */
-const WORDINGS = ['1.30', '1.37', '1.37', 'Unknown', '1.30', 'Unknown', '1.37', '1.30', '1.37'] as const;
-/** The runs with quotas, LimitRanges, webhooks and OOM kills, and those among them whose images a webhook rewrites. */
-const hasPolicies = (seed: number): boolean => seed % 5 === 2 || seed % 10 === 4;
-const hasMirror = (seed: number): boolean => seed % 10 === 4;
-/** The runs that continue with a new cluster, whose faults never end on their own. */
-const hasLastingFaults = (seed: number): boolean => seed % DISRUPTED_EVERY !== 0;
 const [FIRST, SECOND] = ['quorate-system/quorate-operator', 'elsewhere/quorate-operator'];
 /** Kinds that an admission webhook may temporarily reject. */
 const refusable = ['Service', 'EndpointSlice', 'PodDisruptionBudget', 'StatefulSet', 'Secret', 'Pod'] as const;
@@ -125,31 +105,32 @@ export async function simulate(
   {
     decide = realDecide,
     trace = [],
-    withPolicies = decide === realDecide && hasPolicies(seed),
+    withPolicies = decide === realDecide && drawFeatures(seed).hasPolicies,
     task,
     statusOf = realStatusOf,
-    mutated = seed % MUTATED_EVERY === 0 ? withOtherContainer : (_, written) => written,
+    mutated = drawFeatures(seed).hasMutatingWebhook ? withOtherContainer : (_, written) => written,
   }: Options = {},
 ): Promise<string> {
+  const features = drawFeatures(seed);
   try {
     const run = new Run(seed, { decide, statusOf, mutated, trace });
     if (task === 'endureLastingFaults') prepareForLastingFaults(run.stage());
     if (task !== undefined) return await run.administer(task);
-    if (seed % SECOND_EVERY === 0) run.installSecond();
-    if (seed % FILLING_EVERY === 0) run.fillVolumes();
-    if (withPolicies) run.enablePolicies(seeded(-seed), hasMirror(seed));
+    if (features.hasSecondOperator) run.installSecond();
+    if (features.fillsVolumes) run.fillVolumes();
+    if (withPolicies) run.enablePolicies(seeded(-seed), features.hasMirror);
     await run.runWithFaults();
-    if (seed % RECREATE_EVERY === 0) {
+    if (features.recreatesCluster) {
       await run.recreate();
       await run.runWithFaults();
     }
     const end = await run.recover();
-    if (end === 'converged' && seed % CLOSED_EVERY === 0) await run.closeAndOpen();
+    if (end === 'converged' && features.togglesNetworkPolicy) await run.closeAndOpen();
     if (end === 'converged' && withPolicies)
-      await (hasMirror(seed) ? upgradeBehindMirror : changeUnderPolicies)(run.stage());
+      await (features.hasMirror ? upgradeBehindMirror : changeUnderPolicies)(run.stage());
     else if (end === 'converged' && decide === realDecide)
-      await run.administer(seed % DISRUPTED_EVERY === 0 ? 'combineDisruptions' : undefined);
-    if (decide === realDecide && hasLastingFaults(seed)) {
+      await run.administer(features.combinesDisruptions ? 'combineDisruptions' : undefined);
+    if (decide === realDecide && features.hasLastingFaults) {
       trace.push('a new cluster starts');
       const next = new Run(seed, { decide, statusOf, mutated, trace });
       prepareForLastingFaults(next.stage());
@@ -230,14 +211,14 @@ class Run {
     this.#random = createRandom(0);
     this.#decide = decide;
     const diskDelays = new DiskDelays(createRandom(DISK_SALT), () => this.#nowMs);
-    if (seed !== null && seed % MOUNT_ERRORS_EVERY === 0) diskDelays.mountErrorRates.stayed = 0.3;
+    if (seed !== null && drawFeatures(seed).hasMountErrors) diskDelays.mountErrorRates.stayed = 0.3;
     this.#nodes = new Nodes(
       this.#store,
       this.#pick(['Local', 'Zonal', 'Anywhere']),
       diskDelays,
       () => START_MS + this.#nowMs,
     );
-    if (seed !== null) this.#nodes.wording = wordings[WORDINGS[seed % WORDINGS.length]!];
+    if (seed !== null) this.#nodes.wording = wordings[drawFeatures(seed).wording];
     this.#checker = new InvariantChecker(this.#cluster, this.#store, this.#members, this.#nodes);
     this.#consequences = new Consequences(this.#cluster, this.#store, this.#members, this.#nodes, () => this.#nowMs);
     this.#mutated = mutated;
