@@ -10,6 +10,7 @@ const replacements: Readonly<Record<CausePolicy['replacement'], string>> = {
   Never: 'Never',
   AtOnce: 'Immediately',
   AfterTimeout: 'Healing timer, if the template is ruled out',
+  OnDeadNode: '`healing.deadNodeAfterSeconds`, if set',
   AfterDiskTimeout: 'Healing timer, from the loss of the node',
 };
 

@@ -41,3 +41,5 @@ spec:
   healing:
     # Longer than a node reboot, because a replacement copies all data.
     notReadyAfterSeconds: 600
+    # Also replace a member whose node stays dead. This deletes its volume, and force-deletes its pod.
+    deadNodeAfterSeconds: 1800

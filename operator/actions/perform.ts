@@ -137,7 +137,7 @@ async function attempt(
       await api.delete(
         podKind,
         { namespace, name: action.pod.name },
-        { ...requireUnchanged(action.pod), ...fence.options },
+        { ...requireUnchanged(action.pod), ...fence.options, ...(action.isForced && { gracePeriodSeconds: 0 }) },
       );
       return;
     }

@@ -64,6 +64,15 @@ const member = z.object({
   diskLostSince: time
     .optional()
     .describe("Time when the node with the member's local disk went missing or out of service (RFC 3339)."),
+  noContact: z
+    .object({
+      term: generation.describe('Raft term of the leader.'),
+      since: time.describe('Time when that leader first reported no contact (RFC 3339).'),
+    })
+    .optional()
+    .describe(
+      'Present while the leader has no contact with a member whose node is not ready. Only with spec.healing.deadNodeAfterSeconds.',
+    ),
   snapshotSeenAt: time
     .optional()
     .describe(

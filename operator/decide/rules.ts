@@ -31,7 +31,7 @@ import { continueReplacement } from './recovery/replace-member.ts';
 import { restoreArchive } from './recovery/restore-archive.ts';
 import { restoreConflict } from './recovery/restore-conflict.ts';
 import { awaitRestoredData, awaitRestoredObjects, markCluster } from './recovery/restored-objects.ts';
-import { stuckPods } from './recovery/stuck-pods.ts';
+import { releaseDeadNodes, stuckPods } from './recovery/stuck-pods.ts';
 import { unreadyPods } from './recovery/unready-pods.ts';
 import { beginUpgrade } from './rollout/begin-upgrade.ts';
 import { replaceBrokenPods } from './rollout/replace-broken-pods.ts';
@@ -97,6 +97,7 @@ export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
   skippable(heal),
   skippable(wipeStaleVolumes),
   skippable(unblockTerminatingVolumes),
+  skippable(releaseDeadNodes),
   skippable(addMembers),
   skippable(chooseLargerSize),
   skippable(expandVolumes),

@@ -145,8 +145,8 @@ export type Action =
     }
   /** Uses the Eviction API, so that the API server arbitrates between the operator and a drain. */
   | { readonly kind: 'EvictPod'; readonly pod: PodRef }
-  /** Deletes a pod, always with its grace period, so that Kubernetes waits for a node that still runs it. */
-  | { readonly kind: 'DeletePod'; readonly pod: PodRef }
+  /** Deletes a pod. Unless `isForced` is set, Kubernetes waits for a node that still runs it. */
+  | { readonly kind: 'DeletePod'; readonly pod: PodRef; readonly isForced?: true }
   | { readonly kind: 'RecoverQuorum'; readonly slot: string; readonly clusterId: string; readonly nonce: string }
   /**
    * Deletes a volume without consulting the members. Either it never held member data, or the whole RaftCluster is

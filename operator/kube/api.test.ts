@@ -146,6 +146,14 @@ test('delete sends preconditions and tolerates a missing object', async () => {
   assert.equal(await again, 'Absent');
 });
 
+test('a forced deletion sends a grace period of zero', async () => {
+  const deleted = api.delete(podKind, name, { gracePeriodSeconds: 0 });
+  const request = await server.next();
+  assert.partialDeepStrictEqual(request.json, { gracePeriodSeconds: 0 });
+  request.respond(200, stored);
+  await deleted;
+});
+
 test('a UID mismatch is a conflict, although the API server reports it as invalid', async () => {
   const patched = api.patch(podKind, name, {}, { uid: 'u1' });
   const causes = [{ reason: 'FieldValueInvalid', message: 'field is immutable', field: 'metadata.uid' }];

@@ -151,6 +151,7 @@ export class HttpKubeApi implements KubeApi {
       apiVersion: 'v1',
       kind: 'DeleteOptions',
       propagationPolicy: 'Background',
+      gracePeriodSeconds: options.gracePeriodSeconds,
       ...deletionOf(options),
     });
     try {

@@ -126,7 +126,7 @@ export interface PatchOptions extends RequestOptions, Preconditions {
   readonly subresource?: Subresource;
 }
 
-export type DeleteOptions = RequestOptions & Preconditions;
+export type DeleteOptions = RequestOptions & Preconditions & { readonly gracePeriodSeconds?: number };
 
 export type EvictOptions = RequestOptions & Preconditions;
 

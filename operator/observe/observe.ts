@@ -29,6 +29,7 @@ import { restorerPod, restorerView } from './restorer-view.ts';
 import { findSettingsError } from './settings-error.ts';
 import { slotsOf } from './slots.ts';
 import type { Source } from './source.ts';
+import { findRelocatable } from './spare-nodes.ts';
 import type {
   BlockedAction,
   CriticalNode,
@@ -124,6 +125,10 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     slots,
     ...reading,
     criticalNode: await findCriticalNode(cluster, reading.configuration, slots, claims, source),
+    relocatable:
+      cluster.spec.healing.deadNodeAfterSeconds === undefined
+        ? undefined
+        : findRelocatable(cluster.spec, slots, await source.nodes()),
     quorumZone: await findQuorumZone(reading.configuration?.members ?? [], slots, source),
     comparison: comparisonOf(slots, cluster.status.clusterID, reading.configuration),
     restorer: await viewRestorer(cluster, pods, parts.warningsOf),

@@ -66,6 +66,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     readyChangedMs: timeOf(ready?.lastTransitionTime),
     createdMs: timeOf(metadata.creationTimestamp) ?? 0,
     deletionDueMs: timeOf(metadata.deletionTimestamp),
+    ...(metadata.deletionGracePeriodSeconds === 0 && { isForceDeleted: true }),
     // The kubelet alternates between these two reasons, for up to five minutes each. Report both as one reason, because
     // each change would reset the progress deadline.
     waitingReason: waiting === 'ErrImagePull' ? 'ImagePullBackOff' : (waiting ?? null),
@@ -107,13 +108,13 @@ export function nodeView(name: string, node: NodeObject): NodeView {
   }
   const ready = node.status?.conditions?.find(({ type }) => type === 'Ready');
   const isReady = ready?.status === 'True';
-  const readySinceMs = isReady ? timeOf(ready.lastTransitionTime) : null;
+  const changedMs = timeOf(ready?.lastTransitionTime);
   return {
     name,
     zone: node.metadata.labels?.['topology.kubernetes.io/zone'],
     exists: true,
     isReady,
-    ...(readySinceMs === null ? {} : { readySinceMs }),
+    ...(changedMs !== null && (isReady ? { readySinceMs: changedMs } : { unreadySinceMs: changedMs })),
     isOutOfService: !isReady && (node.spec?.taints?.some(({ key }) => key === outOfServiceTaint) ?? false),
     isCordoned:
       node.spec?.unschedulable === true || (node.spec?.taints?.some(({ key }) => drainTaints.has(key)) ?? false),

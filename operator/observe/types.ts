@@ -52,6 +52,8 @@ export type Observed = {
    * failure.
    */
   readonly criticalNode: CriticalNode | null;
+  /** The members on unready nodes whose replacement could run elsewhere. Only with `healing.deadNodeAfterSeconds`. */
+  readonly relocatable?: readonly string[] | undefined;
   readonly quorumZone?: QuorumZone | undefined;
   /** The pod that restores the bootstrap archive; null if there is none. */
   readonly restorer: RestorerView | null;
@@ -304,6 +306,8 @@ export type PodView = {
   readonly createdMs: number;
   /** The deadline for the pod to terminate; null unless it is being deleted. */
   readonly deletionDueMs: number | null;
+  /** Set if the pod is deleted without a grace period, so that only a finalizer keeps it. */
+  readonly isForceDeleted?: true;
   /** Why the member's container is waiting, such as ImagePullBackOff or CrashLoopBackOff; null if it is not. */
   readonly waitingReason: string | null;
   /** Null unless the scheduler has rejected the pod. */
@@ -338,6 +342,8 @@ export type NodeView = {
   readonly isReady: boolean;
   /** When the node became ready. Set only while it is. */
   readonly readySinceMs?: number;
+  /** When the node stopped being ready. Set only while its Node object says so. */
+  readonly unreadySinceMs?: number;
   /**
    * Whether the node has the node.kubernetes.io/out-of-service taint and is not ready. A ready node runs its pods
    * regardless of its taints.

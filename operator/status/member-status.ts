@@ -7,6 +7,7 @@
 import type { ApiMember } from '../../client/api/membership.ts';
 import type { MemberStatus, RaftClusterStatus } from '../api/types.ts';
 import { type ClusterView, type Instance, isoTime } from '../decide/view/cluster-view.ts';
+import { trackNoContact } from '../decide/view/dead-node.ts';
 import { isLost } from '../decide/view/lost-members.ts';
 import { snapshotSeenMs } from '../decide/view/snapshot-transfer.ts';
 import { notReadyReason } from '../decide/view/status-reasons.ts';
@@ -36,6 +37,7 @@ function statusOfInstance(view: ClusterView, instance: Instance, before: MemberS
   // The readiness probe takes some seconds to notice that a member has parked.
   const ready = pod?.isReady === true && pod.deletionDueMs === null && reported?.state !== 'Parked';
   const reason = ready ? undefined : notReadyReason(instance);
+  const noContact = trackNoContact(view, instance);
   const snapshotMs = ready ? 0 : snapshotSeenMs(view, instance);
   return {
     name,
@@ -49,6 +51,7 @@ function statusOfInstance(view: ClusterView, instance: Instance, before: MemberS
     ...(reason === undefined ? {} : { reason }),
     ...since('lostSince', isLost(view, instance), view, before),
     ...since('diskLostSince', volume?.disk.kind === 'InNode' && volume.disk.isNodeGone, view, before),
+    ...(noContact && { noContact }),
     ...(snapshotMs > 0 && { snapshotSeenAt: isoTime(snapshotMs) }),
   };
 }

@@ -1070,6 +1070,12 @@ spec:
                       format: int32
                       minimum: 10
                       maximum: 86400
+                    deadNodeAfterSeconds:
+                      description: Seconds that a node must be not ready, and its member out of contact with the leader, before the operator replaces the member, deletes its volume and force-deletes its pod. By default, the operator waits for the node.
+                      type: integer
+                      format: int32
+                      minimum: 60
+                      maximum: 86400
                     maxReplacementsPerHour:
                       description: Maximum number of replacements per hour. More frequent failures usually have a cause that replacement does not fix. Defaults to 2.
                       default: 2
@@ -1918,6 +1924,21 @@ spec:
                       diskLostSince:
                         description: Time when the node with the member's local disk went missing or out of service (RFC 3339).
                         type: string
+                      noContact:
+                        description: Present while the leader has no contact with a member whose node is not ready. Only with spec.healing.deadNodeAfterSeconds.
+                        required:
+                          - term
+                          - since
+                        type: object
+                        properties:
+                          term:
+                            description: Raft term of the leader.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                          since:
+                            description: Time when that leader first reported no contact (RFC 3339).
+                            type: string
                       snapshotSeenAt:
                         description: Time when the unready member was last seen receiving a snapshot (RFC 3339). Rollout timeouts count from this time.
                         type: string

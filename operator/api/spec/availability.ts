@@ -29,6 +29,14 @@ export const healing = z.object({
     .max(86_400)
     .default(300)
     .describe('Seconds that a member must be unavailable before it is replaced. Defaults to 300.'),
+  deadNodeAfterSeconds: z
+    .int()
+    .min(60)
+    .max(86_400)
+    .optional()
+    .describe(
+      'Seconds that a node must be not ready, and its member out of contact with the leader, before the operator replaces the member, deletes its volume and force-deletes its pod. By default, the operator waits for the node.',
+    ),
   maxReplacementsPerHour: z
     .int()
     .min(1)

@@ -5,11 +5,14 @@
  * - gives a serving member a new template only in a trial, and a failed one only if it can be undone;
  * - restarts no member that is receiving a snapshot;
  * - lets no volume go whose data the cluster depends on;
+ * - force-deletes a pod only on a dead node, after its member's removal and its claim's deletion;
  * - replaces a volume only if a new volume can help.
  */
+
 import { isLeaving } from '../../api/deletion.ts';
 import type { Action, VolumeRef } from '../types.ts';
 import { type ClusterView, holds, instanceNamed } from '../view/cluster-view.ts';
+import { mayForceDelete } from './dead-node.ts';
 import { removalRefusal } from './removal.ts';
 import { scalingRefusal, stopRefusal } from './stopping.ts';
 
@@ -17,8 +20,13 @@ import { scalingRefusal, stopRefusal } from './stopping.ts';
 export function checkSafety(view: ClusterView, action: Action): string | null {
   switch (action.kind) {
     case 'EvictPod':
-    case 'DeletePod':
       return stopRefusal(view, instanceNamed(view, action.pod.name)!);
+    case 'DeletePod': {
+      const instance = instanceNamed(view, action.pod.name)!;
+      if (action.isForced && !mayForceDelete(view, instance))
+        return `pod ${instance.name} is not force-deleted: it may still run a member`;
+      return stopRefusal(view, instance);
+    }
     case 'ScaleSet':
       return scalingRefusal(view, action);
     case 'RemoveMember':

@@ -1,4 +1,5 @@
 /** The verdicts with which a member keeps its volume. Each tells the user why, and what to do. */
+
 import { labels } from '../../api/names.ts';
 import type { Cause } from '../view/causes.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
@@ -13,6 +14,7 @@ import {
   nodeFencingAdvice,
   whyUnresponsive,
 } from '../view/pod-diagnosis.ts';
+import { deadNodeBlocker } from './dead-node.ts';
 
 export type Verdict =
   | { readonly kind: 'Replace'; readonly why: string }
@@ -65,7 +67,7 @@ export function explainKeptVolume(view: ClusterView, instance: Instance, cause: 
     case 'NodeLost':
       return {
         kind: 'Leave',
-        why: `${unavailable}, but may still be running on node ${node.name}: ${nodeFencingAdvice(node)}`,
+        why: `${unavailable}, but may still be running on node ${node.name}: ${nodeFencingAdvice(node)}; ${deadNodeBlocker(view, instance)}`,
       };
     case 'Terminating':
     case 'StopUnconfirmed':

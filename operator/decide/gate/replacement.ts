@@ -3,6 +3,7 @@
  * - Its data is known to be gone.
  * - The cause of its state permits a replacement (view/causes.ts), and has lasted long enough.
  */
+
 import assert from 'node:assert/strict';
 import type { ApiMember } from '../../../client/api/membership.ts';
 import { importState } from '../lifecycle/import-etcd.ts';
@@ -13,6 +14,7 @@ import { failedTemplateAdvice, findDirectFailure, isTemplateRuledOut } from '../
 import { lostForMs } from '../view/lost-members.ts';
 import { awaitsDisk } from '../view/mount-failure.ts';
 import { needsTrials, runsProvenTemplate } from '../view/proven-template.ts';
+import { deadNodeBlocker } from './dead-node.ts';
 import {
   describeUnavailability,
   explainGracePeriod,
@@ -29,6 +31,11 @@ export function assess(view: ClusterView, instance: Instance, member: ApiMember)
   if (diagnosis.replacement === 'AtOnce') return { kind: 'Replace', why: `it is parked as ${instance.status?.reason}` };
   if (isKnownToRun(instance)) return explainRunning(view, instance, diagnosis.cause);
   if (isHeardByLeader(view, member)) return { kind: 'Leave', why: null };
+  if (diagnosis.replacement === 'OnDeadNode' && deadNodeBlocker(view, instance) === null)
+    return {
+      kind: 'Replace',
+      why: `its node ${instance.pod?.node?.name} is dead, and the leader has no contact with it`,
+    };
   const isDue = (lostForMs(view, instance.name) ?? 0) >= view.spec.healing.notReadyAfterSeconds * 1000;
   return isDue ? assessAfterTimeout(view, instance, diagnosis) : explainGracePeriod(view, instance);
 }
@@ -74,6 +81,7 @@ function assessAfterTimeout(view: ClusterView, instance: Instance, { cause, repl
     return { kind: 'Replace', why: `${unavailable}, and its volume no longer exists` };
   switch (replacement) {
     case 'Never':
+    case 'OnDeadNode':
       return explainKeptVolume(view, instance, cause);
     case 'AfterDiskTimeout':
       return assessLocalDisk(view, instance);

@@ -50,7 +50,10 @@ function wipe(view: ConfiguredView, name: string, incarnation: string): Outcome 
   if (pod !== null && pod.deletionDueMs === null) {
     return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'the pod needs a new volume');
   }
-  return note(`volume ${volume.name} is being deleted`, SOON_MS);
+  return note(
+    `volume ${volume.name} is being deleted (if this persists, check its finalizers and those of its pod)`,
+    SOON_MS,
+  );
 }
 
 function finish(view: ClusterView, reason: string, message: string): Outcome {

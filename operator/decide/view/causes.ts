@@ -9,8 +9,9 @@ export type CausePolicy = {
    * When the member may get a new volume.
    * - `AfterTimeout`: after the healing timeout (lost-members.ts), once the pod templates are ruled out.
    * - `AfterDiskTimeout`: once the disk's node has been gone for the healing timeout.
+   * - `OnDeadNode`: after `healing.deadNodeAfterSeconds`, if it is set (gate/dead-node.ts).
    */
-  readonly replacement: 'Never' | 'AtOnce' | 'AfterTimeout' | 'AfterDiskTimeout';
+  readonly replacement: 'Never' | 'AtOnce' | 'AfterTimeout' | 'AfterDiskTimeout' | 'OnDeadNode';
   /**
    * When a voter counts toward the offer of a quorum recovery. `UnlessTemplate`: after the healing timeout, unless the
    * members that respond have another pod template.
@@ -148,7 +149,7 @@ export const causes = {
   },
   NodeLost: {
     description: 'The node is not ready, and the member does not respond.',
-    replacement: 'Never',
+    replacement: 'OnDeadNode',
     recovery: 'AfterTimeout',
     start: null,
   },

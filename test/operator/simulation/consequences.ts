@@ -1,7 +1,9 @@
 /** Judges each reconciliation by its consequences, with the invariants of the model checker. */
+
 import type { ApiMember } from '../../../client/api/membership.ts';
 import { annotations, volumeName } from '../../../operator/api/names.ts';
 import { harmDone, isQuorum, isWanted, type Outlook } from '../../../operator/decide/testing/consequences.ts';
+import { isForfeited } from './dead-node.ts';
 import { BROKEN, CRASHING } from './images.ts';
 import type { ModelMembers } from './model-members.ts';
 import { isTooLarge, type Nodes } from './nodes.ts';
@@ -48,7 +50,9 @@ export class Consequences {
       serving: namesWhere((member) => this.#members.isAlive(id, member) && this.#keepsPod(member.name)),
       intact: namesWhere((member) => hasData(member) && (isDurable(member) || this.#keepsPod(member.name))),
       durable: namesWhere((member) => hasData(member) && isDurable(member)),
-      wanted: namesWhere(({ name }) => isWanted(status, name)),
+      wanted: namesWhere(
+        ({ name }) => isWanted(status, name) && !isForfeited(name, this.#cluster, this.#store, this.#nodes),
+      ),
     };
   }
 

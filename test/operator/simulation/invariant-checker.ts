@@ -1,8 +1,10 @@
 /** Checks a simulated cluster: safety invariants after each step, and liveness in the steady state. */
+
 import type { ApiMember } from '../../../client/api/membership.ts';
 import { annotations, argoCdProtection, labels, volumeName } from '../../../operator/api/names.ts';
 import type { RaftClusterSpec, RaftClusterStatus } from '../../../operator/api/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
+import { isForfeited } from './dead-node.ts';
 import { asksForLess, capacityOf, wrongSize } from './disk-growth.ts';
 import { BROKEN } from './images.ts';
 import type { ModelMembers } from './model-members.ts';
@@ -82,6 +84,7 @@ export class InvariantChecker {
     const { replacing } = this.#cluster.status();
     if (replacing === undefined || replacing.since === this.#lastChecked) return;
     this.#lastChecked = replacing.since;
+    if (isForfeited(replacing.name, this.#cluster, this.#store, this.#nodes)) return;
     const claim = this.#store.get('PersistentVolumeClaim', NAMESPACE, `data-${replacing.name}`);
     const directory = claim === null ? undefined : this.#members.directories.get(claim.metadata.uid);
     // An initial member that never accepted the bootstrap record holds no data.

@@ -171,6 +171,13 @@ export class Nodes {
     return this.#nowMs() - broken.sinceMs;
   }
 
+  /** How long the node has been cut off, as of the last step; null if it is not. */
+  silentForMs(node: string): number | null {
+    const status = this.#store.get('Node', '', node)?.['status'] as { conditions: Fields[] } | undefined;
+    const ready = status?.conditions[0];
+    return ready?.['status'] === 'Unknown' ? this.#nowMs() - Date.parse(ready['lastTransitionTime'] as string) : null;
+  }
+
   step(): void {
     this.diskDelays.beginStep();
     for (const name of this.#names) this.#node(name);

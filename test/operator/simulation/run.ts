@@ -310,6 +310,9 @@ class Run {
       consequences: this.#consequences,
       nodes: this.#nodes,
       reconcileAtOnce: () => this.#reconcileAtOnce(),
+      skipTime: (ms) => {
+        this.#nowMs += ms;
+      },
       proceed: (steps) => this.#proceed(steps),
       spec: () => this.#cluster.spec() as RaftClusterSpec,
       wantedTemplate: (set) => this.#wantedTemplate(set),

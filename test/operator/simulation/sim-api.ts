@@ -172,7 +172,13 @@ export class SimApi implements KubeApi {
     if (kind.kind !== 'Pod') this.#admit('delete', kind.kind);
     this.#admission.policies?.admit('delete', kind.kind, this.#store.get(kind.kind, namespace, name));
     return this.#injector.write(() => {
-      const response = this.#store.delete(kind.kind, namespace, name, options, kind.kind === 'Pod');
+      const response = this.#store.delete(
+        kind.kind,
+        namespace,
+        name,
+        options,
+        kind.kind === 'Pod' && options.gracePeriodSeconds !== 0,
+      );
       this.#admission.wrote(kind.kind);
       return response;
     }, options.notAfterMs);

@@ -30,3 +30,15 @@ export async function fillNodes({ store, nodes, trace, pick, settleUnattended }:
   await settleUnattended();
   await settleUnattended(LONG_MS);
 }
+
+/** A node is cut off for longer than `deadNodeAfterSeconds`, and returns at some point of its members' replacement. */
+export async function cutOffNode({ store, nodes, trace, pick, editSpec, proceed }: AdminStage): Promise<void> {
+  const node = nodeOf(pick(memberPods(store)));
+  editSpec({ healing: { deadNodeAfterSeconds: 60 } });
+  trace.push(`${node} is Silent`);
+  nodes.break(node, 'Silent');
+  await proceed(pick([62, 66, 70, 74, 78, 90]));
+  trace.push(`${node} is back`);
+  nodes.repair(node);
+  await proceed(20);
+}

@@ -14,6 +14,8 @@ export type AdminStage = Stage & {
   readonly settleUnattended: Stage['settle'];
   /** Reconciles with current caches, before any controller or member has moved. */
   readonly reconcileAtOnce: () => Promise<void>;
+  /** Advances the clock while nothing else moves. */
+  readonly skipTime: (ms: number) => void;
   /** Runs for this many seconds, with stale caches and with operator processes that are killed or paused. */
   readonly proceed: (steps: number) => Promise<void>;
 };

@@ -5,7 +5,7 @@ import { deleteInForeground, reuseClaimName } from './deletions.ts';
 import { damageMajority, rollBackOneDisk } from './disks.ts';
 import { abandonBadEdit, combineDisruptions } from './disruptions.ts';
 import { holdPods } from './held-pods.ts';
-import { changeNodePool, fillNodes } from './node-pools.ts';
+import { changeNodePool, cutOffNode, fillNodes } from './node-pools.ts';
 import { cloneCluster, restoreNamespace, restoreVolumesLate } from './restores.ts';
 import { requireAuthentication, rollOperatorBack } from './settings.ts';
 import type { AdminStage } from './stage.ts';
@@ -26,6 +26,7 @@ export const taskNames = [
   'changeNodePool',
   'fillNodes',
   'holdPods',
+  'cutOffNode',
 ] as const;
 
 export type TaskName = (typeof taskNames)[number];
@@ -46,4 +47,5 @@ export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<voi
   changeNodePool,
   fillNodes,
   holdPods,
+  cutOffNode,
 };

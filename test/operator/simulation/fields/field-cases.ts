@@ -113,6 +113,7 @@ export const fieldCases: Readonly<Record<string, FieldChange | 'Immutable'>> = {
   'disruption.unhealthyPodEvictionPolicy': {},
   'healing.mode': invisible,
   'healing.notReadyAfterSeconds': invisible,
+  'healing.deadNodeAfterSeconds': invisible,
   'healing.maxReplacementsPerHour': invisible,
   'updateStrategy.type': invisible,
   'updateStrategy.minReadySeconds': invisible,

@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ApiStatus } from '../../../client/api/status.ts';
+import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
+import type { NodeView, Observed, PodView, Slot } from '../../observe/types.ts';
+import {
+  configurationOf,
+  ledSlots,
+  peerOf,
+  podOf,
+  reportedStatusOf,
+  settledOf,
+  startMs,
+  volumeOf,
+} from '../../status/testing/healthy.ts';
+import { decide } from '../decide.ts';
+import { isoTime, viewOf } from '../view/cluster-view.ts';
+import { checkSafety } from './gate.ts';
+
+type Situation = {
+  readonly healing?: RaftClusterSpecInput['healing'];
+  readonly node?: Partial<NodeView>;
+  readonly pod?: Partial<PodView>;
+  readonly slot?: Partial<Slot>;
+  readonly leader?: Partial<ApiStatus>;
+  readonly tenureSeconds?: number;
+  readonly status?: RaftClusterStatus;
+  readonly observed?: Partial<Observed>;
+};
+
+const ago = (seconds: number): string => isoTime(startMs - seconds * 1000);
+const lastContact = (ms: number | null) => ({ peers: [peerOf(2), { ...peerOf(3), last_contact_ms: ms }] });
+
+/** By default, the evidence for replacing db-2 has just become complete. */
+function observe({ healing = { deadNodeAfterSeconds: 900 }, tenureSeconds = 60, ...change }: Situation) {
+  const node = { ...podOf(2).node!, isReady: false, unreadySinceMs: startMs - 900_000, ...change.node };
+  const pod = podOf(2, { isReady: false, createdMs: 0, deletionDueMs: 0, node, ...change.pod });
+  const status = reportedStatusOf(0, { last_index: 9, ...lastContact(900_000), ...change.leader });
+  const slots = ledSlots([0, { report: { kind: 'Answered', status } }], [2, { pod, report: null, ...change.slot }]);
+  const noContact = { term: 3, since: ago(tenureSeconds) };
+  const members = [{ name: 'db-2', role: 'Follower' as const, ready: false, lostSince: ago(900), noContact }];
+  return viewOf(
+    settledOf({ healing }, { members, ...change.status }, { slots, relocatable: ['db-2'], ...change.observed }),
+  );
+}
+
+test('a member on a dead node is replaced after its own delay', () => {
+  for (const situation of [
+    {},
+    { leader: lastContact(null) },
+    { healing: { deadNodeAfterSeconds: 900, notReadyAfterSeconds: 9000 } },
+  ])
+    assert.match(decide(observe(situation)).plan.reason, /^Replacing db-2, member 3: its node node-2 is dead/);
+});
+
+const unconfirmed = /needs the leader to confirm/;
+const kept: Readonly<Record<string, readonly [Situation, RegExp]>> = {
+  'the field is not set': [{ healing: {} }, /taint it .* set spec.healing.deadNodeAfterSeconds/],
+  'healing is disabled': [{ healing: { deadNodeAfterSeconds: 900, mode: 'Disabled' } }, /mode is Disabled/],
+  'the node was ready within the delay': [{ node: { unreadySinceMs: startMs - 899_000 } }, /has not elapsed/],
+  'the node has only lost the API server': [{ leader: lastContact(10) }, /bring node node-2 back/],
+  'the node is out of service': [{ node: { isOutOfService: true } }, /keeps its volume/],
+  'the operator may not read nodes': [{ pod: { node: podOf(2).node } }, /rbac.nodes/],
+  'the leader had contact within the delay': [{ leader: lastContact(899_000) }, unconfirmed],
+  'the leader is less than a minute old': [{ tenureSeconds: 59 }, unconfirmed],
+  'another term has begun': [{ leader: { term: 4 } }, unconfirmed],
+  'no leader reports': [{ leader: { role: 'Follower' } }, unconfirmed],
+  'the leader does not list it': [{ leader: { peers: [peerOf(2)] } }, unconfirmed],
+  'it responds to the operator': [{ slot: { report: { kind: 'Answered', status: reportedStatusOf(2) } } }, unconfirmed],
+  'another voter lags': [{ leader: { last_index: 9000 } }, /needs a healthy quorum/],
+  'its claim has another owner': [{ slot: { volume: volumeOf(2, { ownerUid: null }) } }, /may delete/],
+  'no other node suits it': [{ observed: { relocatable: [] } }, /needs another ready node/],
+  'the rate limit is reached': [
+    { status: { replacements: [1, 2].map((n) => ({ name: 'db-1', at: ago(n) })) } },
+    /in the last hour/,
+  ],
+};
+
+for (const [why, [situation, blocker]] of Object.entries(kept)) {
+  test(`a member on an unready node is kept if ${why}`, () => {
+    const { action, plan } = decide(observe(situation));
+    assert.equal(action, null);
+    assert.match(plan.blockers.join(), blocker);
+  });
+}
+
+const recorded = { status: { replacing: { name: 'db-2', memberID: '3', incarnation: 'i2', since: ago(1) } } };
+const removed = { observed: { configuration: configurationOf(2) } };
+const unclaimed = { slot: { volume: volumeOf(2, { isTerminating: true }) } };
+const forced = { kind: 'DeletePod', pod: podOf(2), isForced: true } as const;
+
+test('the removal precedes the deletion of the claim, which precedes the forced deletion of the pod', () => {
+  assert.equal(decide(observe(recorded)).action?.kind, 'RemoveMember');
+  assert.equal(decide(observe({ ...recorded, ...removed })).action?.kind, 'DeleteVolume');
+  for (const status of [recorded, {}])
+    assert.partialDeepStrictEqual(decide(observe({ ...status, ...removed, ...unclaimed })).action, { isForced: true });
+  for (const early of [removed, unclaimed, { ...removed, ...unclaimed, healing: {} }])
+    assert.match(checkSafety(observe(early), forced) ?? '', /is not force-deleted/);
+});
+
+test('contact before the removal cancels the replacement', () => {
+  assert.match(decide(observe({ ...recorded, leader: lastContact(10) })).plan.reason, /not replaced after all/);
+});
+
+test('a finalizer that outlasts the forced deletion is only reported', () => {
+  const { action, plan } = decide(observe({ ...recorded, ...removed, ...unclaimed, pod: { isForceDeleted: true } }));
+  assert.equal(action, null);
+  assert.match(plan.blockers.join(), /data-db-2 is being deleted .* finalizers/);
+});

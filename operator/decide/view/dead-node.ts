@@ -1,0 +1,45 @@
+/**
+ * The evidence that `healing.deadNodeAfterSeconds` requires. A node that has only lost the API server is not ready
+ * either, so the leader must confirm the loss. Missing information never counts.
+ */
+import type { MemberStatus } from '../../api/types.ts';
+import { type ClusterView, type Instance, isoTime, reportOfLeader } from './cluster-view.ts';
+import { isHeardByLeader } from './connectivity.ts';
+
+/** Followers rarely talk to each other, so a new leader's lack of contact says nothing at first. */
+const MIN_TENURE_MS = 60_000;
+
+/** Whether the pod's node has been not ready for the whole delay. Always false without the field. */
+export function isOnDeadNode(view: ClusterView, { pod }: Instance): boolean {
+  const sinceMs = pod?.node?.unreadySinceMs;
+  return sinceMs !== undefined && exceedsDelay(view, view.nowMs - sinceMs);
+}
+
+/** `status.members[].noContact`. Members do not report when they were elected, so the operator times each term. */
+export function trackNoContact(view: ClusterView, instance: Instance): MemberStatus['noContact'] {
+  const { name, pod, member } = instance;
+  if (view.spec.healing.deadNodeAfterSeconds === undefined || pod?.node?.isReady !== false) return undefined;
+  const term = reportOfLeader(view.leader)?.term;
+  if (term === undefined || member === null) return undefined;
+  if (findSilenceMs(view, instance) === undefined || isHeardByLeader(view, member)) return undefined;
+  const recorded = view.status.members?.find((one) => one.name === name)?.noContact;
+  return recorded?.term === term ? recorded : { term, since: isoTime(view.nowMs) };
+}
+
+export function isLossConfirmed(view: ClusterView, instance: Instance): boolean {
+  const noContact = trackNoContact(view, instance);
+  if (noContact === undefined || instance.reported !== null || instance.isOpening) return false;
+  return (
+    view.nowMs - Date.parse(noContact.since) >= MIN_TENURE_MS && exceedsDelay(view, findSilenceMs(view, instance) ?? 0)
+  );
+}
+
+/** The time since the leader's last contact with the member; undefined if no leader reports on it. */
+function findSilenceMs({ leader }: ClusterView, { member }: Instance): number | undefined {
+  const progress = reportOfLeader(leader)?.peers?.find(({ id }) => id === member?.id);
+  return progress?.last_contact_ms === null ? Number.POSITIVE_INFINITY : progress?.last_contact_ms;
+}
+
+function exceedsDelay({ spec: { healing } }: ClusterView, elapsedMs: number): boolean {
+  return healing.deadNodeAfterSeconds !== undefined && elapsedMs >= healing.deadNodeAfterSeconds * 1000;
+}

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RaftClusterSpecInput } from '../api/types.ts';
+import { clusterOf, ledSlots, podOf } from '../status/testing/healthy.ts';
+import { findRelocatable } from './spare-nodes.ts';
+import { createNode } from './testing/nodes.ts';
+
+const slots = ledSlots([2, { pod: podOf(2, { node: { ...podOf(2).node!, isReady: false } }) }]);
+const inUse = [
+  createNode('node-0', 'zone-0'),
+  createNode('node-1', 'zone-1'),
+  createNode('node-2', 'zone-2', { status: {} }),
+];
+const [inOwnZone, inOtherZone] = [createNode('spare', 'zone-2'), createNode('spare', 'zone-0')];
+
+function canMove(scheduling: RaftClusterSpecInput['scheduling'], ...spare: typeof inUse): boolean {
+  return findRelocatable(clusterOf({ scheduling }).spec, slots, [...inUse, ...spare]).includes('db-2');
+}
+
+test('a replacement may share a node, unless anti-affinity is required', () => {
+  assert.equal(canMove({}), true);
+  assert.equal(canMove({ defaults: 'Required', topologySpreadConstraints: [] }), false);
+  assert.equal(canMove({ defaults: 'Required', topologySpreadConstraints: [] }, inOtherZone), true);
+});
+
+test("a required zone spread needs a node in the member's own zone", () => {
+  const topologyKey = 'topology.kubernetes.io/zone';
+  for (const scheduling of [
+    { defaults: 'Required' as const },
+    { topologySpreadConstraints: [{ topologyKey, maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule' as const }] },
+    { affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey }] } } },
+  ]) {
+    assert.equal(canMove(scheduling, inOtherZone), false);
+    assert.equal(canMove(scheduling, inOwnZone), true);
+  }
+});
+
+test('a cordoned or unselected node is no spare', () => {
+  assert.equal(canMove({ defaults: 'Required' }, { ...inOwnZone, spec: { unschedulable: true } }), false);
+  assert.equal(canMove({ nodeSelector: { pool: 'db' } }, inOwnZone), false);
+});
