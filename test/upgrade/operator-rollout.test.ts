@@ -102,6 +102,8 @@ test('the only voter keeps running while the upgrade replaces a failing test Job
   await stage.settle();
   await stage.settle(LONG_MS);
   seen.isUpgraded = true;
+  // An upgrade replaces the Job only if it renders another one, which not every release does.
+  for (const { metadata } of stage.store.list('Job')) stage.store.delete('Job', metadata.namespace!, metadata.name);
   await stage.settle();
   assert.deepEqual([readyReason(stage), seen.podUids.size], ['TemplateFailed', 1]);
   assert.match(JSON.stringify(stage.store.list('Job')), /quorate-image-test/);
