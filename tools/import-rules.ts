@@ -288,6 +288,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/metrics/etcd/metrics.ts',
       'monitoring/',
       'operator/api/',
+      'operator/decide/view/causes.ts',
       'operator/telemetry/metrics.ts',
       'cli/compile-cache.ts',
       'cli/etcd/',

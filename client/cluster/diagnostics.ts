@@ -7,7 +7,6 @@ import { detectCacheOption } from '../calls/caching.ts';
 import { type Caller, type CallOptions, callOptions } from '../calls/caller.ts';
 import type { Request } from '../calls/http-request.ts';
 import { onlyEndpoint } from '../calls/requests.ts';
-import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import { type ClientOptions, type TopOptions, topOptions } from '../options.ts';
 import { readReadiness } from './readiness.ts';
@@ -21,11 +20,16 @@ export type EndpointStatus = { readonly endpoint: string } & (
   | { readonly error: QuorateError }
 );
 
+type StatusReader = {
+  readonly endpoints: readonly string[];
+  at(endpoint: string): { status(options: CallOptions): Promise<ApiStatus> };
+};
+
 export function readStatus(caller: Caller, options: CallOptions): Promise<ApiStatus> {
   return caller.json({ method: 'GET', path: '/v1/status', isRepeatable: true }, options);
 }
 
-export async function readStatuses(client: Client, options: CallOptions): Promise<EndpointStatus[]> {
+export async function readStatuses(client: StatusReader, options: CallOptions): Promise<EndpointStatus[]> {
   checkOptions(options, callOptions);
   const timeoutMs = options.timeoutMs ?? 3_000;
   return Promise.all(

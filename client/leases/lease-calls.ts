@@ -11,9 +11,10 @@ import { checkArgument, flag, seconds, wholeNumber } from '../arguments.ts';
 import type { Caller, CallOptions } from '../calls/caller.ts';
 import type { Request } from '../calls/http-request.ts';
 import { read, write } from '../calls/requests.ts';
-import type { Client } from '../client.ts';
 import { getOptions, type WriteOptions, writeOptions } from '../options.ts';
-import { HeldLease } from './lease.ts';
+import { HeldLease, type Leases } from './lease.ts';
+
+type LeaseGranter = Leases & { grantLease(ttlSeconds: number, options: CallOptions): ReturnType<typeof grant> };
 
 export async function grant(
   caller: Caller,
@@ -51,7 +52,7 @@ export async function list(caller: Caller, options: CallOptions): Promise<ApiLea
   return (await read<ApiLeases>(caller, '/v1/leases', new URLSearchParams(), options)).leases;
 }
 
-export async function hold(client: Client, ttlSeconds: number, options: CallOptions): Promise<HeldLease> {
+export async function hold(client: LeaseGranter, ttlSeconds: number, options: CallOptions): Promise<HeldLease> {
   let sentAtMs = performance.now();
   const granted = await client.grantLease(ttlSeconds, options);
   if (performance.now() - sentAtMs > granted.ttlSeconds * 500) {

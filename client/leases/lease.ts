@@ -7,7 +7,7 @@ import { writeOptions } from '../options.ts';
 import { waitMs } from '../wait.ts';
 import { getRequestQueue } from './request-queue.ts';
 
-type Leases = {
+export type Leases = {
   keepAlive(id: string, options?: CallOptions): Promise<{ ttlSeconds: number }>;
   revokeLease(id: string, options?: CallOptions): Promise<unknown>;
 };

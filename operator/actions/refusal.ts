@@ -1,22 +1,9 @@
 /** Identifies write failures that are specific to one object, and advises the user on them. Pure. */
 
-import type { RefusedWrite } from '../api/refused-write.ts';
-import { stableMessage } from '../api/stable-message.ts';
 import { isKubeError } from '../kube/errors.ts';
 import type { KubeErrorCode } from '../kube/types.ts';
 import { says } from '../observe/message-patterns.ts';
 import { NameTaken } from './ownership-proof.ts';
-import { objectOf, type ResourceWrite } from './resource-writes.ts';
-
-/**
- * Converts a failure to a refusal, which is a failure that affects only this object. Returns null for other failures:
- * an outdated observation, a leader lease that may have expired, or an unavailable API server. After those, the
- * reconciliation ends, because the next write would fail too.
- */
-export function refusalOf(write: ResourceWrite, error: unknown): RefusedWrite | null {
-  const advice = adviceOn(error);
-  return advice === null ? null : { ...objectOf(write), errorMessage: stableMessage(error), advice };
-}
 
 /** Whether the API server rejects this particular object but would accept others. */
 export function isRefusal(error: unknown): boolean {

@@ -5,6 +5,7 @@
 
 import { labels } from '../api/names.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
+import { stableMessage } from '../api/stable-message.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { DesiredState, PodRef } from '../decide/types.ts';
 import { podKind, secretKind } from '../kube/kinds.ts';
@@ -13,6 +14,7 @@ import type { Observed } from '../observe/types.ts';
 import type { MetadataPatch } from '../resources/user-metadata.ts';
 import { appliedHash, type ChildWrite, detachChild, type KeptChild, type OwnedChild, writeChild } from './children.ts';
 import type { Fence } from './fence.ts';
+import { adviceOn } from './refusal.ts';
 import { type DueSecrets, type Environment, writeSecrets } from './secrets.ts';
 
 export type ResourceWrite = ChildWrite | SecretIssue | RoleLabel | Detachment | MetadataUpdate;
@@ -131,4 +133,14 @@ export function contentOf(write: ResourceWrite): string {
     case 'PutBack':
       return appliedHash(write.object) ?? '';
   }
+}
+
+/**
+ * Converts a failure to a refusal, which is a failure that affects only this object. Returns null for other failures:
+ * an outdated observation, a leader lease that may have expired, or an unavailable API server. After those, the
+ * reconciliation ends, because the next write would fail too.
+ */
+export function refusalOf(write: ResourceWrite, error: unknown): RefusedWrite | null {
+  const advice = adviceOn(error);
+  return advice === null ? null : { ...objectOf(write), errorMessage: stableMessage(error), advice };
 }

@@ -135,14 +135,14 @@ export async function writeSecrets(
     );
   }
   // Refused metadata must not block a renewal. On OpenShift, the operator may not change a Secret's owner.
-  let refusal: unknown;
+  let refusal: Error | undefined;
   for (let secret of own) {
     try {
       if (lacksLabel(cluster, secret)) secret = await setLabel(cluster, secret, api, fence);
       if (hasWrongOwner(cluster, secret)) secret = await setOwner(cluster, secret, api, fence);
     } catch (error) {
       if (!isRefusal(error)) throw error;
-      refusal ??= error;
+      refusal ??= error as Error;
     }
     present.set(secret.metadata.name, secret);
   }

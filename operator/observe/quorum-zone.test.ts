@@ -20,12 +20,12 @@ test('a zone with a quorum of the voters is found', async () => {
 });
 
 test('the best possible placement is not reported', async () => {
-  for (const zones of ['a', 'aa', 'abc', 'aabc', 'aabbc']) assert.equal(await find([...zones]), undefined, zones);
-  assert.equal(await find([...'aab'], threeZones.with(2, createNode('c', 'c', { status: {} }))), undefined);
+  for (const zones of ['a', 'aa', 'abc', 'aabc', 'aabbc']) assert.equal(await find(zones.split('')), undefined, zones);
+  assert.equal(await find('aab'.split(''), threeZones.with(2, createNode('c', 'c', { status: {} }))), undefined);
 });
 
 test('learners and nodes without a zone do not count', async () => {
   const members = [0, 1, 2, 3, 4].map((n) => memberOf(n, { role: n < 3 ? 'Voter' : 'Learner' }));
-  assert.equal(await find([...'abcaa'], threeZones, members), undefined);
+  assert.equal(await find('abcaa'.split(''), threeZones, members), undefined);
   assert.equal(await find([undefined, undefined, 'a']), undefined);
 });

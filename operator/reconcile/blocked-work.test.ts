@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NameTaken } from '../actions/ownership-proof.ts';
-import { adviceOn, refusalOf } from '../actions/refusal.ts';
+import { adviceOn } from '../actions/refusal.ts';
 import type { ResourceWrite } from '../actions/resource-writes.ts';
+import { refusalOf } from '../actions/resource-writes.ts';
 import { annotations } from '../api/names.ts';
 import { KubeError } from '../kube/errors.ts';
 import { serviceKind } from '../kube/kinds.ts';

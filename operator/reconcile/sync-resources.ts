@@ -6,9 +6,8 @@
 import type { Clock } from '../../node/runtime/clock.ts';
 import { type ChildWrite, hadNoEffect, mutatedFields } from '../actions/children.ts';
 import type { Fence } from '../actions/fence.ts';
-import { refusalOf } from '../actions/refusal.ts';
 import { mutatedEvent, refusedWriteEvent, writeEvents } from '../actions/resource-events.ts';
-import { applyResourceWrite, objectOf, type ResourceWrite } from '../actions/resource-writes.ts';
+import { applyResourceWrite, objectOf, type ResourceWrite, refusalOf } from '../actions/resource-writes.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { ActionEvent } from '../decide/types.ts';
