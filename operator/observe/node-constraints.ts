@@ -1,5 +1,6 @@
 /** Evaluates node selectors, affinities and tolerations against Node objects, as the scheduler does. */
 
+import * as z from 'zod';
 import type { Node } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
 import { nodeView } from './pod-view.ts';
@@ -24,7 +25,7 @@ export function isSuitable(
 
 export function isSelected({ metadata }: Node, { nodeSelector = {}, affinity }: NodeChoice): boolean {
   const labels = metadata?.labels ?? {};
-  const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution as Selector | undefined;
+  const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   return Object.entries(nodeSelector).every(([key, value]) => labels[key] === value) && selects(required, labels);
 }
 
@@ -46,29 +47,35 @@ function isTolerated(taint: Taint, tolerations: readonly Toleration[]): boolean 
   );
 }
 
-type Expression = { readonly key: string; readonly operator: string; readonly values?: readonly string[] };
-type Term = { readonly matchExpressions?: readonly Expression[]; readonly matchFields?: readonly unknown[] };
-type Selector = { readonly nodeSelectorTerms: readonly Term[] };
+const expressionSchema = z.object({ key: z.string(), operator: z.string(), values: z.array(z.string()).nullish() });
+const termSchema = z.object({
+  matchExpressions: z.array(expressionSchema).nullish(),
+  matchFields: z.array(z.unknown()).nullish(),
+});
+const selectorSchema = z.object({ nodeSelectorTerms: z.array(termSchema) });
+
+type Expression = z.output<typeof expressionSchema>;
 
 /**
  * Whether a node selector matches these labels, as in the scheduler. Numeric and field comparisons are not supported
- * and never match.
+ * and never match. Neither does a malformed selector, which the CRD accepts.
  */
-export function selects(selector: Selector | undefined, labels: Readonly<Record<string, string>>): boolean {
-  if (selector === undefined) return true;
-  return selector.nodeSelectorTerms.some(
-    ({ matchExpressions = [], matchFields = [] }) =>
-      matchFields.length === 0 && matchExpressions.every((expression) => holds(expression, labels)),
+export function selects(selector: unknown, labels: Readonly<Record<string, string>>): boolean {
+  if (selector === undefined || selector === null) return true;
+  const terms = selectorSchema.safeParse(selector).data?.nodeSelectorTerms ?? [];
+  return terms.some(
+    ({ matchExpressions, matchFields }) =>
+      (matchFields ?? []).length === 0 && (matchExpressions ?? []).every((expression) => holds(expression, labels)),
   );
 }
 
-function holds({ key, operator, values = [] }: Expression, labels: Readonly<Record<string, string>>): boolean {
+function holds({ key, operator, values }: Expression, labels: Readonly<Record<string, string>>): boolean {
   const value = labels[key];
   switch (operator) {
     case 'In':
-      return value !== undefined && values.includes(value);
+      return value !== undefined && (values ?? []).includes(value);
     case 'NotIn':
-      return value === undefined || !values.includes(value);
+      return value === undefined || !(values ?? []).includes(value);
     case 'Exists':
       return value !== undefined;
     case 'DoesNotExist':

@@ -39,3 +39,20 @@ test('a cordoned or unselected node is no spare', () => {
   assert.equal(canMove({ defaults: 'Required' }, { ...inOwnZone, spec: { unschedulable: true } }), false);
   assert.equal(canMove({ nodeSelector: { pool: 'db' } }, inOwnZone), false);
 });
+
+test('a required spread over nodes needs a free node, because the dead one still counts as empty', () => {
+  const spread = { topologyKey: 'kubernetes.io/hostname', maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule' as const };
+  assert.equal(canMove({ topologySpreadConstraints: [spread] }), false);
+  assert.equal(canMove({ topologySpreadConstraints: [spread] }, inOtherZone), true);
+  assert.equal(canMove({ topologySpreadConstraints: [{ ...spread, maxSkew: 2 }] }), true);
+});
+
+test('a malformed node affinity selects no spare, and does not fail the reconciliation', () => {
+  const expression = { key: 'topology.kubernetes.io/zone', operator: 'In', values: ['zone-2'] };
+  const canMoveWith = (required: object): boolean =>
+    canMove({ affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } } }, inOwnZone);
+  assert.equal(canMoveWith({ nodeSelectorTerms: [{ matchExpressions: [expression] }] }), true);
+  assert.equal(canMoveWith({ nodeSelectorTerms: { matchExpressions: [expression] } }), false);
+  assert.equal(canMoveWith({ nodeSelectorTerms: [{ matchExpressions: expression }] }), false);
+  assert.equal(canMoveWith([{ matchExpressions: [expression] }]), false);
+});

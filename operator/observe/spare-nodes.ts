@@ -6,6 +6,7 @@ import { isSuitable } from './node-constraints.ts';
 import type { Slot } from './types.ts';
 
 const ZONE = 'topology.kubernetes.io/zone';
+const HOSTNAME = 'kubernetes.io/hostname';
 
 /** The names of the pods on unready nodes that another node could run with a new volume. */
 export function findRelocatable(
@@ -35,8 +36,9 @@ function readRequirements(scheduling: RaftClusterSpec['scheduling']): {
   // The CRD does not validate the affinity, so this may be no list.
   const terms = [affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []].flat();
   const strict = (spread ?? []).filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule');
+  const spreadsOverNodes = strict.some(({ topologyKey, maxSkew }) => topologyKey === HOSTNAME && maxSkew === 1);
   return {
-    needsOwnNode: affinity?.podAntiAffinity === undefined ? isRequired : terms.length > 0,
+    needsOwnNode: spreadsOverNodes || (affinity?.podAntiAffinity === undefined ? isRequired : terms.length > 0),
     needsOwnZone:
       (isRequired && spread === undefined) || [...terms, ...strict].some((rule) => rule?.topologyKey === ZONE),
   };
