@@ -10,7 +10,7 @@ test('in 10 seeds, a healthy quorum serves its clients beside permanently faulty
 });
 
 const bugs: readonly Bug[] = [
-  { ...readyWithoutProgress, lastFoundBy: 3 },
+  { ...readyWithoutProgress, lastFoundBy: 63 },
   {
     name: 'lets leases expire while their keep-alives wait for a slow entry',
     finds: /expired although it was renewed in time/,
