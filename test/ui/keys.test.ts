@@ -501,12 +501,12 @@ test('a leased key shows its time to expiry, and is not restored as a permanent 
   await api.post('/v1/leases', { id: '7', ttl_seconds: 600 });
   await api.put('/v1/kv/a?lease=7', 'x');
   const { timeToLive } = api.member;
-  let remainingSeconds = 119;
-  api.member.timeToLive = async (...call) => ({ ...(await timeToLive(...call)), remainingSeconds });
+  let remainingMs = 119_000;
+  api.member.timeToLive = async (...call) => ({ ...(await timeToLive(...call)), remainingMs });
   const page = await openPage(t, api.url, '#key=a');
   const leaseLine = (hasText: string) => page.locator('#editor-lease', { hasText }).waitFor();
   await leaseLine('lease 7, which expires in 1 min 59 s');
-  remainingSeconds = 600;
+  remainingMs = 600_000;
   await leaseLine('expires in 10 min unless');
   await api.request('/v1/leases/7', { method: 'DELETE' });
   await leaseLine('has ended');
