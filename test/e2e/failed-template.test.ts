@@ -19,7 +19,7 @@ import {
   useNamespace,
 } from './raft-cluster.ts';
 
-const unschedulable = { resources: { requests: { cpu: '1000' } } };
+const unschedulable = { scheduling: { nodeSelector: { pool: 'absent' } } };
 
 async function untilFailure(cluster: RaftClusterUnderTest, cause: RegExp): Promise<void> {
   await untilCluster(
@@ -55,7 +55,7 @@ test('three voters with a failed template survive a lost pod, an eviction and a 
   const claims = await claimUids(cluster);
   await startOutageWriter(cluster);
   await changeSpec(cluster, unschedulable);
-  await untilFailure(cluster, /Insufficient cpu/);
+  await untilFailure(cluster, /node affinity/);
 
   await cluster.kubectl.run(['delete', 'pod', await leaderOf(cluster)]);
   await untilRestored(cluster, 3);
@@ -79,7 +79,7 @@ test('two voters, and then one, survive templates that cannot run', async (t) =>
   await startOutageWriter(cluster);
 
   await changeSpec(cluster, { replicas: 2, ...unschedulable });
-  await untilFailure(cluster, /Insufficient cpu/);
+  await untilFailure(cluster, /node affinity/);
   await untilRestored(cluster, 2);
   await verifyWrites(cluster);
 
@@ -90,7 +90,7 @@ test('two voters, and then one, survive templates that cannot run', async (t) =>
   await verifyWrites(cluster);
 
   const serving = await podUids(cluster);
-  await changeSpec(cluster, { resources: null, image: 'localhost/no-such-image:1' });
+  await changeSpec(cluster, { scheduling: null, image: 'localhost/no-such-image:1' });
   await untilFailure(cluster, /ImagePull|ErrImage|no-such-image/);
   await changeSpec(cluster, { image: null, scheduling: { priorityClassName: 'absent' } });
   await untilFailure(cluster, /no PriorityClass/);
