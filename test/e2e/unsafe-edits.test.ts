@@ -14,10 +14,9 @@ import {
 
 test('a scale-down does not resume a halted rollout, and reverting the spec repairs it', async (t) => {
   const cluster = await useNamespace(t);
-  const resources = (cpu: string) => ({ resources: { requests: { cpu } } });
-  await createCluster(cluster, { replicas: 3, ...resources('100m') });
+  await createCluster(cluster, { replicas: 3 });
   const traffic = await startTraffic(cluster);
-  await changeSpec(cluster, resources('1000'));
+  await changeSpec(cluster, { scheduling: { nodeSelector: { pool: 'absent' } } });
   const { status } = await untilCluster(cluster, 'the rollout to halt', (object) => object.status.failedTemplate);
   // The rollout begins with db-2, or with db-1 if db-2 is the leader. Scale down just far enough to remove that pod.
   const replicas = status.members.findIndex(({ ready }: { ready: boolean }) => !ready);
@@ -33,11 +32,11 @@ test('a scale-down does not resume a halted rollout, and reverting the spec repa
       object.status.plan.action === 'Wait',
     180_000,
   );
-  assert.match(conditionOf(halted, 'Stalled')!.message, /Insufficient cpu.*revert/);
+  assert.match(conditionOf(halted, 'Stalled')!.message, /node affinity.*revert/);
   await traffic.verify();
   assert.deepEqual(await podUids(cluster), serving);
 
-  await changeSpec(cluster, resources('100m'));
+  await changeSpec(cluster, { scheduling: null });
   await isSettled(cluster);
   assert.deepEqual(await podUids(cluster), serving);
 });
