@@ -1,7 +1,7 @@
 /**
  * The format of a stored object: a skippable zstd frame that holds a JSON header, followed by the compressed content.
  * The content is also encrypted if there is a key. `zstd -d` can open an unencrypted object.
- * docs/guides/backup-restore.md describes the format.
+ * docs/reference/backup-format.md describes the format.
  */
 import { Readable, type Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
