@@ -1,6 +1,6 @@
 /** `quorate compact` */
 import type { Command } from 'commander';
-import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { parsePositive } from '../terminal/values.ts';
 
@@ -23,7 +23,7 @@ Examples:
 }
 
 async function compact(revision: number, options: ConnectionOptions): Promise<void> {
-  const client = await connect(options);
+  const client = await connectBriefly(options);
   const response = await client.compact(revision);
   if (options.json) printJson(response);
   else printLines([`history now starts at revision ${response.compacted_revision}`]);

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import type { JoinProgress } from '../../client/cluster/join.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { UserError } from '../../node/text/user-error.ts';
-import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
 import { memberId, nameOf } from '../terminal/members.ts';
 import { Progress, printJson, printLines, printWarning } from '../terminal/output.ts';
 import { renderTable } from '../terminal/table.ts';
@@ -57,7 +57,7 @@ Examples:
 }
 
 async function list(options: ConnectionOptions): Promise<void> {
-  const cluster = await (await connect(options)).cluster();
+  const cluster = await (await connectBriefly(options)).cluster();
   if (options.json) return printJson(cluster);
   const rows = cluster.members.map(({ id, name, role, peer_address, client_url }) => [
     id,
@@ -71,7 +71,7 @@ async function list(options: ConnectionOptions): Promise<void> {
 
 async function add(url: string, options: AddOptions): Promise<void> {
   const { joinCluster } = await import('../../client/cluster/join.ts');
-  const client = await connect(options);
+  const client = await connectBriefly(options);
   const newMember = client.at(url);
   const { name } = await newMember.status().catch((error: unknown) => {
     if (!(error instanceof QuorateError) || error.code !== 'unreachable') throw error;
@@ -106,7 +106,7 @@ function describe(name: string, progress: JoinProgress): string {
 }
 
 async function promote(member: string, options: ConnectionOptions): Promise<void> {
-  const client = await connect(options);
+  const client = await connectBriefly(options);
   const cluster = await client.cluster();
   const id = memberId(cluster, member);
   const response = await client.promoteMember(id, { expected_config_index: cluster.config_index });
@@ -115,7 +115,7 @@ async function promote(member: string, options: ConnectionOptions): Promise<void
 }
 
 async function remove(member: string, options: ConnectionOptions): Promise<void> {
-  const client = await connect(options);
+  const client = await connectBriefly(options);
   const cluster = await client.cluster();
   const id = memberId(cluster, member);
   const response = await client.removeMember(id, { expected_config_index: cluster.config_index });
@@ -124,7 +124,7 @@ async function remove(member: string, options: ConnectionOptions): Promise<void>
 }
 
 async function replaceVoters(members: readonly string[], options: ConnectionOptions): Promise<void> {
-  const client = await connect(options);
+  const client = await connectBriefly(options);
   const cluster = await client.cluster();
   const voters = members.map((member) => memberId(cluster, member));
   const response = await client.replaceVoters({ voters, expected_config_index: cluster.config_index });

@@ -1,7 +1,7 @@
 /** `quorate put` */
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
-import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
 import { readInput } from '../terminal/input.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
@@ -37,7 +37,7 @@ async function put(key: string, value: string | undefined, options: Options): Pr
     printWarning("standard input is empty, so the value is empty; if you intend that, pass '' as the value");
   if (value?.startsWith('@') && existsSync(value.slice(1)))
     printWarning(`the value is the text '${value}'; to store the file, use quorate put KEY < ${value.slice(1)}`);
-  const client = await connect(options);
+  const client = await connectBriefly(options);
   const { lease, ifRevision, ifAbsent, prev } = options;
   const { revision, previous } = await client.put(key, bytes, { lease, ifRevision, ifAbsent, prev });
   if (options.json) return printJson({ revision, ...(previous === null ? {} : { previous }) });

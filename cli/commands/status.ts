@@ -1,6 +1,6 @@
 /** `quorate status` */
 import type { Command } from 'commander';
-import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
 import { type MemberView, statusHeaders, statusRows, viewMembers } from '../members-view.ts';
 import { replicationLine } from '../replication-line.ts';
 import { printJson, printLines } from '../terminal/output.ts';
@@ -24,7 +24,7 @@ Examples:
 }
 
 async function status(options: ConnectionOptions): Promise<void> {
-  const views = await viewMembers(await connect(options));
+  const views = await viewMembers(await connectBriefly(options));
   if (options.json) printJson(views);
   else printTable(views);
   if (views.some(({ problem }) => problem !== null)) process.exitCode = 1;

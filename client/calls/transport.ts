@@ -31,7 +31,7 @@ export class Transport {
   hasConnected = false;
   readonly #options: TransportOptions;
   readonly #uplinks = new Map<string, Uplink>();
-  /** Detected on first use, because the detection makes Node.js load its `fetch`. */
+  /** Detected on first use, because the detection can make the runtime load its `fetch`. */
   #cacheOption: CacheOption | undefined;
   /** The time and result of each endpoint's last liveness probe. */
   readonly #probes = new Map<string, Probe>();
