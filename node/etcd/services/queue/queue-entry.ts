@@ -3,8 +3,9 @@
  * the client's lease. The oldest key is the head.
  *
  * All calls with one lease share the entry, and the writes of an abandoned call can arrive after those of its retry. So
- * a failed call deletes the entry only if it created the key, and the key has not been written since. A call that finds
- * the key takes it over by writing it.
+ * a failed call deletes the entry only with proof that no other call holds the lock through it:
+ * - The call that created the key shows that it is unchanged. A call that finds the key takes it over by writing it.
+ * - Any other call shows that an older entry still exists.
  */
 
 import { RequestError } from '../../../runtime/request-error.ts';
@@ -52,12 +53,15 @@ export async function acquire(
 ): Promise<{ readonly entry: QueueEntry; readonly headRevision: number } | null> {
   const { entry, isCreator } = await enqueue(etcd, request, call);
   try {
-    trackWaitingCall(call, etcd.mover);
+    // The retry of a call without a lease could not take the entry over, and would wait behind it.
+    if (request.lease !== 0n) trackWaitingCall(call, etcd.mover);
     const headRevision = await untilAborted(waitForHead(etcd, entry, call), call);
     return headRevision === null ? null : { entry, headRevision };
   } catch (error) {
     // An abandoned entry would block later waiters until its lease ends. A moved client keeps its position.
-    if (isCreator && !wasMoved(call)) await dequeue(etcd, entry, 'Mod', call).catch(() => undefined);
+    if (wasMoved(call)) throw error;
+    const leaving = isCreator ? dequeue(etcd, entry, 'Mod', call) : dequeueUnlessHead(etcd, entry, call);
+    await leaving.catch(() => undefined);
     throw error;
   }
 }
@@ -81,13 +85,15 @@ async function enqueue(
       failure: [rangeOf({ key, rangeEnd: null })],
     };
     const result = await write(etcd, put, 'Txn', call);
-    if (!result.succeeded) present = presentOf(result);
+    if (!result.succeeded) {
+      call.signal.throwIfAborted();
+      present = presentOf(result);
+    }
     const isTakenOver = present !== null && present.version > 1 && (value?.equals(present.value) ?? true);
     if (result.succeeded || isTakenOver) {
       const revision = present?.createRevision ?? result.revision;
       return { entry: { prefix, key, lease, revision }, isCreator: present === null };
     }
-    call.signal.throwIfAborted();
   }
 }
 
@@ -129,14 +135,28 @@ export async function dequeue(
   { key, revision }: Pick<QueueEntry, 'key' | 'revision'>,
   target: 'Create' | 'Mod',
   call: Call,
+  conditions: Txn['compares'] = [],
 ): Promise<TxnResult> {
   const leave: Txn = {
     kind: 'Txn',
-    compares: [{ key, rangeEnd: null, comparison: 'Equal', target, number: revision }],
+    compares: [{ key, rangeEnd: null, comparison: 'Equal', target, number: revision }, ...conditions],
     success: [{ kind: 'DeleteRange', key, rangeEnd: null, returnPrevious: false }],
     failure: [],
   };
   return write(etcd, leave, 'Txn', call, { timeoutMs: etcd.limits.requestTimeoutMs });
+}
+
+async function dequeueUnlessHead(etcd: EtcdContext, entry: QueueEntry, call: Call): Promise<void> {
+  const options = { timeoutMs: etcd.limits.requestTimeoutMs, consistency: 'linearizable' } as const;
+  const read = async (range: Range) => (await etcd.memberOf(call).range(range, options)).items[0];
+  do {
+    const older = await read(firstInOrder(entry.prefix, { descending: false, maxCreateRevision: entry.revision - 1 }));
+    if (older === undefined) return;
+    const { succeeded } = await dequeue(etcd, entry, 'Create', call, [
+      { key: older.key, rangeEnd: null, comparison: 'Equal', target: 'Create', number: older.createRevision },
+    ]);
+    if (succeeded) return;
+  } while ((await read(rangeOf({ key: entry.key, rangeEnd: null })))?.createRevision === entry.revision);
 }
 
 /** The range of all keys with this prefix, which must not be empty. */
@@ -156,18 +176,14 @@ function presentOf({ results }: TxnResult): KeyValue | null {
   return first?.kind === 'Range' ? (first.items[0] ?? null) : null;
 }
 
-function oldestOrNewest(
-  etcd: EtcdContext,
-  prefix: Buffer,
-  call: Call,
-  { descending, maxCreateRevision }: { readonly descending: boolean; readonly maxCreateRevision: number | null },
-): Promise<RangeResult> {
-  const range: Range = {
-    ...rangeOf(underPrefix(prefix)),
-    limit: 1,
-    sort: { target: 'Create', descending },
-    maxCreateRevision,
-  };
+type Order = { readonly descending: boolean; readonly maxCreateRevision: number | null };
+
+function firstInOrder(prefix: Buffer, { descending, maxCreateRevision }: Order): Range {
+  return { ...rangeOf(underPrefix(prefix)), limit: 1, sort: { target: 'Create', descending }, maxCreateRevision };
+}
+
+function oldestOrNewest(etcd: EtcdContext, prefix: Buffer, call: Call, order: Order): Promise<RangeResult> {
+  const range = firstInOrder(prefix, order);
   const { timeoutMs, request } = call;
   return request.releaseAfter(() =>
     etcd.memberOf(call).range(range, { timeoutMs, request, consistency: 'linearizable' }),

@@ -99,6 +99,45 @@ for (const rpc of ['Lock', 'Campaign'] as const) {
     assert.equal(await outcomeOf(last), 'Granted');
   });
 
+  test(`${rpc}: waiters that give up after a retry leave the queue`, async () => {
+    const { call, wait, leases } = newQueue(rpc);
+    await outcomeOf(call(healthy, 1n));
+    const moved = [await wait(faulty, 2n), await wait(faulty, 3n)];
+    faulty.moveClients();
+    await Promise.all(moved.map(outcomeOf));
+    const retries = [await wait(healthy, 2n), await wait(healthy, 3n)];
+    for (const retry of retries) retry.abandon();
+    await Promise.all(retries.map(outcomeOf));
+    assert.deepEqual(await leases(), [1n]);
+  });
+
+  test(`${rpc}: the late cleanup of a retry spares an entry that has won since`, async (t) => {
+    const { call, wait, release, leases } = newQueue(rpc);
+    await outcomeOf(call(healthy, 1n));
+    const [first, retry] = [await wait(healthy, 2n), await wait(faulty, 2n)];
+    const send = faulty.member.propose;
+    const sendLate: typeof send = async (command, options) => {
+      await release(1n);
+      await outcomeOf(first);
+      return send(command, options);
+    };
+    t.mock.method(faulty.member, 'propose', sendLate);
+    retry.abandon();
+    await outcomeOf(retry);
+    assert.deepEqual([first.state, await leases()], ['Granted', [2n]]);
+  });
+
+  test(`${rpc}: a waiter without a lease is not moved, and wins after the partition`, async () => {
+    const { call, wait, release } = newQueue(rpc);
+    await outcomeOf(call(healthy, 1n));
+    const waiter = await wait(faulty, 0n);
+    partition();
+    faulty.moveClients();
+    network.heal();
+    await release(1n);
+    assert.equal(await outcomeOf(waiter), 'Granted');
+  });
+
   test(`${rpc}: concurrent calls with one lease all succeed, and write the key twice`, async () => {
     const { call, entries } = newQueue(rpc);
     const attempts = Array.from({ length: 30 }, (_, at) => call(members[at % members.length]!, 1n));
