@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UnknownCall } from '../../node/server/peers/calls.ts';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { putOf } from './actors/writer.ts';
 import type { Machine } from './machine/machine.ts';
 import { ELECTION_TIMEOUT_MS, type Scenario, scenario } from './scenario.ts';
 
@@ -119,6 +120,19 @@ test('a link that keeps failing moves the leadership each time, after a cooldown
     assert.equal(scene.leader(), distant);
     scene.heal();
     assert.equal((await handoversAfter(scene, 200)).length, 3);
+  }));
+
+test('a transfer to another region stands, although the previous leader was slow for a moment', () =>
+  scenario(THREE, async (scene) => {
+    const [vacated, distant] = [scene.leader()!, scene.followers()[0]!];
+    moveToOtherRegion(scene, distant);
+    await scene.sleep(6 * ELECTION_TIMEOUT_MS);
+    vacated.disk.extraSyncMs = ELECTION_TIMEOUT_MS / 3;
+    await scene.propose(putOf('k', 'slow', 0n));
+    await scene.sleep(2 * ELECTION_TIMEOUT_MS);
+    vacated.disk.extraSyncMs = 0;
+    await transferTo(scene, distant);
+    assert.deepEqual(await handoversAfter(scene, 60 + ENOUGH_ROUNDS), []);
   }));
 
 const HARMLESS: Record<string, (scene: Scenario, leader: Machine, follower: Machine) => unknown> = {

@@ -143,6 +143,16 @@ export function chooseSuccessor(history: readonly Evidence[], excluded: readonly
   return history.at(-1)?.candidates.find(({ id }) => !excluded.includes(id) && isSustained(id)) ?? null;
 }
 
+/** Records a round in which a voter reported to its leader, and keeps what `mayBeSuccessor` needs. */
+export function addReportRound(reportRounds: readonly number[], round: number): readonly number[] {
+  return [...reportRounds, round].slice(-REQUIRED_ROUNDS);
+}
+
+/** Whether a voter has reported often enough for `chooseSuccessor` to select it. */
+export function mayBeSuccessor(reportRounds: readonly number[], round: number): boolean {
+  return reportRounds.filter((reported) => round - reported <= MAX_EVIDENCE_AGE_ROUNDS).length >= REQUIRED_ROUNDS;
+}
+
 /**
  * How many rounds a leader waits before it collects evidence.
  * @param attempts the cluster's recent handovers. If the leader is slow again, they did not help.

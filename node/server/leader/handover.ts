@@ -17,6 +17,7 @@ import { DelayMeter } from './delay-meter.ts';
 import { DistanceMeter } from './distance-meter.ts';
 import {
   addEvidence,
+  addReportRound,
   chooseSuccessor,
   countCooldownRounds,
   type Delays,
@@ -27,6 +28,7 @@ import {
   findBetterPlaced,
   findCandidates,
   type Misplacement,
+  mayBeSuccessor,
   type Slowness,
 } from './handover-policy.ts';
 import type { Leadership } from './leadership.ts';
@@ -49,7 +51,7 @@ type HandoverDependencies = {
 type Tenure = {
   readonly term: number;
   readonly firstRound: number;
-  /** Whether an automatic handover may have begun it. Any transfer from a slow leader looks like one. */
+  /** Whether an automatic handover may have begun it. Any transfer from a persistently slow leader looks like one. */
   readonly isFromHandover: boolean;
   /** The first round after the cooldown. */
   resumeRound: number;
@@ -80,6 +82,7 @@ export class Handover {
   #tenure: Tenure | null = null;
   #predecessor: MemberId = NO_MEMBER;
   #lastCall = { round: Number.NEGATIVE_INFINITY, attempts: 0 };
+  #reportRounds: readonly number[] = [];
   /** The cluster's recent handovers. Each slow leader passes the count on, so that leadership cannot circle quickly. */
   #attempts = 0;
   #lastSlowRound = 0;
@@ -118,7 +121,7 @@ export class Handover {
   /** Responds to a leader that may hand over. Returns null if the leader must not count on this member. */
   reportHealth(attempts: number): HealthReport | null {
     this.#lastCall = { round: this.#round, attempts };
-    return this.#describeHealth();
+    return this.#issueReport();
   }
 
   /**
@@ -128,16 +131,17 @@ export class Handover {
   async reportLinks(leader: MemberId): Promise<HealthReport | null> {
     const others = this.#listOtherVoters().filter((id) => id !== leader);
     const responses = await this.#ask(others, 'ping', null, this.#roundMs / 2);
-    const report = this.#describeHealth();
+    const report = this.#issueReport();
     return report && { ...report, peers: report.peers.filter(({ id }) => id === leader || responses.has(id)) };
   }
 
-  #describeHealth(): HealthReport | null {
+  #issueReport(): HealthReport | null {
     const { state, log, space, peers, options } = this.#deps;
     const delayMs = this.#delays === null ? null : estimateVoterDelayMs(this.#delays);
     const isStalled = state.isStalled || log.stall.stalledMs !== null;
     const isStopping = this.#isStopped || options.isDraining?.();
     if (delayMs === null || isStalled || isStopping || space.isLow || space.isDirectoryDeleted) return null;
+    this.#reportRounds = addReportRound(this.#reportRounds, this.#round);
     const connected = peers
       .states()
       .flatMap(({ id, isConnected, leastRoundTripMs: roundTripMs }) =>
@@ -148,8 +152,8 @@ export class Handover {
 
   #beginTenure(): void {
     const round = this.#round;
-    const isFromHandover = round - this.#lastCall.round <= TAKEOVER_ROUNDS;
-    if (isFromHandover) {
+    const wasJustAsked = round - this.#lastCall.round <= TAKEOVER_ROUNDS;
+    if (wasJustAsked) {
       this.#attempts = this.#lastCall.attempts + 1;
       this.#lastSlowRound = round;
     }
@@ -158,7 +162,7 @@ export class Handover {
     this.#tenure = {
       term,
       firstRound: round,
-      isFromHandover,
+      isFromHandover: wasJustAsked && mayBeSuccessor(this.#reportRounds, round),
       resumeRound,
       nextCorruptRound: round,
       commitIndex,
