@@ -95,10 +95,9 @@ export class HeldLock {
     if (current === 'Unknown' && !this.lock.lost.aborted) return true;
     if (current !== 'Unknown' && current !== null) return isSameEntry(this.#place, current);
     if (this.#deletion === null) return false;
-    // The key is gone, so the job fails without evidence. That is worth a longer wait.
     const { revision, isRange } = this.#deletion;
-    const deleted = await this.#readKey(HISTORY_WAIT_MS, revision - 1);
-    // The count of a range does not show which keys existed.
+    // The count of a range does not show which keys existed, so the job fails without evidence. That is worth a longer wait.
+    const deleted = await this.#readKey(isRange ? HISTORY_WAIT_MS : CLEANUP_WAIT_MS, revision - 1);
     return deleted === 'Unknown' ? !isRange : isSameEntry(this.#place, deleted);
   }
 

@@ -190,6 +190,20 @@ test('the final read and the release share one second, and the result stands if 
   assert.equal(fetch.mock.calls.at(-1)?.arguments[1]?.method, 'DELETE');
 });
 
+test('a job that has deleted just its own key waits only one second for the history', async (t) => {
+  const { client, time, send, fetch } = await startWithoutTimers(t);
+  t.mock.method(client, 'revokeLease', async () => ({ revision: 0 }));
+  const reading = Promise.withResolvers<void>();
+  fetch.mock.mockImplementation((url, init) =>
+    /[?&]revision=/.test(url as string) ? new Promise<Response>(() => reading.resolve()) : send(url, init),
+  );
+  const result = withLock(client, 'job', (_, { key }) => client.delete(key).then(() => 'done'));
+  await reading.promise;
+  time.advance(1_000);
+  await setImmediate();
+  assert.equal(await Promise.race([result, Promise.resolve('still waiting')]), 'done');
+});
+
 test('a candidate whose lease expires while it reads the queue is elected only with a new lease', async (t) => {
   const { client, time, send, fetch } = await startWithoutTimers(t);
   const grant = t.mock.method(client, 'holdLease');
