@@ -66,10 +66,10 @@ async function importKeys(file: string, options: Options): Promise<void> {
     throw new UserError('--from-prefix requires --to-prefix', 2);
   if (file === '-' && (options.passwordFile === '-' || options.tokenFile === '-'))
     throw new UserError('standard input cannot hold both the keys and the credentials: pass one of them as a file', 2);
-  await using source = await openSource(file);
-  const isStandardInput = file === '-';
-  const name = isStandardInput ? 'standard input' : file;
-  const read = await openEntries(() => chunksOf(source), { name, isStandardInput }, options.format);
+  const { handle, isPipe } = await openSource(file);
+  await using source = handle;
+  const name = file === '-' ? 'standard input' : file;
+  const read = await openEntries(() => chunksOf(source), { name, isPipe }, options.format);
   const progress = new Progress();
   try {
     await importEntries((warn) => renameEntries(read(warn), name, options, warn), options, progress);

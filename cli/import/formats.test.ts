@@ -62,12 +62,12 @@ test('an error response needs --format in a pipe, and causes a warning in a name
     '{"errors":["permission denied"]}',
     '{"title":"Not Found","status":404}',
   ]) {
-    await assert.rejects(read(body, { isStandardInput: true }), /an error response.*--format json/);
+    await assert.rejects(read(body, { isPipe: true }), /an error response.*--format json/);
     assert.match(await readWarnings(body), /an error response.*--fail/);
-    assert.equal(await readWarnings(body, { format: 'json', isStandardInput: true }), '');
+    assert.equal(await readWarnings(body, { format: 'json', isPipe: true }), '');
   }
   for (const settings of ['{"message":"hi"}', '{"error":"red","ok":"green"}', '{"error":{"color":"red"}}'])
-    await read(settings, { isStandardInput: true });
+    await read(settings, { isPipe: true });
 });
 
 test('a comment in JSON is named as the cause, wherever it is', async () => {

@@ -19,7 +19,7 @@ export type EntryReader = (warn?: Warn) => AsyncIterable<Entry> | Iterable<Entry
 type Input = {
   /** The file name, or another name for messages. */
   readonly name: string;
-  readonly isStandardInput: boolean;
+  readonly isPipe: boolean;
 };
 
 type TextReader = () => AsyncIterable<string>;
@@ -93,7 +93,7 @@ async function detectFormat(readText: TextReader, input: Input, warn: Warn): Pro
   throw new UserError(`${name} has an unknown format: convert it, or specify --format. quorate ${FORMAT_ADVICE}`);
 }
 
-function detectJsonFormat(first: JsonRecord, { name, isStandardInput }: Input, warn: Warn): 'entries' | 'json' {
+function detectJsonFormat(first: JsonRecord, { name, isPipe }: Input, warn: Warn): 'entries' | 'json' {
   if (beginsEntries(first)) return 'entries';
   const fields = first.value as JsonFields;
   const override = 'To import its fields as keys, use --format json';
@@ -105,7 +105,7 @@ function detectJsonFormat(first: JsonRecord, { name, isStandardInput }: Input, w
   if (looksLikeErrorResponse(fields)) {
     // Settings can look the same. A failed download is the likelier explanation only in a pipe.
     const guess = `${name} looks like an error response: check the command that produced it, and use curl with --fail`;
-    if (isStandardInput) throw new UserError(`${guess}. ${override}`);
+    if (isPipe) throw new UserError(`${guess}. ${override}`);
     warn(`${guess}. To omit this warning, use --format json`);
   }
   return 'json';

@@ -9,20 +9,22 @@ import { standardInput } from '../terminal/input.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 
+type Source = { readonly handle: FileHandle; readonly isPipe: boolean };
+
 /** Opens a file. Standard input (`-`) and other pipes are first copied to a temporary file without a name. */
-export async function openSource(file: string): Promise<FileHandle> {
+export async function openSource(file: string): Promise<Source> {
   if (file.startsWith('@') && !existsSync(file))
     throw new UserError(`${file} does not exist: specify the file without Consul's '@'`);
   const status = file === '-' ? null : await stat(file);
   if (status?.isDirectory()) throw new UserError(`${file} is a directory: specify a file`);
-  if (status?.isFile()) return open(file);
+  if (status?.isFile()) return { handle: await open(file), isPipe: false };
   const directory = await mkdtemp(join(tmpdir(), 'quorate-import-'));
   const copy = await open(join(directory, 'input'), 'w+', 0o600);
   await rm(directory, { recursive: true });
   await writeFile(copy, file === '-' ? standardInput() : createReadStream(file)).catch((error: unknown) => {
     throw new UserError(`cannot copy the input to ${tmpdir()}: ${reasonOf(error)}; pass a file, or set TMPDIR`);
   });
-  return copy;
+  return { handle: copy, isPipe: true };
 }
 
 export async function* chunksOf(source: FileHandle): AsyncGenerator<Buffer> {

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { test } from 'node:test';
+import { promisify } from 'node:util';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
+import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 import { run } from './testing/program.ts';
 
 test('a script can tell a missing key, a failed condition and an outage apart', async (t) => {
@@ -25,4 +28,11 @@ test('a script can tell a missing key, a failed condition and an outage apart', 
 
   await api.server.close(0);
   assert.deepEqual(await failure('get', 'missing', '--default=x', '--timeout=500ms'), [1, 'unreachable']);
+});
+
+test('an import refuses a failed download, even if the pipe has a file name', async (t) => {
+  const { url } = await startTestApi(t);
+  const script = `echo '{"title":"Not Found","status":404}' | "$@" import /dev/stdin --endpoints=${url}`;
+  const importing = promisify(execFile)('sh', ['-c', script, 'sh', process.execPath, CLI]);
+  await assert.rejects(importing, { code: 1, stderr: /looks like an error response/ });
 });
