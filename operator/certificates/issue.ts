@@ -98,7 +98,10 @@ async function issue(
       new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
       ...extensions,
       await SubjectKeyIdentifierExtension.create(keys.publicKey),
-      ...(issuerKeyId === undefined ? [] : [new AuthorityKeyIdentifierExtension(issuerKeyId)]),
+      // Without this extension, OpenSSL treats a certificate that has its CA's subject as self-signed.
+      issuerKeyId === undefined
+        ? await AuthorityKeyIdentifierExtension.create(issuer.publicKey)
+        : new AuthorityKeyIdentifierExtension(issuerKeyId),
     ],
   });
   return { certificatePem: pemOf(certificate), keyPem: await exportKey(keys.privateKey) };

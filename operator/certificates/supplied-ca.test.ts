@@ -1,7 +1,10 @@
 import 'reflect-metadata';
 import assert from 'node:assert/strict';
 import { KeyObject } from 'node:crypto';
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import { connect, createServer } from 'node:tls';
 import { BasicConstraintsExtension, SubjectKeyIdentifierExtension, X509CertificateGenerator } from '@peculiar/x509';
 import { dueCertificates, findCaProblem, freshCertificates } from './rotation.ts';
 
@@ -33,3 +36,25 @@ for (const [signingAlgorithm, type] of [
     });
   });
 }
+
+test("TLS accepts the certificate of a CA that has the members' subject and no key ID", async (t) => {
+  const signingAlgorithm = { name: 'ECDSA', hash: 'SHA-256', namedCurve: 'P-256' };
+  const keys = await crypto.subtle.generateKey(signingAlgorithm, true, ['sign', 'verify']);
+  const extensions = [new BasicConstraintsExtension(true)];
+  const root = await X509CertificateGenerator.createSelfSigned({
+    name: 'CN=quorate',
+    keys,
+    signingAlgorithm,
+    extensions,
+  });
+  const key = KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' });
+  const ca = { 'ca.crt': `${root.toString('pem')}\n`, 'ca.key': key };
+  const request = { commonName: 'db', hosts: ['127.0.0.1'], nowMs: Date.now() };
+  const { certificate } = await freshCertificates(request, { ca, certificate: null, isCaReadOnly: true });
+  const server = createServer({ cert: certificate['tls.crt'], key: certificate['tls.key'] }).listen(0, '127.0.0.1');
+  t.after(() => server.close());
+  await once(server, 'listening');
+  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1', { ca: certificate['ca.crt'] });
+  t.after(() => socket.destroy());
+  await once(socket, 'secureConnect');
+});
