@@ -37,13 +37,16 @@ export function anonymousReplicationField(stored: Replication): { readonly repli
   if (replication === undefined) return {};
   for (const field of ['reason', 'problem'] as const) {
     const message = replication[field];
-    if (message !== undefined) replication[field] = message.replace(QUOTED_KEY, '(redacted)');
+    if (message !== undefined) replication[field] = message.replace(QUOTED_TEXT, '(redacted)');
   }
   return { replication };
 }
 
-/** A JSON string, which truncation may have left open, or the rest of a permission error, which escapes no quotes. */
-const QUOTED_KEY = /(?<=\bkey )"(?:\\.|[^"])*"?|(?<=\b(?:key|range from) )'.*/gs;
+/**
+ * Messages quote every key, so all quoted text counts as one, except for a user's name. Truncation may have left a JSON
+ * string open. Single quotes are not escaped, so they hide the rest of the message.
+ */
+const QUOTED_TEXT = /"(?:\\.|[^"])*"?|(?<!\w|\buser )'.*/gs;
 
 /**
  * Returns the `replication` field of a response. Omits it for the simple states that already existed in data format 5.

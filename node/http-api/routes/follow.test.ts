@@ -86,6 +86,8 @@ test('only an administrator sees the keys in the messages of a standby', async (
     ['key "a\\"b" differs at revision 3', 'key (redacted) differs at revision 3'],
     ['the source wrote key "trunca\\', 'the source wrote key (redacted)'],
     ["no permission on the range from 'a'b' to 'c'", 'no permission on the range from (redacted)'],
+    ["user 'bob' lacks read permission on prefix 'a/'", "user 'bob' lacks read permission on prefix (redacted)"],
+    ["refused: 'a/' is limited to 5 writes per second", 'refused: (redacted)'],
     ["the source's key count is unknown", "the source's key count is unknown"],
   ]) {
     await post('/v1/replication', { kind: 'Report', problem });
