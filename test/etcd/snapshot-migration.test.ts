@@ -6,7 +6,6 @@
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
@@ -60,7 +59,6 @@ test('Quorate continues from an etcd snapshot, and etcd continues from a Quorate
   await ours.raw('Auth/UserAdd', 'AuthUserAddRequest', { name: 'later', password: 'set here' });
   const out = join(directory.path, 'ours.snapshot');
   await etcdctl(url, 'snapshot', 'save', out);
-  assert.deepEqual(await hashOf(out), await hashOf(file));
   const [before, after] = [await etcdutl('snapshot', 'status', file), await etcdutl('snapshot', 'status', out)];
   assert.deepEqual([after['revision'], after['totalKey']], [before['revision'], before['totalKey']]);
   const back = join(directory.path, 'back');
@@ -73,6 +71,7 @@ test('Quorate continues from an etcd snapshot, and etcd continues from a Quorate
   ends.defer(() => {
     for (const side of sides) side.close();
   });
+  assert.deepEqual(await hashOf(sides[2]), await hashOf(theirs));
   const same = async (path: string, type: string, message: Message, token: readonly string[] = []): Promise<void> => {
     const request = { path, type, message };
     const responses = await Promise.all(sides.map((side, n) => side.ask(request, token[n])));
@@ -117,10 +116,10 @@ async function revisionOf(side: Side): Promise<bigint> {
   return (await side.raw('KV/Range', 'RangeRequest', { key: ZERO }))['header'].revision;
 }
 
-/** etcd's hash of keys and history. It is computed on a copy, because etcdutl writes to the file. */
-async function hashOf(file: string): Promise<Message> {
-  await copyFile(file, `${file}.copy`);
-  return etcdutl('hashkv', `${file}.copy`);
+/** The hash of keys and history. `etcdutl hashkv` 3.6 panics on any file with a leased key, so a server computes it. */
+async function hashOf(side: Side): Promise<Message> {
+  const { hash, compact_revision } = await side.raw('Maintenance/HashKV', 'HashKVRequest', {});
+  return { hash, compact_revision };
 }
 
 async function etcdutl(...args: readonly string[]): Promise<Message> {
