@@ -101,7 +101,6 @@ rules:
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [list, watch, create, delete]
-  # Patch keeps the backups of an operator before 0.7.0 running if you apply this role ahead of the upgrade.
   - apiGroups: ['']
     resources: [serviceaccounts]
     verbs: [create, patch]

@@ -134,7 +134,7 @@ export async function writeSecrets(
       ca && findCaProblem(ca, around.nowMs),
     );
   }
-  // Refused metadata must not block a renewal. On OpenShift, the operator may not change a Secret's owner.
+  // Refused metadata must not block a renewal. An API server can require more permissions to change an owner.
   let refusal: Error | undefined;
   for (let secret of own) {
     try {

@@ -24,6 +24,7 @@ export function helm(
   command: 'template' | 'lint',
   values: readonly string[],
   chart: string = CHART,
+  flags: readonly string[] = [],
 ): { status: number; output: string } {
   const name = command === 'template' ? ['quorate'] : ['--strict'];
   const more = [
@@ -31,6 +32,7 @@ export function helm(
     'quorate-system',
     '--kube-version',
     '1.33.0',
+    ...flags,
     ...values.flatMap((value) => ['--set', value]),
   ];
   const { status, stdout, stderr } = spawnSync('helm', [command, ...name, chart, ...more], { encoding: 'utf8' });
@@ -39,7 +41,10 @@ export function helm(
 
 /** @param values settings in `--set` syntax */
 export function render(...values: readonly string[]): readonly Manifest[] {
-  const { status, output } = helm('template', values);
+  return manifestsOf(helm('template', values));
+}
+
+export function manifestsOf({ status, output }: ReturnType<typeof helm>): readonly Manifest[] {
   assert.equal(status, 0, output);
   return parseAllDocuments(output)
     .map((document) => document.toJS() as Manifest | null)

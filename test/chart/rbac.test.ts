@@ -16,7 +16,7 @@ import { grafanaDashboardKind } from '../../operator/resources/grafana-dashboard
 import { podMonitorKind } from '../../operator/resources/pod-monitor.ts';
 import { prometheusRuleKind } from '../../operator/resources/prometheus-rule.ts';
 import { raftUserKind } from '../../operator/users/controller/user-kind.ts';
-import { type Manifest, render } from './helm.ts';
+import { CHART, helm, type Manifest, manifestsOf, render } from './helm.ts';
 
 const OPERATOR = fileURLToPath(new URL('../../operator', import.meta.url));
 const known = {
@@ -60,6 +60,12 @@ describe('the roles', () => {
       assert.deepEqual([...granted].sort(), [...needed].sort());
     });
   }
+
+  test('let the operator change the owner of its objects on OpenShift', () => {
+    const granted = grantedBy(manifestsOf(helm('template', [], CHART, ['--api-versions=security.openshift.io/v1'])));
+    const owned = [...prunedKinds, kinds.secretKind, kinds.serviceAccountKind, kinds.statefulSetKind];
+    assert.deepEqual(granted, new Set([...neededByCode(), ...owned.map((kind) => `${resource(kind)} delete`)]));
+  });
 });
 
 function neededByCode(): Set<string> {
@@ -68,8 +74,6 @@ function neededByCode(): Set<string> {
     for (const verb of verbsOf[call]!) needed.add(`${resource(kind)} ${verb}`);
   };
   for (const [kind, call] of written) need(kind, call);
-  // An administrator may apply the roles long before the upgrade, and operators up to 0.6.0 need this for every backup.
-  need(kinds.serviceAccountKind, 'apply');
   for (const file of globSync('**/*.ts', { cwd: OPERATOR })) {
     if (file.endsWith('.test.ts') || file.includes('testing/')) continue;
     const source = readFileSync(path.join(OPERATOR, file), { encoding: 'utf8' });

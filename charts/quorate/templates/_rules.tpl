@@ -35,7 +35,6 @@ Server-side apply requires "patch", and also "create" for new objects.
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [list, watch, create, delete]
-# Patch keeps the backups of an operator before 0.7.0 running if you apply this role ahead of the upgrade.
 - apiGroups: ['']
   resources: [serviceaccounts]
   verbs: [create, patch]
@@ -76,6 +75,15 @@ Server-side apply requires "patch", and also "create" for new objects.
 - apiGroups: ['']
   resources: [secrets]
   verbs: [get, list, watch, create, patch]
+{{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
+# OpenShift requires delete to change an object's owner, as after a restore or for deletion protection.
+- apiGroups: ['']
+  resources: [secrets, serviceaccounts]
+  verbs: [delete]
+- apiGroups: [apps]
+  resources: [statefulsets]
+  verbs: [delete]
+{{- end }}
 # Protect quorum during drains.
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
