@@ -22,7 +22,7 @@ import type { Fence } from './fence.ts';
 import { upgradeManagedFields } from './field-ownership.ts';
 import { differences, holds, partNamedBy, withoutAdditions } from './object-diff.ts';
 import { isOurs, NameTaken } from './ownership-proof.ts';
-import { requireUnchanged } from './preconditions.ts';
+import { requireSameObject, requireUnchanged } from './preconditions.ts';
 
 export type ChildWrite = {
   /** `Change`: the desired state differs from the last applied one. `PutBack`: the object was changed externally. */
@@ -98,7 +98,7 @@ export async function writeChild(write: ChildWrite, api: KubeApi, fence: Fence):
   const asRead =
     isSized(kind) && live !== null
       ? requireUnchanged((await upgradeManagedFields(kind, live, api, fence)).metadata)
-      : {};
+      : requireSameObject(present);
   const applied = await api.apply(kind, object, { ...asRead, ...fence.options });
   return undoAdditions(kind, object, applied, api, fence);
 }

@@ -121,7 +121,9 @@ export class HttpKubeApi implements KubeApi {
       throw new TypeError('apply: a resourceVersion without a uid cannot prevent recreating a deleted object');
     }
     const query = { fieldManager, force: true };
-    const metadata = { ...object.metadata, managedFields: undefined, uid, resourceVersion };
+    // The API server compares the version only if the object exists, and 1 is the revision of an empty etcd.
+    const version = options.mustBeAbsent ? '1' : resourceVersion;
+    const metadata = { ...object.metadata, managedFields: undefined, uid, resourceVersion: version };
     const content = JSON.stringify({ ...object, apiVersion: kind.apiVersion, kind: kind.kind, metadata });
     const ask = askFor('apply', kind, nameOf(object), query, subresource);
     // JSON is valid YAML, and every API server with server-side apply accepts this content type.

@@ -119,6 +119,8 @@ export interface Preconditions {
 export type Subresource = 'status' | 'scale';
 
 export interface ApplyOptions extends RequestOptions, Preconditions {
+  /** Fails with `Conflict` if the object exists. Unlike after `create`, a later apply can remove the fields. */
+  readonly mustBeAbsent?: true;
   readonly subresource?: Subresource;
 }
 

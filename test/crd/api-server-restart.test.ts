@@ -11,6 +11,7 @@ import { after, before, test } from 'node:test';
 import { parse } from 'yaml';
 import { ControlPlane, isServed } from '../../bench/operator/control-plane.ts';
 import { systemClock } from '../../node/runtime/clock.ts';
+import { requireSameObject } from '../../operator/actions/preconditions.ts';
 import { type OperatorCaches, onClusterChange, startCaches } from '../../operator/cache/caches.ts';
 import type { HttpKubeApi } from '../../operator/kube/api.ts';
 import { defaultCacheTimes, startCache } from '../../operator/kube/cache.ts';
@@ -19,6 +20,7 @@ import {
   type CustomResourceDefinition,
   customResourceDefinitionKind,
   namespaceKind,
+  serviceAccountKind,
 } from '../../operator/kube/kinds.ts';
 import type { KubeApi } from '../../operator/kube/types.ts';
 import { type RaftClusterObject, raftClusterKind } from '../../operator/observe/cluster-kind.ts';
@@ -174,6 +176,17 @@ test('a write based on stale state is a conflict', async () => {
   await api.patch(raftClusterKind, name, { spec: { replicas: 3 } }, { uid, resourceVersion });
   const late = api.patch(raftClusterKind, name, { spec: { replicas: 5 } }, { uid, resourceVersion });
   await assert.rejects(late, (error) => isKubeError(error, 'Conflict'));
+});
+
+test('an apply is a conflict if another object has taken the name since the read', async () => {
+  const metadata = { namespace, name: 'taken' };
+  const apply = (present: Parameters<typeof requireSameObject>[0]) =>
+    api.apply(serviceAccountKind, { metadata }, requireSameObject(present));
+  const ours = await apply(await apply(null));
+  await api.delete(serviceAccountKind, metadata);
+  const theirs = await api.create(serviceAccountKind, { metadata });
+  for (const present of [null, ours]) await assert.rejects(apply(present), { code: 'Conflict' });
+  assert.deepEqual(await api.patch(serviceAccountKind, metadata, {}), theirs);
 });
 
 test('an unresponsive connection is dropped, and the watch resumes when the server responds', async () => {

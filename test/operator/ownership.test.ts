@@ -103,7 +103,48 @@ test('the backup ServiceAccount is created only once the pods use it', async () 
   assert.ok(world.get('ServiceAccount', 'c-backup'));
 });
 
-test('a full quota of ServiceAccounts does not stop backups', async () => {
+test('the backup ServiceAccount follows the spec, and keeps the annotations of others', async () => {
+  const world = new OperatorWorld({ backup, commonMetadata: { annotations: { role: 'old', dropped: 'x' } } });
+  await backUp(world);
+  world.patch('ServiceAccount', 'c-backup', { metadata: { annotations: { identity: 'theirs' } } });
+  const commonMetadata = { annotations: { role: 'new', dropped: null } };
+  world.patch('RaftCluster', NAME, { spec: { commonMetadata, deletionProtection: true } });
+  await world.settle();
+  const { annotations = {}, ownerReferences } = world.get('ServiceAccount', 'c-backup')!.metadata;
+  assert.deepEqual(
+    [annotations['role'], annotations['identity'], annotations['dropped']],
+    ['new', 'theirs', undefined],
+  );
+  assert.equal(ownerReferences, undefined);
+});
+
+test('a restored backup ServiceAccount is adopted', async () => {
+  const world = new OperatorWorld({ backup });
+  world.create('ServiceAccount', 'c-backup', {}, { labels: { [labels.cluster]: NAME } });
+  await backUp(world);
+  assert.equal(world.get('ServiceAccount', 'c-backup')!.metadata.ownerReferences?.length, 1);
+});
+
+test('a foreign object that takes the name between the read and the write stays unchanged', async () => {
+  for (const isReplacement of [false, true]) {
+    const world = new OperatorWorld(everything);
+    if (isReplacement) await backUp(world);
+    const foreign: Live[] = [];
+    const apply = world.api.apply.bind(world.api);
+    world.api.apply = (kind, object, options) => {
+      const name = object.metadata!.name!;
+      world.store.delete(kind.kind, NAMESPACE, name);
+      foreign.push(world.create(kind.kind, name, foreignContent));
+      return apply(kind, object, options);
+    };
+    world.patch('RaftCluster', NAME, { spec: { commonMetadata: { labels: { team: 'b' } } } });
+    await (isReplacement ? world.settle() : backUp(world));
+    for (const object of foreign) assert.deepEqual(world.get(object.kind, object.metadata.name), object);
+    for (const wanted of ['Service', 'ServiceAccount']) assert.ok(foreign.some(({ kind }) => kind === wanted));
+  }
+});
+
+test('a policy that refuses writes to ServiceAccounts does not stop backups', async () => {
   const world = new OperatorWorld({ backup });
   world.create('ServiceAccount', 'c-backup', {});
   world.refusedKinds.add('ServiceAccount');

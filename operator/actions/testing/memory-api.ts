@@ -53,6 +53,7 @@ export class MemoryApi implements KubeApi {
 
   async apply<T extends KubeObject>(kind: Kind<T>, object: T, options: ApplyOptions = {}): Promise<Stored<T>> {
     const key = this.#note('apply', kind.kind, object.metadata?.name ?? '', options, object);
+    if (options.mustBeAbsent && this.#objects.has(key)) throw new KubeError('Conflict', `${key} exists`);
     if (options.uid !== undefined || options.resourceVersion !== undefined) this.#check(key, options);
     return this.#store(key, object);
   }

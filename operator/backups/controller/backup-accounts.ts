@@ -1,13 +1,12 @@
-/**
- * Creates the default ServiceAccount of backup pods if they use it. The operator may not read ServiceAccounts, so it
- * cannot prove that an existing one is its own, and never changes one.
- */
+/** Maintains the default ServiceAccount of backup pods if they use it. A foreign one is used unchanged. */
 import type { Fence } from '../../actions/fence.ts';
+import { isOurs } from '../../actions/ownership-proof.ts';
+import { requireSameObject } from '../../actions/preconditions.ts';
 import { isRefusal } from '../../actions/refusal.ts';
 import type { RaftCluster } from '../../api/types.ts';
 import { isKubeError } from '../../kube/errors.ts';
-import { serviceAccountKind } from '../../kube/kinds.ts';
-import type { KubeApi, ObjectName } from '../../kube/types.ts';
+import { type ServiceAccount, serviceAccountKind } from '../../kube/kinds.ts';
+import type { KubeApi, ObjectName, Stored } from '../../kube/types.ts';
 import { backupAccount, backupAccountOf } from '../../resources/backup-pod.ts';
 import type { Log } from '../../telemetry/logging.ts';
 
@@ -23,33 +22,44 @@ export class BackupAccounts {
   }
 
   /** @throws KubeError */
-  async create(cluster: RaftCluster, fence: Fence): Promise<void> {
+  async sync(cluster: RaftCluster, fence: Fence): Promise<void> {
     const { metadata, spec } = cluster;
     const account = backupAccount(cluster);
     const { name } = account.metadata!;
     if (spec.backup === undefined || backupAccountOf(cluster, spec.backup) !== name) return;
     try {
-      await this.#api.create(serviceAccountKind, account, fence.options);
+      const present = await this.#read({ namespace: metadata.namespace, name }, fence);
+      if (present === null || isOurs(present.metadata, account.metadata!))
+        await this.#api.apply(serviceAccountKind, account, { ...requireSameObject(present), ...fence.options });
     } catch (error) {
-      // A full quota also refuses an account that exists, so the backup continues. Its status reports a missing account.
-      if (isRefusal(error)) {
-        const { message } = error as Error;
-        this.#log.write('warn', 'write_refused', { verb: 'Create', kind: serviceAccountKind.kind, name, message });
-      } else if (!isKubeError(error, 'AlreadyExists')) throw error;
+      if (!isRefusal(error)) throw error;
+      // The account may exist, so the backup continues. Its status reports a missing account.
+      const { message } = error as Error;
+      this.#log.write('warn', 'write_refused', { verb: 'Apply', kind: serviceAccountKind.kind, name, message });
     }
     this.#generations.set(keyOf(metadata), metadata.generation);
   }
 
   /** An edit can move the log archiver and drills to the default account long before the next backup. */
-  async createAfterEdit(cluster: RaftCluster, fence: Fence): Promise<void> {
+  async syncAfterEdit(cluster: RaftCluster, fence: Fence): Promise<void> {
     const { metadata, spec, status } = cluster;
     const isActive = status.hasFormed === true && !spec.paused && metadata.deletionTimestamp === undefined;
     const isEdited = this.#generations.get(keyOf(metadata)) !== metadata.generation;
-    if (isActive && isEdited && status.backup?.lastProved !== undefined) await this.create(cluster, fence);
+    if (isActive && isEdited && status.backup?.lastProved !== undefined) await this.sync(cluster, fence);
   }
 
   forget(cluster: ObjectName): void {
     this.#generations.delete(keyOf(cluster));
+  }
+
+  /** Installed roles grant `patch` but not `get`. An empty patch changes nothing, and returns the object. */
+  async #read(name: ObjectName, fence: Fence): Promise<Stored<ServiceAccount> | null> {
+    try {
+      return await this.#api.patch(serviceAccountKind, name, {}, fence.options);
+    } catch (error) {
+      if (isKubeError(error, 'NotFound')) return null;
+      throw error;
+    }
   }
 }
 

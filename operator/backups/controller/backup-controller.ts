@@ -121,7 +121,7 @@ export class BackupController {
     if (cluster.spec.backup === undefined && cluster.status.backup === undefined && runs.length === 0) return {};
     const { steps, summary, againAfterMs } = decideBackups(cluster, runs, clock.wallMs());
     for (const step of steps) await this.#run(step, cluster, fence);
-    await this.#accounts.createAfterEdit(cluster, fence);
+    await this.#accounts.syncAfterEdit(cluster, fence);
     const backupStatus =
       summary === undefined
         ? undefined
@@ -218,7 +218,7 @@ export class BackupController {
       await api.patch(raftBackupKind, { namespace, name }, { metadata: { ownerReferences } }, version);
     }
     const ownImage = cluster.status.image ?? cluster.spec.image ?? image;
-    await this.#accounts.create(cluster, fence);
+    await this.#accounts.sync(cluster, fence);
     try {
       await createJob(backupJob(cluster, cluster.spec.backup!, ownImage, { name, uid }), api, fence);
     } catch (error) {

@@ -140,6 +140,7 @@ export class SimApi implements KubeApi {
         this.#applied.set(created.metadata.uid, given);
         return handedOut<T>(created)!;
       }
+      if (options.mustBeAbsent) throw new KubeError('Conflict', `${kind.kind} ${name} exists`);
       const change = withRemovals(this.#applied.get(live.metadata.uid) ?? {}, given);
       const patch = this.#admission.mutated(kind.kind, change);
       const patched = this.#store.patch(kind.kind, namespace, name, patch, options);
