@@ -30,6 +30,9 @@ rbac:
   # With scope Namespace, create a ClusterRole that can only read nodes, PersistentVolumes and storage classes. Without it,
   # the operator cannot detect deleted or out-of-service nodes, and does not replace members whose local disk was lost.
   nodes: true
+  # Grant delete on Secrets, ServiceAccounts and StatefulSets. The admission plugin OwnerReferencesPermissionEnforcement,
+  # which OpenShift enables, requires it to change their owners after a restore and for deletion protection.
+  ownerEnforcement: false
 
 serviceAccount:
   create: true

@@ -24,7 +24,6 @@ export function helm(
   command: 'template' | 'lint',
   values: readonly string[],
   chart: string = CHART,
-  flags: readonly string[] = [],
 ): { status: number; output: string } {
   const name = command === 'template' ? ['quorate'] : ['--strict'];
   const more = [
@@ -32,7 +31,6 @@ export function helm(
     'quorate-system',
     '--kube-version',
     '1.33.0',
-    ...flags,
     ...values.flatMap((value) => ['--set', value]),
   ];
   const { status, stdout, stderr } = spawnSync('helm', [command, ...name, chart, ...more], { encoding: 'utf8' });
@@ -41,10 +39,7 @@ export function helm(
 
 /** @param values settings in `--set` syntax */
 export function render(...values: readonly string[]): readonly Manifest[] {
-  return manifestsOf(helm('template', values));
-}
-
-export function manifestsOf({ status, output }: ReturnType<typeof helm>): readonly Manifest[] {
+  const { status, output } = helm('template', values);
   assert.equal(status, 0, output);
   return parseAllDocuments(output)
     .map((document) => document.toJS() as Manifest | null)

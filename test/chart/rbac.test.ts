@@ -16,7 +16,7 @@ import { grafanaDashboardKind } from '../../operator/resources/grafana-dashboard
 import { podMonitorKind } from '../../operator/resources/pod-monitor.ts';
 import { prometheusRuleKind } from '../../operator/resources/prometheus-rule.ts';
 import { raftUserKind } from '../../operator/users/controller/user-kind.ts';
-import { CHART, helm, type Manifest, manifestsOf, render } from './helm.ts';
+import { type Manifest, render } from './helm.ts';
 
 const OPERATOR = fileURLToPath(new URL('../../operator', import.meta.url));
 const known = {
@@ -61,8 +61,8 @@ describe('the roles', () => {
     });
   }
 
-  test('let the operator change the owner of its objects on OpenShift', () => {
-    const granted = grantedBy(manifestsOf(helm('template', [], CHART, ['--api-versions=security.openshift.io/v1'])));
+  test('let the operator change the owner of its objects with rbac.ownerEnforcement', () => {
+    const granted = grantedBy(render('rbac.ownerEnforcement=true'));
     const owned = [...prunedKinds, kinds.secretKind, kinds.serviceAccountKind, kinds.statefulSetKind];
     assert.deepEqual(granted, new Set([...neededByCode(), ...owned.map((kind) => `${resource(kind)} delete`)]));
   });

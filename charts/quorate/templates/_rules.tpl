@@ -75,7 +75,7 @@ Server-side apply requires "patch", and also "create" for new objects.
 - apiGroups: ['']
   resources: [secrets]
   verbs: [get, list, watch, create, patch]
-{{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
+{{- if .Values.rbac.ownerEnforcement }}
 # OpenShift requires delete to change an object's owner, as after a restore or for deletion protection.
 - apiGroups: ['']
   resources: [secrets, serviceaccounts]
