@@ -9,5 +9,5 @@ if (directory === undefined) {
   console.error('usage: npm run packages -- DIRECTORY');
   process.exitCode = 2;
 } else {
-  for (const file of Object.values(packPackages(directory))) console.log(file);
+  for (const file of Object.values(await packPackages(directory))) console.log(file);
 }

@@ -7,6 +7,8 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { hostPlatform, platforms } from '../../tools/image/platforms.ts';
+import { packForLinux } from '../../tools/package/linux-package.ts';
 import { packPackages, type Tarballs } from '../../tools/package/pack.ts';
 import { bundledOnly } from '../../tools/package/packed-manifest.ts';
 import { Program } from '../cli/testing/program.ts';
@@ -17,10 +19,11 @@ import { Project } from './installed.ts';
 const root = path.join(import.meta.dirname, '../..');
 /** The oldest Node that can `require()` ES modules. */
 const OLDEST_NODE = '20.19.0';
+const MAX_INSTALLED_MIB = 320;
 
 describe('the npm packages', {
   skip: process.platform !== 'linux' && 'platform: npm has no Node of another version here',
-  timeout: 10 * 60_000,
+  timeout: 30 * 60_000,
 }, () => {
   let project: Project;
   let tarballs: Tarballs;
@@ -30,7 +33,7 @@ describe('the npm packages', {
 
   before(async () => {
     project = await Project.create();
-    tarballs = packPackages(project.path('tarballs'));
+    tarballs = await packPackages(project.path('tarballs'));
     const node = `node-linux-${process.arch}`;
     // Install an old Node under an alias, next to the one that the package includes.
     await project.install(tarballs.quorate, tarballs.client, `oldest-node@npm:${node}@${OLDEST_NODE}`);
@@ -166,6 +169,46 @@ describe('the npm packages', {
     assert.deepEqual(Object.keys(manifest.dependencies).sort(), ['eventsource-parser', 'undici']);
   });
 
+  for (const { npm: arch } of platforms) {
+    test(`the package for ${arch} has the universal package's files, and no binaries for another platform`, () => {
+      const files = filesOf(tarballs[arch]);
+      const isBinary = (file: string): boolean => /^dist\/node-|\/prebuilds\//.test(file);
+      const isProgramFile = (file: string): boolean => !isBinary(file) && !file.startsWith('node_modules/');
+      assert.deepEqual(files.filter(isProgramFile), filesOf(tarballs.quorate).filter(isProgramFile));
+      assert.deepEqual(files.filter(isBinary), [
+        `dist/node-linux-${arch}/LICENSE`,
+        `dist/node-linux-${arch}/bin/node`,
+        `node_modules/rocksdb-native/prebuilds/linux-${arch}/rocksdb-native.node`,
+      ]);
+    });
+  }
+
+  test(`a global installation for this architecture takes at most ${MAX_INSTALLED_MIB} MiB, and runs a cluster`, async () => {
+    await using machine = await Project.create();
+    await machine.install('--global', `--prefix=${machine.directory}`, tarballs[hostPlatform().npm]);
+    const installedMiB = Number.parseInt(await machine.run('du', ['-sm', '.']), 10);
+    assert.ok(installedMiB <= MAX_INSTALLED_MIB, `${installedMiB} MiB`);
+
+    const port = await freePorts(6);
+    const command = machine.path('bin/quorate');
+    await using members = new Program(command, ['up', `--port=${port}`, `--data-dir=${machine.path('data')}`]);
+    await members.printed('The cluster is ready');
+    const put = [command, 'put', 'greeting', 'hello', `--endpoints=http://127.0.0.1:${port}`];
+    assert.equal(await machine.run(oldestNode, put), 'revision 2\n');
+    assert.match(await machine.run(machine.path('bin/quorate-etcd'), ['--version']), /^etcd Version: /);
+  });
+
+  test('npm refuses the package for another architecture', async () => {
+    await using machine = await Project.create();
+    await assert.rejects(machine.install(process.arch === 'x64' ? tarballs.arm64 : tarballs.x64), /EBADPLATFORM/);
+  });
+
+  test('the package for an architecture builds reproducibly, also with another umask and other file times', async () => {
+    await using builder = await Project.create();
+    await builder.run('sh', ['-c', 'umask 077 && tar --touch --no-same-permissions -xzf "$0"', tarballs.quorate]);
+    await builder.run('cmp', [await packForLinux(builder.path('package'), 'x64', builder.directory), tarballs.x64]);
+  });
+
   test('packing leaves client-node among the dependencies of the checkout', () => {
     const { dependencies } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
     assert.ok('@kubernetes/client-node' in dependencies);
@@ -236,11 +279,12 @@ async function compile(project: Project, files: readonly string[], options: obje
 
 /** The sorted file names under the tarball's top-level directory. */
 function filesOf(tarball: string): string[] {
-  const list = execFileSync('tar', ['--list', '--gzip', '--file', tarball], { encoding: 'utf8' });
+  const list = execFileSync('tar', ['--list', '--verbose', '--gzip', '--file', tarball], { encoding: 'utf8' });
   return list
     .trim()
     .split('\n')
-    .map((name) => name.replace(/^package\//, ''))
+    .filter((line) => !line.startsWith('d'))
+    .map((line) => line.replace(/^.*? package\//, ''))
     .sort();
 }
 

@@ -1,28 +1,39 @@
-/** Builds both npm packages: `quorate`, using `npm pack`, and the standalone client, `quorate-client`. */
+/** Builds the npm packages: `quorate`, for all platforms and for each Linux architecture, and `quorate-client`. */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { runCommand } from '../run-command.ts';
 import { clientManifest, type ProductManifest } from './client-manifest.ts';
 import { compileClient } from './compile.ts';
+import { packForLinux } from './linux-package.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 
-export type Tarballs = { readonly quorate: string; readonly client: string };
+export type Tarballs = Readonly<Record<'quorate' | 'client' | 'x64' | 'arm64', string>>;
 
 /**
  * @param directory created if missing
  * @returns the paths of the tarballs, prefixed with `directory`
  * @throws {Error} if the compiler or npm fails
  */
-export function packPackages(directory: string): Tarballs {
+export async function packPackages(directory: string): Promise<Tarballs> {
   mkdirSync(directory, { recursive: true });
-  const staged = mkdtempSync(path.join(tmpdir(), 'quorate-client-'));
+  const work = mkdtempSync(path.join(tmpdir(), 'quorate-packages-'));
   try {
+    const staged = path.join(work, 'client');
     stageClient(staged);
-    return { quorate: pack(root, directory), client: pack(staged, directory) };
+    const quorate = pack(root, directory);
+    runCommand('tar', ['-xzf', path.resolve(quorate), '-C', work]);
+    const universal = path.join(work, 'package');
+    return {
+      quorate,
+      client: pack(staged, directory),
+      x64: await packForLinux(universal, 'x64', directory),
+      arm64: await packForLinux(universal, 'arm64', directory),
+    };
   } finally {
-    rmSync(staged, { recursive: true });
+    rmSync(work, { recursive: true });
   }
 }
 

@@ -60,7 +60,7 @@ async function release({ out, repository, signingKey, mirrors }: ReleaseOptions)
   const { hash: revision, committedAt: createdAt } = readCommit();
   await createDirectoryAtomically(out, async (directory, work) => {
     console.log('npm packages');
-    packPackages(directory);
+    await packPackages(directory);
     console.log('image dependencies');
     const metadata = { repository, version, revision, createdAt };
     const parts = await fetchImageParts(path.join(work, 'parts'), mirrors);

@@ -38,6 +38,8 @@ mirror, and \`quorate-image-${version}.tar\` contains it for x64 and arm64. You 
 \`\`\`console
 $ ctr --namespace k8s.io images import quorate-image-${version}.tar
 \`\`\`
+
+Outside Kubernetes, run \`npm install --global ./quorate-linux-x64-${version}.tgz\`, or use the tarball for arm64.
 `;
 }
 
