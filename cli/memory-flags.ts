@@ -36,7 +36,8 @@ export const memberEnvironment: Readonly<Record<string, string>> = {
   MALLOC_MMAP_THRESHOLD_: String(limitMiB < 1024 ? 128 * 2 ** 10 : 2 * 2 ** 20),
   MALLOC_TRIM_THRESHOLD_: String(16 * 2 ** 20),
   // Two logins, a flush and a manual compaction would occupy all of the default four, and stop entries from applying.
-  UV_THREADPOOL_SIZE: process.env['UV_THREADPOOL_SIZE'] ?? '6',
+  // The member needs six, and range reads may take two thirds of the pool (node/data-directory/read-threads.ts).
+  UV_THREADPOOL_SIZE: process.env['UV_THREADPOOL_SIZE'] ?? '18',
   // Enable the compile cache before the first file loads. If all files are cached, Node does not load its TypeScript
   // type stripper, which saves 15 MiB.
   NODE_COMPILE_CACHE: compileCacheDirectory,

@@ -15,7 +15,11 @@ export function reportingDamage(engine: Engine, report: (damage: DataDamaged) =>
     reclaim: (options) => engine.reclaim(options).catch(failed),
     snapshot: () => {
       const snapshot = engine.snapshot();
-      return { ...reportingReader(snapshot, failed), close: () => snapshot.close() };
+      return {
+        ...reportingReader(snapshot, failed),
+        forClient: () => reportingReader(snapshot.forClient?.() ?? snapshot, failed),
+        close: () => snapshot.close(),
+      };
     },
     sizeBytes: () => engine.sizeBytes(),
     ...(engine.indexBytes && { indexBytes: engine.indexBytes.bind(engine) }),

@@ -22,6 +22,7 @@ import type {
 import { CompactionsStopped } from '../store/errors.ts';
 import { keyAfter } from '../store/key-range.ts';
 import { DataDamaged } from './errors.ts';
+import { parsePoolSize, ReadThreads } from './read-threads.ts';
 import { reclaimSpace } from './reclaim-space.ts';
 import { trimInfoLogs } from './rocksdb-info-log.ts';
 import { RowIterator } from './row-iterator.ts';
@@ -51,6 +52,12 @@ const ROWS_PER_BOUNDED_FETCH = 32;
 const FIRST_PAGE_ROWS = 2;
 const MAX_GROWTH_FACTOR = 8;
 const TRIM_LOGS_INTERVAL_MS = 60_000;
+
+/** All engines of a process share one thread pool. */
+const readThreads = new ReadThreads(
+  parsePoolSize(process.env['UV_THREADPOOL_SIZE']),
+  () => process.resourceUsage().fsRead,
+);
 
 /**
  * Opens the database in this directory as of its last flush, creating it if needed.
@@ -202,6 +209,10 @@ class RocksDbSnapshot extends RocksDbReader implements EngineSnapshot {
     super(directory, db);
     this.#open = open;
     open.add(this);
+  }
+
+  forClient(): EngineReader {
+    return readThreads.confine(this);
   }
 
   close(): Promise<void> {

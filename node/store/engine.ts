@@ -70,6 +70,8 @@ export interface EngineReader {
    * @param use `result` if the memory grows with the size of the result
    */
   retain?(bytes: number, use?: 'result'): void;
+  /** The same rows, read within the clients' share of the engine's threads. Only snapshots implement this. */
+  forClient?(): EngineReader;
 }
 
 /** A point-in-time view of the rows, held until `close`. */

@@ -86,7 +86,7 @@ class Attempt {
     try {
       await this.#pacer.pace(0, initialBytes);
       this.#reservedBytes = initialBytes;
-      const result = await read((reader) => this.#wrap(reader));
+      const result = await read((reader) => this.#wrap(reader.forClient?.() ?? reader));
       const resultBytes = heldBytesOf(result);
       if (resultBytes <= LARGE_RESPONSE_BYTES) return result;
       if (!this.#tryReserve(resultBytes)) await this.#awaitTurn(resultBytes);

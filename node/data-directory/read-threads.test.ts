@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { temporaryDirectory } from '../../test/harness/temporary-directory.ts';
+import type { Pacer } from '../admission/pacer.ts';
+import type { EngineReader } from '../store/engine.ts';
+import { pacedRead } from '../store/reads/paced-read.ts';
+import { reportingDamage } from './damage-reporting.ts';
+import { parsePoolSize, ReadThreads } from './read-threads.ts';
+import { openRocksDbEngine } from './rocksdb-engine.ts';
+
+const KEYS = Array.from({ length: 101 }, (_, n) => Buffer.from(`${n}`));
+const RANGE = { from: Buffer.from('0'), to: Buffer.from('z') };
+
+/** A confined reader on which each key is its own value, and each read occupies a thread for a moment. */
+function confinedReader(poolSize: number) {
+  const disk = { isCold: true, isBroken: false, reads: 1, busy: 0, peakBusy: 0, openIterators: 0 };
+  const read = async <T>(result: T): Promise<T> => {
+    disk.peakBusy = Math.max(disk.peakBusy, ++disk.busy);
+    if (disk.isCold) disk.reads += 1;
+    await setImmediate();
+    disk.busy -= 1;
+    if (disk.isBroken) throw new Error('broken');
+    return result;
+  };
+  const snapshot: EngineReader = {
+    get: (key) => read(key as Buffer),
+    getMany: (keys) => read(keys as Buffer[]),
+    scan: () => read([]),
+    pages: async function* () {
+      disk.openIterators += 1;
+      try {
+        for (;;) yield await read([]);
+      } finally {
+        disk.openIterators -= 1;
+      }
+    },
+    yieldTurn: () => setImmediate(),
+  };
+  return { disk, reader: new ReadThreads(poolSize, () => disk.reads).confine(snapshot) };
+}
+
+test('a cold lookup runs in concurrent parts, and a small read does not wait for them', async () => {
+  const { disk, reader } = confinedReader(18);
+  const values = reader.getMany(KEYS);
+  assert.equal(disk.busy, 8);
+  const value = reader.get(KEYS[0]!);
+  assert.equal(disk.busy, 9);
+  assert.deepEqual([await values, await value], [KEYS, KEYS[0]]);
+});
+
+test('small lookups and warm lookups are not split', async () => {
+  const { disk, reader } = confinedReader(18);
+  await reader.getMany(KEYS.slice(0, 7));
+  assert.equal(disk.peakBusy, 1);
+  disk.isCold = false;
+  await reader.getMany(KEYS);
+  disk.peakBusy = 0;
+  await reader.getMany(KEYS);
+  assert.equal(disk.peakBusy, 1);
+});
+
+for (const [value, threads] of [
+  ['18', 12],
+  ['6', 4],
+  [undefined, 3],
+  ['2', 1],
+  ['0', 1],
+  ['many', 1],
+] as const) {
+  test(`a thousand cold lists occupy ${threads} of the threads if UV_THREADPOOL_SIZE is ${value}`, async () => {
+    const { disk, reader } = confinedReader(parsePoolSize(value));
+    const list = async (): Promise<void> => {
+      await reader.scan(RANGE, { limit: 1 });
+      for await (const _ of reader.pages(RANGE, { pageRows: 1 })) {
+        assert.deepEqual(await reader.getMany(KEYS), KEYS);
+        break;
+      }
+    };
+    await Promise.all(Array.from({ length: 1000 }, list));
+    assert.deepEqual([disk.peakBusy, disk.openIterators], [threads, 0]);
+  });
+}
+
+test('a failed read releases its thread', async () => {
+  const { disk, reader } = confinedReader(1);
+  disk.isBroken = true;
+  await assert.rejects(reader.getMany(KEYS), /broken/);
+  disk.isBroken = false;
+  assert.deepEqual(await reader.getMany(KEYS), KEYS);
+});
+
+test('paced reads of RocksDB are confined, and queued reads end when the engine closes', async (t) => {
+  await using directory = await temporaryDirectory();
+  const engine = reportingDamage(await openRocksDbEngine(directory.path), assert.fail);
+  await engine.write(KEYS.map((key) => ({ kind: 'Put', key, value: key })));
+  const snapshot = engine.snapshot();
+  const pacer: Pacer = { rowsScanned: 0, pace: () => undefined, tryHold: () => true, endTurn() {}, onEnd() {} };
+  const confine = t.mock.method(ReadThreads.prototype, 'confine');
+  const values = await pacedRead(
+    pacer,
+    (wrap) => wrap(snapshot).getMany(KEYS),
+    () => 0,
+  );
+  const confinedReads = confine.mock.callCount();
+  // A read that never ended would keep its thread from the engine that replaces this one.
+  const reader = snapshot.forClient!();
+  const reads = KEYS.flatMap(() => [
+    reader.getMany(KEYS),
+    reader.scan(RANGE, { limit: 1 }),
+    Array.fromAsync(reader.pages(RANGE, { pageRows: 1 })),
+  ]);
+  await Promise.all([Promise.allSettled(reads), engine.close()]);
+  assert.deepEqual([values, confinedReads], [KEYS, 1]);
+});
