@@ -96,8 +96,8 @@ export type StoreOptions = Partial<Thresholds> & {
 };
 
 /**
- * The number of tombstoned keys that are converted to delete events before one of them is put again. Each key takes
- * tens of microseconds.
+ * The number of tombstoned keys that are converted to delete events before one of them is put again, or in the turn of
+ * a narrow watch. Each key takes tens of microseconds.
  */
 const KEYS_PER_SPLIT = 200;
 
@@ -501,9 +501,13 @@ export class Store {
   /**
    * Converts up to `maxKeys` tombstoned keys to delete events, and returns true if more remain. It must be called
    * repeatedly in the background, because watches on these keys wait for the events.
+   *
+   * A step first splits the tombstones for at most one narrow watch. The number of steps therefore bounds the extra
+   * work, however many watches wait.
    */
   settleStep(maxKeys: number): Promise<boolean> {
-    return this.#tombstones.step(Math.min(maxKeys, this.thresholds.maxHeldEvents));
+    const convert = () => this.#tombstones.step(Math.min(maxKeys, this.thresholds.maxHeldEvents));
+    return this.#hub.waiting.serveNext(this.#keysPerSplit)?.then(convert) ?? convert();
   }
 
   /** Resolves when all range tombstones created before the call are fully converted. */

@@ -9,7 +9,10 @@ export type Thresholds = {
    * same on every member. All other thresholds may differ.
    */
   readonly maxResultBytes: number;
-  /** A delete of more keys creates its events later, in steps. Each event takes a few KiB until its batch completes. */
+  /**
+   * A delete of more keys creates its events later, in steps. Each event takes a few KiB until its batch completes. A
+   * watch on up to this many of those keys is narrow (watch/waiting-watches.ts).
+   */
   readonly maxHeldEvents: number;
   /** A write that may scan more than this is prescanned (execute/prescan.ts). */
   readonly maxShortScanBytes: number;

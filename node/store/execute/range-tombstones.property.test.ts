@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import fc from '../../../test/fast-check.ts';
 import { Store } from '../store.ts';
 import {
@@ -17,7 +18,7 @@ import {
   STORE_OPTIONS,
   span,
 } from '../testing/store-under-test.ts';
-import type { Command, CommittedEntry, TxnOperation } from '../types.ts';
+import type { Command, CommittedEntry, Keys, TxnOperation } from '../types.ts';
 
 const KEYS = Array.from({ length: 40 }, (_, n) => `${'abcde'[Math.floor(n / 8)]}${n % 8}`);
 const FIRST: readonly Command[] = [
@@ -51,7 +52,7 @@ const commands: fc.Arbitrary<Command> = fc.oneof(
   { weight: 2, arbitrary: ids.map((id) => ({ kind: 'LeaseGrant' as const, id, ttlSeconds: 60 })) },
 );
 
-type Act = readonly Command[] | { readonly keysToSettle: number } | 'Crash' | 'Learn';
+type Act = readonly Command[] | { readonly keysToSettle: number } | 'Crash' | 'Learn' | 'WatchKey' | 'WatchRange';
 const acts: fc.Arbitrary<Act> = fc.oneof(
   { weight: 10, arbitrary: fc.array(commands, { minLength: 1, maxLength: 5 }) },
   {
@@ -61,9 +62,22 @@ const acts: fc.Arbitrary<Act> = fc.oneof(
       .map(([from, count]) => KEYS.slice(from, from + count).map((key) => put(key, 'z'))),
   },
   { weight: 4, arbitrary: fc.integer({ min: 1, max: 12 }).map((keysToSettle) => ({ keysToSettle })) },
+  { weight: 3, arbitrary: fc.constantFrom('WatchKey' as const, 'WatchRange' as const) },
   { weight: 1, arbitrary: fc.constantFrom('Crash' as const, 'Learn' as const) },
 );
 const looks = fc.record({ key: keys, end: ends, revisionsBack: fc.nat(10) });
+
+/** All events of these keys. The store settles only until the watch has them. */
+async function watchWhileSettling(store: Store, watched: Keys): Promise<unknown[]> {
+  const watch = store.watch({ ...watched, startRevision: 2, returnPrevious: true });
+  let isDone = false;
+  const batches = pull(watch, { through: store.revision }).finally(() => {
+    isDone = true;
+    watch.close();
+  });
+  while (!isDone && (await store.settleStep(1))) await setImmediate();
+  return (await batches).flatMap(({ events }) => events);
+}
 
 test('pending range tombstones are indistinguishable from deletes whose events were created immediately', async () => {
   await fc.assert(
@@ -93,6 +107,9 @@ test('pending range tombstones are indistinguishable from deletes whose events w
               store,
               log.filter(({ index }) => index > appliedIndex),
             );
+          } else if (act === 'WatchKey' || act === 'WatchRange') {
+            const watched = span(key, act === 'WatchKey' ? null : end);
+            assert.deepEqual(await watchWhileSettling(store, watched), await watchWhileSettling(plain, watched));
           } else if ('keysToSettle' in act) await store.settleStep(act.keysToSettle);
           else await apply(act);
 

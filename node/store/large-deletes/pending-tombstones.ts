@@ -1,8 +1,10 @@
 /** The range tombstones whose keys are not all converted to delete events yet (range-tombstones.ts). */
 
 import type { BlockCounts } from '../counts/block-counts.ts';
+import { overlap } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
 import type { Position } from '../layout/row-values.ts';
+import { partitionPoint } from '../partition-point.ts';
 import type { Authorship, Keys } from '../types.ts';
 
 export type RangeTombstone = {
@@ -30,6 +32,8 @@ export class PendingTombstones {
   /** Sorted by the position of their events. */
   readonly all: readonly RangeTombstone[];
   #keys: KeyRanges | null = null;
+  /** The last result of `#since`, which thousands of watches may need in a row. */
+  #suffix: PendingTombstones | null = null;
 
   constructor(all: readonly RangeTombstone[]) {
     this.all = all;
@@ -53,12 +57,25 @@ export class PendingTombstones {
 
   /** Whether history lacks events of these keys at or after this revision. */
   lacksEvents(keys: Keys, revision: number): boolean {
-    return this.#only(({ first }) => first.revision >= revision).keys.overlaps(keys);
+    return this.#since(revision).keys.overlaps(keys);
+  }
+
+  /**
+   * Finds the oldest delete for which `lacksEvents` holds. There must be one.
+   *
+   * @returns the first of `keys` that its tombstone covers, and how many of them it has deleted in whole blocks
+   */
+  firstGap(keys: Keys, revision: number): { readonly key: Buffer; readonly leastKeys: number } {
+    if (keys.rangeEnd === null) return { key: keys.key, leastKeys: 0 };
+    const { keys: covered, counts } = this.#since(revision).all.find((one) => overlap(one.keys, keys))!;
+    const key = keys.key.compare(covered.key) > 0 ? keys.key : covered.key;
+    return { key, leastKeys: counts.counts.within(keys).count };
   }
 
   /** The tombstones that had been written at this revision. */
   through(revision: number): PendingTombstones {
-    return this.#only(({ first }) => first.revision <= revision);
+    const end = partitionPoint(this.all, ({ first }) => first.revision <= revision);
+    return end === this.all.length ? this : new PendingTombstones(this.all.slice(0, end));
   }
 
   with(begun: readonly RangeTombstone[]): PendingTombstones {
@@ -69,9 +86,11 @@ export class PendingTombstones {
     return new PendingTombstones(this.all.flatMap((one) => (one === tombstone ? left : [one])));
   }
 
-  /** @param isKept must hold for a prefix or a suffix of the tombstones */
-  #only(isKept: (tombstone: RangeTombstone) => boolean): PendingTombstones {
-    const areAllKept = this.isEmpty || (isKept(this.all[0]!) && isKept(this.all.at(-1)!));
-    return areAllKept ? this : new PendingTombstones(this.all.filter(isKept));
+  #since(revision: number): PendingTombstones {
+    const start = partitionPoint(this.all, ({ first }) => first.revision < revision);
+    if (start === 0) return this;
+    if (this.#suffix === null || this.#suffix.all[0] !== this.all[start])
+      this.#suffix = new PendingTombstones(this.all.slice(start));
+    return this.#suffix;
   }
 }

@@ -94,7 +94,7 @@ export class RangeTombstones {
   }
 
   /**
-   * Converts a deleted key's rows to its delete event, so that the key can be put again.
+   * Converts a deleted key's rows to its delete event, so that the key can be put again or its watches can resume.
    *
    * @param leastKeys the minimum number of keys to convert, because nearby keys are often put soon afterwards
    */

@@ -13,6 +13,7 @@ import { HistoryReader, type ReadStore } from './history-reader.ts';
 import { KeyLookups } from './key-lookups.ts';
 import { startOf } from './position.ts';
 import { RecentEvents } from './recent-events.ts';
+import { WaitingWatches } from './waiting-watches.ts';
 import { WatchGroup } from './watch-group.ts';
 import { boundsOf } from './watch-index.ts';
 import { type WatchedStore, Watcher, type WatchLimits } from './watcher.ts';
@@ -25,12 +26,12 @@ type State = { readonly revision: number; readonly compactedRevision: number };
 export class WatchHub implements WatchedStore, ReadStore {
   readonly readView: ReadView;
   readonly synced: WatchGroup;
+  readonly waiting: WaitingWatches;
   compactedRevision: number;
   /** The last revision that may have a large value. Any revision from before the store was opened may have one. */
   largeValueRevision: number;
   /** Whether a snapshot is about to replace the store. The watches then pause until the new store's hub adopts them. */
   isHeld = false;
-  readonly #tombstones: Pick<RangeTombstones, 'pending' | 'nextEnd'>;
   readonly #limits: WatchLimits;
   readonly #all = new Set<Watcher>();
   readonly #nearReader = new HistoryReader(this);
@@ -40,12 +41,6 @@ export class WatchHub implements WatchedStore, ReadStore {
   });
   /** The last revision with a large delete. */
   #tombstoneRevision = 0;
-  /**
-   * Watches that need the events of a large delete, which are still being written to history. They wait here, so that
-   * they do not block a reader that serves other watches.
-   */
-  readonly #waiting = new WatchGroup(startOf(0));
-  #isAwaitingHistory = false;
   #recent: RecentEvents;
 
   constructor(
@@ -55,7 +50,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     limits: WatchLimits,
   ) {
     this.readView = readView;
-    this.#tombstones = tombstones;
+    this.waiting = new WaitingWatches(tombstones, limits.maxHeldEvents);
     this.synced = new WatchGroup(startOf(revision + 1));
     this.compactedRevision = compactedRevision;
     this.largeValueRevision = revision;
@@ -111,7 +106,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     if (unlisted !== null) this.#leaveToHistory(unlisted.ranges, revision);
     this.compactedRevision = compactedRevision;
     if (this.synced.size > 0) this.synced.give(events, true);
-    if (this.#waiting.size > 0) this.#resumeWaiting(events);
+    this.waiting.resumeAfter(events);
     this.synced.position = startOf(revision + 1);
     if (unlisted === null) {
       this.#recent.add(events, revision);
@@ -121,16 +116,6 @@ export class WatchHub implements WatchedStore, ReadStore {
       if (unlisted.prewrittenPuts.length > 0) this.largeValueRevision = revision;
     }
     if (events.some(({ event }) => event.item.value.length > MAX_SMALL_VALUE_BYTES)) this.largeValueRevision = revision;
-  }
-
-  /**
-   * Resumes waiting watches whose keys were put again after a large delete. Such a put first creates the key's delete
-   * event (large-deletes/range-tombstones.ts), so history has all events of that key.
-   */
-  #resumeWaiting(events: readonly AppliedEvent[]): void {
-    for (const watcher of this.#waiting.watchersOf(events)) {
-      if (!this.#tombstones.pending.lacksEvents(watcher.keys, watcher.position.revision)) watcher.leave();
-    }
   }
 
   #leaveToHistory(changed: KeyRanges, revision: number): void {
@@ -161,9 +146,8 @@ export class WatchHub implements WatchedStore, ReadStore {
     this.#leaveReaders(watcher);
     if (this.endIfCompacted(watcher)) return 0;
     if (position.revision >= this.#recent.firstRevision) return this.#finishAlone(watcher);
-    if (this.#tombstones.pending.lacksEvents(watcher.keys, position.revision)) {
-      this.#waiting.add(watcher);
-      void this.#awaitHistory();
+    if (this.waiting.lacksEvents(watcher)) {
+      this.waiting.add(watcher);
       return 0;
     }
     // Look up by key after a large delete too, because even a few revisions may then have millions of events to scan.
@@ -174,15 +158,6 @@ export class WatchHub implements WatchedStore, ReadStore {
 
   #isFar({ position }: Watcher): boolean {
     return this.revision - position.revision >= this.#limits.farRevisions;
-  }
-
-  /** Resumes the waiting watches once history has more events. */
-  async #awaitHistory(): Promise<void> {
-    if (this.#isAwaitingHistory) return;
-    this.#isAwaitingHistory = true;
-    await this.#tombstones.nextEnd;
-    this.#isAwaitingHistory = false;
-    for (const watcher of this.#waiting.watchers) watcher.leave();
   }
 
   promote(group: WatchGroup): boolean {
@@ -233,6 +208,7 @@ export class WatchHub implements WatchedStore, ReadStore {
   }
 
   #leaveReaders(watcher: Watcher): void {
+    this.waiting.forget(watcher);
     this.#lookups.forget(watcher);
     this.#nearReader.forget(watcher);
     this.#farReader.forget(watcher);

@@ -403,6 +403,15 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 61,
   },
   {
+    name: 'skips the events of a large delete that it has created early for a narrow watch',
+    finds: /a watch (skipped|reported)/,
+    file: 'node/store/watch/waiting-watches.ts',
+    find: 'splitAround(key, keysPerSplit);',
+    replace: 'splitAround(key, keysPerSplit); watcher.leave(startOf(watcher.position.revision + 1));',
+    seeds: 200,
+    lastFoundBy: 4,
+  },
+  {
     name: 'keeps serving after a recovery has replaced its cluster',
     finds: /split brain/,
     file: 'node/server/forks/fork-guard.ts',

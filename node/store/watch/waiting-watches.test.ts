@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { RangeTombstones } from '../large-deletes/range-tombstones.ts';
+import type { Store } from '../store.ts';
+import { del, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
+import { batchesOf } from '../testing/watch-batches.ts';
+
+const KEY_COUNT = 1000;
+const KEYS_PER_STEP = 20;
+
+const keyOf = (n: number): string => `k${String(n).padStart(4, '0')}`;
+const keysFrom = (first: number, length: number): string[] => Array.from({ length }, (_, n) => keyOf(first + n));
+
+async function storeAfterLargeDelete(): Promise<Store> {
+  const blockSizes = { split: 16, full: 32, max: 2048 };
+  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: KEYS_PER_STEP, blockSizes });
+  await subject.applyAll(keysFrom(0, KEY_COUNT).map((key) => put(key, 'v')));
+  while (await subject.store.indexKeysStep(1000));
+  await subject.apply(del('k', 'l'));
+  return subject.store;
+}
+
+/** Resolves when a watch on these keys has had their delete events, in order. */
+async function expectDeletes(store: Store, first: number, count: number): Promise<void> {
+  const keys = span(keyOf(first), count === 1 ? null : keyOf(first + count));
+  const watch = store.watch({ ...keys, startRevision: store.revision, returnPrevious: false });
+  const seen: string[] = [];
+  for await (const { events } of batchesOf(watch)) {
+    if (events.length === 0) break;
+    seen.push(...events.map(({ item }) => `${item.key}`));
+  }
+  assert.deepEqual(seen, keysFrom(first, count));
+}
+
+async function settleFully(store: Store): Promise<void> {
+  while (await store.settleStep(KEYS_PER_STEP)) await setImmediate();
+}
+
+test('narrow watches get their events of a large delete first, also behind wide watches', async () => {
+  const store = await storeAfterLargeDelete();
+  const wide = Array.from({ length: 20 }, (_, n) => expectDeletes(store, 40 * n, 200));
+  await store.settleStep(KEYS_PER_STEP);
+  // A converted key, a range that needs two splits, and the last key.
+  const narrow = [expectDeletes(store, 3, 1), expectDeletes(store, 900, 30), expectDeletes(store, KEY_COUNT - 1, 1)];
+  for (let step = 0; step < 4; step += 1) await store.settleStep(KEYS_PER_STEP);
+  await Promise.all(narrow);
+  assert.equal(store.isSettled, false);
+  await Promise.all([settleFully(store), ...wide]);
+});
+
+test('a wide watch and a closed watch cause no splits', async (t) => {
+  const store = await storeAfterLargeDelete();
+  const split = t.mock.method(RangeTombstones.prototype, 'splitAround');
+  const closed = store.watch({ ...span(keyOf(900), null), startRevision: store.revision, returnPrevious: false });
+  assert.equal(
+    closed.poll(() => {}),
+    undefined,
+  );
+  closed.close();
+  await Promise.all([expectDeletes(store, 0, KEY_COUNT), settleFully(store)]);
+  assert.equal(split.mock.callCount(), 0);
+});
+
+test('thousands of narrow watches share their splits', async (t) => {
+  const store = await storeAfterLargeDelete();
+  const split = t.mock.method(RangeTombstones.prototype, 'splitAround');
+  // In descending order, each split would convert a single key.
+  const watches = Array.from({ length: 2 * KEY_COUNT }, (_, n) => expectDeletes(store, KEY_COUNT - 1 - (n >> 1), 1));
+  await Promise.all([settleFully(store), ...watches]);
+  const splits = split.mock.callCount();
+  assert.ok(splits > 0 && splits < (0.7 * KEY_COUNT) / KEYS_PER_STEP, `${splits} splits`);
+});
