@@ -19,7 +19,6 @@ const WRITERS = 64;
 const HEARTBEAT_SHARE = 0.15;
 const EVENT_SHARE = 0.1;
 const WRITES_PER_LIST = 10_000;
-const WARM_UP_MS = 10_000;
 
 /**
  * Fills the store, warms the members up, and returns a function that measures one minute of load. All rounds use the
@@ -49,9 +48,10 @@ export async function prepareControlPlane(cluster: RunningCluster, scale: number
       return result;
     });
   };
-  await underLoad((_, stopLoad) => sleep(WARM_UP_MS * scale).then(stopLoad));
-  await waitUntilIdle(cluster);
-  return () => underLoad((servers, stopLoad) => measure(cluster, servers, scale, stopLoad));
+  const runRound = (): Promise<Cost> => underLoad((servers, stopLoad) => measure(cluster, servers, scale, stopLoad));
+  // A round compacts the history of the previous one. The first round has less to do, so it only warms up.
+  await runRound();
+  return runRound;
 }
 
 /** The kernel may have evicted this cluster's files during the other system's round. */

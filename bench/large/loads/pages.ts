@@ -1,4 +1,7 @@
-/** Lists many keys page by page at one revision, as kube-apiserver does. */
+/**
+ * Lists many keys page by page at one revision, as kube-apiserver does. The list is cold: it is the first read of these
+ * keys, and nothing warms the page cache.
+ */
 import { endOf } from '../../client/etcd-client.ts';
 import type { Load } from '../load.ts';
 import { followerOf, secondsSince, withEtcdClient } from '../members.ts';
@@ -9,7 +12,7 @@ const PAGE_KEYS = 1000;
 
 export const pages: Load = {
   name: 'pages',
-  describe: (keys) => `${PAGES} pages of ${PAGE_KEYS} of ${keys} keys are listed`,
+  describe: (keys) => `${PAGES} pages of ${PAGE_KEYS} of ${keys} keys are listed, without a warm-up`,
   size: 10_000_000,
   startsWith: 'keys',
   run: async (cluster, keys, report) => {
