@@ -17,8 +17,8 @@ import type { Keys } from '../types.ts';
 
 /** Limits each of two scans: of the keys' newest versions, and of their index entries (row-keys.ts). */
 const MAX_ROWS = 200;
-/** Kept small, because each event can have a value of the maximum size. */
-const MAX_EVENTS = 4;
+/** Kept small, because each put can have a value of the maximum size. Deletes have no value. */
+const MAX_PUTS = 4;
 
 /**
  * @param reader a snapshot
@@ -34,12 +34,12 @@ export async function eventsOfKeys(reader: EngineReader, keys: Keys, revision: n
   const range = keys.rangeEnd === null ? indexRangeOfKeyAfter(keys.key, revision - 1) : indexRange(keys);
   const indexed = await reader.scan(range, { limit: MAX_ROWS });
   if (indexed.length === MAX_ROWS) return null;
-  const ends: Position[] = newest.map(({ modRevision, sub }) => ({ revision: modRevision, sub }));
-  for (const { key, value } of indexed) {
+  const puts: Position[] = newest.map(({ modRevision, sub }) => ({ revision: modRevision, sub }));
+  const deletes = indexed.flatMap(({ key, value }): Position[] => {
     const { isDelete, sub } = decodeIndex(value);
-    if (isDelete) ends.push({ revision: revisionOfIndex(key), sub });
-  }
-  return eventsBefore(reader, ends, revision);
+    return isDelete && revisionOfIndex(key) >= revision ? [{ revision: revisionOfIndex(key), sub }] : [];
+  });
+  return eventsBefore(reader, [...puts, ...deletes], revision, MAX_PUTS + deletes.length);
 }
 
 async function currentRows(reader: EngineReader, { key, rangeEnd }: Keys): Promise<readonly Row[]> {
@@ -53,11 +53,12 @@ async function eventsBefore(
   reader: EngineReader,
   ends: readonly Position[],
   revision: number,
+  maxEvents: number,
 ): Promise<StoredEvent[] | null> {
   const events: StoredEvent[] = [];
   const isWanted = (at: Position): boolean => at.revision >= revision;
   for (let open = ends.filter(isWanted); open.length > 0; ) {
-    if (events.length + open.length > MAX_EVENTS) return null;
+    if (events.length + open.length > maxEvents) return null;
     const rows = await reader.getMany(open.map((at) => historyKey(at.revision, at.sub)));
     const found = rows.flatMap((row, n) => (row === null ? [] : [decodeEvent(open[n]!, row)]));
     if (found.length < open.length) return null;

@@ -5,6 +5,7 @@ import { RangeTombstones } from '../large-deletes/range-tombstones.ts';
 import type { Store } from '../store.ts';
 import { del, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import { batchesOf } from '../testing/watch-batches.ts';
+import { HistoryReader } from './history-reader.ts';
 
 const KEY_COUNT = 1000;
 const KEYS_PER_STEP = 20;
@@ -47,6 +48,13 @@ test('narrow watches get their events of a large delete first, also behind wide 
   await Promise.all(narrow);
   assert.equal(store.isSettled, false);
   await Promise.all([settleFully(store), ...wide]);
+});
+
+test('a watch on a small range does not scan the delete events of other keys', async (t) => {
+  const store = await storeAfterLargeDelete();
+  const scan = t.mock.method(HistoryReader.prototype, 'add');
+  await Promise.all([expectDeletes(store, 900, 10), settleFully(store)]);
+  assert.equal(scan.mock.callCount(), 0);
 });
 
 test('a wide watch and a closed watch cause no splits', async (t) => {
