@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { temporaryDirectory } from '../../test/harness/temporary-directory.ts';
@@ -108,7 +109,7 @@ test('paced reads of RocksDB are confined, and queued reads end when the engine 
   const reads = KEYS.flatMap(() => [
     reader.getMany(KEYS),
     reader.scan(RANGE, { limit: 1 }),
-    Array.fromAsync(reader.pages(RANGE, { pageRows: 1 })),
+    Readable.from(reader.pages(RANGE, { pageRows: 1 })).toArray(),
   ]);
   await Promise.all([Promise.allSettled(reads), engine.close()]);
   assert.deepEqual([values, confinedReads], [KEYS, 1]);
