@@ -1,11 +1,10 @@
-/** The verdicts with which a member keeps its volume. Each tells the user why, and what to do. */
+/** Words the verdicts of replacement.ts. If a member keeps its volume, the verdict tells the user why, and what to do. */
 
 import { labels } from '../../api/names.ts';
 import type { Cause } from '../view/causes.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { certificateAdvice, isIsolated, isolationAdvice } from '../view/connectivity.ts';
 import { isKeptFromRunning } from '../view/diagnosis.ts';
-import { lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
 import {
   eventsOfSet,
   fileRestoreBlocker,
@@ -28,6 +27,21 @@ type Kept = Exclude<Verdict, { kind: 'Replace' }>;
 /** Omits the elapsed time: a changing plan would cause a status write in every reconciliation. */
 export function describeUnavailability({ spec }: ClusterView): string {
   return `it has been unavailable for more than ${spec.healing.notReadyAfterSeconds} s`;
+}
+
+export function describeDataLoss({ incarnation, member, status }: Instance, cause: Cause): string {
+  switch (cause) {
+    case 'DataReplaced':
+      return `its data is lost: the volume holds incarnation ${incarnation}, not ${member?.incarnation}`;
+    case 'DirectoryDeleted':
+      return 'its data directory was deleted';
+    case 'NothingToImport':
+      return 'its volume has no data to import';
+    case 'SnapshotMissed':
+      return 'it never restored the snapshot, and its pod no longer has it';
+    default:
+      return `it is parked as ${status?.reason}`;
+  }
 }
 
 export function explainRunning(view: ClusterView, instance: Instance, cause: Cause): Kept {
@@ -73,17 +87,10 @@ export function explainKeptVolume(view: ClusterView, instance: Instance, cause: 
     case 'StopUnconfirmed':
       return { kind: 'Leave', why: `${unavailable}, and its pod is still terminating` };
     default:
-      return findDataWait(view, instance) ?? { kind: 'Await', why: explainWait(instance) };
+      return instance.isOpening
+        ? { kind: 'Leave', why: `${unavailable}, but it is running and still opening its data` }
+        : { kind: 'Await', why: fileRestoreBlocker(view, instance) ?? explainWait(instance) };
   }
-}
-
-/** Null unless the member's files are being restored or opened. */
-export function findDataWait(view: ClusterView, instance: Instance): Kept | null {
-  const restoring = fileRestoreBlocker(view, instance);
-  if (restoring !== null) return { kind: 'Await', why: restoring };
-  // This wait has a timeout too, because a hung disk would keep the member opening its data forever.
-  if (!instance.isOpening || (lostForMs(view, instance.name) ?? 0) >= lostTimeoutMs(view, instance)) return null;
-  return { kind: 'Leave', why: `${describeUnavailability(view)}, but it is running and still opening its data` };
 }
 
 function explainMissingPod(view: ClusterView, { name, volume, warning }: Instance): Kept {

@@ -1,34 +1,33 @@
-/**
- * Decides whether a new volume can help a member. That is so in two cases:
- * - Its data is known to be gone.
- * - The cause of its state permits a replacement (view/causes.ts), and has lasted long enough.
- */
+/** Decides whether a new volume can help a member: its cause permits that (view/causes.ts), and has lasted long enough. */
 
 import assert from 'node:assert/strict';
 import type { ApiMember } from '../../../client/api/membership.ts';
 import { importState } from '../lifecycle/import-etcd.ts';
-import { bootstrapRecordOf, type ClusterView, type Instance, isDirectoryDeleted } from '../view/cluster-view.ts';
+import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { isHeardByLeader } from '../view/connectivity.ts';
 import { type Diagnosis, diagnose, isKnownToRun } from '../view/diagnosis.ts';
 import { failedTemplateAdvice, findDirectFailure, isTemplateRuledOut } from '../view/failed-template.ts';
-import { lostForMs } from '../view/lost-members.ts';
+import { lostForMs, lostTimeoutMs } from '../view/lost-members.ts';
 import { awaitsDisk } from '../view/mount-failure.ts';
 import { needsTrials, runsProvenTemplate } from '../view/proven-template.ts';
 import { deadNodeBlocker } from './dead-node.ts';
 import {
+  describeDataLoss,
   describeUnavailability,
   explainGracePeriod,
   explainKeptVolume,
   explainRunning,
-  findDataWait,
   type Verdict,
 } from './replacement-verdict.ts';
 
 export function assess(view: ClusterView, instance: Instance, member: ApiMember): Verdict {
-  const loss = assessDataLoss(view, instance, member);
-  if (loss !== null) return loss;
   const diagnosis = diagnose(view, instance);
-  if (diagnosis.replacement === 'AtOnce') return { kind: 'Replace', why: `it is parked as ${instance.status?.reason}` };
+  if (diagnosis.replacement === 'AtOnce') return { kind: 'Replace', why: describeDataLoss(instance, diagnosis.cause) };
+  // A member that missed the import from etcd has no incarnation, and can join only while the cluster still lists it.
+  if (member.incarnation === '' && instance.volume !== null) {
+    const advice = 'to replace it instead, delete its PersistentVolumeClaim and its pod';
+    return { kind: 'Await', why: `${importState(instance)}; ${advice}` };
+  }
   if (isKnownToRun(instance)) return explainRunning(view, instance, diagnosis.cause);
   if (isHeardByLeader(view, member)) return { kind: 'Leave', why: null };
   if (diagnosis.replacement === 'OnDeadNode' && deadNodeBlocker(view, instance) === null)
@@ -38,39 +37,6 @@ export function assess(view: ClusterView, instance: Instance, member: ApiMember)
     };
   const isDue = (lostForMs(view, instance.name) ?? 0) >= view.spec.healing.notReadyAfterSeconds * 1000;
   return isDue ? assessAfterTimeout(view, instance, diagnosis) : explainGracePeriod(view, instance);
-}
-
-/** Null unless the slot is known to lack the data with which the member is registered. */
-function assessDataLoss(view: ClusterView, instance: Instance, member: ApiMember): Verdict | null {
-  const { status, incarnation } = instance;
-  // A member that missed the import from etcd has no incarnation, and can join only while the cluster still lists it.
-  if (member.incarnation === '' && status === null && instance.volume !== null) {
-    const advice = 'to replace it instead, delete its PersistentVolumeClaim and its pod';
-    return { kind: 'Await', why: `${importState(instance)}; ${advice}` };
-  }
-  if (member.incarnation === '' && status !== null) return { kind: 'Replace', why: 'its volume has no data to import' };
-  if (incarnation !== null && incarnation !== member.incarnation) {
-    return {
-      kind: 'Replace',
-      why: `its data is lost: the volume holds incarnation ${incarnation}, not ${member.incarnation}`,
-    };
-  }
-  if (status === null) return null;
-  if (isDirectoryDeleted(instance)) return { kind: 'Replace', why: 'its data directory was deleted' };
-  return status.reason === 'NoData' && hasMissedSnapshot(view, instance, member)
-    ? { kind: 'Replace', why: 'it never restored the snapshot, and its pod no longer has it' }
-    : null;
-}
-
-/**
- * Whether this initial member can no longer restore the bootstrap snapshot. That happens if its pod was recreated
- * without the snapshot before the member was bootstrapped.
- */
-function hasMissedSnapshot(view: ClusterView, { pod }: Instance, { incarnation }: ApiMember): boolean {
-  const bootstrapRecord = bootstrapRecordOf(view);
-  const isInitialMember =
-    bootstrapRecord?.founders.some((initialMember) => initialMember.incarnation === incarnation) === true;
-  return isInitialMember && bootstrapRecord.snapshot_path !== undefined && pod !== null && pod.snapshot === null;
 }
 
 function assessAfterTimeout(view: ClusterView, instance: Instance, { cause, replacement }: Diagnosis): Verdict {
@@ -87,7 +53,9 @@ function assessAfterTimeout(view: ClusterView, instance: Instance, { cause, repl
       return assessLocalDisk(view, instance);
     case 'AtOnce':
     case 'AfterTimeout':
-      return findDataWait(view, instance) ?? assessTemplates(view, instance);
+      return (lostForMs(view, instance.name) ?? 0) >= lostTimeoutMs(view, instance)
+        ? assessTemplates(view, instance)
+        : explainKeptVolume(view, instance, cause);
   }
 }
 

@@ -613,6 +613,17 @@ test('a member that receives a snapshot is neither restarted nor counted against
   }
 });
 
+test('a snapshot transfer holds a rollout for at most six hours', () => {
+  for (const [step, hash, situation] of lagCases) {
+    const after = (seconds: number) => {
+      const slots = lagging(hash, { state: 'Snapshot' }, { pod: pod(2, hash, seconds, { isReady: false }) });
+      return reconcile({ ...situation, slots }).step;
+    };
+    assert.equal(after(21_599), 'Wait');
+    assert.equal(after(21_600), step);
+  }
+});
+
 test('the time to catch up counts from the end of a snapshot transfer', () => {
   for (const [step, hash, situation] of lagCases) {
     const { members } = reconcile({ ...situation, slots: lagging(hash, { state: 'Snapshot' }) }).status;

@@ -35,7 +35,36 @@ export const startTimeouts = {
 
 export type StartKind = keyof typeof startTimeouts;
 
+/** Members do not report the progress of a snapshot, so only time tells a long transfer from one that keeps restarting. */
+export const MAX_TRANSFER_HOURS = 6;
+
 export const causes = {
+  // A quorum lists the member with data that its volume lacks.
+  DataReplaced: {
+    description: 'The volume holds another data directory than the one with which the member joined.',
+    replacement: 'AtOnce',
+    recovery: 'AtOnce',
+    start: null,
+  },
+  DirectoryDeleted: {
+    description: 'The member runs, but its data directory was deleted.',
+    replacement: 'AtOnce',
+    recovery: 'Never',
+    start: null,
+  },
+  NothingToImport: {
+    description: 'The member missed the import from etcd, and its volume has no data to import.',
+    replacement: 'AtOnce',
+    recovery: 'AtOnce',
+    start: null,
+  },
+  SnapshotMissed: {
+    description: 'An initial member never restored the snapshot, and its pod no longer has it.',
+    replacement: 'AtOnce',
+    recovery: 'AtOnce',
+    start: null,
+  },
+
   // The member is known to run.
   Serving: {
     description: 'The member responds, and its pod is ready.',
@@ -80,7 +109,7 @@ export const causes = {
     start: null,
   },
   ReceivingSnapshot: {
-    description: 'The leader is sending the member a snapshot.',
+    description: `The leader is sending the member a snapshot, and its pod has been unready for less than ${MAX_TRANSFER_HOURS} hours.`,
     replacement: 'Never',
     recovery: 'Never',
     start: null,
@@ -166,7 +195,7 @@ export const causes = {
     start: 'Error',
   },
   AwaitingCapacity: {
-    description: 'No node has room for the raised request of a trial pod, and the cluster serves without it.',
+    description: 'No node has capacity for the raised request of a trial pod, and the cluster serves without it.',
     replacement: 'Never',
     recovery: 'Never',
     start: 'Capacity',

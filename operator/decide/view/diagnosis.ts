@@ -3,14 +3,15 @@
  * protects the data precedes one that blames the disk.
  */
 
+import type { ApiMember } from '../../../client/api/membership.ts';
 import type { ApiStatus } from '../../../client/api/status.ts';
 import type { PodView, Unschedulable } from '../../observe/types.ts';
 import { type Cause, type CausePolicy, causes } from './causes.ts';
-import type { ClusterView, Instance } from './cluster-view.ts';
+import { bootstrapRecordOf, type ClusterView, type Instance, isDirectoryDeleted } from './cluster-view.ts';
 import { hasCertificateError, isElectionStuck, isIsolated, toleratesRestart } from './connectivity.ts';
 import { isOnLostNode } from './lost-members.ts';
 import { isDiskAtFault } from './mount-failure.ts';
-import { awaitsScheduler, lacksObject } from './pod-diagnosis.ts';
+import { awaitsScheduler, fileRestoreBlocker, lacksObject } from './pod-diagnosis.ts';
 import { readRollout } from './rollout-state.ts';
 import { isReceivingSnapshot } from './snapshot-transfer.ts';
 
@@ -20,13 +21,35 @@ export type Diagnosis = CausePolicy & { readonly cause: Cause };
 const OOM_LOOP_MS = 600_000;
 
 export function diagnose(view: ClusterView, instance: Instance): Diagnosis {
-  const cause = findCause(view, instance);
+  const cause = findDataLoss(view, instance) ?? findCause(view, instance);
   return { cause, ...causes[cause] };
 }
 
 /** Whether the member responds, if only with a failing TLS handshake. */
 export function isKnownToRun(instance: Instance): boolean {
   return instance.status !== null || hasCertificateError(instance);
+}
+
+/** Null unless the slot is known to lack the data with which its member is registered. */
+function findDataLoss(view: ClusterView, instance: Instance): Cause | null {
+  const { member, status, incarnation } = instance;
+  if (member === null) return null;
+  if (member.incarnation === '') return status === null ? null : 'NothingToImport';
+  if (incarnation !== null && incarnation !== member.incarnation) return 'DataReplaced';
+  if (status === null) return null;
+  if (isDirectoryDeleted(instance)) return 'DirectoryDeleted';
+  return status.reason === 'NoData' && hasMissedSnapshot(view, instance, member) ? 'SnapshotMissed' : null;
+}
+
+/**
+ * Whether this initial member can no longer restore the bootstrap snapshot. That happens if its pod was recreated
+ * without the snapshot before the member was bootstrapped.
+ */
+function hasMissedSnapshot(view: ClusterView, { pod }: Instance, { incarnation }: ApiMember): boolean {
+  const bootstrapRecord = bootstrapRecordOf(view);
+  const isInitialMember =
+    bootstrapRecord?.founders.some((initialMember) => initialMember.incarnation === incarnation) === true;
+  return isInitialMember && bootstrapRecord.snapshot_path !== undefined && pod !== null && pod.snapshot === null;
 }
 
 function findCause(view: ClusterView, instance: Instance): Cause {
@@ -115,7 +138,8 @@ function reportsError(instance: Instance, pod: PodView): boolean {
 
 /** A pod that has not started has not read its volume. A late initial member, which fetches a snapshot, has no data. */
 function isVolumeUntried(view: ClusterView, instance: Instance, { node, phase, snapshot }: PodView): boolean {
-  return node === null || (phase === 'Pending' && snapshot === null && !isDiskAtFault(view, instance));
+  if (node === null || fileRestoreBlocker(view, instance) !== null) return true;
+  return phase === 'Pending' && snapshot === null && !isDiskAtFault(view, instance);
 }
 
 /** Whether something other than its volume keeps the member from running: an image, a Secret, memory or a container. */

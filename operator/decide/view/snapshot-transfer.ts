@@ -1,4 +1,5 @@
 /** A member is unready for as long as it receives a snapshot, which can take hours. A restart would discard that work. */
+import { MAX_TRANSFER_HOURS } from './causes.ts';
 import { type ClusterView, type Instance, reportOfLeader } from './cluster-view.ts';
 import { isHeardByLeader } from './connectivity.ts';
 
@@ -8,6 +9,8 @@ const REFRESH_MS = 30_000;
 export function isReceivingSnapshot(view: ClusterView, { member, isMember, pod, status }: Instance): boolean {
   if (member === null || !isMember || status?.state === 'Parked') return false;
   if (pod?.phase !== 'Running' || pod.deletionDueMs !== null) return false;
+  const unreadyMs = pod.isReady ? 0 : view.nowMs - (pod.readyChangedMs ?? pod.createdMs);
+  if (unreadyMs >= MAX_TRANSFER_HOURS * 3_600_000) return false;
   const progress = reportOfLeader(view.leader)?.peers?.find(({ id }) => id === member.id);
   // The leader also tries to send a snapshot to a member that is down.
   return progress?.state === 'Snapshot' && isHeardByLeader(view, member);
