@@ -127,7 +127,7 @@ test('a recorded replacement is canceled if the member gets a new chance before 
   assert.equal(decide(viewOf(losing(crashing, 60, { replacing }))).action?.kind, 'RemoveMember');
   const { action } = decide(viewOf(losing({ pod: podOf(2, { isReady: false }) }, 60, { replacing })));
   assert.ok(action?.kind === 'Record');
-  assert.deepEqual(action.status, { replacing: undefined });
+  assert.deepEqual(action.status, { replacing: undefined, replacements: undefined });
 });
 
 test('replacements are limited per hour, and older ones do not count', () => {

@@ -20,15 +20,16 @@ export const continueReplacement: Rule<ConfiguredView> = (view) => {
   );
   if (member !== undefined) {
     const instance = instanceNamed(view, name);
-    if (instance?.isThere === true) return finish(view, 'Recovered', `${name} recovered before it was replaced`);
+    if (instance?.isThere === true) return cancel(view, 'Recovered', `${name} recovered before it was replaced`);
     // An interrupted replacement must not block scaling and other replacements.
     if (instance?.isWanted === true && assess(view, instance, member).kind !== 'Replace')
-      return finish(view, 'ReplacementCanceled', `${name} is not replaced after all: it may recover with its volume`);
+      return cancel(view, 'ReplacementCanceled', `${name} is not replaced after all: it may recover with its volume`);
     const reason = `member ${member.id} is being replaced`;
     const { leader } = view;
     return removeMember(view, member, reason, leader?.name === name ? transferLeadership(view, leader, reason) : null);
   }
-  return wipe(view, name, incarnation) ?? finish(view, 'Replaced', `${name} is now empty and joins as a new member`);
+  const message = `${name} is now empty and joins as a new member`;
+  return wipe(view, name, incarnation) ?? record({ replacing: undefined }, 'Normal', 'Replaced', message, name);
 };
 
 /** Deletes the volume that holds this incarnation (data directory ID), and its pod. Returns null once both are gone. */
@@ -56,7 +57,10 @@ function wipe(view: ConfiguredView, name: string, incarnation: string): Outcome 
   );
 }
 
-function finish(view: ClusterView, reason: string, message: string): Outcome {
-  const subject = view.status.replacing?.name ?? view.cluster.metadata.name;
-  return record({ replacing: undefined }, 'Normal', reason, message, subject);
+/** A replacement that has removed no member does not count toward `maxReplacementsPerHour`. */
+function cancel({ status }: ClusterView, reason: string, message: string): Outcome {
+  const { name, since } = status.replacing!;
+  const others = (status.replacements ?? []).filter((one) => one.name !== name || one.at !== since);
+  const replacements = others.length === 0 ? undefined : others;
+  return record({ replacing: undefined, replacements }, 'Normal', reason, message, name);
 }
