@@ -2,11 +2,12 @@
 import * as z from 'zod';
 import { annotations } from './names.ts';
 
+const containers = z.array(z.looseObject({ name: z.string() }));
 const savedTemplate = z.object({
   hash: z.string(),
   /** The newest data format that the template's image supports. */
   format: z.int(),
-  template: z.looseObject({ spec: z.looseObject({ containers: z.array(z.looseObject({ name: z.string() })) }) }),
+  template: z.looseObject({ spec: z.looseObject({ containers, initContainers: containers.exactOptional() }) }),
 });
 
 /** Null if the annotation is absent or damaged. */

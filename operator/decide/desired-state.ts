@@ -4,6 +4,7 @@
  */
 import { isLeaving } from '../api/deletion.ts';
 import type { SetName } from '../api/names.ts';
+import { chooseNext } from './rollout/rolling-update.ts';
 import type { DesiredState } from './types.ts';
 import {
   type ClusterView,
@@ -28,7 +29,7 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
   return {
     image: status.image ?? spec.image ?? observed.operatorImage,
     templates: chooseTemplates(view),
-    ...(isTesting && { revisionToTest: computeRevision(view) }),
+    ...(isTesting && { revisionToTest: computeRevision(view), testDiskAffinity: chooseTestDiskAffinity(view) }),
     setReplicas: { Voters: replicasOf(view, 'Voters'), Readers: replicasOf(view, 'Readers') },
     minAvailable: minAvailable(view),
     roleLabels: roleLabels(view),
@@ -46,6 +47,14 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
       status.image !== undefined &&
       status.target !== undefined,
   };
+}
+
+/** Without a raised request, the voter needs no new node, and the Job may use any that has capacity. */
+function chooseTestDiskAffinity(view: ClusterView): DesiredState['testDiskAffinity'] {
+  if (!view.sets.Voters?.hasRaisedRequest) return undefined;
+  const outdated = presumeVoters(view).filter(({ isOutdated }) => isOutdated);
+  const disk = chooseNext(view, outdated)?.volume?.disk;
+  return disk?.kind === 'NotKnown' ? undefined : disk?.affinity;
 }
 
 function chooseTemplates(view: ClusterView): NonNullable<DesiredState['templates']> {

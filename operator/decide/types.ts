@@ -4,7 +4,7 @@
 import type { ApiBootstrap, ApiJoin } from '../../client/api/membership.ts';
 import type { SetName } from '../api/names.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
-import type { ProvenTemplate } from '../observe/types.ts';
+import type { DiskAffinity, ProvenTemplate } from '../observe/types.ts';
 
 export type Decision = {
   /** The action for this reconciliation; null if the cluster is waiting or idle. */
@@ -51,6 +51,8 @@ export type DesiredState = {
   readonly templates?: Readonly<Partial<Record<SetName, TemplateChoice>>>;
   /** Set while a Job should test the new template: `status.rollout.revision`. */
   readonly revisionToTest?: string;
+  /** Makes an autoscaler add the Job's node where the next voter's disk can be attached. */
+  readonly testDiskAffinity?: DiskAffinity | undefined;
   /** The initial size of each StatefulSet. Only `ScaleSet` resizes an existing one. */
   readonly setReplicas: Readonly<Record<SetName, number>>;
   /** The PodDisruptionBudget's `minAvailable`; null for no budget. */

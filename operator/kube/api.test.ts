@@ -154,6 +154,14 @@ test('a forced deletion sends a grace period of zero', async () => {
   await deleted;
 });
 
+test('a dry run of a deletion says so in the body', async () => {
+  const deleted = api.delete(podKind, name, { isDryRun: true });
+  const request = await server.next();
+  assert.partialDeepStrictEqual(request.json, { dryRun: ['All'] });
+  request.respond(200, stored);
+  await deleted;
+});
+
 test('a UID mismatch is a conflict, although the API server reports it as invalid', async () => {
   const patched = api.patch(podKind, name, {}, { uid: 'u1' });
   const causes = [{ reason: 'FieldValueInvalid', message: 'field is immutable', field: 'metadata.uid' }];

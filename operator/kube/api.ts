@@ -154,6 +154,8 @@ export class HttpKubeApi implements KubeApi {
       kind: 'DeleteOptions',
       propagationPolicy: 'Background',
       gracePeriodSeconds: options.gracePeriodSeconds,
+      // The API server ignores the query parameter of a deletion that has a body.
+      dryRun: options.isDryRun && ['All'],
       ...deletionOf(options),
     });
     try {

@@ -128,7 +128,12 @@ export interface PatchOptions extends RequestOptions, Preconditions {
   readonly subresource?: Subresource;
 }
 
-export type DeleteOptions = RequestOptions & Preconditions & { readonly gracePeriodSeconds?: number };
+export type DeleteOptions = RequestOptions &
+  Preconditions & {
+    readonly gracePeriodSeconds?: number;
+    /** Runs authorization and admission, but deletes nothing. */
+    readonly isDryRun?: true;
+  };
 
 export type EvictOptions = RequestOptions & Preconditions;
 

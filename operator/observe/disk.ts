@@ -5,7 +5,8 @@
 import type { Node, PersistentVolume } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
 import { selects } from './node-constraints.ts';
-import { nodeView } from './pod-view.ts';
+import { type NodeObject, nodeView } from './pod-view.ts';
+import type { DiskAffinity } from './types.ts';
 
 export type NodeLabel = { readonly key: string; readonly value: string };
 
@@ -40,4 +41,14 @@ export function isStranded({ spec }: PersistentVolume, nodes: readonly Stored<No
   );
   const candidates = nodes.filter(({ metadata }) => selects(required, metadata.labels ?? {}));
   return isUnderstood && !candidates.some((node) => nodeView(node.metadata.name, node).isReady);
+}
+
+/**
+ * The disk's node affinity, if it selects the node that uses the disk. Otherwise it would mean something else on a pod,
+ * because the scheduler translates the beta zone label only for disks.
+ */
+export function findDiskAffinity({ spec }: PersistentVolume, node: NodeObject): DiskAffinity | undefined {
+  const required = spec?.nodeAffinity?.required;
+  if (node === 'Absent' || node === 'NotKnown') return undefined;
+  return selects(required, node.metadata.labels ?? {}) ? required : undefined;
 }

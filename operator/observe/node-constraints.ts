@@ -47,7 +47,11 @@ function isTolerated(taint: Taint, tolerations: readonly Toleration[]): boolean 
   );
 }
 
-const expressionSchema = z.object({ key: z.string(), operator: z.string(), values: z.array(z.string()).nullish() });
+export const expressionSchema = z.object({
+  key: z.string(),
+  operator: z.string(),
+  values: z.array(z.string()).nullish(),
+});
 const termSchema = z.object({
   matchExpressions: z.array(expressionSchema).nullish(),
   matchFields: z.array(z.unknown()).nullish(),

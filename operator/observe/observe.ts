@@ -13,7 +13,8 @@ import type { ObjectName, Stored } from '../kube/types.ts';
 import type { Members } from '../members/types.ts';
 import { readCluster } from './cluster-kind.ts';
 import { crowdedNode, nodesFor } from './critical-node.ts';
-import { isStranded, type NodeLabel, nodeOfDisk } from './disk.ts';
+import { type CheckClaimDeletion, observeDeadNodes } from './dead-nodes.ts';
+import { findDiskAffinity, isStranded, type NodeLabel, nodeOfDisk } from './disk.ts';
 import { comparisonOf } from './hash-check.ts';
 import { importBlockers } from './import-blockers.ts';
 import { splitWords } from './message-patterns.ts';
@@ -29,7 +30,6 @@ import { restorerPod, restorerView } from './restorer-view.ts';
 import { findSettingsError } from './settings-error.ts';
 import { slotsOf } from './slots.ts';
 import type { Source } from './source.ts';
-import { findRelocatable } from './spare-nodes.ts';
 import type {
   BlockedAction,
   CriticalNode,
@@ -59,6 +59,8 @@ export type ObserverParts = {
   refused(cluster: ObjectName): readonly RefusedWrite[];
   blocked(cluster: ObjectName): readonly BlockedAction[];
   readonly warningsOf: WarningsOf;
+  /** Absent outside the operator, where the permissions differ. */
+  readonly checkClaimDeletion?: CheckClaimDeletion;
   /** Absent if the operator cannot run Jobs. */
   readonly readTemplateTest?: ((cluster: RaftCluster) => Promise<TemplateTest>) | undefined;
 };
@@ -89,7 +91,9 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
   const classOf = once((storageClass) => source.storageClass(storageClass));
   const [podViews, volumeViews] = await Promise.all([
     viewPods(pods, nodeOf),
-    viewVolumes([...claims, ...unlabelled], cluster, classOf, (claim) => diskOf(claim, pods, source)),
+    viewVolumes([...claims, ...unlabelled], cluster, classOf, (claim) =>
+      diskOf(claim, pods, { ...source, node: nodeOf }),
+    ),
   ]);
   const sets = {
     Voters: await viewSet(statefulSets, cluster, 'Voters', source),
@@ -125,10 +129,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     slots,
     ...reading,
     criticalNode: await findCriticalNode(cluster, reading.configuration, slots, claims, source),
-    relocatable:
-      cluster.spec.healing.deadNodeAfterSeconds === undefined
-        ? undefined
-        : findRelocatable(cluster.spec, slots, await source.nodes()),
+    ...(await observeDeadNodes({ cluster, slots, nowMs }, source, parts.checkClaimDeletion)),
     quorumZone: await findQuorumZone(reading.configuration?.members ?? [], slots, source),
     comparison: comparisonOf(slots, cluster.status.clusterID, reading.configuration),
     restorer: await viewRestorer(cluster, pods, parts.warningsOf),
@@ -268,8 +269,14 @@ async function diskOf(
   const disk = spec?.volumeName === undefined ? 'Absent' : await source.persistentVolume(spec.volumeName);
   if (disk === 'Absent' || disk === 'NotKnown') return { kind: 'NotKnown' };
   const label = nodeOfDisk(disk);
-  const isWaitedFor = pods.some((pod) => volumeName(pod.metadata.name) === metadata.name && !pod.spec?.nodeName);
-  const reach = isWaitedFor && isStranded(disk, await source.nodes()) ? ({ isStranded: true } as const) : {};
+  const pod = pods.find((one) => volumeName(one.metadata.name) === metadata.name);
+  const node = pod?.spec?.nodeName;
+  const isWaitedFor = pod !== undefined && !node;
+  const affinity = node ? findDiskAffinity(disk, await source.node(node)) : undefined;
+  const reach = {
+    ...(affinity && { affinity }),
+    ...(isWaitedFor && isStranded(disk, await source.nodes()) && ({ isStranded: true } as const)),
+  };
   if (label === null) return { kind: 'OnNetwork', ...reach };
   return { kind: 'InNode', node: label.value, isNodeGone: isWaitedFor && (await areGone(label, source)), ...reach };
 }

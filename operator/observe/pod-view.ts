@@ -66,7 +66,9 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     readyChangedMs: timeOf(ready?.lastTransitionTime),
     createdMs: timeOf(metadata.creationTimestamp) ?? 0,
     deletionDueMs: timeOf(metadata.deletionTimestamp),
-    ...(metadata.deletionGracePeriodSeconds === 0 && { isForceDeleted: true }),
+    // The API server stores the grace period before it removes the pod. If it fails in between, only a retry helps.
+    ...(metadata.deletionGracePeriodSeconds === 0 &&
+      (metadata.finalizers ?? []).length > 0 && { awaitsFinalizer: true }),
     // The kubelet alternates between these two reasons, for up to five minutes each. Report both as one reason, because
     // each change would reset the progress deadline.
     waitingReason: waiting === 'ErrImagePull' ? 'ImagePullBackOff' : (waiting ?? null),

@@ -5,30 +5,42 @@ import { readSavedTemplate } from '../api/saved-template.ts';
 import type { RaftClusterSpec } from '../api/types.ts';
 import type { Container, Node, PodSpec, StatefulSet } from '../kube/kinds.ts';
 
-/** Whether the member or a sidecar requests more of any resource than in the StatefulSet's proven template. */
+/** Whether any container requests more of any resource than in the StatefulSet's proven template. */
 export function hasRaisedRequest(
   { resources, podTemplate }: RaftClusterSpec,
   set: Pick<StatefulSet, 'metadata'>,
 ): boolean {
-  const proven = readSavedTemplate(set.metadata?.annotations)?.template.spec.containers;
-  if (proven === undefined) return false;
-  const wanted = [{ name: memberContainer, resources }, ...podTemplate.sidecars] as readonly Container[];
+  const pod = readSavedTemplate(set.metadata?.annotations)?.template.spec;
+  if (pod === undefined) return false;
+  const proven = [...pod.containers, ...(pod.initContainers ?? [])];
+  const wanted = [
+    { name: memberContainer, resources },
+    ...podTemplate.sidecars,
+    ...(podTemplate.initContainers ?? []),
+  ] as readonly Container[];
   return wanted.some((container) =>
-    exceeds(container, readRequests(proven.find(({ name }) => name === container.name))),
+    exceeds([container], readRequests(proven.find(({ name }) => name === container.name))),
   );
 }
 
-/** Whether one of the pod's containers would not fit even on the empty node. */
+/** Whether the pod would not fit even on the empty node. */
 export function exceedsAllocatable({ containers, initContainers = [] }: PodSpec, { status }: Node): boolean {
   const allocatable = status?.allocatable;
-  return allocatable !== undefined && [...initContainers, ...containers].some((one) => exceeds(one, allocatable));
+  const concurrent = [...containers, ...initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always')];
+  const phases = [...initContainers.map((container) => [container]), concurrent];
+  return allocatable !== undefined && phases.some((phase) => exceeds(phase, allocatable));
 }
 
 type Quantities = Readonly<Record<string, string | number>>;
 
-function exceeds(container: Container, bounds: Quantities): boolean {
-  const parse = (quantity: string | number = 0): number => quantityValue(String(quantity)) ?? 0;
-  return Object.entries(readRequests(container)).some(([name, quantity]) => parse(quantity) > parse(bounds[name]));
+/** Whether the containers together request more of any resource. */
+function exceeds(containers: readonly Container[], bounds: Quantities): boolean {
+  // Thousandths add up exactly.
+  const parse = (quantity: string | number = 0): number => Math.round(1000 * (quantityValue(String(quantity)) ?? 0));
+  const requests = containers.map(readRequests);
+  return requests
+    .flatMap(Object.keys)
+    .some((name) => requests.reduce((sum, request) => sum + parse(request[name]), 0) > parse(bounds[name]));
 }
 
 /** Kubernetes uses the limit for a missing request. */

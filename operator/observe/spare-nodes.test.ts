@@ -12,9 +12,10 @@ const inUse = [
   createNode('node-2', 'zone-2', { status: {} }),
 ];
 const [inOwnZone, inOtherZone] = [createNode('spare', 'zone-2'), createNode('spare', 'zone-0')];
+const labelSelector = { matchLabels: { 'quorate.dev/cluster': 'db' } };
 
 function canMove(scheduling: RaftClusterSpecInput['scheduling'], ...spare: typeof inUse): boolean {
-  return findRelocatable(clusterOf({ scheduling }).spec, slots, [...inUse, ...spare]).includes('db-2');
+  return findRelocatable(clusterOf({ scheduling }), slots, [...inUse, ...spare]).includes('db-2');
 }
 
 test('a replacement may share a node, unless anti-affinity is required', () => {
@@ -28,7 +29,11 @@ test("a required zone spread needs a node in the member's own zone", () => {
   for (const scheduling of [
     { defaults: 'Required' as const },
     { topologySpreadConstraints: [{ topologyKey, maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule' as const }] },
-    { affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey }] } } },
+    {
+      affinity: {
+        podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey, labelSelector }] },
+      },
+    },
   ]) {
     assert.equal(canMove(scheduling, inOtherZone), false);
     assert.equal(canMove(scheduling, inOwnZone), true);
@@ -55,4 +60,20 @@ test('a malformed node affinity selects no spare, and does not fail the reconcil
   assert.equal(canMoveWith({ nodeSelectorTerms: { matchExpressions: [expression] } }), false);
   assert.equal(canMoveWith({ nodeSelectorTerms: [{ matchExpressions: expression }] }), false);
   assert.equal(canMoveWith([{ matchExpressions: [expression] }]), false);
+});
+
+test('a required rule that depends on other pods or on a missing label leaves no spare', () => {
+  const canMoveWith = (kind: string, change: object): boolean => {
+    const term = { topologyKey: 'kubernetes.io/hostname', labelSelector, ...change };
+    return canMove({ affinity: { [kind]: { requiredDuringSchedulingIgnoredDuringExecution: [term] } } }, inOwnZone);
+  };
+  const selecting = (...values: string[]) => ({
+    labelSelector: { matchExpressions: [{ key: 'quorate.dev/cluster', operator: 'In', values }] },
+  });
+  const matchLabels = { 'app.kubernetes.io/name': 'quorate', 'app.kubernetes.io/instance': 'db' };
+  for (const known of [{}, selecting('db'), { labelSelector: { matchLabels } }])
+    assert.equal(canMoveWith('podAntiAffinity', known), true);
+  for (const unknown of [selecting('db', 'other'), { namespaceSelector: {} }, { topologyKey: 'rack' }])
+    assert.equal(canMoveWith('podAntiAffinity', unknown), false);
+  assert.equal(canMoveWith('podAffinity', {}), false);
 });

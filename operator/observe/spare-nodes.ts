@@ -1,45 +1,89 @@
-/** Checks whether the placement rules leave a node for a member's replacement. Only the scheduler knows the capacity. */
-import type { RaftClusterSpec } from '../api/types.ts';
+/**
+ * Checks whether the placement rules leave a node for a member's replacement. Only the scheduler knows the capacity. The
+ * operator sees no other pods than the members, so a required affinity that involves them leaves no node.
+ */
+import * as z from 'zod';
+import { labels, operatorName } from '../api/names.ts';
+import type { RaftCluster } from '../api/types.ts';
 import type { Node, PodSpec } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
-import { isSuitable } from './node-constraints.ts';
+import { expressionSchema, isSuitable } from './node-constraints.ts';
 import type { Slot } from './types.ts';
 
 const ZONE = 'topology.kubernetes.io/zone';
 const HOSTNAME = 'kubernetes.io/hostname';
 
+type Requirements = {
+  /** The members with which a replacement may not share a node. */
+  readonly avoids: 'None' | 'OwnSet' | 'All';
+  /** The labels, such as the zone, in which the new node must equal the old one. */
+  readonly topologyKeys: readonly string[];
+};
+
 /** The names of the pods on unready nodes that another node could run with a new volume. */
 export function findRelocatable(
-  { scheduling }: Pick<RaftClusterSpec, 'scheduling'>,
+  cluster: RaftCluster,
   slots: readonly Slot[],
   nodes: readonly Stored<Node>[],
 ): readonly string[] {
-  const { needsOwnNode, needsOwnZone } = readRequirements(scheduling);
-  const canHost = (node: Stored<Node>, { set, pod }: Slot): boolean => {
-    if (needsOwnZone && node.metadata.labels?.[ZONE] !== pod?.node?.zone) return false;
-    const isTaken = slots.some((other) => other.set === set && other.pod?.node?.name === node.metadata.name);
-    return isSuitable(node, scheduling) && !(needsOwnNode && isTaken);
+  const requirements = readRequirements(cluster);
+  if (requirements === null) return [];
+  const { avoids, topologyKeys } = requirements;
+  const hasSpareNode = ({ set, pod }: Slot): boolean => {
+    const home = nodes.find(({ metadata }) => metadata.name === pod?.node?.name)?.metadata.labels ?? {};
+    const avoided = slots.filter((other) => avoids === 'All' || (avoids === 'OwnSet' && other.set === set));
+    return nodes.some(
+      (node) =>
+        topologyKeys.every((key) => home[key] !== undefined && node.metadata.labels?.[key] === home[key]) &&
+        !avoided.some((other) => other.pod?.node?.name === node.metadata.name) &&
+        isSuitable(node, cluster.spec.scheduling),
+    );
   };
-  return slots
-    .filter((slot) => slot.pod?.node?.isReady === false && nodes.some((node) => canHost(node, slot)))
-    .map(({ name }) => name);
+  return slots.filter((slot) => slot.pod?.node?.isReady === false && hasSpareNode(slot)).map(({ name }) => name);
 }
 
-/** The user's own rules replace the defaults, and are assumed to select the members. */
-function readRequirements(scheduling: RaftClusterSpec['scheduling']): {
-  readonly needsOwnNode: boolean;
-  readonly needsOwnZone: boolean;
-} {
-  const affinity = scheduling.affinity as PodSpec['affinity'];
+/** Strict, because the other fields of a term can extend it to other namespaces. The CRD validates none of this. */
+const termSchema = z.strictObject({
+  topologyKey: z.string(),
+  labelSelector: z.object({
+    matchLabels: z.record(z.string(), z.string()).nullish(),
+    matchExpressions: z.array(expressionSchema).nullish(),
+  }),
+});
+const affinitySchema = z.object({
+  podAffinity: z.object({ requiredDuringSchedulingIgnoredDuringExecution: z.tuple([]).nullish() }).nullish(),
+  podAntiAffinity: z
+    .object({ requiredDuringSchedulingIgnoredDuringExecution: z.array(termSchema).nullish() })
+    .nullish(),
+});
+
+type Term = z.output<typeof termSchema>;
+
+/** The user's own rules replace the defaults. Null if the operator cannot evaluate them. */
+function readRequirements({ metadata, spec: { scheduling } }: RaftCluster): Requirements | null {
+  const affinity = affinitySchema.safeParse(scheduling.affinity ?? {}).data;
+  const terms = affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
+  if (affinity === undefined || !terms.every((term) => selectsOnlyMembers(term, metadata.name))) return null;
   const spread = scheduling.topologySpreadConstraints as PodSpec['topologySpreadConstraints'];
   const isRequired = scheduling.defaults === 'Required';
-  // The CRD does not validate the affinity, so this may be no list.
-  const terms = [affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []].flat();
-  const strict = (spread ?? []).filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule');
-  const spreadsOverNodes = strict.some(({ topologyKey, maxSkew }) => topologyKey === HOSTNAME && maxSkew === 1);
-  return {
-    needsOwnNode: spreadsOverNodes || (affinity?.podAntiAffinity === undefined ? isRequired : terms.length > 0),
-    needsOwnZone:
-      (isRequired && spread === undefined) || [...terms, ...strict].some((rule) => rule?.topologyKey === ZONE),
-  };
+  const strict =
+    spread?.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule') ??
+    (isRequired ? [{ topologyKey: ZONE, maxSkew: 1 }] : []);
+  const topologyKeys = [...terms, ...strict].map(({ topologyKey }) => topologyKey).filter((key) => key !== HOSTNAME);
+  if (terms.length > 0) return { avoids: 'All', topologyKeys };
+  const needsOwnNode =
+    (isRequired && affinity.podAntiAffinity === undefined) ||
+    strict.some(({ topologyKey, maxSkew }) => topologyKey === HOSTNAME && maxSkew === 1);
+  return { avoids: needsOwnNode ? 'OwnSet' : 'None', topologyKeys };
+}
+
+function selectsOnlyMembers({ labelSelector: { matchLabels, matchExpressions } }: Term, cluster: string): boolean {
+  const requires = (label: string, value: string): boolean =>
+    matchLabels?.[label] === value ||
+    (matchExpressions ?? []).some(
+      ({ key, operator, values }) => key === label && operator === 'In' && values?.every((one) => one === value),
+    );
+  return (
+    requires(labels.cluster, cluster) || (requires(labels.instance, cluster) && requires(labels.name, operatorName))
+  );
 }

@@ -13,6 +13,7 @@ import type { RaftBackupStatus } from '../api/backup.ts';
 import type { SetName } from '../api/names.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
 import type { RaftCluster } from '../api/types.ts';
+import type { PersistentVolume } from '../kube/kinds.ts';
 import type { BackupReport } from './backup-report.ts';
 import type { FetchedSnapshot } from './fetched-snapshot.ts';
 
@@ -54,6 +55,8 @@ export type Observed = {
   readonly criticalNode: CriticalNode | null;
   /** The members on unready nodes whose replacement could run elsewhere. Only with `healing.deadNodeAfterSeconds`. */
   readonly relocatable?: readonly string[] | undefined;
+  /** The dry runs of deleting the claims on dead nodes. `refusal` is null if the API server accepts the deletion. */
+  readonly claimDeletions?: readonly { readonly name: string; readonly refusal: string | null }[];
   readonly quorumZone?: QuorumZone | undefined;
   /** The pod that restores the bootstrap archive; null if there is none. */
   readonly restorer: RestorerView | null;
@@ -306,8 +309,8 @@ export type PodView = {
   readonly createdMs: number;
   /** The deadline for the pod to terminate; null unless it is being deleted. */
   readonly deletionDueMs: number | null;
-  /** Set if the pod is deleted without a grace period, so that only a finalizer keeps it. */
-  readonly isForceDeleted?: true;
+  /** Set if the pod is deleted without a grace period, and a finalizer keeps it. */
+  readonly awaitsFinalizer?: true;
   /** Why the member's container is waiting, such as ImagePullBackOff or CrashLoopBackOff; null if it is not. */
   readonly waitingReason: string | null;
   /** Null unless the scheduler has rejected the pod. */
@@ -361,14 +364,18 @@ export type Disk =
   /** The disk is not provisioned yet, or the operator may not read PersistentVolumes. */
   | { readonly kind: 'NotKnown' }
   /** Any node, or any node in the disk's zone, can attach the disk. */
-  | { readonly kind: 'OnNetwork'; readonly isStranded?: true }
+  | { readonly kind: 'OnNetwork'; readonly isStranded?: true; readonly affinity?: DiskAffinity }
   | {
       readonly kind: 'InNode';
       readonly node: string;
       /** Whether the disk's node is missing or out of service. Reported only while the volume's pod is unscheduled. */
       readonly isNodeGone: boolean;
       readonly isStranded?: true;
+      readonly affinity?: DiskAffinity;
     };
+
+/** Selects the nodes that can attach a disk. */
+export type DiskAffinity = NonNullable<NonNullable<NonNullable<PersistentVolume['spec']>['nodeAffinity']>['required']>;
 
 export type VolumeView = {
   /** The name of the PersistentVolumeClaim, such as data-NAME-0. */

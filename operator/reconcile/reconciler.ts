@@ -14,6 +14,7 @@ import { isKubeError, isStaleView } from '../kube/errors.ts';
 import type { KubeApi, Leadership, ObjectName, Random } from '../kube/types.ts';
 import type { Work } from '../kube/work-queue.ts';
 import { SpecNotUnderstood } from '../observe/cluster-kind.ts';
+import { dryRunClaimDeletion } from '../observe/dead-nodes.ts';
 import type { ObserverParts } from '../observe/observe.ts';
 import { cacheSource, clustersOf, freshSource, type Source } from '../observe/source.ts';
 import { readTemplateTest } from '../observe/template-test.ts';
@@ -80,6 +81,7 @@ export class Reconciler {
       observer: {
         ...parts.observer,
         warningsOf: warnings.of,
+        checkClaimDeletion: (claim) => dryRunClaimDeletion(parts.api, claim),
         readTemplateTest:
           jobs && ((cluster) => readTemplateTest(cluster, parts.api, jobs, warnings.of, parts.caches.nodes)),
       },

@@ -4,7 +4,7 @@ import type { RaftClusterSpecInput } from '../api/types.ts';
 import { templateTestJob } from './template-test-job.ts';
 import { clusterOf, desired } from './testing/specs.ts';
 
-test("the test pod has the template's image, placement and Secrets, but no member labels, claims, pod affinity or sidecars", () => {
+test("the test pod has the template's image, placement and Secrets, but no member labels, claims or pod affinity", () => {
   const cluster = clusterOf({
     scheduling: { defaults: 'Required', priorityClassName: 'high', nodeSelector: { pool: 'a' } },
     podTemplate: {
@@ -20,7 +20,7 @@ test("the test pod has the template's image, placement and Secrets, but no membe
     containers: [{ image: desired.image }],
     volumes: [{ name: 'quorate-peer-tls' }],
   });
-  assert.doesNotMatch(JSON.stringify(template), /quorate\.dev\/(cluster|set)|shared|"data"|affinity|proxy/);
+  assert.doesNotMatch(JSON.stringify(template), /quorate\.dev\/(cluster|set)|shared|"data"|affinity/);
 });
 
 const renderPod = (spec: RaftClusterSpecInput) => templateTestJob(clusterOf(spec), desired, 'r').spec!.template.spec!;
@@ -71,28 +71,43 @@ test('the test pod does not depend on the files that an init container writes', 
   ]);
 });
 
-test('the test pod does not refer to an omitted sidecar, or build a path from a label that only members have', () => {
-  const resourceFieldRef = { containerName: 'proxy', resource: 'limits.memory' };
-  const downwardAPI = { items: [{ path: 'memory', resourceFieldRef }] };
+test('the test pod builds no path from a label that only members have', () => {
   const fieldRef = { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" };
   const pod = renderPod({
     podTemplate: {
-      sidecars: [{ name: 'proxy' }],
-      volumes: [
-        { name: 'proxy-limits', downwardAPI },
-        { name: 'proxy-projected', projected: { sources: [{ downwardAPI }] } },
-        { name: 'keys', secret: { secretName: 'keys' } },
-      ],
-      volumeMounts: [
-        { name: 'proxy-limits', mountPath: '/limits' },
-        { name: 'proxy-projected', mountPath: '/projected' },
-        { name: 'keys', mountPath: '/key', subPathExpr: '$(INDEX)' },
-      ],
-      env: [
-        { name: 'MEMORY', valueFrom: { resourceFieldRef } },
-        { name: 'INDEX', valueFrom: { fieldRef } },
-      ],
+      volumes: [{ name: 'keys', secret: { secretName: 'keys' } }],
+      volumeMounts: [{ name: 'keys', mountPath: '/key', subPathExpr: '$(INDEX)' }],
+      env: [{ name: 'INDEX', valueFrom: { fieldRef } }],
     },
   });
-  assert.doesNotMatch(JSON.stringify(pod), /proxy|subPathExpr/);
+  assert.doesNotMatch(JSON.stringify(pod), /subPathExpr/);
+});
+
+test('the test pod requests the resources of all sidecars, but runs none of their programs', () => {
+  const resources = { requests: { cpu: '2' } };
+  const { containers } = renderPod({
+    podTemplate: {
+      sidecars: [{ name: 'proxy', image: 'proxy', command: ['serve'], resources }],
+      initContainers: [{ name: 'once' }, { name: 'agent', restartPolicy: 'Always', resources }],
+    },
+  });
+  const standIn = { image: desired.image, imagePullPolicy: 'IfNotPresent', args: ['--version'], resources };
+  assert.deepEqual(containers.slice(1), [
+    { name: 'proxy', ...standIn },
+    { name: 'quorate-sidecar-0', ...standIn },
+  ]);
+});
+
+test("the test pod needs a node that suits both the template and the voter's disk", () => {
+  const selecting = (...terms: string[][]) => ({
+    nodeSelectorTerms: terms.map((keys) => ({ matchExpressions: keys.map((key) => ({ key, operator: 'Exists' })) })),
+  });
+  const requiring = (...terms: string[][]) => ({
+    nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: selecting(...terms) },
+  });
+  const nearDisk = { ...desired, testDiskAffinity: selecting(['zone']) };
+  const render = (spec: RaftClusterSpecInput) => templateTestJob(clusterOf(spec), nearDisk, 'r').spec!.template.spec!;
+  assert.deepEqual(render({}).affinity, requiring(['zone']));
+  const scheduling = { affinity: requiring(['a'], ['b']) };
+  assert.deepEqual(render({ scheduling }).affinity, requiring(['zone', 'a'], ['zone', 'b']));
 });

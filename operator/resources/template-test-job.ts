@@ -12,7 +12,7 @@ import { commandPodMeta } from './command-pod.ts';
 import { podTemplate } from './pod-template.ts';
 
 type Volume = NonNullable<PodSpec['volumes']>[number];
-type DownwardSource = { readonly resourceFieldRef?: { readonly containerName?: string } };
+type Affinity = NonNullable<PodSpec['affinity']>;
 
 /** The test repeats until the operator deletes it, so that it passes once the user has fixed the cause. */
 const UNLIMITED_RETRIES = 2 ** 31 - 1;
@@ -41,30 +41,31 @@ function renderPod(cluster: RaftCluster, desired: DesiredState): PodSpec {
     ...pod
   } = podTemplate(cluster, desired, 'Voters').spec!;
   const { initContainers = [], sidecars } = cluster.spec.podTemplate;
-  const volumes = pod.volumes!.filter(
-    (volume) =>
-      (volume.persistentVolumeClaim ?? volume.ephemeral) === undefined &&
-      !readsResourcesOf(sidecars, listDownwardFiles(volume)),
-  );
+  const volumes = pod.volumes!.filter((volume) => (volume.persistentVolumeClaim ?? volume.ephemeral) === undefined);
   const mountable = volumes.filter((volume) => !isFilledBy([...initContainers, ...sidecars], volume));
-  const member = renderMember(pod.containers[0]!, mountable, sidecars);
+  const member = renderMember(pod.containers[0]!, mountable);
   const { readinessProbe: _readiness, ...imageTest } = { ...member, name: imageTestContainer };
   const standIns = initContainers.map((container) => renderStandIn(container, member));
+  // The stand-in of a restartable init container must finish, so a second one holds its resources beside the member.
+  const restartable = (initContainers as readonly Container[])
+    .filter(({ restartPolicy }) => restartPolicy === 'Always')
+    .map((container, index) => ({ ...container, name: `quorate-sidecar-${index}` }));
+  const nodeAffinity = restrictToDisk(affinity?.nodeAffinity, desired.testDiskAffinity);
   return {
     ...pod,
-    ...(affinity?.nodeAffinity !== undefined && { affinity: { nodeAffinity: affinity.nodeAffinity } }),
+    ...(nodeAffinity !== undefined && { affinity: { nodeAffinity } }),
     restartPolicy: 'OnFailure',
     terminationGracePeriodSeconds: 1,
     // A stand-in may have too little memory for `quorate`, and then never finishes. A copy of the member goes first, so
     // that the image and its variables have been tested by then.
     ...(standIns.length > 0 && { initContainers: [imageTest, ...standIns] }),
-    containers: [member],
+    containers: [member, ...[...sidecars, ...restartable].map((container) => renderStandIn(container, member))],
     volumes,
   };
 }
 
 /** The readiness probe stays. It never passes, which keeps the pod out of the user's own Services. */
-function renderMember(real: Container, mountable: readonly Volume[], sidecars: readonly Container[]): Container {
+function renderMember(real: Container, mountable: readonly Volume[]): Container {
   const { ports: _ports, lifecycle: _hooks, startupProbe: _startup, livenessProbe: _liveness, ...member } = real;
   // A path expression may use a member's name or labels, which this pod does not have.
   const volumeMounts = real.volumeMounts!.filter(
@@ -74,14 +75,12 @@ function renderMember(real: Container, mountable: readonly Volume[], sidecars: r
   // An init container may provide a library that LD_PRELOAD names, or the file of a `fileKeyRef`.
   const env = real.env!.filter(
     ({ value, valueFrom }) =>
-      valueFrom?.fileKeyRef === undefined &&
-      !readsResourcesOf(sidecars, [valueFrom ?? {}]) &&
-      !omitted.some(({ mountPath }) => String(value).includes(mountPath)),
+      valueFrom?.fileKeyRef === undefined && !omitted.some(({ mountPath }) => String(value).includes(mountPath)),
   );
   return { ...member, args: ['--version'], env, volumeMounts };
 }
 
-/** Has the fields of an init container that Pod Security, a quota or the scheduler checks, but none of its effects. */
+/** Has the fields of a container that Pod Security, a quota or the scheduler checks, but none of its effects. */
 function renderStandIn({ name, securityContext, resources }: Container, member: Container): Container {
   return {
     name,
@@ -93,15 +92,21 @@ function renderStandIn({ name, securityContext, resources }: Container, member: 
   };
 }
 
-/** The kubelet does not start a container that asks for the resources of a missing one. */
-function readsResourcesOf(containers: readonly Container[], sources: readonly DownwardSource[]): boolean {
-  return sources.some(({ resourceFieldRef }) =>
-    containers.some(({ name }) => name === resourceFieldRef?.containerName),
+/** A node must match one of the pod's terms and one of the disk's. */
+function restrictToDisk(
+  affinity: Affinity['nodeAffinity'],
+  disk: DesiredState['testDiskAffinity'],
+): Affinity['nodeAffinity'] {
+  const terms = affinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [{}];
+  // The CRD does not validate the affinity. The API server reports a malformed one.
+  if (disk === undefined || !Array.isArray(terms)) return affinity;
+  const nodeSelectorTerms = terms.flatMap((term) =>
+    disk.nodeSelectorTerms.map(({ matchExpressions = [] }) => ({
+      ...term,
+      matchExpressions: matchExpressions.concat(term?.matchExpressions ?? []),
+    })),
   );
-}
-
-function listDownwardFiles(volume: Volume): DownwardSource[] {
-  return [volume, ...(volume.projected?.sources ?? [])].flatMap(({ downwardAPI }) => downwardAPI?.items ?? []);
+  return { ...affinity, requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } };
 }
 
 /** An init container writes a CA bundle that the member mounts with `subPath`. Without the file, that mount fails. */

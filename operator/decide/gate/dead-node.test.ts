@@ -29,6 +29,7 @@ type Situation = {
 };
 
 const ago = (seconds: number): string => isoTime(startMs - seconds * 1000);
+const dryRun = (refusal: string | null) => ({ claimDeletions: [{ name: 'data-db-2', refusal }] });
 const lastContact = (ms: number | null) => ({ peers: [peerOf(2), { ...peerOf(3), last_contact_ms: ms }] });
 
 /** By default, the evidence for replacing db-2 has just become complete. */
@@ -40,7 +41,11 @@ function observe({ healing = { deadNodeAfterSeconds: 900 }, tenureSeconds = 60, 
   const noContact = { term: 3, since: ago(tenureSeconds) };
   const members = [{ name: 'db-2', role: 'Follower' as const, ready: false, lostSince: ago(900), noContact }];
   return viewOf(
-    settledOf({ healing }, { members, ...change.status }, { slots, relocatable: ['db-2'], ...change.observed }),
+    settledOf(
+      { healing },
+      { members, ...change.status },
+      { slots, relocatable: ['db-2'], ...dryRun(null), ...change.observed },
+    ),
   );
 }
 
@@ -69,6 +74,9 @@ const kept: Readonly<Record<string, readonly [Situation, RegExp]>> = {
   'it responds to the operator': [{ slot: { report: { kind: 'Answered', status: reportedStatusOf(2) } } }, unconfirmed],
   'another voter lags': [{ leader: { last_index: 9000 } }, /needs a healthy quorum/],
   'its claim has another owner': [{ slot: { volume: volumeOf(2, { ownerUid: null }) } }, /may delete/],
+  'a policy protects its claim': [{ observed: dryRun('denied') }, /may delete \(denied\)/],
+  'the deletion of its claim is untested': [{ observed: { claimDeletions: [] } }, /may delete/],
+  'its pod is younger than the delay': [{ pod: { createdMs: startMs - 899_000 } }, /has not elapsed/],
   'no other node suits it': [{ observed: { relocatable: [] } }, /needs another ready node/],
   'the rate limit is reached': [
     { status: { replacements: [1, 2].map((n) => ({ name: 'db-1', at: ago(n) })) } },
@@ -103,7 +111,29 @@ test('contact before the removal cancels the replacement', () => {
 });
 
 test('a finalizer that outlasts the forced deletion is only reported', () => {
-  const { action, plan } = decide(observe({ ...recorded, ...removed, ...unclaimed, pod: { isForceDeleted: true } }));
+  const { action, plan } = decide(observe({ ...recorded, ...removed, ...unclaimed, pod: { awaitsFinalizer: true } }));
   assert.equal(action, null);
   assert.match(plan.blockers.join(), /data-db-2 is being deleted .* finalizers/);
+});
+
+test('an election before the removal does not use up the rate limit', () => {
+  const replacements = [600, 1].map((seconds) => ({ name: 'db-2', at: ago(seconds) }));
+  const { action } = decide(observe({ status: { ...recorded.status, replacements }, leader: { term: 4 } }));
+  assert.equal(action?.kind, 'Record');
+  assert.deepEqual(action.status, { replacing: undefined, replacements: replacements.slice(0, 1) });
+});
+
+test('a pod that has not joined loses its claim under the same conditions as a member', () => {
+  const volume = volumeOf(2, { clusterId: null, memberId: null });
+  const findAction = (change: Situation) => decide(observe({ ...removed, slot: { volume }, ...change })).action?.kind;
+  assert.equal(findAction({}), 'DeleteVolume');
+  assert.equal(findAction({ slot: { volume: { ...volume, incarnation: null } } }), 'DisposeVolume');
+  for (const change of [
+    { healing: {} },
+    { healing: { deadNodeAfterSeconds: 901 } },
+    { healing: { deadNodeAfterSeconds: 900, mode: 'Disabled' } },
+    { slot: { volume: { ...volume, ownerUid: null } } },
+    { observed: { ...removed.observed, relocatable: [] } },
+  ] as const)
+    assert.equal(findAction(change), undefined);
 });

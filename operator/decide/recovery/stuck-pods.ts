@@ -5,8 +5,7 @@
  * - The Node has been missing for a while.
  * - The Node is both not ready and tainted out-of-service.
  */
-import { mayForceDelete } from '../gate/dead-node.ts';
-import { action, consequence, firstOf, note, type Rule, skip } from '../rule.ts';
+import { action, firstOf, note, type Rule, skip } from '../rule.ts';
 import { ref } from '../view/cluster-view.ts';
 import { nodeFencingAdvice } from '../view/pod-diagnosis.ts';
 
@@ -38,24 +37,5 @@ export const stuckPods: Rule = ({ instances, nowMs }) =>
       }
       if (nowMs < pod.deletionDueMs) return skip;
       return note(`cannot confirm that pod ${pod.name} has stopped: ${nodeFencingAdvice(pod.node)}`);
-    }),
-  );
-
-/** Lets the claim of a removed member go, which a dead node would keep in use forever. */
-export const releaseDeadNodes: Rule = (view) =>
-  firstOf(
-    view.instances.map((instance) => {
-      const { pod } = instance;
-      if (pod === null || pod.isForceDeleted) return skip;
-      if (mayForceDelete(view, instance))
-        return action(
-          { kind: 'DeletePod', pod: ref(pod), isForced: true },
-          pod.name,
-          'its node is dead, so it gets no grace period',
-        );
-      const isNodeUnknown = pod.node?.isReady === true && pod.node.readySinceMs === undefined;
-      return view.spec.healing.deadNodeAfterSeconds !== undefined && isNodeUnknown && !pod.isReady
-        ? consequence('spec.healing.deadNodeAfterSeconds has no effect: the operator may not read nodes (rbac.nodes)')
-        : skip;
     }),
   );

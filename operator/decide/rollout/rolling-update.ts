@@ -104,14 +104,20 @@ function restartNext(
   }
   // During a scale-down, only pods that the scale-down may be waiting for restart.
   const isScalingDown = view.instances.some((one) => one.member !== null && !isInRollout(view, one));
-  const next = outdated
-    .filter((one) => !isScalingDown || one.member === null || (!one.isHealthy && isStuck(view, one)))
-    .sort((a, b) => rank(view, a) - rank(view, b) || b.ordinal - a.ordinal)[0];
+  const eligible = outdated.filter(
+    (one) => !isScalingDown || one.member === null || (!one.isHealthy && isStuck(view, one)),
+  );
+  const next = chooseNext(view, eligible);
   if (next === undefined) return consequence('the rollout is waiting for the scale-down to finish');
   // A stuck pod never settles, so waiting for it would keep a corrected spec from repairing it.
   const awaited = view.instances.filter((one) => isInRollout(view, one) && !isStuck(view, one));
   const unsettled = firstOf(awaited.map((instance) => awaitSettled(view, instance)));
   return unsettled.kind === 'Skip' ? restartMember(next) : unsettled;
+}
+
+/** The pod among these that a rollout restarts first. */
+export function chooseNext(view: ClusterView, outdated: readonly Instance[]): Instance | undefined {
+  return outdated.toSorted((a, b) => rank(view, a) - rank(view, b) || b.ordinal - a.ordinal)[0];
 }
 
 function restartWithoutTrial(view: ClusterView, instance: Instance): Outcome {

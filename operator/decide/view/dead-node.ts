@@ -9,10 +9,11 @@ import { isHeardByLeader } from './connectivity.ts';
 /** Followers rarely talk to each other, so a new leader's lack of contact says nothing at first. */
 const MIN_TENURE_MS = 60_000;
 
-/** Whether the pod's node has been not ready for the whole delay. Always false without the field. */
+/** Whether the pod has spent the whole delay on a node that is not ready. Always false without the field. */
 export function isOnDeadNode(view: ClusterView, { pod }: Instance): boolean {
-  const sinceMs = pod?.node?.unreadySinceMs;
-  return sinceMs !== undefined && exceedsDelay(view, view.nowMs - sinceMs);
+  if (pod?.node?.unreadySinceMs === undefined) return false;
+  // A pod that tolerates every taint can be scheduled on the same dead node again.
+  return exceedsDelay(view, view.nowMs - Math.max(pod.node.unreadySinceMs, pod.createdMs));
 }
 
 /** `status.members[].noContact`. Members do not report when they were elected, so the operator times each term. */
