@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readyReason } from './administrator/stage.ts';
 import { LARGE_MILLICORES } from './autoscaler.ts';
+import { nodeOf } from './nodes.ts';
 import { memberPods, requestedMillicores } from './pods.ts';
 import { createStage } from './run.ts';
 
@@ -24,3 +25,14 @@ for (const replicas of [1, 2, 3]) {
     assert.doesNotMatch(stage.trace.join('\n'), /TrialFailed/);
   });
 }
+
+test("the test Job asks for a node in the zone of the next voter's disk", async () => {
+  const { store, editSpec, settle } = createStage();
+  editSpec({ replicas: 2 });
+  await settle();
+  editSpec({ resources: { requests: { cpu: `${LARGE_MILLICORES}m` } } });
+  await settle();
+  const follower = memberPods(store)[1]!;
+  const zone = store.get('Node', '', nodeOf(follower))!.metadata.labels!['topology.kubernetes.io/zone'];
+  assert.deepEqual(JSON.stringify(store.list('Job')[0]!['spec']).match(/zone-\d/g), [zone]);
+});

@@ -5,54 +5,49 @@ import { annotations, volumeName } from '../../../operator/api/names.ts';
 import { harmDone, isQuorum, isWanted, type Outlook } from '../../../operator/decide/testing/consequences.ts';
 import { isForfeited } from './dead-node.ts';
 import { BROKEN, CRASHING } from './images.ts';
-import type { ModelMembers } from './model-members.ts';
-import { isTooLarge, type Nodes } from './nodes.ts';
-import type { Live, ObjectStore } from './object-store.ts';
+import { isTooLarge } from './nodes.ts';
+import type { Live } from './object-store.ts';
 import { findClaim, podImage } from './pods.ts';
 import { RetryChecker } from './retry-checker.ts';
 import { NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts';
+import type { World } from './world.ts';
 
 type SetSpec = { replicas: number; ordinals?: { start?: number }; template: Pick<Live, 'metadata'> };
 
 export class Consequences {
   readonly #cluster: StoredCluster;
-  readonly #store: ObjectStore;
-  readonly #members: ModelMembers;
-  readonly #nodes: Nodes;
+  readonly #world: World;
   /** The hash of the voters' template, if it never starts and the operator has reported one of its pods. */
   #failedTemplate: string | null = null;
   readonly #retries: RetryChecker;
 
-  constructor(cluster: StoredCluster, store: ObjectStore, members: ModelMembers, nodes: Nodes, nowMs: () => number) {
-    this.#retries = new RetryChecker(store, nowMs);
+  constructor(cluster: StoredCluster, world: World, nowMs: () => number) {
+    this.#retries = new RetryChecker(world.store, nowMs);
     this.#cluster = cluster;
-    this.#store = store;
-    this.#members = members;
-    this.#nodes = nodes;
+    this.#world = world;
   }
 
   outlook(): Outlook {
     const status = this.#cluster.status();
     const id = status.clusterID ?? '';
-    const members = this.#members.rafts.get(id)?.members ?? [];
+    const members = this.#world.members.rafts.get(id)?.members ?? [];
     const namesWhere = (holds: (member: ApiMember) => boolean) => members.filter(holds).map(({ name }) => name);
-    const claimOf = ({ name }: ApiMember) => this.#store.get('PersistentVolumeClaim', NAMESPACE, volumeName(name));
+    const claimOf = ({ name }: ApiMember) =>
+      this.#world.store.get('PersistentVolumeClaim', NAMESPACE, volumeName(name));
     const hasData = (member: ApiMember): boolean => {
       const claim = claimOf(member);
-      if (claim === null || this.#nodes.missingForMs(claim) !== null) return false;
-      const directory = this.#members.directories.get(claim.metadata.uid);
+      if (claim === null || this.#world.nodes.missingForMs(claim) !== null) return false;
+      const directory = this.#world.members.directories.get(claim.metadata.uid);
       return directory?.incarnation === member.incarnation && directory.hasState && !directory.isDamaged;
     };
     const isDurable = (member: ApiMember): boolean => claimOf(member)?.metadata.deletionTimestamp === undefined;
     return {
       members: namesWhere(() => true),
       voters: namesWhere(({ role }) => role === 'Voter'),
-      serving: namesWhere((member) => this.#members.isAlive(id, member) && this.#keepsPod(member.name)),
+      serving: namesWhere((member) => this.#world.members.isAlive(id, member) && this.#keepsPod(member.name)),
       intact: namesWhere((member) => hasData(member) && (isDurable(member) || this.#keepsPod(member.name))),
       durable: namesWhere((member) => hasData(member) && isDurable(member)),
-      wanted: namesWhere(
-        ({ name }) => isWanted(status, name) && !isForfeited(name, this.#cluster, this.#store, this.#nodes),
-      ),
+      wanted: namesWhere(({ name }) => isWanted(status, name) && !isForfeited(name, this.#cluster, this.#world)),
     };
   }
 
@@ -81,7 +76,10 @@ export class Consequences {
     const offer = this.#cluster.status().quorumRecovery;
     if (offer?.step !== 'Offered' || offer.nonce === previousNonce) return [];
     const reachable = outlook.durable.filter((name) =>
-      this.#nodes.canReachDisk(findClaim(this.#store, name)!, this.#store.get('Pod', NAMESPACE, name)),
+      this.#world.nodes.canReachDisk(
+        findClaim(this.#world.store, name)!,
+        this.#world.store.get('Pod', NAMESPACE, name),
+      ),
     );
     return isQuorum(reachable, outlook)
       ? [`a recovery is offered although the disks of ${reachable.join(', ')} are intact`]
@@ -93,7 +91,7 @@ export class Consequences {
     const hash = this.#templateHash(NAME);
     if (members === undefined || hash !== this.#failedTemplate) this.#failedTemplate = null;
     const failing = (members ?? []).flatMap(({ name, reason }) => {
-      const pod = this.#store.get('Pod', NAMESPACE, name);
+      const pod = this.#world.store.get('Pod', NAMESPACE, name);
       return pod !== null && reason !== undefined && reason === predictFailure(pod) ? [pod] : [];
     });
     if (failing.some(({ metadata }) => metadata.annotations?.[annotations.templateHash] === hash))
@@ -107,11 +105,11 @@ export class Consequences {
   }
 
   #setSpec(name: string): SetSpec | undefined {
-    return this.#store.get('StatefulSet', NAMESPACE, name)?.['spec'] as SetSpec | undefined;
+    return this.#world.store.get('StatefulSet', NAMESPACE, name)?.['spec'] as SetSpec | undefined;
   }
 
   #keepsPod(name: string): boolean {
-    const pod = this.#store.get('Pod', NAMESPACE, name);
+    const pod = this.#world.store.get('Pod', NAMESPACE, name);
     if (pod === null || pod.metadata.deletionTimestamp !== undefined) return false;
     const set = this.#setSpec(name.slice(0, name.lastIndexOf('-')));
     const index = Number(name.slice(name.lastIndexOf('-') + 1)) - (set?.ordinals?.start ?? 0);

@@ -67,7 +67,7 @@ export class Controllers {
     return { outcome: 'Evicted' };
   }
 
-  /** Starts and stops member processes, each on its pod's volume. */
+  /** Starts and stops member processes, each on its pod's volume. cut-off-processes.ts has those that no peer reaches. */
   #run(): void {
     const running = new Map<string, string>();
     const withSnapshot = new Set<string>();
@@ -75,7 +75,7 @@ export class Controllers {
       const status = (pod['status'] ?? {}) as { phase?: string };
       const claim = this.#claimOf(pod);
       if (this.#kubelet.findCrash(pod) !== null) continue;
-      if (status.phase !== 'Running' || claim === null || !this.nodes.isUp(nodeOf(pod))) continue;
+      if (status.phase !== 'Running' || claim === null || !this.nodes.isReachedBy('peers', nodeOf(pod))) continue;
       if (pod.metadata.annotations?.['volume-uid'] === claim.metadata.uid)
         running.set(pod.metadata.name, claim.metadata.uid);
       if (hasSnapshot(pod)) withSnapshot.add(pod.metadata.name);

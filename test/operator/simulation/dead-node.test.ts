@@ -1,52 +1,176 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { RaftClusterSpecInput } from '../../../operator/api/types.ts';
+import { decide } from '../../../operator/decide/decide.ts';
+import type { Decide } from '../../../operator/decide/testing/model-checker.ts';
+import type { Action } from '../../../operator/decide/types.ts';
+import { instanceNamed, viewOf } from '../../../operator/decide/view/cluster-view.ts';
+import type { Observed, Slot } from '../../../operator/observe/types.ts';
+import { Reconciler } from '../../../operator/reconcile/reconciler.ts';
 import { type AdminStage, LONG_MS, readyReason } from './administrator/stage.ts';
-import { nodeOf } from './nodes.ts';
+import { nodeOf, type Partition } from './nodes.ts';
 import { findClaim, memberPods } from './pods.ts';
 import { createStage } from './run.ts';
 import { NAME, NAMESPACE } from './stored-cluster.ts';
 
+const LEADER = `${NAME}-0`;
+
+type Scenario = {
+  readonly name?: string;
+  readonly fault?: Partition | 'Silent';
+  readonly spec?: RaftClusterSpecInput;
+  /** Runs on the healthy cluster. */
+  readonly prepare?: (stage: AdminStage) => void | Promise<void>;
+};
+
 /** Returns before the delay has elapsed. */
-async function cutOff(
-  name: string,
-  readReplicas: number,
-): Promise<{ readonly stage: AdminStage; readonly node: string }> {
-  const stage = createStage();
-  stage.editSpec({ replicas: 3, readReplicas, healing: { deadNodeAfterSeconds: 300 } });
+async function cutOff({ name = LEADER, fault = 'Partitioned', spec, prepare }: Scenario, operator: Decide = decide) {
+  const stage = createStage((parts) => new Reconciler({ ...parts, decide: operator }));
+  stage.editSpec({ replicas: 3, healing: { deadNodeAfterSeconds: 600 }, ...spec });
   await stage.settle();
+  await prepare?.(stage);
   const node = nodeOf(stage.store.get('Pod', NAMESPACE, name)!);
-  stage.nodes.break(node, 'Silent');
+  const { uid } = findClaim(stage.store, name)!.metadata;
+  stage.nodes.break(node, fault);
   await stage.settleUnattended();
-  return { stage, node };
+  return { stage, node, keepsClaim: () => findClaim(stage.store, name)?.metadata.uid === uid };
+}
+
+async function mustHealWithoutNode({ stage, node }: Awaited<ReturnType<typeof cutOff>>): Promise<void> {
+  await stage.settleUnattended(LONG_MS);
+  assert.equal(readyReason(stage), 'Healthy');
+  assert.ok(memberPods(stage.store).every((pod) => nodeOf(pod) !== node));
 }
 
 test('a voter and a read replica leave a node that never returns', async () => {
-  const { stage, node } = await cutOff(`${NAME}-read-0`, 1);
-  await stage.settleUnattended(LONG_MS);
-  assert.equal(readyReason(stage), 'Healthy');
-  assert.equal(stage.cluster.status().replacements?.length, 2);
-  assert.ok(memberPods(stage.store).every((pod) => nodeOf(pod) !== node));
+  const cut = await cutOff({ name: `${NAME}-read-0`, fault: 'Silent', spec: { readReplicas: 1 } });
+  await mustHealWithoutNode(cut);
+  assert.equal(cut.stage.cluster.status().replacements?.length, 2);
 });
 
-const steps = ['Record', 'RemoveMember', 'DeleteVolume', 'DeletePod', 'DeletePod'];
-
-for (const [last, step] of steps.entries()) {
-  test(`the cluster heals if the node returns after step ${last + 1} of the replacement (${step})`, async () => {
-    const name = `${NAME}-0`;
-    const { stage, node } = await cutOff(name, 0);
-    const { uid } = findClaim(stage.store, name)!.metadata;
-    stage.skipTime(LONG_MS);
-    for (const expected of steps.slice(0, last + 1)) {
-      await stage.reconcileAtOnce();
-      assert.equal(stage.cluster.status().plan?.action, expected);
+test('a pod that has not joined yet leaves a dead node', async () => {
+  const name = `${NAME}-read-0`;
+  const prepare = async ({ editSpec, store, reconcileAtOnce, stepWorld }: AdminStage): Promise<void> => {
+    editSpec({ readReplicas: 1 });
+    for (let step = 0; step < 20 && store.get('Pod', NAMESPACE, name) === null; step++) {
+      await reconcileAtOnce();
+      stepWorld();
     }
-    stage.nodes.repair(node);
+  };
+  await mustHealWithoutNode(await cutOff({ name, prepare }));
+});
+
+for (const scaleDownPolicy of ['Delete', 'Retain'] as const) {
+  test(`a scale-in on a dead node follows the policy ${scaleDownPolicy}`, async () => {
+    const { stage, keepsClaim } = await cutOff({ name: `${NAME}-2`, spec: { storage: { scaleDownPolicy } } });
+    stage.editSpec({ replicas: 2 });
     await stage.settleUnattended();
-    assert.equal(readyReason(stage), 'Healthy');
-    assert.equal(
-      findClaim(stage.store, name)!.metadata.uid === uid,
-      step === 'Record',
-      'only a removal costs the volume',
+    await stage.settleUnattended(LONG_MS);
+    assert.equal(keepsClaim(), scaleDownPolicy === 'Retain');
+  });
+}
+
+const steps = ['Record', 'RemoveMember', 'DeleteVolume', 'DeletePod', 'Record', 'MarkVolume', 'AddLearner'];
+
+/** Performs each step in a new operator process. */
+async function replace(stage: AdminStage, stepCount: number): Promise<void> {
+  const findAction = () => stage.cluster.status().plan?.action;
+  stage.skipTime(LONG_MS);
+  for (const expected of steps.slice(0, stepCount)) {
+    let waits = 0;
+    do {
+      stage.stepWorld();
+      stage.restartOperator();
+      await stage.reconcileAtOnce();
+    } while (findAction() === 'Wait' && waits++ < 5);
+    assert.equal(findAction(), expected);
+  }
+}
+
+for (const [index, step] of steps.entries()) {
+  for (const fault of ['PeersLost', 'ApiServerLost', null] as const) {
+    test(`the cluster heals if the partition turns ${fault ?? 'off'} after step ${index + 1} (${step})`, async () => {
+      const { stage, node, keepsClaim } = await cutOff({});
+      await replace(stage, index + 1);
+      if (fault !== null) {
+        stage.nodes.break(node, fault);
+        await stage.settleUnattended();
+        assert.equal(readyReason(stage) === 'Healthy', index > 0, 'the old process does not hold up its successor');
+      }
+      stage.nodes.repair(node);
+      await stage.settleUnattended();
+      assert.equal(readyReason(stage), 'Healthy');
+      assert.equal(keepsClaim(), index === 0, 'only a removal costs the volume');
+      assert.equal(stage.cluster.status().replacements?.length, index === 0 ? undefined : 1);
+    });
+  }
+}
+
+test('a forced deletion that the API server left unfinished is repeated', async () => {
+  const cut = await cutOff({});
+  await replace(cut.stage, steps.indexOf('DeletePod'));
+  cut.stage.store.patch('Pod', NAMESPACE, LEADER, { metadata: { deletionGracePeriodSeconds: 0 } });
+  await mustHealWithoutNode(cut);
+});
+
+const FOLLOWER = `${NAME}-2`;
+const deletable = { claimDeletions: [{ name: `data-${FOLLOWER}`, refusal: null }] };
+
+/** Takes a node that is not ready as evidence that the leader has no contact with its member. */
+function assumeNoContact({ cluster, slots }: Observed): Partial<Observed> {
+  if (slots.every(({ pod }) => pod?.node?.isReady !== false)) return {};
+  const silence = ({ name, report }: Slot): Slot['report'] => {
+    if (name === FOLLOWER || report?.kind !== 'Answered') return null;
+    const peers = (report.status.peers ?? []).map((peer) =>
+      peer.id === 3 ? { ...peer, last_contact_ms: null } : peer,
     );
+    return { ...report, status: { ...report.status, peers } };
+  };
+  const noContact = { term: 1, since: '2000-01-01T00:00:00Z' };
+  const members = cluster.status.members?.map((member) => ({ ...member, noContact }));
+  return {
+    ...deletable,
+    cluster: { ...cluster, status: { ...cluster.status, members } },
+    slots: slots.map((slot) => ({ ...slot, report: silence(slot) })),
+  };
+}
+
+const kept: readonly (readonly [why: string, Scenario, bug: (observed: Observed) => Partial<Observed>])[] = [
+  ['its node has only lost the API server', { fault: 'ApiServerLost' }, assumeNoContact],
+  ['no node is spare', { spec: { scheduling: { defaults: 'Required' } } }, () => ({ relocatable: [FOLLOWER] })],
+  ['a policy protects its claim', { prepare: ({ policies }) => policies.deny('claim deletions') }, () => deletable],
+];
+
+async function outlastDelay(scenario: Scenario, operator?: Decide): Promise<AdminStage> {
+  const { stage } = await cutOff({ name: FOLLOWER, ...scenario }, operator);
+  await stage.settleUnattended(LONG_MS);
+  return stage;
+}
+
+for (const [why, scenario, distort] of kept) {
+  test(`a member stays if ${why}`, async () => {
+    assert.doesNotMatch((await outlastDelay(scenario)).trace.join(), /ReplacingMember/);
+  });
+
+  test(`detects an injected bug: replaces a member although ${why}`, async () => {
+    const bug: Decide = ({ observed }) => decide(viewOf({ ...observed, ...distort(observed) }));
+    await assert.rejects(outlastDelay(scenario, bug), /is replaced although/);
+  });
+}
+
+const earlyDeletions: readonly (readonly [insteadOf: Action['kind'] | 'Wait', objection: string])[] = [
+  ['Wait', 'its node is not dead'],
+  ['RemoveMember', 'its member is not removed'],
+  ['DeleteVolume', 'its claim is not terminating'],
+];
+
+for (const [insteadOf, objection] of earlyDeletions) {
+  test(`detects an injected bug: force-deletes a pod although ${objection}`, async () => {
+    const bug: Decide = (view) => {
+      const [decision, pod] = [decide(view), instanceNamed(view, FOLLOWER)?.pod];
+      if (pod?.node?.isReady !== false || decision.plan.action !== insteadOf) return decision;
+      return { ...decision, action: { kind: 'DeletePod', pod, isForced: true } };
+    };
+    await assert.rejects(outlastDelay({}, bug), new RegExp(`force-deleted although ${objection}`));
   });
 }

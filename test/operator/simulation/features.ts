@@ -1,23 +1,21 @@
 /** Selects the features of a run independently of each other, so that every combination occurs. */
 import { createHash } from 'node:crypto';
 
-const WORDINGS = ['1.30', '1.37', '1.37', 'Unknown', '1.30', 'Unknown', '1.37', '1.30', '1.37'] as const;
+const WORDINGS = ['1.30', '1.37', 'Unknown'] as const;
 
 export function drawFeatures(seed: number) {
   // Each feature has its own hash, so that a new one changes no other.
-  const draw = (name: string, probability: number): boolean =>
-    createHash('sha256').update(`${name} ${seed}`).digest().readUInt32BE() < probability * 2 ** 32;
-  // These also apply to a single task, whose few seeds should cover them. Their periods have no common divisor.
-  const world = {
-    wording: WORDINGS[seed % WORDINGS.length]!,
-    hasMutatingWebhook: seed % 5 === 0,
-    /** Mounts also fail briefly for disks that stay on their node. */
-    hasMountErrors: seed % 4 === 0,
-  };
+  const roll = (name: string): number =>
+    createHash('sha256').update(`${name} ${seed}`).digest().readUInt32BE() / 2 ** 32;
+  const draw = (name: string, probability: number): boolean => roll(name) < probability;
+  const hasMutatingWebhook = draw('webhook', 1 / 5);
   return {
-    ...world,
+    wording: WORDINGS[Math.floor(roll('wording') * WORDINGS.length)]!,
+    hasMutatingWebhook,
+    /** Mounts also fail briefly for disks that stay on their node. */
+    hasMountErrors: draw('mount errors', 1 / 4),
     /** Quotas, LimitRanges and OOM kills. They need the resources that the mutating webhook overwrites. */
-    hasPolicies: !world.hasMutatingWebhook && draw('policies', 3 / 8),
+    hasPolicies: !hasMutatingWebhook && draw('policies', 3 / 8),
     /** One of those policies rewrites the images. */
     hasMirror: draw('mirror', 1 / 3),
     hasSecondOperator: draw('second operator', 1 / 4),
@@ -27,6 +25,8 @@ export function drawFeatures(seed: number) {
     togglesNetworkPolicy: draw('network policy', 1 / 5),
     /** Takes the place of a random task. */
     combinesDisruptions: draw('disruptions', 1 / 2),
+    /** The run continues with a new cluster, which has a node cut off. */
+    hasPartition: draw('partition', 1 / 3),
     /** The run continues with a new cluster, whose faults never end on their own. */
     hasLastingFaults: draw('lasting faults', 1 / 2),
   };

@@ -7,20 +7,21 @@ import { bugs } from '../../../operator/decide/testing/injected-bugs.ts';
 import type { Decide } from '../../../operator/decide/testing/model-checker.ts';
 import { viewOf } from '../../../operator/decide/view/cluster-view.ts';
 import { drawFeatures } from './features.ts';
-import { SimulationFailure, simulate } from './run.ts';
+import { type Options, SimulationFailure, simulate } from './run.ts';
 
 /** The injected bugs that no safeguard between a decision and its effect can stop. */
-const seen = [
-  'decides on a cached configuration',
-  'does not count the learners that it has added',
-  'recovers while other members may still run',
-  'repeats an action forever',
-];
+const seen: Readonly<Record<string, Options>> = {
+  'decides on a cached configuration': {},
+  'does not count the learners that it has added': {},
+  // Few random runs lose their quorum.
+  'recovers while other members may still run': { task: 'damageMajority' },
+  'repeats an action forever': {},
+};
 
-for (const { name, make } of bugs.filter((bug) => seen.includes(bug.name))) {
+for (const { name, make } of bugs.filter((bug) => bug.name in seen)) {
   test(`detects an injected bug: ${name}`, async () => {
     await assert.rejects(async () => {
-      for (let seed = 1; seed <= 100; seed++) await simulate(seed, { decide: make() });
+      for (let seed = 1; seed <= 12; seed++) await simulate(seed, { ...seen[name], decide: make() });
     }, SimulationFailure);
   });
 }
@@ -50,7 +51,7 @@ for (const [name, hasQuorum, problem] of [
     const bug: Decide = (view) => ((view.configuration !== null) === hasQuorum ? takesAllForLocal(view) : decide(view));
     await assert.rejects(
       async () => {
-        for (let seed = 1; seed <= 100; seed++) await simulate(seed, { decide: bug });
+        for (let seed = 1; seed <= 12; seed++) await simulate(seed, { decide: bug, task: 'fillNodes' });
       },
       { problem },
     );

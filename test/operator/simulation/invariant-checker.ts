@@ -4,20 +4,18 @@ import type { ApiMember } from '../../../client/api/membership.ts';
 import { annotations, argoCdProtection, labels, volumeName } from '../../../operator/api/names.ts';
 import type { RaftClusterSpec, RaftClusterStatus } from '../../../operator/api/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
-import { isForfeited } from './dead-node.ts';
+import { checkForcedDeletion, isForfeited } from './dead-node.ts';
 import { asksForLess, capacityOf, wrongSize } from './disk-growth.ts';
 import { BROKEN } from './images.ts';
-import type { ModelMembers } from './model-members.ts';
-import { type Nodes, nodeOf, QUARANTINE_MS } from './nodes.ts';
-import type { Live, ObjectStore } from './object-store.ts';
+import { nodeOf, QUARANTINE_MS } from './nodes.ts';
+import type { Live } from './object-store.ts';
 import { hasQuorumOfData } from './progress/obstacles.ts';
 import { FORMER, NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts';
+import type { World } from './world.ts';
 
 export class InvariantChecker {
   readonly #cluster: StoredCluster;
-  readonly #store: ObjectStore;
-  readonly #members: ModelMembers;
-  readonly #nodes: Nodes;
+  readonly #world: World;
   /** The start time of the most recently checked replacement. */
   #lastChecked = '';
   /** The objects that must not be deleted, with the reason. */
@@ -26,16 +24,14 @@ export class InvariantChecker {
   /** The UIDs of the claims that the user has deleted. */
   readonly #deletedByUser = new Set<string>();
 
-  constructor(cluster: StoredCluster, store: ObjectStore, members: ModelMembers, nodes: Nodes) {
+  constructor(cluster: StoredCluster, world: World) {
     this.#cluster = cluster;
-    this.#store = store;
-    this.#members = members;
-    this.#nodes = nodes;
+    this.#world = world;
   }
 
   /** Throws if a safety invariant is violated. */
   check(): void {
-    const { problems } = this.#members;
+    const { problems } = this.#world.members;
     if (problems.length > 0) throw new Error(problems.join('; '));
     this.#checkVolumes();
     this.#checkReplacement();
@@ -46,7 +42,7 @@ export class InvariantChecker {
         this.#guarded.delete(object);
         continue;
       }
-      const now = this.#store.get(kind, NAMESPACE, metadata.name)?.metadata;
+      const now = this.#world.store.get(kind, NAMESPACE, metadata.name)?.metadata;
       if (now?.uid !== metadata.uid || now.deletionTimestamp !== undefined)
         throw new Error(`${kind} ${metadata.name} is deleted although ${reason}`);
     }
@@ -55,6 +51,10 @@ export class InvariantChecker {
   /** From now on, fails if one of these objects is deleted. */
   guard(objects: readonly Live[], reason: string): void {
     for (const object of objects) this.#guarded.set(object, reason);
+  }
+
+  recordForcedDeletion(pod: Live): void {
+    this.#world.members.problems.push(...checkForcedDeletion(pod, this.#cluster, this.#world));
   }
 
   allowDeletion(claim: Live): void {
@@ -69,7 +69,7 @@ export class InvariantChecker {
   /** Checks a status at the time that it is computed: if it says Ready, the cluster really serves as specified. */
   checkReady(spec: RaftClusterSpec, { conditions = [], clusterID = '' }: RaftClusterStatus): void {
     if (!conditions.some(({ type, status }) => type === 'Ready' && status === 'True')) return;
-    const members = this.#members;
+    const members = this.#world.members;
     // Until the pod turns unready, a stopped member looks like one that only the operator cannot reach.
     const alive = members
       .votersOf(clusterID)
@@ -84,16 +84,16 @@ export class InvariantChecker {
     const { replacing } = this.#cluster.status();
     if (replacing === undefined || replacing.since === this.#lastChecked) return;
     this.#lastChecked = replacing.since;
-    if (isForfeited(replacing.name, this.#cluster, this.#store, this.#nodes)) return;
-    const claim = this.#store.get('PersistentVolumeClaim', NAMESPACE, `data-${replacing.name}`);
-    const directory = claim === null ? undefined : this.#members.directories.get(claim.metadata.uid);
+    if (isForfeited(replacing.name, this.#cluster, this.#world)) return;
+    const claim = this.#world.store.get('PersistentVolumeClaim', NAMESPACE, `data-${replacing.name}`);
+    const directory = claim === null ? undefined : this.#world.members.directories.get(claim.metadata.uid);
     // An initial member that never accepted the bootstrap record holds no data.
     if (claim === null || directory === undefined || directory.grant === null) return;
     if (directory.isDamaged || directory.incarnation !== replacing.incarnation) return;
     // A quorum recovery moves a directory to a new cluster, although the former cluster's record still lists it.
-    const { members = [] } = this.#members.rafts.get(directory.grant.clusterId) ?? {};
+    const { members = [] } = this.#world.members.rafts.get(directory.grant.clusterId) ?? {};
     const isMember = members.some(({ incarnation }) => incarnation === directory.incarnation);
-    if (isMember && (this.#nodes.missingForMs(claim) ?? 0) < QUARANTINE_MS) {
+    if (isMember && (this.#world.nodes.missingForMs(claim) ?? 0) < QUARANTINE_MS) {
       throw new Error(`${replacing.name} is replaced although its disk is intact, and a new volume cannot help`);
     }
   }
@@ -101,12 +101,12 @@ export class InvariantChecker {
   /** Checks that no volume of a current member was deleted. */
   #checkVolumes(): void {
     const id = this.#cluster.status().clusterID ?? '';
-    for (const claim of this.#store.list('PersistentVolumeClaim')) {
+    for (const claim of this.#world.store.list('PersistentVolumeClaim')) {
       if (asksForLess(claim)) throw new Error(`${claim.metadata.name} requests less than its capacity`);
       if (claim.metadata.deletionTimestamp === undefined || this.#cluster.isDiscarded()) continue;
       if (this.#deletedByUser.has(claim.metadata.uid)) continue;
-      const incarnation = this.#members.directories.get(claim.metadata.uid)?.incarnation;
-      const member = this.#members.rafts.get(id)?.members.find((one) => one.incarnation === incarnation);
+      const incarnation = this.#world.members.directories.get(claim.metadata.uid)?.incarnation;
+      const member = this.#world.members.rafts.get(id)?.members.find((one) => one.incarnation === incarnation);
       if (member !== undefined) throw new Error(`the volume of member ${member.name} is deleted`);
     }
   }
@@ -115,10 +115,9 @@ export class InvariantChecker {
   mustBeHealed(kind: string): void {
     const status = this.#cluster.status();
     const { reason = '', blockers = [] } = status.plan ?? {};
-    const world = { store: this.#store, members: this.#members, nodes: this.#nodes };
-    if (this.#cluster.spec()['replicas'] === 0 || !hasQuorumOfData(world)) return;
+    if (this.#cluster.spec()['replicas'] === 0 || !hasQuorumOfData(this.#world)) return;
     if ([/without Service/, /StatefulSet is being created/].some((one) => one.test(reason))) return;
-    const set = this.#store.get('StatefulSet', NAMESPACE, NAME)!['spec'] as {
+    const set = this.#world.store.get('StatefulSet', NAMESPACE, NAME)!['spec'] as {
       replicas: number;
       ordinals?: { start?: number };
     };
@@ -130,16 +129,16 @@ export class InvariantChecker {
     if (isSetRefused && (set.replicas < replicas || status.quorumRecovery !== undefined)) return;
     // Without a quorum, every pod with data must run first, which requires resizing the StatefulSet.
     const id = status.clusterID ?? '';
-    if (isSetRefused && !this.#members.hasQuorum(id) && reason === 'members with data must run') return;
+    if (isSetRefused && !this.#world.members.hasQuorum(id) && reason === 'members with data must run') return;
     // Waking hibernated members requires resizing their StatefulSet.
     if (isSetRefused && status.hibernation !== undefined) return;
-    const members = this.#members.rafts.get(id)?.members ?? [];
-    const dead = members.filter((member) => !this.#members.isAlive(id, member)).map(({ name }) => name);
+    const members = this.#world.members.rafts.get(id)?.members ?? [];
+    const dead = members.filter((member) => !this.#world.members.isAlive(id, member)).map(({ name }) => name);
     if (dead.length > 0 || status.replacing !== undefined) {
       throw new Error(`not repaired while each ${kind} is refused: ${dead.join(', ')}: ${JSON.stringify(status.plan)}`);
     }
     const waits = blockers.some((blocker) => /cannot be promoted yet/.test(blocker));
-    if (!isSetRefused && !waits && this.#members.votersOf(id).length !== replicas) {
+    if (!isSetRefused && !waits && this.#world.members.votersOf(id).length !== replicas) {
       throw new Error(`not ${replicas} voters while each ${kind} is refused: ${JSON.stringify(status.plan)}`);
     }
   }
@@ -147,19 +146,21 @@ export class InvariantChecker {
   /** How the members and their volumes differ from the spec; null if they match. */
   differenceFromSpec(): string | null {
     const spec = this.#cluster.spec() as { replicas: number; readReplicas: number };
-    const id = this.#members.clusterId();
-    const members = this.#members.rafts.get(id)?.members ?? [];
+    const id = this.#world.members.clusterId();
+    const members = this.#world.members.rafts.get(id)?.members ?? [];
     const wanted = [
       ...Array.from({ length: spec.replicas }, (_, ordinal) => `Voter ${NAME}-${ordinal}`),
       ...Array.from({ length: spec.readReplicas }, (_, ordinal) => `Learner ${NAME}-read-${ordinal}`),
     ].sort();
-    const present = members.filter((one) => this.#members.isAlive(id, one)).map(({ role, name }) => `${role} ${name}`);
+    const present = members
+      .filter((one) => this.#world.members.isAlive(id, one))
+      .map(({ role, name }) => `${role} ${name}`);
     if (JSON.stringify(present.sort()) !== JSON.stringify(wanted) || members.length !== wanted.length) {
       return `the steady state has ${present.join(', ')} instead of ${wanted.join(', ')}`;
     }
     const wrong = this.#ownVolumes().map((claim) => wrongSize(claim, this.#cluster.sizeAskedFor()));
     if (wrong.some((one) => one !== null)) return `in the steady state, ${wrong.find((one) => one !== null)}`;
-    const full = this.#ownVolumes().find((claim) => capacityOf(claim) * 0.8 < (this.#members.dataBytes ?? 0));
+    const full = this.#ownVolumes().find((claim) => capacityOf(claim) * 0.8 < (this.#world.members.dataBytes ?? 0));
     if (full !== undefined) return `in the steady state, ${full.metadata.name} is nearly full`;
     if (this.#cluster.spec()['bootstrap'] !== undefined && id === FORMER)
       throw new Error('the steady state has the data of a deleted RaftCluster instead of the snapshot');
@@ -168,13 +169,13 @@ export class InvariantChecker {
 
   /** Checks that a NetworkPolicy exists if and only if the spec asks for one. */
   mustFollowNetworkPolicy(): void {
-    const isThere = this.#store.get('NetworkPolicy', NAMESPACE, NAME) !== null;
+    const isThere = this.#world.store.get('NetworkPolicy', NAMESPACE, NAME) !== null;
     if (isThere !== (this.#cluster.spec()['networkPolicy'] !== undefined))
       throw new Error(`the steady state ${isThere ? 'has an unwanted NetworkPolicy' : 'lacks its NetworkPolicy'}`);
   }
 
   #wrongLabel(members: readonly ApiMember[]): string | null {
-    for (const { metadata } of this.#store.list('Pod')) {
+    for (const { metadata } of this.#world.store.list('Pod')) {
       const role = members.find(({ name }) => name === metadata.name)?.role.toLowerCase();
       const label = metadata.labels?.[labels.role];
       if (label !== role) return `in the steady state, ${metadata.name} is labeled ${label}, but its role is ${role}`;
@@ -185,12 +186,12 @@ export class InvariantChecker {
   /** Voters must be on different nodes, unless a move was attempted and no other node had capacity. */
   #criticalNode(members: readonly ApiMember[]): string | null {
     const voters = members.filter(({ role }) => role === 'Voter').map(({ name }) => name);
-    if (!this.#nodes.areDisksMovable || voters.length <= 2 || this.#cluster.status().lastMove !== undefined)
+    if (!this.#world.nodes.areDisksMovable || voters.length <= 2 || this.#cluster.status().lastMove !== undefined)
       return null;
-    const pods = this.#store.list('Pod').filter(({ metadata }) => voters.includes(metadata.name));
+    const pods = this.#world.store.list('Pod').filter(({ metadata }) => voters.includes(metadata.name));
     const byNode = Map.groupBy(pods, nodeOf);
     // Of four voters on three nodes, two must share one.
-    if (byNode.size === this.#nodes.countWorkers()) return null;
+    if (byNode.size === this.#world.nodes.countWorkers()) return null;
     for (const [node, there] of byNode) {
       if (voters.length - there.length <= voters.length / 2)
         return `in the steady state, quorum depends on node ${node}`;
@@ -200,8 +201,8 @@ export class InvariantChecker {
 
   /** The cluster's volumes, excluding unused ones from a deleted RaftCluster, which are left to the user. */
   #ownVolumes(): Live[] {
-    const uid = this.#store.get(raftClusterKind.kind, NAMESPACE, NAME)?.metadata.uid;
-    return this.#store
+    const uid = this.#world.store.get(raftClusterKind.kind, NAMESPACE, NAME)?.metadata.uid;
+    return this.#world.store
       .list('PersistentVolumeClaim')
       .filter(({ metadata }) => metadata.annotations?.[annotations.ownerUid] === uid);
   }

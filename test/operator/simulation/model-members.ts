@@ -26,6 +26,7 @@ export type Raft = {
   members: ApiMember[];
   nextId: number;
   leader: number;
+  term: number;
   isAuthEnabled?: boolean;
 };
 
@@ -133,7 +134,7 @@ export class ModelMembers {
       this.directories.set(uid, { incarnation, grant: { clusterId, id: index + 1 }, hasState: true, isDamaged: false });
       return { id: index + 1, name, peer_address: addressOf(name), incarnation, role: 'Voter' };
     });
-    this.rafts.set(clusterId, { configIndex: 1, members, nextId: members.length + 1, leader: 1 });
+    this.rafts.set(clusterId, { configIndex: 1, members, nextId: members.length + 1, leader: 1, term: 1 });
     return members;
   }
 
@@ -186,7 +187,7 @@ export class ModelMembers {
     Object.assign(status, {
       state: directory.hasState ? 'Member' : 'Joining',
       member_id: grant.id,
-      term: 1,
+      term: raft.term,
       leader,
       role: leader === grant.id ? 'Leader' : member.role === 'Learner' ? 'Learner' : 'Follower',
       commit: 10,
@@ -286,6 +287,7 @@ export class ModelMembers {
           const voter = this.votersOf(id).find((one) => one.id === to);
           if (voter === undefined || !this.isAlive(id, voter)) throw refusal('transfer_failed');
           raft.leader = to;
+          raft.term++;
         }),
       users: (names) => {
         const setAuthentication = (isEnabled: boolean) =>
@@ -317,6 +319,7 @@ export class ModelMembers {
         members: record.founders.map((initialMember) => ({ ...initialMember, role: 'Voter' })),
         nextId: record.founders.length + 1,
         leader: self.id,
+        term: 1,
       });
       // Another cluster counts only while a volume belongs to it.
       const isElsewhere = [...this.directories.values()].some(
@@ -356,7 +359,7 @@ export class ModelMembers {
       role: 'Voter',
     };
     const nextId = (this.rafts.get(former)?.nextId ?? id) + 1;
-    this.rafts.set(clusterId, { configIndex: 1, members: [self], nextId, leader: id });
+    this.rafts.set(clusterId, { configIndex: 1, members: [self], nextId, leader: id, term: 1 });
     this.recoveries += 1;
     if (this.recoveries > this.consents) this.problems.push('a quorum recovery ran without consent');
   }
@@ -397,7 +400,9 @@ export class ModelMembers {
   #elect(id: string): void {
     const raft = this.rafts.get(id)!;
     const alive = this.votersOf(id).filter((member) => this.isAlive(id, member));
-    if (alive.length > 0 && !alive.some((member) => member.id === raft.leader)) raft.leader = alive[0]!.id;
+    if (alive.length === 0 || alive.some((member) => member.id === raft.leader)) return;
+    raft.leader = alive[0]!.id;
+    raft.term++;
   }
 }
 

@@ -23,8 +23,20 @@ export const QUARANTINE_MS = 40_000;
 /** Where a disk can be attached: on its own node, in its zone, or anywhere. */
 export type DiskKind = 'Local' | 'Zonal' | 'Anywhere';
 
-/** A `Missing` node has lost only its Node object. A `Deleted` one has also stopped. */
-type Fault = 'Silent' | 'OutOfService' | 'Missing' | 'Deleted' | 'TaintedAlive' | 'Full' | 'NoDriver';
+/** How long a pod tolerates an unreachable node, as in Kubernetes. */
+const EVICTION_MS = 300_000;
+
+/** In a partition, the kubelet loses the API server while the members keep running. This says who still reaches them. */
+const partitions = {
+  Partitioned: { peers: false, operator: false },
+  PeersLost: { peers: false, operator: true },
+  ApiServerLost: { peers: true, operator: true },
+} as const;
+
+export type Partition = keyof typeof partitions;
+
+/** A `Missing` node has lost only its Node object. A `Deleted` one has also stopped, and so has a `Silent` one. */
+type Fault = Partition | 'Silent' | 'OutOfService' | 'Missing' | 'Deleted' | 'TaintedAlive' | 'Full' | 'NoDriver';
 
 /** As on kubeadm and kind, this node is always tainted, so every message of the scheduler mentions a taint. */
 const CONTROL_PLANE = 'control-plane';
@@ -45,6 +57,7 @@ export class Nodes {
   readonly #names = Array.from({ length: ZONES }, (_, index) => `node-${index}`);
   /** The node that last attached each disk. */
   readonly #attachments = new Map<string, string>();
+  readonly #peersLostSinceMs = new Map<string, number>();
   #latePoolDueMs = Number.POSITIVE_INFINITY;
 
   constructor(store: ObjectStore, disks: DiskKind, diskDelays: DiskDelays, nowMs: () => number) {
@@ -154,10 +167,35 @@ export class Nodes {
     return this.#names.filter((name) => this.#store.get('Node', '', name) !== null && this.isUp(name)).length;
   }
 
-  /** Whether the node's kubelet and pods are running. Deleting only the Node object does not stop them. */
+  /** Whether the node's kubelet works. Deleting only the Node object does not stop it. */
   isUp(node: string): boolean {
     const fault = this.faultOf(node);
-    return node !== '' && fault !== 'Silent' && fault !== 'OutOfService' && fault !== 'Deleted';
+    return node !== '' && !isUnreachable(fault) && fault !== 'OutOfService' && fault !== 'Deleted';
+  }
+
+  isPartitioned(node: string): boolean {
+    return isPartition(this.faultOf(node));
+  }
+
+  isReachedBy(caller: 'peers' | 'operator', node: string): boolean {
+    const fault = this.faultOf(node);
+    return isPartition(fault) ? partitions[fault][caller] : this.isUp(node);
+  }
+
+  /** How long no peer has reached the node's members; null if they did in the last step. */
+  noContactForMs(node: string): number | null {
+    const sinceMs = this.#peersLostSinceMs.get(node);
+    return sinceMs === undefined ? null : this.#nowMs() - sinceMs;
+  }
+
+  /** Whether the pod's placement rules allow another working node, however full. */
+  hasSpareFor(pod: Live): boolean {
+    const keepsZone = podSpec(pod).topologySpreadConstraints?.some(
+      (rule) => rule.whenUnsatisfiable === 'DoNotSchedule',
+    );
+    return this.#names
+      .filter((node) => node !== nodeOf(pod) && (!keepsZone || zoneName(node) === zoneName(nodeOf(pod))))
+      .some((node) => this.isUp(node) && this.#podRefusal(node, pod) === null);
   }
 
   /**
@@ -171,8 +209,8 @@ export class Nodes {
     return this.#nowMs() - broken.sinceMs;
   }
 
-  /** How long the node has been cut off, as of the last step; null if it is not. */
-  silentForMs(node: string): number | null {
+  /** How long the node has been not ready, as of the last step; null if it is ready. */
+  unreadyForMs(node: string): number | null {
     const status = this.#store.get('Node', '', node)?.['status'] as { conditions: Fields[] } | undefined;
     const ready = status?.conditions[0];
     return ready?.['status'] === 'Unknown' ? this.#nowMs() - Date.parse(ready['lastTransitionTime'] as string) : null;
@@ -214,7 +252,7 @@ export class Nodes {
     const fault = this.faultOf(node);
     if (fault === 'Full') return this.wording.memory;
     if (fault !== null && fault !== 'NoDriver')
-      return this.wording.taint(fault === 'Silent' ? 'node.kubernetes.io/unreachable' : outOfService);
+      return this.wording.taint(isUnreachable(fault) ? 'node.kubernetes.io/unreachable' : outOfService);
     return this.#isNear(node, claim) ? null : this.wording.diskLocation;
   }
 
@@ -255,6 +293,8 @@ export class Nodes {
 
   #node(name: string): void {
     const fault = this.faultOf(name);
+    if (this.isReachedBy('peers', name)) this.#peersLostSinceMs.delete(name);
+    else if (!this.#peersLostSinceMs.has(name)) this.#peersLostSinceMs.set(name, this.#nowMs());
     if (lacksNodeObject(fault)) {
       this.#store.objects.delete(`Node//${name}`);
       return;
@@ -285,6 +325,8 @@ export class Nodes {
     if (broken === undefined) return;
     const { fault, sinceMs } = broken;
     if (lacksNodeObject(fault) && this.#nowMs() - sinceMs >= QUARANTINE_MS) this.#store.delete('Pod', namespace, name);
+    if (isPartition(fault) && this.#nowMs() - sinceMs >= EVICTION_MS)
+      this.#store.delete('Pod', namespace, name, {}, true);
     if (fault !== 'OutOfService' && fault !== 'TaintedAlive') return;
     if (deletionTimestamp === undefined) this.#store.delete('Pod', namespace, name, {}, true);
     else if (fault === 'OutOfService') this.#store.delete('Pod', namespace, name);
@@ -333,6 +375,14 @@ function needsOwnNode(pod: Fields): boolean {
 
 function wantsLatePool(pod: Live): boolean {
   return podSpec(pod).nodeSelector?.['pool'] === LATE_POOL.pool;
+}
+
+function isPartition(fault: Fault | null): fault is Partition {
+  return fault !== null && fault in partitions;
+}
+
+function isUnreachable(fault: Fault | null): boolean {
+  return fault === 'Silent' || isPartition(fault);
 }
 
 function lacksNodeObject(fault: Fault | null): boolean {

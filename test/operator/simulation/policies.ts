@@ -47,7 +47,7 @@ export class Policies {
     if (policy === 'storage quota') this.#storageQuota = this.#usedStorage() + pick([0, 1, 2]) * GIB;
     else if (policy === 'memory quota') this.#memoryQuota = this.#usedMemory() + pick([0, 1]) * GIB;
     else if (policy === 'LimitRange') this.#maxContainerMemory = pick([0.5, 1]) * GIB;
-    else this.#denied.add(policy);
+    else this.deny(policy);
     return policy;
   }
 
@@ -56,6 +56,10 @@ export class Policies {
     this.#storageQuota = this.#memoryQuota = this.#maxContainerMemory = Number.POSITIVE_INFINITY;
     this.quotaMillicores = Number.POSITIVE_INFINITY;
     this.#denied.clear();
+  }
+
+  deny(operation: Deniable): void {
+    this.#denied.add(operation);
   }
 
   denies(operation: Deniable): boolean {

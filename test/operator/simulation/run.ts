@@ -22,6 +22,7 @@ import type { AdminStage } from './administrator/stage.ts';
 import { type TaskName, taskNames, tasks } from './administrator/tasks.ts';
 import { Consequences } from './consequences.ts';
 import { Controllers } from './controllers.ts';
+import { CutOffProcesses } from './cut-off-processes.ts';
 import { DiskDelays } from './disk-delays.ts';
 import {
   bytesOf,
@@ -136,6 +137,10 @@ export async function simulate(
       prepareForLastingFaults(next.stage());
       await next.administer('endureLastingFaults');
     }
+    if (decide === realDecide && features.hasPartition) {
+      trace.push('a new cluster starts');
+      await new Run(seed, { decide, statusOf, mutated, trace }).administer('cutOffNode');
+    }
     return end;
   } catch (error) {
     throw new SimulationFailure(seed, trace, error);
@@ -181,6 +186,7 @@ class Run {
   readonly #checker: InvariantChecker;
   readonly #consequences: Consequences;
   readonly #controllers: Controllers;
+  readonly #cutOff: CutOffProcesses;
   readonly #applied = new Map<string, Fields>();
   /** The operator's processes; the last one leads. */
   readonly #processes: Process[] = [];
@@ -219,12 +225,13 @@ class Run {
       () => START_MS + this.#nowMs,
     );
     if (seed !== null) this.#nodes.wording = wordings[drawFeatures(seed).wording];
-    this.#checker = new InvariantChecker(this.#cluster, this.#store, this.#members, this.#nodes);
-    this.#consequences = new Consequences(this.#cluster, this.#store, this.#members, this.#nodes, () => this.#nowMs);
+    const world = { store: this.#store, members: this.#members, nodes: this.#nodes, policies: this.#policies };
+    this.#checker = new InvariantChecker(this.#cluster, world);
+    this.#consequences = new Consequences(this.#cluster, world, () => this.#nowMs);
+    this.#cutOff = new CutOffProcesses(world);
     this.#mutated = mutated;
     const nowIso = () => new Date(START_MS + this.#nowMs).toISOString();
     const growth = new DiskGrowth(this.#store, this.#random() < 0.3, nowIso);
-    const world = { store: this.#store, members: this.#members, nodes: this.#nodes, policies: this.#policies };
     this.#controllers = new Controllers(world, growth, nowIso);
     this.#store.create(storageClass);
     this.#store.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } });
@@ -310,6 +317,8 @@ class Run {
       consequences: this.#consequences,
       nodes: this.#nodes,
       reconcileAtOnce: () => this.#reconcileAtOnce(),
+      restartOperator: () => this.#startProcess(null),
+      stepWorld: () => this.#world(),
       skipTime: (ms) => {
         this.#nowMs += ms;
       },
@@ -574,6 +583,7 @@ class Run {
   }
 
   #world(): void {
+    this.#cutOff.step();
     this.#controllers.step();
     const claims = this.#store.list('PersistentVolumeClaim');
     this.#members.diskBytes = new Map(claims.map((claim) => [claim.metadata.uid, capacityOf(claim)]));
@@ -692,17 +702,24 @@ class Run {
     const audit = new EventAudit();
     const wrote = (what: string) => audit.wrote(what);
     const refusedKinds = { has: (kind: string) => this.#refused.has(kind as Refusable) } as ReadonlySet<string>;
-    const admission = { refusedKinds, policies: this.#policies, wrote, mutated: this.#mutated };
+    const admission: Admission = {
+      refusedKinds,
+      policies: this.#policies,
+      wrote,
+      mutated: this.#mutated,
+      forceDeleted: (pod) => this.#checker.recordForcedDeletion(pod),
+    };
     const api = new SimApi(this.#store, injector, admission, this.#applied, (pod) => this.#controllers.evict(pod));
     const caches = watchStore(this.#store);
     const leadership = { isLeader: true, validUntilMs: this.#nowMs + LEASE_MS } satisfies Leadership;
-    const members = this.#members.apiFor((write) =>
+    const connected = this.#members.apiFor((write) =>
       injector.write(() => {
         const response = write();
         wrote('member');
         return response;
       }),
     );
+    const members = this.#cutOff.route(connected, caches.pods);
     const clock = {
       nowMs: () => this.#nowMs,
       wallMs: () => START_MS + this.#nowMs,

@@ -77,6 +77,8 @@ export type Admission = {
   readonly mutated: (kind: string, written: Fields) => Fields;
   /** Called after each write with the object's kind, or `status`. */
   readonly wrote: (what: string) => void;
+  /** Called after a pod was deleted without a grace period. */
+  readonly forceDeleted?: (pod: Live) => void;
 };
 
 export class SimApi implements KubeApi {
@@ -172,14 +174,12 @@ export class SimApi implements KubeApi {
   ): Promise<'Accepted' | 'Absent'> {
     if (kind.kind !== 'Pod') this.#admit('delete', kind.kind);
     this.#admission.policies?.admit('delete', kind.kind, this.#store.get(kind.kind, namespace, name));
+    if (options.isDryRun) return 'Accepted';
     return this.#injector.write(() => {
-      const response = this.#store.delete(
-        kind.kind,
-        namespace,
-        name,
-        options,
-        kind.kind === 'Pod' && options.gracePeriodSeconds !== 0,
-      );
+      const pod = kind.kind === 'Pod' ? this.#store.get('Pod', namespace, name) : null;
+      const isForced = options.gracePeriodSeconds === 0;
+      const response = this.#store.delete(kind.kind, namespace, name, options, pod !== null && !isForced);
+      if (pod !== null && isForced) this.#admission.forceDeleted?.(pod);
       this.#admission.wrote(kind.kind);
       return response;
     }, options.notAfterMs);

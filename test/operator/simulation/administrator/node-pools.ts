@@ -1,6 +1,6 @@
 /** Routine work on nodes, during which all disks stay intact. */
 import assert from 'node:assert/strict';
-import { NEW_POOL, nodeOf } from '../nodes.ts';
+import { NEW_POOL, nodeOf, type Partition } from '../nodes.ts';
 import { memberPods } from '../pods.ts';
 import { NAMESPACE } from '../stored-cluster.ts';
 import { type AdminStage, LONG_MS } from './stage.ts';
@@ -31,14 +31,27 @@ export async function fillNodes({ store, nodes, trace, pick, settleUnattended }:
   await settleUnattended(LONG_MS);
 }
 
-/** A node is cut off for longer than `deadNodeAfterSeconds`, and returns at some point of its members' replacement. */
-export async function cutOffNode({ store, nodes, trace, pick, editSpec, proceed }: AdminStage): Promise<void> {
+/**
+ * A node is cut off for longer than `deadNodeAfterSeconds`. At some point of its members' replacement, the operator or
+ * the peers reach the old processes again. The kubelet reconnects last.
+ */
+export async function cutOffNode(stage: AdminStage): Promise<void> {
+  const { store, nodes, policies, trace, pick, editSpec, proceed } = stage;
   const node = nodeOf(pick(memberPods(store)));
+  const endure = (fault: Partition, steps: number): Promise<void> => {
+    trace.push(`${node} is ${fault}`);
+    nodes.break(node, fault);
+    return proceed(steps);
+  };
   editSpec({ healing: { deadNodeAfterSeconds: 60 } });
-  trace.push(`${node} is Silent`);
-  nodes.break(node, 'Silent');
-  await proceed(pick([62, 66, 70, 74, 78, 90]));
+  if (pick([true, false, false, false, false, false])) policies.deny('claim deletions');
+  await endure(pick(['Partitioned', 'Partitioned', 'Partitioned', 'ApiServerLost']), 20);
+  // After five minutes, Kubernetes has evicted the pods.
+  stage.skipTime(pick([55_000, 300_000]));
+  await proceed(pick([2, 4, 6, 8, 10, 14, 20, 40]));
+  await endure(pick(['PeersLost', 'ApiServerLost']), pick([0, 20]));
   trace.push(`${node} is back`);
   nodes.repair(node);
-  await proceed(20);
+  await proceed(10);
+  policies.lift();
 }

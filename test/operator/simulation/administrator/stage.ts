@@ -14,6 +14,10 @@ export type AdminStage = Stage & {
   readonly settleUnattended: Stage['settle'];
   /** Reconciles with current caches, before any controller or member has moved. */
   readonly reconcileAtOnce: () => Promise<void>;
+  /** Starts a new operator process, which remembers nothing. */
+  readonly restartOperator: () => void;
+  /** Lets the controllers and the members move once, while the operator does not. */
+  readonly stepWorld: () => void;
   /** Advances the clock while nothing else moves. */
   readonly skipTime: (ms: number) => void;
   /** Runs for this many seconds, with stale caches and with operator processes that are killed or paused. */

@@ -11,13 +11,26 @@ import { viewOf } from '../../../../operator/decide/view/cluster-view.ts';
 import type { ObjectMeta } from '../../../../operator/kube/types.ts';
 import type { Observed, Slot } from '../../../../operator/observe/types.ts';
 import { statusOf } from '../../../../operator/status/status-of.ts';
+import { drawFeatures } from '../features.ts';
 import { type Options, simulate } from '../run.ts';
 import { KEY } from '../stored-cluster.ts';
 import { type TaskName, taskNames } from './tasks.ts';
 
+function findSeed(matches: (features: ReturnType<typeof drawFeatures>) => boolean): number {
+  for (let seed = 1; ; seed++) if (matches(drawFeatures(seed))) return seed;
+}
+
+/** These few seeds cover every feature that applies to a single task. */
+const taskSeeds = [
+  findSeed(({ wording }) => wording === 'Unknown'),
+  findSeed(({ wording }) => wording === '1.30'),
+  findSeed(({ wording, hasMountErrors }) => wording === '1.37' && hasMountErrors),
+  findSeed(({ hasMutatingWebhook, hasMountErrors }) => hasMutatingWebhook && !hasMountErrors),
+];
+
 for (const task of taskNames) {
   test(`the cluster survives the administrator's task ${task}`, async () => {
-    for (let seed = 1; seed <= 4; seed++) await simulate(seed, { task });
+    for (const seed of taskSeeds) await simulate(seed, { task });
   });
 }
 
