@@ -61,8 +61,8 @@ const selectorSchema = z.object({ nodeSelectorTerms: z.array(termSchema) });
 type Expression = z.output<typeof expressionSchema>;
 
 /**
- * Whether a node selector matches these labels, as in the scheduler. Numeric and field comparisons are not supported
- * and never match. Neither does a malformed selector, which the CRD accepts.
+ * Whether a node selector matches these labels, as in the scheduler. Field comparisons are not supported and never
+ * match. Neither does a malformed selector, which the CRD accepts.
  */
 export function selects(selector: unknown, labels: Readonly<Record<string, string>>): boolean {
   if (selector === undefined || selector === null) return true;
@@ -84,7 +84,16 @@ function holds({ key, operator, values }: Expression, labels: Readonly<Record<st
       return value !== undefined;
     case 'DoesNotExist':
       return value === undefined;
+    case 'Gt':
+      return parseInteger(value) > parseInteger(values?.[0]);
+    case 'Lt':
+      return parseInteger(value) < parseInteger(values?.[0]);
     default:
       return false;
   }
+}
+
+/** Returns NaN for any other text, so that every comparison fails. */
+function parseInteger(text = ''): number {
+  return /^\d+$/.test(text) ? Number(text) : Number.NaN;
 }

@@ -77,3 +77,16 @@ test('a required rule that depends on other pods or on a missing label leaves no
     assert.equal(canMoveWith('podAntiAffinity', unknown), false);
   assert.equal(canMoveWith('podAffinity', {}), false);
 });
+
+test('a node affinity may compare a label with an integer', () => {
+  const key = 'karpenter.k8s.aws/instance-cpu';
+  const canMoveIf = (label: string, operator: string, bound: string): boolean => {
+    const required = { nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values: [bound] }] }] };
+    const spare = { ...inOwnZone, metadata: { ...inOwnZone.metadata, labels: { [key]: label } } };
+    return canMove({ affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } } }, spare);
+  };
+  assert.equal(canMoveIf('16', 'Gt', '8'), true);
+  assert.equal(canMoveIf('8', 'Lt', '16'), true);
+  assert.equal(canMoveIf('8', 'Gt', '8'), false);
+  for (const label of ['8', '', '1.5', '2xlarge']) assert.equal(canMoveIf(label, 'Lt', '8'), false);
+});
