@@ -28,6 +28,7 @@ const requests: readonly ClientInit[] = [
   { method: 'PUT', headers, body: new Uint8Array([0, 255]) },
   { method: 'PUT', headers, body: new Uint8Array() },
   { method: 'POST', headers, body: TEXT },
+  { method: 'POST', headers: { ...headers, authorization: 'Bearer sécret' }, body: TEXT },
   { method: 'POST', headers, body: null },
   { method: 'DELETE', headers, body: null },
 ];

@@ -55,7 +55,8 @@ export function sendRequest(url: string, { method, headers, body, signal }: Clie
       clearTimeout(connectTimer);
       signal?.removeEventListener('abort', abort);
     });
-    outgoing.end(body);
+    // With a string body, Node.js would encode the headers as UTF-8 instead of Latin-1.
+    outgoing.end(typeof body === 'string' ? Buffer.from(body) : body);
   });
 }
 
