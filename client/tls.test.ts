@@ -53,7 +53,10 @@ test('errors explain TLS configuration mistakes', async (t) => {
     /without a response; try https:\/\/ instead of http:\/\/$/,
   );
   await assert.rejects(call(url, trusting(server)), /the server requires a client certificate$/);
-  await assert.rejects(call(url, trusting(own)), /certificate is not signed by a trusted CA; /);
+  await assert.rejects(
+    call(url, trusting(own)),
+    /certificate is not signed by a trusted CA; trust the CA that issued it /,
+  );
   await assert.rejects(
     call(plain.url.replace('http:', 'https:')),
     /does not speak TLS; try http:\/\/ instead of https:\/\/$/,

@@ -58,7 +58,7 @@ function mistakeBehind(errors: readonly SystemError[], code: string | undefined,
     return "the server does not speak HTTP; check that this is a member's client port";
   if (code === 'ERR_SSL_WRONG_VERSION_NUMBER') return 'the server does not speak TLS; try http:// instead of https://';
   if (code !== undefined && UNTRUSTED.has(code))
-    return `the server's certificate is not signed by a trusted CA; check the ca option (${code})`;
+    return `the server's certificate is not signed by a trusted CA; trust the CA that issued it (${code})`;
   if (code === 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED') return 'the server requires a client certificate';
   // A member closes a connection without TLS, or without a required certificate, before it reads the request. A crash
   // looks the same, so this is only a suggestion.
