@@ -19,6 +19,7 @@ import { checkSafety } from './gate.ts';
 
 type Situation = {
   readonly healing?: RaftClusterSpecInput['healing'];
+  readonly storage?: RaftClusterSpecInput['storage'];
   readonly node?: Partial<NodeView>;
   readonly pod?: Partial<PodView>;
   readonly slot?: Partial<Slot>;
@@ -33,7 +34,7 @@ const dryRun = (refusal: string | null) => ({ claimDeletions: [{ name: 'data-db-
 const lastContact = (ms: number | null) => ({ peers: [peerOf(2), { ...peerOf(3), last_contact_ms: ms }] });
 
 /** By default, the evidence for replacing db-2 has just become complete. */
-function observe({ healing = { deadNodeAfterSeconds: 900 }, tenureSeconds = 60, ...change }: Situation) {
+function observe({ healing = { deadNodeAfterSeconds: 900 }, storage = {}, tenureSeconds = 60, ...change }: Situation) {
   const node = { ...podOf(2).node!, isReady: false, unreadySinceMs: startMs - 900_000, ...change.node };
   const pod = podOf(2, { isReady: false, createdMs: 0, deletionDueMs: 0, node, ...change.pod });
   const status = reportedStatusOf(0, { last_index: 9, ...lastContact(900_000), ...change.leader });
@@ -42,7 +43,7 @@ function observe({ healing = { deadNodeAfterSeconds: 900 }, tenureSeconds = 60, 
   const members = [{ name: 'db-2', role: 'Follower' as const, ready: false, lostSince: ago(900), noContact }];
   return viewOf(
     settledOf(
-      { healing },
+      { healing, storage },
       { members, ...change.status },
       { slots, relocatable: ['db-2'], ...dryRun(null), ...change.observed },
     ),
@@ -136,4 +137,13 @@ test('a pod that has not joined loses its claim under the same conditions as a m
     { observed: { ...removed.observed, relocatable: [] } },
   ] as const)
     assert.equal(findAction(change), undefined);
+});
+
+test('with the policy Retain, only a claim that is known to be empty is deleted', () => {
+  const findAction = (incarnation: string | null) => {
+    const volume = volumeOf(2, { incarnation, clusterId: null, memberId: null });
+    return decide(observe({ ...removed, storage: { scaleDownPolicy: 'Retain' }, slot: { volume } })).action?.kind;
+  };
+  assert.equal(findAction('i2'), 'DeleteVolume');
+  assert.equal(findAction(null), undefined, 'the claim may have lost its annotations');
 });

@@ -34,9 +34,11 @@ function deleteClaim(view: ConfiguredView, instance: Instance): Outcome {
   const { spec, sets, cluster, configuration } = view;
   const { name, set, ordinal, volume, isWanted } = instance;
   if (volume === null || volume.isTerminating || spec.healing.mode === 'Disabled') return skip;
+  const mayDeleteData = spec.storage.scaleDownPolicy === 'Delete';
+  // Only a marked claim is known to be empty. An unmarked one may have lost its annotations.
   const isDisposable = isWanted
-    ? volume.clusterId === null
-    : ordinal >= (sets[set]?.replicas ?? 0) && spec.storage.scaleDownPolicy === 'Delete';
+    ? volume.clusterId === null && (volume.incarnation !== null || mayDeleteData)
+    : ordinal >= (sets[set]?.replicas ?? 0) && mayDeleteData;
   if (!isDisposable) return skip;
   const blocker = deadNodeBlocker(view, instance);
   if (blocker !== null) return consequence(`pod ${name} is on a node that is not ready: ${blocker}`);
