@@ -29,7 +29,7 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
   return {
     image: status.image ?? spec.image ?? observed.operatorImage,
     templates: chooseTemplates(view),
-    ...(isTesting && { revisionToTest: computeRevision(view), testDiskAffinity: chooseTestDiskAffinity(view) }),
+    ...(isTesting && { revisionToTest: computeRevision(view), nodeToRequest: chooseNodeToRequest(view) }),
     setReplicas: { Voters: replicasOf(view, 'Voters'), Readers: replicasOf(view, 'Readers') },
     minAvailable: minAvailable(view),
     roleLabels: roleLabels(view),
@@ -50,11 +50,12 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
 }
 
 /** Without a raised request, the voter needs no new node, and the Job may use any that has capacity. */
-function chooseTestDiskAffinity(view: ClusterView): DesiredState['testDiskAffinity'] {
+function chooseNodeToRequest(view: ClusterView): DesiredState['nodeToRequest'] {
   if (!view.sets.Voters?.hasRaisedRequest) return undefined;
   const outdated = presumeVoters(view).filter(({ isOutdated }) => isOutdated);
   const disk = chooseNext(view, outdated)?.volume?.disk;
-  return disk?.kind === 'NotKnown' ? undefined : disk?.affinity;
+  // No new node can attach a local disk, and a Job that does not fit beside the voter tests nothing.
+  return disk?.kind === 'OnNetwork' ? { diskAffinity: disk.affinity } : {};
 }
 
 function chooseTemplates(view: ClusterView): NonNullable<DesiredState['templates']> {

@@ -51,8 +51,8 @@ export type DesiredState = {
   readonly templates?: Readonly<Partial<Record<SetName, TemplateChoice>>>;
   /** Set while a Job should test the new template: `status.rollout.revision`. */
   readonly revisionToTest?: string;
-  /** Makes an autoscaler add the Job's node where the next voter's disk can be attached. */
-  readonly testDiskAffinity?: DiskAffinity | undefined;
+  /** Makes the Job ask an autoscaler for a node that fits the next voter's whole pod, and can attach its disk. */
+  readonly nodeToRequest?: { readonly diskAffinity?: DiskAffinity | undefined } | undefined;
   /** The initial size of each StatefulSet. Only `ScaleSet` resizes an existing one. */
   readonly setReplicas: Readonly<Record<SetName, number>>;
   /** The PodDisruptionBudget's `minAvailable`; null for no budget. */

@@ -272,7 +272,7 @@ async function diskOf(
   const pod = pods.find((one) => volumeName(one.metadata.name) === metadata.name);
   const node = pod?.spec?.nodeName;
   const isWaitedFor = pod !== undefined && !node;
-  const affinity = node ? findDiskAffinity(disk, await source.node(node)) : undefined;
+  const affinity = node && label === null ? findDiskAffinity(disk, await source.node(node)) : undefined;
   const reach = {
     ...(affinity && { affinity }),
     ...(isWaitedFor && isStranded(disk, await source.nodes()) && ({ isStranded: true } as const)),

@@ -371,7 +371,6 @@ export type Disk =
       /** Whether the disk's node is missing or out of service. Reported only while the volume's pod is unscheduled. */
       readonly isNodeGone: boolean;
       readonly isStranded?: true;
-      readonly affinity?: DiskAffinity;
     };
 
 /** Selects the nodes that can attach a disk. */

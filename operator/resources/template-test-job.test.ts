@@ -4,7 +4,7 @@ import type { RaftClusterSpecInput } from '../api/types.ts';
 import { templateTestJob } from './template-test-job.ts';
 import { clusterOf, desired } from './testing/specs.ts';
 
-test("the test pod has the template's image, placement and Secrets, but no member labels, claims or pod affinity", () => {
+test("the test pod has the template's image, placement and Secrets, but no member labels, claims, pod affinity or sidecars", () => {
   const cluster = clusterOf({
     scheduling: { defaults: 'Required', priorityClassName: 'high', nodeSelector: { pool: 'a' } },
     podTemplate: {
@@ -20,7 +20,7 @@ test("the test pod has the template's image, placement and Secrets, but no membe
     containers: [{ image: desired.image }],
     volumes: [{ name: 'quorate-peer-tls' }],
   });
-  assert.doesNotMatch(JSON.stringify(template), /quorate\.dev\/(cluster|set)|shared|"data"|affinity/);
+  assert.doesNotMatch(JSON.stringify(template), /quorate\.dev\/(cluster|set)|shared|"data"|affinity|proxy/);
 });
 
 const renderPod = (spec: RaftClusterSpecInput) => templateTestJob(clusterOf(spec), desired, 'r').spec!.template.spec!;
@@ -71,31 +71,45 @@ test('the test pod does not depend on the files that an init container writes', 
   ]);
 });
 
-test('the test pod builds no path from a label that only members have', () => {
+test('the test pod does not refer to an omitted sidecar, or build a path from a label that only members have', () => {
+  const resourceFieldRef = { containerName: 'proxy', resource: 'limits.memory' };
+  const downwardAPI = { items: [{ path: 'memory', resourceFieldRef }] };
   const fieldRef = { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" };
   const pod = renderPod({
     podTemplate: {
-      volumes: [{ name: 'keys', secret: { secretName: 'keys' } }],
-      volumeMounts: [{ name: 'keys', mountPath: '/key', subPathExpr: '$(INDEX)' }],
-      env: [{ name: 'INDEX', valueFrom: { fieldRef } }],
+      sidecars: [{ name: 'proxy' }],
+      volumes: [
+        { name: 'proxy-limits', downwardAPI },
+        { name: 'proxy-projected', projected: { sources: [{ downwardAPI }] } },
+        { name: 'keys', secret: { secretName: 'keys' } },
+      ],
+      volumeMounts: [
+        { name: 'proxy-limits', mountPath: '/limits' },
+        { name: 'proxy-projected', mountPath: '/projected' },
+        { name: 'keys', mountPath: '/key', subPathExpr: '$(INDEX)' },
+      ],
+      env: [
+        { name: 'MEMORY', valueFrom: { resourceFieldRef } },
+        { name: 'INDEX', valueFrom: { fieldRef } },
+      ],
     },
   });
-  assert.doesNotMatch(JSON.stringify(pod), /subPathExpr/);
+  assert.doesNotMatch(JSON.stringify(pod), /proxy|subPathExpr/);
 });
 
-test('the test pod requests the resources of all sidecars, but runs none of their programs', () => {
+test('only a raised request adds the resources of sidecars, in containers that a policy accepts like the member', () => {
   const resources = { requests: { cpu: '2' } };
-  const { containers } = renderPod({
-    podTemplate: {
-      sidecars: [{ name: 'proxy', image: 'proxy', command: ['serve'], resources }],
-      initContainers: [{ name: 'once' }, { name: 'agent', restartPolicy: 'Always', resources }],
-    },
-  });
-  const standIn = { image: desired.image, imagePullPolicy: 'IfNotPresent', args: ['--version'], resources };
-  assert.deepEqual(containers.slice(1), [
-    { name: 'proxy', ...standIn },
-    { name: 'quorate-sidecar-0', ...standIn },
-  ]);
+  const podTemplate = {
+    sidecars: [{ name: 'istio-proxy', image: 'exempt', securityContext: { privileged: true }, resources }],
+    initContainers: [{ name: 'once' }, { name: 'agent', restartPolicy: 'Always', resources }],
+  };
+  assert.equal(renderPod({ podTemplate }).containers.length, 1);
+  const job = templateTestJob(clusterOf({ podTemplate }), { ...desired, nodeToRequest: {} }, 'r');
+  const [member, ...others] = job.spec!.template.spec!.containers;
+  assert.deepEqual(
+    others,
+    [0, 1].map((index) => ({ ...member, name: `quorate-sidecar-${index}`, resources })),
+  );
 });
 
 test("the test pod needs a node that suits both the template and the voter's disk", () => {
@@ -105,7 +119,7 @@ test("the test pod needs a node that suits both the template and the voter's dis
   const requiring = (...terms: string[][]) => ({
     nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: selecting(...terms) },
   });
-  const nearDisk = { ...desired, testDiskAffinity: selecting(['zone']) };
+  const nearDisk = { ...desired, nodeToRequest: { diskAffinity: selecting(['zone']) } };
   const render = (spec: RaftClusterSpecInput) => templateTestJob(clusterOf(spec), nearDisk, 'r').spec!.template.spec!;
   assert.deepEqual(render({}).affinity, requiring(['zone']));
   const scheduling = { affinity: requiring(['a'], ['b']) };

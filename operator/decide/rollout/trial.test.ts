@@ -4,10 +4,11 @@ import type { Rollout } from '../../api/status.ts';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
 import { classifyUnschedulable } from '../../observe/pod-causes.ts';
 import { warnPending, warnRefused } from '../../observe/testing/warnings.ts';
-import type { Observed, PodView, Slot } from '../../observe/types.ts';
+import type { Disk, Observed, PodView, Slot } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import {
   configurationOf,
+  ledSlots,
   memberOf,
   peerOf,
   podOf,
@@ -698,5 +699,34 @@ test('a member that is starting or exiting has not lost its data', () => {
       reconcile({ slots, status: { members }, observed: { configuration: null, nowMs: startMs + seconds * 1000 } })
         .step;
     assert.deepEqual([after(0), after(300)], ['Wait', 'QuorumLost db']);
+  }
+});
+
+test("the test Job is not confined to a local disk's node, where it may not fit beside the voter", () => {
+  const affinity = { nodeSelectorTerms: [] };
+  const isConfined = (disk: Disk): boolean => {
+    const slots = { 0: { volume: volumeOf(0, { disk }) } };
+    const { desired } = reconcile({ ...raised, voters: 1, rollout: { testingSince: ago(1) }, slots });
+    return JSON.stringify(desired).includes('nodeSelectorTerms');
+  };
+  const local = { kind: 'InNode', node: 'node-0', isNodeGone: false, affinity } as const;
+  assert.ok(isConfined({ kind: 'OnNetwork', affinity }));
+  assert.ok(!isConfined(local));
+});
+
+test('a scale-down during a wait for capacity costs no quorum', () => {
+  for (const replicas of [1, 2]) {
+    const scaleDown = (waiting: number) => {
+      const slots = ledSlots(
+        [waiting, down(waiting, 'now', 599, unschedulable)],
+        ...[0, 1, 2].map((n): [number, Partial<Slot>] => [n, { pod: pod(n, 'old', 9000) }]),
+      );
+      const rollout = { trial: { ...trial, member: `db-${waiting}` } };
+      return reconcile({ spec: { replicas }, set: { ...raised.set, replicas: 3 }, rollout, observed: { slots } });
+    };
+    assert.equal(scaleDown(2).step, 'TrialFailed db-2', 'the remaining voters do not try the request');
+    const { action, plan } = scaleDown(replicas - 1);
+    assert.equal(action, null);
+    assert.match(plan.blockers.join(), /db-2 is not removed yet/);
   }
 });
