@@ -10,6 +10,7 @@ async function judge(
   status: Pod['status'],
   warnings: readonly string[] = [],
   nodes?: readonly object[],
+  reason = 'NotTriggerScaleUp',
 ): Promise<string> {
   const cluster = clusterOf({}, { rollout: { revision: 'r', testingSince: '2030-01-01T00:00:00Z' } });
   const job = { metadata: { name: 'db-test-r', uid: 'job' } } as Stored<Job>;
@@ -18,7 +19,9 @@ async function judge(
     spec: { containers: [], nodeSelector: { pool: 'a' } },
     status,
   };
-  const api = { list: async () => ({ items: [pod] }) } as unknown as KubeApi;
+  const api = {
+    list: async ({ kind }: { kind: string }) => ({ items: [kind === 'Pod' ? pod : { reason }] }),
+  } as unknown as KubeApi;
   const events = warnings.map((note) => createEvent('FailedCreatePodSandBox', note));
   const cache = nodes === undefined ? null : { list: () => nodes as Stored<Node>[] };
   return (await readTemplateTest(cluster, api, { get: () => job }, async () => events, cache)).kind;
@@ -28,6 +31,12 @@ test("the members' anti-affinity is a lack of capacity, but a wrong node selecto
   const reject = (message: string) => judge({ conditions: [{ type: 'PodScheduled', status: 'False', message }] });
   assert.equal(await reject("2 node(s) didn't satisfy existing pods anti-affinity rules"), 'NoCapacity');
   assert.equal(await reject("2 node(s) didn't match Pod's node affinity/selector"), 'Failing');
+});
+
+test('a node pool that scales from zero is awaited', async () => {
+  const message = "2 node(s) didn't match Pod's node affinity/selector";
+  const conditions = [{ type: 'PodScheduled', status: 'False', message }];
+  assert.equal(await judge({ conditions }, [], [], 'TriggeredScaleUp'), 'AwaitsNode');
 });
 
 test('a cordoned node is a lack of capacity only if the pod selects it', async () => {

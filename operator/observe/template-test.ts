@@ -40,10 +40,9 @@ export async function readTemplateTest(
     ({ metadata, status }) => controllerOf(metadata)?.uid === job.metadata.uid && status?.phase !== 'Failed',
   );
   const warnings = await warningsOf({ namespace, by: { uid: (pod ?? job).metadata.uid } });
-  const test = judgeTest(job.metadata.name, pod, warnings, nodes);
-  if (test.kind === 'NoCapacity' && pod !== undefined && (await awaitsNode(pod, nodes?.list() ?? [], api)))
-    return { kind: 'AwaitsNode' };
-  return keepWording(test, failedTemplate?.message ?? '');
+  const test = keepWording(judgeTest(job.metadata.name, pod, warnings, nodes), failedTemplate?.message ?? '');
+  if (pod === undefined || podView(pod, 'NotKnown').unschedulable === null) return test;
+  return (await awaitsNode(pod, nodes?.list() ?? [], api)) ? { kind: 'AwaitsNode', otherwise: test } : test;
 }
 
 /** Each attempt to create the pod uses another name, which must not change the status. */

@@ -147,8 +147,8 @@ export type RestorerView =
 
 export type TemplateTest =
   | { readonly kind: 'NoPod' | 'NoCapacity' | 'Running' | 'StandInRunning' | 'Passed' }
-  /** Like `NoCapacity`, but no node is large enough, or an autoscaler has announced one. */
-  | { readonly kind: 'AwaitsNode' }
+  /** No node is large enough, or an autoscaler has announced one. `otherwise` applies if none arrives. */
+  | { readonly kind: 'AwaitsNode'; readonly otherwise: TemplateTest }
   | { readonly kind: 'Failing'; readonly reason: string; readonly message: string };
 
 export type ProvenTemplate = {
@@ -370,6 +370,8 @@ export type Disk =
       readonly node: string;
       /** Whether the disk's node is missing or out of service. Reported only while the volume's pod is unscheduled. */
       readonly isNodeGone: boolean;
+      /** The volume's pod is bound to another node. */
+      readonly isPodElsewhere?: true;
       readonly isStranded?: true;
     };
 

@@ -1,10 +1,10 @@
 /** The steps that precede the restart of a healthy member with the new template. */
 
 import { externalBlocker, note, type Outcome, SOON_MS } from '../rule.ts';
-import { startTimeouts } from '../view/causes.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { toleratesRestart } from '../view/connectivity.ts';
 import type { BetweenAttempts, History } from '../view/rollout-state.ts';
+import { readTestResult } from '../view/template-test-result.ts';
 import { startTest, startTrial } from './transitions.ts';
 
 /** How long the test may take in each of these states before the rollout continues without it. */
@@ -30,11 +30,11 @@ function needsTest(view: ClusterView, { set }: Instance): boolean {
 
 /** Null once the test Job has passed, or if it cannot run for a reason that would not affect a member. */
 function awaitTest(view: ClusterView, state: BetweenAttempts): Outcome | null {
-  const { templateTest: test, refused } = view.observed;
   const { testingSinceMs } = state.history;
+  const test = readTestResult(view, testingSinceMs);
   if (test === undefined) return null;
   if (testingSinceMs === null) return startTest(view, state);
-  if (refused.some(({ kind }) => kind === 'Job')) return null;
+  if (view.observed.refused.some(({ kind }) => kind === 'Job')) return null;
   const advice = 'if this persists, check its pod and spec.scheduling.schedulerName';
   const waiting = note(`the rollout is waiting for the Job that tests the new pod template (${advice})`, SOON_MS);
   switch (test.kind) {
@@ -45,7 +45,6 @@ function awaitTest(view: ClusterView, state: BetweenAttempts): Outcome | null {
     case 'Running':
       return waiting;
     case 'AwaitsNode':
-      if (view.nowMs - testingSinceMs >= startTimeouts.Capacity.trialMs) return null;
       return externalBlocker('the rollout is waiting for a node that fits the new pod template (check spec.resources)');
     case 'NoCapacity':
     case 'NoPod':

@@ -674,11 +674,19 @@ test('the only voter serves for ten minutes while the test Job awaits a node, wi
     reconcile({
       voters: 1,
       rollout: { testingSince: ago(seconds) },
-      observed: { templateTest: { kind: 'AwaitsNode' } },
+      observed: { templateTest: { kind: 'AwaitsNode', otherwise: { kind: 'NoCapacity' } } },
     });
   assert.match(after(599).plan.reason, /waiting for a node/);
   assert.deepEqual(after(599).withoutDeadline, after(599).plan.blockers);
   assert.equal(after(600).step, 'TrialStarted db-0');
+});
+
+test('the only voter keeps serving if no node ever suits the pod, although one was announced', () => {
+  const otherwise = { kind: 'Failing', reason: 'Unschedulable', message: 'no such pool' } as const;
+  const observed = { templateTest: { kind: 'AwaitsNode', otherwise } } as const;
+  const after = (seconds: number) => reconcile({ voters: 1, rollout: { testingSince: ago(seconds) }, observed });
+  assert.equal(after(599).status.failedTemplate, undefined);
+  assert.partialDeepStrictEqual(after(600), { step: 'Wait', status: { failedTemplate: { message: 'no such pool' } } });
 });
 
 test('a member that is starting or exiting has not lost its data', () => {

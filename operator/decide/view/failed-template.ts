@@ -10,6 +10,7 @@ import { findProvenTemplate, runsProvenTemplate } from './proven-template.ts';
 import { readRollout } from './rollout-state.ts';
 import { diagnoseStart, isOverdue } from './start-delay.ts';
 import { templateFailureReason } from './status-reasons.ts';
+import { readTestResult } from './template-test-result.ts';
 
 type FailedTemplate = NonNullable<RaftClusterStatus['failedTemplate']>;
 
@@ -17,8 +18,9 @@ type FailedTemplate = NonNullable<RaftClusterStatus['failedTemplate']>;
 export function failedTemplateOf(view: ClusterView): FailedTemplate | undefined {
   const state = readRollout(view);
   if (state.kind === 'Idle') return findDirectFailure(view);
-  const { templateTest: test, templateHashes } = view.observed;
+  const { templateHashes } = view.observed;
   if (state.kind === 'Invalid') return { hash: templateHashes.Voters, reason: 'InvalidSettings', message: state.error };
+  const test = readTestResult(view, state.history.testingSinceMs);
   if (state.history.testingSinceMs !== null && test?.kind === 'Failing')
     return { hash: templateHashes.Voters, reason: test.reason, message: test.message };
   // The user sees a trial's error at once, although the trial continues until its timeout.
