@@ -151,7 +151,9 @@ test('the node of a local disk is checked for an unschedulable pod', async () =>
   assert.deepEqual(await diskOf({ pods: [homeless], nodesWith: 'NotKnown' }), inNode(false));
   const nodes = [{ metadata: meta('n1', { labels: { [expression.key]: 'n1' } }) }];
   assert.deepEqual(await diskOf({ pods: [homeless], nodes, nodesWith: nodes }), { ...inNode(false), isStranded: true });
-  assert.deepEqual(await diskOf({ pods: [pod(0)] }), inNode(false));
+  assert.deepEqual(await diskOf({ pods: [pod(0)], node: nodes[0] }), inNode(false));
+  const other = { metadata: meta('n2', { labels: { [expression.key]: 'n2' } }) };
+  assert.deepEqual(await diskOf({ pods: [pod(0)], node: other }), { ...inNode(false), isPodElsewhere: true });
   assert.deepEqual(await diskOf({ persistentVolume: 'Absent' }), { kind: 'NotKnown' });
 });
 

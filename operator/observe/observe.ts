@@ -270,15 +270,18 @@ async function diskOf(
   if (disk === 'Absent' || disk === 'NotKnown') return { kind: 'NotKnown' };
   const label = nodeOfDisk(disk);
   const pod = pods.find((one) => volumeName(one.metadata.name) === metadata.name);
-  const node = pod?.spec?.nodeName;
-  const isWaitedFor = pod !== undefined && !node;
-  const affinity = node && label === null ? findDiskAffinity(disk, await source.node(node)) : undefined;
+  const node = pod?.spec?.nodeName ? await source.node(pod.spec.nodeName) : undefined;
+  const isWaitedFor = pod !== undefined && node === undefined;
+  const affinity = node && label === null ? findDiskAffinity(disk, node) : undefined;
   const reach = {
     ...(affinity && { affinity }),
     ...(isWaitedFor && isStranded(disk, await source.nodes()) && ({ isStranded: true } as const)),
   };
   if (label === null) return { kind: 'OnNetwork', ...reach };
-  return { kind: 'InNode', node: label.value, isNodeGone: isWaitedFor && (await areGone(label, source)), ...reach };
+  const isNodeGone = isWaitedFor && (await areGone(label, source));
+  // A CSI driver labels its node only once it has registered, so a missing label proves nothing.
+  const isPodElsewhere = typeof node === 'object' && (node.metadata.labels?.[label.key] ?? label.value) !== label.value;
+  return { kind: 'InNode', node: label.value, isNodeGone, ...(isPodElsewhere && { isPodElsewhere }), ...reach };
 }
 
 async function areGone(label: NodeLabel, source: Source): Promise<boolean> {

@@ -15,7 +15,7 @@ import {
   isMarkedEmpty,
   pendingVoters,
 } from '../view/cluster-view.ts';
-import { whyUnresponsive } from '../view/pod-diagnosis.ts';
+import { lostDiskAdvice, whyUnresponsive } from '../view/pod-diagnosis.ts';
 import { isTooSmallToJoin, wantedSizeIn } from '../view/volume-size.ts';
 
 export const addMembers: Rule<ConfiguredView> = (view) => firstOf([addVoter(view), addReader(view)]);
@@ -60,5 +60,7 @@ function whyLate(view: ClusterView, instance: Instance): string {
   if (isEmpty(instance)) return `${name} joins after its volume has expanded to ${wantedSizeIn(view, instance)}`;
   if (status !== null)
     return `${name} cannot join: its state is ${status.state}${status.reason === undefined ? '' : ` (${status.reason})`}`;
+  if (volume?.disk.kind === 'InNode' && volume.disk.isNodeGone)
+    return `node ${volume.disk.node}, which has the disk of ${name}, is gone: ${lostDiskAdvice(instance)}`;
   return whyUnresponsive(instance);
 }

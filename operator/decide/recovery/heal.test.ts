@@ -7,13 +7,16 @@ import { classifyUnschedulable } from '../../observe/pod-causes.ts';
 import { warnPending } from '../../observe/testing/warnings.ts';
 import type { Observed, Slot, VolumeView } from '../../observe/types.ts';
 import {
+  configurationOf,
   ledSlots,
   peerOf,
   podOf,
   reportedStatusOf,
   settledOf,
+  slotOf,
   startMs,
   volumeOf,
+  votersSet,
 } from '../../status/testing/healthy.ts';
 import { decide } from '../decide.ts';
 import { stopRefusal } from '../gate/stopping.ts';
@@ -296,4 +299,47 @@ test('a member without its data directory keeps running while the quorum depends
   const view = viewOf(withoutDirectory([1, 2]));
   assert.match(stopRefusal(view, view.instances[1]!) ?? '', /save a snapshot/);
   assert.match(endangeredData(view) ?? '', /db-1 and db-2.*save a snapshot/);
+});
+
+test("a finalizer on a removed member's claim delays no other replacement", () => {
+  const report = (ordinal: number, status: Parameters<typeof reportedStatusOf>[1]) =>
+    slotOf(ordinal, { report: { kind: 'Answered', status: reportedStatusOf(ordinal, status) } });
+  const slots = [
+    report(0, { last_index: 9, peers: [peerOf(2), peerOf(3)] }),
+    slotOf(1),
+    slotOf(2),
+    report(3, { state: 'Parked', reason: 'Damaged' }),
+    slotOf(4, { pod: null, report: null, volume: volumeOf(4, { isTerminating: true }) }),
+  ];
+  const status = {
+    target: { replicas: 5, readReplicas: 0, generation: 1 },
+    replacing: { name: 'db-4', memberID: '5', incarnation: 'i4', since: minutesAgo(120) },
+  };
+  const sets = { Voters: { ...votersSet, replicas: 5 }, Readers: null };
+  assert.equal(
+    replaced(settledOf({ replicas: 5 }, status, { slots, configuration: configurationOf(4), sets })),
+    'db-3',
+  );
+});
+
+test('a pod on another node than its local disk is recreated, and the member keeps the disk', () => {
+  const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending' });
+  const volume = volumeOf(2, { disk: { kind: 'InNode', node: 'n9', isNodeGone: false, isPodElsewhere: true } });
+  const warning = warnUntilNow('FailedMount', 'MountVolume.NodeAffinity check failed for volume "pvc-1"');
+  assert.equal(decide(viewOf(losing({ pod, volume, warning }, 60))).action?.kind, 'DeletePod');
+  assert.match(
+    whyNot(losing({ pod, volume }, 1)),
+    /has not started/,
+    'the node may have been relabeled after the mount',
+  );
+});
+
+test('the plan explains how to free a pod whose local disk was lost before it joined', () => {
+  const pod = podOf(2, { isReady: false, node: null, unschedulable: classifyUnschedulable('10 Insufficient cpu') });
+  const disk = { kind: 'InNode', node: 'n9', isNodeGone: true } as const;
+  const volume = volumeOf(2, { incarnation: null, clusterId: null, memberId: null, home: null, disk });
+  assert.match(
+    whyNot({ ...losing({ pod, volume }, 60), configuration: configurationOf(2) }),
+    /node n9.* is gone.*delete/,
+  );
 });

@@ -3,12 +3,12 @@ import type { ApiMember } from '../../../client/api/membership.ts';
 import { assess } from '../gate/replacement.ts';
 import { removeMember } from '../membership/remove-member.ts';
 import { firstOf, note, type Outcome, type Rule, record, skip } from '../rule.ts';
-import { type ClusterView, type ConfiguredView, type Instance, isoTime } from '../view/cluster-view.ts';
+import { type ClusterView, type ConfiguredView, type Instance, instanceNamed, isoTime } from '../view/cluster-view.ts';
 
 const HOUR_MS = 3_600_000;
 
 export const heal: Rule<ConfiguredView> = (view) => {
-  if (view.status.replacing !== undefined) return skip;
+  if (isReplacing(view)) return skip;
   return firstOf(
     view.instances.map((instance) => {
       const { member } = instance;
@@ -17,6 +17,14 @@ export const heal: Rule<ConfiguredView> = (view) => {
     }),
   );
 };
+
+/** A finalizer may hold the old claim forever. That wait needs no record, and must not delay other replacements. */
+function isReplacing(view: ClusterView): boolean {
+  const { replacing } = view.status;
+  if (replacing === undefined) return false;
+  const instance = instanceNamed(view, replacing.name);
+  return instance?.member !== null || instance.volume?.isTerminating !== true;
+}
 
 function healOne(view: ConfiguredView, instance: Instance, member: ApiMember): Outcome {
   const verdict = assess(view, instance, member);

@@ -1,5 +1,5 @@
 /**
- * Handles pods that Kubernetes leaves stuck, either on an unresponsive node or waiting for a missing claim. The
+ * Handles pods that Kubernetes leaves stuck, on an unresponsive node, without a claim, or away from their disk. The
  * operator never force-deletes a member's pod, because a node that is only unresponsive, or tainted by mistake, may
  * still be running it. The Kubernetes pod garbage collector force-deletes the pod in two cases:
  * - The Node has been missing for a while.
@@ -17,7 +17,7 @@ const CLAIM_SEEN_MS = 5_000;
 
 export const stuckPods: Rule = ({ instances, nowMs }) =>
   firstOf(
-    instances.map(({ pod, volume }) => {
+    instances.map(({ pod, volume, warning }) => {
       if (pod === null) return skip;
       if (pod.node === null && volume === null && pod.deletionDueMs === null && nowMs - pod.createdMs > CLAIM_SEEN_MS) {
         // A StatefulSet creates a claim along with the pod. For an existing pod, it recreates a missing claim only at
@@ -27,6 +27,12 @@ export const stuckPods: Rule = ({ instances, nowMs }) =>
           pod.name,
           'its volume no longer exists, and a new pod gets a new volume',
         );
+      }
+      const isMisplaced =
+        volume?.disk.kind === 'InNode' && volume.disk.isPodElsewhere && warning?.cause === 'DiskMount';
+      if (isMisplaced && pod.deletionDueMs === null) {
+        // The scheduler can place a pod by a deleted claim of the same name (kubernetes/kubernetes#128164).
+        return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'its disk is local to another node');
       }
       if (pod.node === null || pod.node.isReady) return skip;
       if (pod.deletionDueMs === null) {
