@@ -13,12 +13,14 @@ const KEYS_PER_STEP = 20;
 const keyOf = (n: number): string => `k${String(n).padStart(4, '0')}`;
 const keysFrom = (first: number, length: number): string[] => Array.from({ length }, (_, n) => keyOf(first + n));
 
-async function storeAfterLargeDelete(): Promise<Store> {
+async function storeAfterLargeDelete({ isRestarted = false } = {}): Promise<Store> {
   const blockSizes = { split: 16, full: 32, max: 2048 };
-  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: KEYS_PER_STEP, blockSizes });
+  const options = { ...STORE_OPTIONS, maxHeldEvents: KEYS_PER_STEP, blockSizes };
+  const subject = await StoreUnderTest.create(options);
   await subject.applyAll(keysFrom(0, KEY_COUNT).map((key) => put(key, 'v')));
   while (await subject.store.indexKeysStep(1000));
   await subject.apply(del('k', 'l'));
+  if (isRestarted) await subject.reopen(options);
   return subject.store;
 }
 
@@ -50,11 +52,13 @@ test('narrow watches get their events of a large delete first, also behind wide 
   await Promise.all([settleFully(store), ...wide]);
 });
 
-test('a watch on a small range does not scan the delete events of other keys', async (t) => {
-  const store = await storeAfterLargeDelete();
+test('a watch on a small range does not scan the delete events of other keys, also after a restart', async (t) => {
   const scan = t.mock.method(HistoryReader.prototype, 'add');
-  await Promise.all([expectDeletes(store, 900, 10), settleFully(store)]);
-  assert.equal(scan.mock.callCount(), 0);
+  for (const isRestarted of [false, true]) {
+    const store = await storeAfterLargeDelete({ isRestarted });
+    await Promise.all([expectDeletes(store, 900, 10), settleFully(store)]);
+    assert.equal(scan.mock.callCount(), 0, `isRestarted: ${isRestarted}`);
+  }
 });
 
 test('a wide watch and a closed watch cause no splits', async (t) => {

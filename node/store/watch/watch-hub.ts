@@ -39,8 +39,8 @@ export class WatchHub implements WatchedStore, ReadStore {
   readonly #lookups = new KeyLookups(this, (watcher) => {
     (this.#isFar(watcher) ? this.#farReader : this.#nearReader).add(watcher);
   });
-  /** The last revision with a large delete. */
-  #tombstoneRevision = 0;
+  /** The last revision with a large delete, including one that was still pending when the store opened. */
+  #tombstoneRevision: number;
   #recent: RecentEvents;
 
   constructor(
@@ -54,6 +54,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     this.synced = new WatchGroup(startOf(revision + 1));
     this.compactedRevision = compactedRevision;
     this.largeValueRevision = revision;
+    this.#tombstoneRevision = tombstones.pending.all.at(-1)?.first.revision ?? 0;
     this.#recent = new RecentEvents(revision, limits.recentEvents);
     this.#limits = limits;
   }
