@@ -1,5 +1,5 @@
 /** Reports the damage that any operation on an engine finds, regardless of how its caller handles the error. */
-import type { Engine, EngineReader } from '../store/engine.ts';
+import type { Engine, EngineReader, Row } from '../store/engine.ts';
 import { DataDamaged } from './errors.ts';
 
 export function reportingDamage(engine: Engine, report: (damage: DataDamaged) => void): Engine {
@@ -15,9 +15,13 @@ export function reportingDamage(engine: Engine, report: (damage: DataDamaged) =>
     reclaim: (options) => engine.reclaim(options).catch(failed),
     snapshot: () => {
       const snapshot = engine.snapshot();
+      let clientReader: EngineReader | undefined;
       return {
         ...reportingReader(snapshot, failed),
-        forClient: () => reportingReader(snapshot.forClient?.() ?? snapshot, failed),
+        forClient: () => {
+          clientReader ??= reportingReader(snapshot.forClient?.() ?? snapshot, failed);
+          return clientReader;
+        },
         close: () => snapshot.close(),
       };
     },
@@ -34,12 +38,15 @@ function reportingReader(reader: EngineReader, failed: (error: unknown) => never
     getMany: (keys) => reader.getMany(keys).catch(failed),
     scan: (range, options) => reader.scan(range, options).catch(failed),
     yieldTurn: () => reader.yieldTurn(),
-    pages: async function* (range, options) {
-      try {
-        yield* reader.pages(range, options);
-      } catch (error) {
-        failed(error);
-      }
-    },
+    pages: (range, options) => reportingPages(reader.pages(range, options), failed),
   };
+}
+
+/** Not a closure, because V8 creates a prototype and a hidden class for each generator function that is called. */
+async function* reportingPages(pages: AsyncIterable<Row[]>, failed: (error: unknown) => never): AsyncGenerator<Row[]> {
+  try {
+    yield* pages;
+  } catch (error) {
+    failed(error);
+  }
 }

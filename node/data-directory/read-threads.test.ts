@@ -7,8 +7,9 @@ import type { Pacer } from '../admission/pacer.ts';
 import type { EngineReader } from '../store/engine.ts';
 import { pacedRead } from '../store/reads/paced-read.ts';
 import { reportingDamage } from './damage-reporting.ts';
+import { DataDamaged } from './errors.ts';
 import { parsePoolSize, ReadThreads } from './read-threads.ts';
-import { openRocksDbEngine } from './rocksdb-engine.ts';
+import { openRocksDbEngine, RocksDbReader } from './rocksdb-engine.ts';
 
 const KEYS = Array.from({ length: 101 }, (_, n) => Buffer.from(`${n}`));
 const RANGE = { from: Buffer.from('0'), to: Buffer.from('z') };
@@ -113,4 +114,19 @@ test('paced reads of RocksDB are confined, and queued reads end when the engine 
   ]);
   await Promise.all([Promise.allSettled(reads), engine.close()]);
   assert.deepEqual([values, confinedReads], [KEYS, 1]);
+});
+
+test('confined reads report damage', async (t) => {
+  await using directory = await temporaryDirectory();
+  const report = t.mock.fn();
+  const engine = reportingDamage(await openRocksDbEngine(directory.path), report);
+  const fail = () => Promise.reject(new DataDamaged(directory.path, 0, 'checksum mismatch'));
+  t.mock.method(RocksDbReader.prototype, 'getMany', fail);
+  t.mock.method(RocksDbReader.prototype, 'scan', fail);
+  const reader = engine.snapshot().forClient!();
+  const pages = reader.pages(RANGE, { pageRows: 1, avoidsReadAhead: true })[Symbol.asyncIterator]();
+  const reads = [reader.get(KEYS[0]!), reader.getMany(KEYS), reader.scan(RANGE, { limit: 1 }), pages.next()];
+  await Promise.allSettled(reads);
+  await engine.close();
+  assert.equal(report.mock.callCount(), reads.length);
 });
