@@ -7,12 +7,12 @@ import { imageTestContainer, labels, templateTest, templateTestLabels } from '..
 import type { RaftCluster } from '../api/types.ts';
 import type { DesiredState } from '../decide/types.ts';
 import type { Container, Job, PodSpec } from '../kube/kinds.ts';
-import type { DiskAffinity } from '../observe/types.ts';
 import { childMeta } from './child-meta.ts';
 import { commandPodMeta } from './command-pod.ts';
 import { podTemplate } from './pod-template.ts';
 
 type Volume = NonNullable<PodSpec['volumes']>[number];
+type DiskAffinity = NonNullable<DesiredState['nodeToRequest']>['diskAffinity'];
 type Affinity = NonNullable<PodSpec['affinity']>;
 type DownwardSource = { readonly resourceFieldRef?: { readonly containerName?: string } };
 
@@ -113,7 +113,7 @@ function renderPlaceholders(
 }
 
 /** A node must match one of the pod's terms and one of the disk's. */
-function restrictToDisk(affinity: Affinity['nodeAffinity'], disk: DiskAffinity | undefined): Affinity['nodeAffinity'] {
+function restrictToDisk(affinity: Affinity['nodeAffinity'], disk: DiskAffinity): Affinity['nodeAffinity'] {
   const terms = affinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [{}];
   // The CRD does not validate the affinity. The API server reports a malformed one.
   if (disk === undefined || !Array.isArray(terms)) return affinity;
