@@ -179,6 +179,15 @@ test('a missing member gets the warning of its pod or its StatefulSet', async ()
   assert.deepEqual(await warningsWith(pod(0)), [undefined, quota], 'a pod that runs is past its warnings');
 });
 
+test('after a revert, a missing pod gets the refusal that still repeats', async () => {
+  const warningsOf: WarningsOf = async () => [
+    createEvent('FailedCreate', 'pods "db-1" is forbidden: old template', 1000, 3000),
+    createEvent('FailedCreate', 'pods "db-1" is forbidden: new template', 2000),
+  ];
+  const observed = await observe(name, source({ pods: [pod(0)], claims: [] }), { ...parts(wellMembers), warningsOf });
+  assert.match(observed!.slots[1]!.warning!.message, /old template/);
+});
+
 test('a restorer that does not start gets the warning of its pod or its ReplicaSet', async () => {
   const archive = { destination: { volume: { claimName: 'backups' } } };
   const cluster = { metadata: meta('db'), spec: { bootstrap: { restore: { archive } } } };

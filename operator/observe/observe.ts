@@ -45,7 +45,7 @@ import type {
   VolumeView,
 } from './types.ts';
 import { setView, volumeView } from './volume-view.ts';
-import type { WarningsOf } from './warning-events.ts';
+import { findLatest, type WarningsOf } from './warning-events.ts';
 
 export type ObserverParts = {
   readonly clock: Pick<Clock, 'wallMs'>;
@@ -161,7 +161,7 @@ async function warningOf(
     if (set === null || set.isTerminating || ordinal < set.start || ordinal >= set.start + set.replicas)
       return undefined;
     const warnings = await warningsOf({ namespace, by: { uid: set.uid } });
-    const refusal = warnings.findLast(({ note }) => splitWords(note).includes(name));
+    const refusal = findLatest(warnings.filter(({ note }) => splitWords(note).includes(name)));
     return refusal && classifyRefusal(refusal);
   }
   const isExplained = pod.unschedulable !== null || pod.waitingReason !== null || pod.deletionDueMs !== null;

@@ -12,7 +12,7 @@ import { classifyRefusal, classifyStartFailure } from './pod-causes.ts';
 import { podView } from './pod-view.ts';
 import { checkStandIns } from './stand-ins.ts';
 import type { PodWarning, SchedulingCause, TemplateTest, Unschedulable } from './types.ts';
-import type { WarningEvent, WarningsOf } from './warning-events.ts';
+import { findLatest, type WarningEvent, type WarningsOf } from './warning-events.ts';
 
 /** The scheduler checks these only for nodes that the pod selects. A member frees its own place when it restarts. */
 const crowdingCauses: readonly SchedulingCause[] = ['InsufficientResources', 'TooManyPods', 'AntiAffinity'];
@@ -65,7 +65,7 @@ function judgeTest(
     message: `the pod of Job ${job} ${cause}`,
   });
   if (pod === undefined) {
-    const refusal = warnings.at(-1);
+    const refusal = findLatest(warnings);
     if (refusal === undefined) return { kind: 'NoPod' };
     const { cause, message } = classifyRefusal(refusal);
     return cause === 'QuotaExceeded' ? { kind: 'NoCapacity' } : fail('PodRefused', `is refused: ${message}`);

@@ -104,6 +104,11 @@ function endsAttachFailure(success: Stored<Event>, failure: Stored<Event>): bool
   return mayBeSameVolume && lastMs(success) >= lastMs(failure);
 }
 
+/** The result of a controller's last attempt. After a template is reverted, an older event is the one that repeats. */
+export function findLatest(warnings: readonly WarningEvent[]): WarningEvent | undefined {
+  return warnings.toSorted((a, b) => a.lastMs - b.lastMs).at(-1);
+}
+
 export function isVolumeFailure({ reason }: Pick<Event, 'reason'>): boolean {
   return reason === 'FailedMount' || reason === 'FailedAttachVolume';
 }

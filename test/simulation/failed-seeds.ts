@@ -128,6 +128,11 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
       fault: 'A pod held a deleted volume, so no new member could join.',
       scenario: 'operator/decide/volumes/terminating-volumes.test.ts',
     },
+    {
+      seeds: [163, 239],
+      fault: 'The status quoted the refusal of a template that the operator had reverted.',
+      scenario: 'operator/observe/observe.test.ts',
+    },
   ],
   Backups: [],
   Standby: [

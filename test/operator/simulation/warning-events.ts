@@ -13,9 +13,9 @@ export type PodEvent = {
   readonly note: string;
 };
 
-/** As in Kubernetes, each message has its own event, which outlives the problem. */
+/** As in Kubernetes, each message has its own event, which outlives the problem. An edit ends the backoff. */
 export function recordEvent(store: ObjectStore, { metadata }: Live, { reason, note }: PodEvent, nowIso: string): void {
-  const { namespace = '', uid } = metadata;
+  const { namespace = '', uid, generation = 0 } = metadata;
   const name = `${uid}.${note}`;
   const event = store.get('Event', namespace, name);
   if (event === null) {
@@ -27,8 +27,9 @@ export function recordEvent(store: ObjectStore, { metadata }: Live, { reason, no
       reason,
       regarding: { uid },
       note,
+      generation,
       deprecatedLastTimestamp: nowIso,
     });
-  } else if (hasBackedOff(event['deprecatedLastTimestamp'] as string, nowIso))
-    store.patch('Event', namespace, name, { deprecatedLastTimestamp: nowIso });
+  } else if (event['generation'] !== generation || hasBackedOff(event['deprecatedLastTimestamp'] as string, nowIso))
+    store.patch('Event', namespace, name, { generation, deprecatedLastTimestamp: nowIso });
 }
