@@ -133,6 +133,16 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
       fault: 'The status quoted the refusal of a template that the operator had reverted.',
       scenario: 'operator/observe/observe.test.ts',
     },
+    {
+      seeds: [495],
+      fault: 'A trial whose eviction was refused kept a new member from resizing its volume.',
+      scenario: 'operator/decide/rollout/trial.test.ts',
+    },
+    {
+      seeds: [500],
+      fault: "A checker overlooked a read replica's failed trial beside a single voter.",
+      scenario: null,
+    },
   ],
   Backups: [],
   Standby: [

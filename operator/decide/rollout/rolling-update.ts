@@ -5,7 +5,6 @@
  * between rollouts and drains. Until the template is proven, each restart is a trial (trial.ts).
  */
 
-import type { PodView, VolumeView } from '../../observe/types.ts';
 import { consequence, externalBlocker, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from '../rule.ts';
 import { startTimeouts } from '../view/causes.ts';
 import {
@@ -26,12 +25,12 @@ import { isReceivingSnapshot, snapshotSeenMs } from '../view/snapshot-transfer.t
 import { isOverdue } from '../view/start-delay.ts';
 import { otherVersion } from '../view/upgrade-path.ts';
 import { usableSize } from '../volumes/foreign-volumes.ts';
+import { isResizeStuck, mustRestartToJoin } from './offline-resize.ts';
 import { isRetryDue, prepareTrial } from './prepare-trial.ts';
 import { restart } from './restart.ts';
 
 const OUTDATED = 'the pod template is outdated';
 const RESIZED = 'the volume was expanded, and resizing its file system requires a restart';
-const RESIZE_TIMEOUT_MS = 300_000;
 
 export const rollingUpdate: Rule<ConfiguredView> = (view) => {
   const state = readRollout(view);
@@ -130,19 +129,10 @@ function needsTrial(view: ClusterView, { isOutdated, isHealthy, set }: Instance)
 
 /** Whether the pod needs a restart with the template that its StatefulSet holds outside of trials. */
 function needsRestart(view: ClusterView, instance: Instance): boolean {
-  const { pod, volume, set } = instance;
+  const { pod, set } = instance;
   if (pod === null || pod.deletionDueMs !== null) return false;
   if (canBeUpdated(view, instance) && (!needsTrials(view, set) || isStuck(view, instance))) return true;
-  return volume !== null && !volume.isTerminating && isResizeStuck(view, volume, pod);
-}
-
-/**
- * Whether the online resize of a volume's file system is stuck. A resize usually takes a minute or two. Returns false
- * if the pod was already restarted during the resize, because another restart would not help.
- */
-function isResizeStuck({ nowMs }: ClusterView, { resizePendingSinceMs }: VolumeView, { createdMs }: PodView): boolean {
-  if (resizePendingSinceMs === null || createdMs > resizePendingSinceMs) return false;
-  return nowMs - resizePendingSinceMs >= RESIZE_TIMEOUT_MS;
+  return isResizeStuck(view, instance);
 }
 
 /** Waits until this member has been healthy long enough for the rollout to proceed. */
@@ -214,6 +204,7 @@ function isStuck(view: ClusterView, instance: Instance): boolean {
 
 function rank(view: ClusterView, instance: Instance): number {
   const isLeader = view.leader?.name === instance.name;
+  if (mustRestartToJoin(view, instance)) return -4;
   if (isStuck(view, instance)) return !instance.isHealthy ? -3 : isLeader ? -1 : -2;
   if (instance.member?.role !== 'Voter') return 0;
   return isLeader ? 2 : 1;

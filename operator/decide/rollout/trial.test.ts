@@ -738,3 +738,15 @@ test('a scale-down during a wait for capacity costs no quorum', () => {
     assert.match(plan.blockers.join(), /db-2 is not removed yet/);
   }
 });
+
+test('a trial that has not evicted its member yields to the resize that a new member needs', () => {
+  const { cluster_id: _, member_id: __, ...status } = reportedStatusOf(3, { state: 'Parked', reason: 'NoData' });
+  const report = { kind: 'Answered', status } as const;
+  const resizing = { canExpand: true, capacityBytes: 1, resizePendingSinceMs: startMs - 600_000 };
+  const volume = volumeOf(3, { clusterId: null, memberId: null, ...resizing });
+  const situation = { spec: { replicas: 4 }, slots: { 3: { report, volume } } };
+  assert.equal(reconcile({ ...situation, rollout: { trial }, set: holdingNew }).step, 'TrialInterrupted db');
+  assert.equal(reconcile(situation).step, 'DeletePod db-3');
+  const slots = { ...situation.slots, 2: { pod: pod(2, 'old', 9000, { deletionDueMs: startMs }) } };
+  assert.equal(reconcile({ ...situation, slots, rollout: { trial }, set: holdingNew }).step, 'Wait');
+});

@@ -12,6 +12,7 @@ import { isServing, needsTrials, remainingReadyMs, runsNewTemplate } from '../vi
 import { PERSISTENT_FAILURES, type StateOf } from '../view/rollout-state.ts';
 import { diagnoseStart, isOverdue } from '../view/start-delay.ts';
 import { areMembersStopping, findOtherVoterDown } from './obstacles.ts';
+import { mustRestartToJoin } from './offline-resize.ts';
 import { excuseTrial, failTemplate, interruptAttempt, passTrial } from './transitions.ts';
 
 type Trial = StateOf<'Trial'>;
@@ -61,6 +62,9 @@ function checkStop(view: ClusterView, trial: Trial, subject: Instance): Outcome 
   const obstacle = findObstacle(view, subject);
   if (obstacle !== null) return interruptAttempt(view, trial, obstacle);
   if (!subject.isOutdated) return awaitReadiness(view, subject);
+  const joiner = view.instances.find((one) => mustRestartToJoin(view, one));
+  if (joiner !== undefined && subject.pod?.deletionDueMs === null)
+    return interruptAttempt(view, trial, `${joiner.name} must restart first`);
   // The subject went down before its restart, so a failure would say nothing about the new template.
   return subject.isHealthy ? skip : interruptAttempt(view, trial, `${subject.name} is not healthy`);
 }

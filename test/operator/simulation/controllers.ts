@@ -2,7 +2,7 @@
  * Models the Kubernetes controllers: StatefulSets, Jobs, disruption budgets, PVC protection and garbage collection.
  */
 
-import { annotations } from '../../../operator/api/names.ts';
+import { annotations, setName } from '../../../operator/api/names.ts';
 import { foregroundFinalizer, orphanFinalizer } from '../../../operator/api/types.ts';
 import type { Eviction } from '../../../operator/kube/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
@@ -11,10 +11,11 @@ import { bytesOf, type DiskGrowth, requestedSize, storageClass } from './disk-gr
 import { OLD_IMAGE } from './images.ts';
 import { Kubelet } from './kubelet.ts';
 import type { ModelMembers } from './model-members.ts';
-import { type Nodes, nodeOf } from './nodes.ts';
+import { type Nodes, nodeOf, wantsLatePool } from './nodes.ts';
 import { copy, type Fields, type Live, type ObjectStore } from './object-store.ts';
 import { hasSnapshot, memberPods, podImage, podStatus } from './pods.ts';
 import type { Policies } from './policies.ts';
+import { NAME } from './stored-cluster.ts';
 import { recordEvent } from './warning-events.ts';
 import type { World } from './world.ts';
 
@@ -114,7 +115,9 @@ export class Controllers {
       template: { metadata: Fields & { labels: Fields; annotations: Fields }; spec: Fields };
       volumeClaimTemplates: { metadata: { name: string; labels: Fields; annotations: Fields }; spec: Fields }[];
     };
-    if (spec.replicas === 0) this.#noteUnscheduledTemplates(set);
+    // No test Job precedes the trial of a read replica, so that trial fails before a late pool arrives.
+    const awaitsPool = name === setName(NAME, 'Readers') && wantsLatePool(spec.template as Live);
+    if (spec.replicas === 0 || awaitsPool) this.#noteUnscheduledTemplates(set);
     const start = spec.ordinals?.start ?? 0;
     const ownerReferences = [
       { apiVersion: 'apps/v1', kind: 'StatefulSet', name, uid: set.metadata.uid, controller: true },
