@@ -116,7 +116,7 @@ export class Controllers {
       volumeClaimTemplates: { metadata: { name: string; labels: Fields; annotations: Fields }; spec: Fields }[];
     };
     // No test Job precedes the trial of a read replica, so that trial fails before a late pool arrives.
-    const awaitsPool = name === setName(NAME, 'Readers') && wantsLatePool(spec.template as Live);
+    const awaitsPool = name === setName(NAME, 'Readers') && wantsLatePool(spec.template);
     if (spec.replicas === 0 || awaitsPool) this.#noteUnscheduledTemplates(set);
     const start = spec.ordinals?.start ?? 0;
     const ownerReferences = [

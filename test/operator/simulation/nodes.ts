@@ -373,7 +373,7 @@ function needsOwnNode(pod: Fields): boolean {
   return podSpec(pod).affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution !== undefined;
 }
 
-export function wantsLatePool(pod: Live): boolean {
+export function wantsLatePool(pod: Fields): boolean {
   return podSpec(pod).nodeSelector?.['pool'] === LATE_POOL.pool;
 }
 
