@@ -1,6 +1,7 @@
 /** The entry point of `quorate`. */
 import { existsSync } from 'node:fs';
 import { enableCompileCache } from 'node:module';
+import { useCodeCaches } from './code-cache.ts';
 import { compileCacheDirectory } from './compile-cache.ts';
 import { resolveCommand } from './container-command.ts';
 import { applyMemoryFlags } from './memory-flags.ts';
@@ -14,5 +15,6 @@ applyMemoryFlags(args[0]);
 
 // The compile cache applies only to files that are loaded after this call.
 enableCompileCache(compileCacheDirectory);
+useCodeCaches();
 
 void import('./program.ts').then(({ runQuorate }) => endAfter('quorate', runQuorate(args)));

@@ -20,12 +20,12 @@ const inheritedFlags: NodeFlags = { nodeOptions: process.env['NODE_OPTIONS'] ?? 
  *
  * A retained class keeps its prototype alive, so never make a per-request object a prototype.
  */
-const KEEP_OPTIMIZED_CODE_FLAGS: readonly string[] = ['--retain-maps-for-n-gc=1000', '--no-memory-reducer'];
+const KEEP_OPTIMIZED_CODE_FLAGS = { atStart: '--no-memory-reducer', afterLoading: '--retain-maps-for-n-gc=1000' };
 
 export const memberNodeFlags: readonly string[] = [
   `--max-semi-space-size=${semiSpaceMiB()}`,
   `--max-old-space-size=${heapMiB(limitMiB * 2 ** 20)}`,
-  ...(isMemoryScarce() ? [] : [...bufferFlags(process.versions.node), ...KEEP_OPTIMIZED_CODE_FLAGS]),
+  ...(isMemoryScarce() ? [] : [KEEP_OPTIMIZED_CODE_FLAGS.atStart]),
 ];
 export const memberEnvironment: Readonly<Record<string, string>> = {
   MALLOC_ARENA_MAX: '2',
@@ -94,6 +94,18 @@ export function applyMemoryFlags(command: string | undefined): void {
   const override = { NODE_OPTIONS: nodeOptions, [OVERRIDDEN_HEAP_VARIABLE]: overridden.join(' ') };
   const env = { ...process.env, ...memberEnvironment, ...(overridden.length > 0 && override) };
   process.execve(process.execPath, [process.execPath, ...execArgv, ...process.argv.slice(1)], env);
+}
+
+/**
+ * Sets the flags that V8 reads at each collection, unless the user has set them. Each makes V8 reject all code caches,
+ * including that of Node's built-in modules, so call this after the member's code has loaded.
+ */
+export function applyCollectorFlags(): void {
+  if (isMemoryScarce()) return;
+  const defaults = [...bufferFlags(process.versions.node), KEEP_OPTIMIZED_CODE_FLAGS.afterLoading];
+  const { execArgv } = addDefaults(defaults, { ...inheritedFlags, execArgv: process.execArgv });
+  for (const flag of defaults.filter((one) => execArgv.includes(one)))
+    process.getBuiltinModule('node:v8').setFlagsFromString(flag);
 }
 
 /** The flags with which a member that this process starts does not re-execute itself. */

@@ -290,6 +290,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/api/',
       'operator/decide/view/causes.ts',
       'operator/telemetry/metrics.ts',
+      'cli/code-cache.ts',
       'cli/compile-cache.ts',
       'cli/etcd/',
       'cli/program.ts',

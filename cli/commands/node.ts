@@ -3,6 +3,7 @@ import { flushCompileCache } from 'node:module';
 import type { Command } from 'commander';
 import { addSettings, settingsGiven } from '../../node/config/command.ts';
 import { endWhileLoading } from '../end-while-loading.ts';
+import { applyCollectorFlags } from '../memory-flags.ts';
 
 export function define(command: Command): void {
   addSettings(command)
@@ -25,6 +26,7 @@ async function run(_: unknown, command: Command): Promise<void> {
     // Write the compile cache now. Node does so only on a normal exit, so after a kill the next start would compile
     // everything again.
     flushCompileCache();
+    applyCollectorFlags();
     return () => runMember(settingsGiven(command), process.env);
   });
 }

@@ -10,6 +10,7 @@ import type { Log } from '../../node/runtime/log.ts';
 import { reasonOf } from '../../node/text/file-error-reason.ts';
 import { documentText } from '../../node/text/utf8.ts';
 import { endWhileLoading } from '../end-while-loading.ts';
+import { applyCollectorFlags } from '../memory-flags.ts';
 import { helpText, versionText } from './help.ts';
 
 const ALLOW_EMPTY = '--allow-empty';
@@ -38,6 +39,7 @@ export async function runEtcd(args: readonly string[]): Promise<void> {
     const { config, warnings } = translate(flags, process.env, thisMachine());
     const { runConfiguredMember } = await import('../../node/main.ts');
     flushCompileCache();
+    applyCollectorFlags();
     const onStart = (log: Log): void => {
       for (const { event, fields } of [...invocation.warnings, ...warnings]) log('warn', event, fields);
       if (flags.values['data-dir'] === '') log('warn', 'data_dir_not_set', { data_dir: resolve(config.dataDir) });

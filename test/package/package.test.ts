@@ -173,7 +173,10 @@ describe('the npm packages', {
     test(`the package for ${arch} has the universal package's files, and no binaries for another platform`, () => {
       const files = filesOf(tarballs[arch]);
       const isBinary = (file: string): boolean => /^dist\/node-|\/prebuilds\//.test(file);
-      const isProgramFile = (file: string): boolean => !isBinary(file) && !file.startsWith('node_modules/');
+      const isCodeCache = (file: string): boolean => file.endsWith('.code-cache');
+      assert.equal(files.filter(isCodeCache).length, arch === process.arch ? 3 : 0);
+      const isProgramFile = (file: string): boolean =>
+        !isBinary(file) && !isCodeCache(file) && !file.startsWith('node_modules/');
       assert.deepEqual(files.filter(isProgramFile), filesOf(tarballs.quorate).filter(isProgramFile));
       assert.deepEqual(files.filter(isBinary), [
         `dist/node-linux-${arch}/LICENSE`,

@@ -1,6 +1,7 @@
 /** Tests the behavior that bundling can break. Most other tests run the sources. */
 import assert from 'node:assert/strict';
 import { isAscii } from 'node:buffer';
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -95,4 +96,29 @@ test("a member's bundle has one byte per character, and omits the packages that 
   assert.ok(isAscii(bundle));
   assert.ok(bundle.includes('// node_modules/express/'));
   for (const name of ['iconv-lite', 'undici', 'yaml']) assert.ok(!bundle.includes(`// node_modules/${name}/`), name);
+});
+
+/** Prints whether V8 rejected each cache, and the flags that the program sets while it runs. */
+const TRACE_V8 = `
+  const [vm, v8] = [require('node:vm'), require('node:v8')];
+  vm.Script = class extends vm.Script {
+    constructor(...args) {
+      super(...args);
+      console.log('rejected:', String(this.cachedDataRejected));
+    }
+  };
+  v8.setFlagsFromString = console.log;`;
+
+test('the servers load from their code caches at any memory limit, and a member then sets its collector flags', () => {
+  const tracer = inDirectory('trace.cjs');
+  writeFileSync(tracer, TRACE_V8);
+  const trace = (limit: string, ...args: string[]): string => {
+    const env = { ...process.env, QUORATE_MEMORY_LIMIT: limit };
+    return spawnSync(process.execPath, ['--require', tracer, main, ...args], { env, encoding: 'utf8' }).stdout;
+  };
+  const withFlags = /^rejected: false\n--heap-growing-percent.*--retain-maps/s;
+  assert.match(trace('1GiB', 'node', '--election-timeout=none'), withFlags);
+  assert.match(trace('512MiB', 'etcd', `--data-dir=${tracer}/data`, `--log-outputs=${tracer}/log`), withFlags);
+  assert.equal(trace('256MiB', 'node', '--election-timeout=none'), 'rejected: false\n');
+  assert.match(trace('512MiB', 'operator', '--help'), /^rejected: false\n/);
 });

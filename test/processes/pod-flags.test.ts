@@ -41,12 +41,16 @@ for (const [name, spec] of cases) {
 }
 
 test("a member's optimized code survives the full collections between two uses", () => {
-  const readIsOptimized = (flags: readonly string[]): string => {
-    const args = [...flags, '--allow-natives-syntax', '--expose-gc', '--eval', PRINT_IS_OPTIMIZED];
+  const readIsOptimized = (flags: readonly string[], setup = ''): string => {
+    const args = [...flags, '--allow-natives-syntax', '--expose-gc', '--eval', setup + PRINT_IS_OPTIMIZED];
     return execFileSync(process.execPath, args, { encoding: 'utf8' }).trim();
   };
   assert.equal(readIsOptimized([]), 'false', 'V8 keeps the code by default, so the flag may be obsolete');
-  assert.equal(readIsOptimized(readNodeFlags({}).filter((flag) => !flag.startsWith('--import'))), 'true');
+  const flags = readNodeFlags({}).filter((flag) => !flag.startsWith('--import'));
+  const file = JSON.stringify(`${import.meta.dirname}/../../cli/memory-flags.ts`);
+  const setup = `require(${file}).applyCollectorFlags();`;
+  assert.equal(readIsOptimized(flags, setup), 'true');
+  assert.equal(readIsOptimized([...flags, '--retain-maps-for-n-gc=2'], setup), 'false', "the user's flag wins");
 });
 
 test('a member with a limit below 512Mi keeps the memory reducer', () => {

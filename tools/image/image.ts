@@ -7,6 +7,7 @@ import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type ArchiveEntry, filesBelow } from '../archive/entries.ts';
 import { tarOf } from '../archive/tar.ts';
+import { isForeignCodeCache } from '../package/write-code-caches.ts';
 import type { Descriptor } from './blobs.ts';
 import { type ImageConfig, imageConfig } from './image-config.ts';
 import { writeLayer } from './layer.ts';
@@ -84,7 +85,7 @@ async function writePlatform(
   const layers = [
     systemFiles(platform, { ...own, modules }),
     filesBelow(modules, 'app/node_modules', isWanted),
-    filesBelow(program, 'app'),
+    filesBelow(program, 'app', (file) => !isForeignCodeCache(file, platform.npm)),
     ...variant.extraLayers(own, path.join(work, platform.npm)),
   ];
   const blobs = path.join(work, BLOBS);

@@ -7,6 +7,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'nod
 import path from 'node:path';
 import { bundleProgram } from './bundle.ts';
 import { BUNDLED_PACKAGES, licensesOf, lockEntriesOf } from './bundled-packages.ts';
+import { writeCodeCaches } from './write-code-caches.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 
@@ -16,6 +17,8 @@ const assets = [
   { directory: 'node/etcd/proto', isWanted: (name: string) => name.endsWith('.proto') },
 ];
 
+const serverBundles = ['cli/commands/node.js', 'cli/commands/operator.js', 'cli/etcd/run.js'];
+
 /**
  * Writes the bundles, their assets, and the list and licenses of the bundled packages. The entry point is `cli/main.js`,
  * and the remaining packages are resolved from a `node_modules` above it.
@@ -24,6 +27,7 @@ const assets = [
  */
 export async function compileProduct(directory: string): Promise<void> {
   const bundled = await bundleProgram(directory);
+  writeCodeCaches(serverBundles.map((bundle) => path.join(directory, bundle)));
   writeJson(path.join(directory, BUNDLED_PACKAGES), { packages: lockEntriesOf(bundled) });
   writeFileSync(path.join(directory, 'THIRD-PARTY-LICENSES'), licensesOf(bundled));
   for (const asset of assets) {

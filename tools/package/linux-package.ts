@@ -7,6 +7,7 @@ import { createGzip } from 'node:zlib';
 import { type ArchiveEntry, filesBelow } from '../archive/entries.ts';
 import { tarOf } from '../archive/tar.ts';
 import { isModuleFileWanted } from '../image/module-files.ts';
+import { isForeignCodeCache } from './write-code-caches.ts';
 
 const modules = path.join(import.meta.dirname, '../../node_modules');
 
@@ -27,7 +28,11 @@ export async function packForLinux(universal: string, arch: string, directory: s
   const isOtherNode = (file: string): boolean => /^dist\/node-[^/]+$/.test(file) && file !== `dist/node-linux-${arch}`;
   const entries = [
     { path: 'package/package.json', content: { text: `${JSON.stringify(manifest, null, 2)}\n` } },
-    ...filesBelow(universal, 'package', (file) => file !== 'package.json' && !isOtherNode(file)),
+    ...filesBelow(
+      universal,
+      'package',
+      (file) => file !== 'package.json' && !isOtherNode(file) && !isForeignCodeCache(file, arch),
+    ),
     // npm installs nothing for a bundled dependency, so the tarball needs the dependencies of the binding too.
     ...listWithDependencies(path.join(modules, BINDING)).flatMap((installed) => listModuleFiles(installed, arch)),
   ];
