@@ -39,7 +39,9 @@ export function compileWithCache(filename: string): Script {
 export function compileBundle(source: Buffer, options: ScriptOptions = {}): Script {
   // Every command loads this file, and few need the module.
   const vm = process.getBuiltinModule('node:vm');
-  return new vm.Script(`(function (exports, require, module, __filename, __dirname) {${source}\n})`, options);
+  // A bundle is ASCII. Node keeps a large Latin-1 string outside V8's heap, unless it is concatenated afterward.
+  const head = Buffer.from('(function (exports, require, module, __filename, __dirname) {');
+  return new vm.Script(Buffer.concat([head, source, Buffer.from('\n})')]).toString('latin1'), options);
 }
 
 /** V8 verifies its version, its flags and the source's length, so it would run stale or damaged bytecode. */
