@@ -327,6 +327,7 @@ test('a pod on another node than its local disk is recreated, and the member kee
   const volume = volumeOf(2, { disk: { kind: 'InNode', node: 'n9', isNodeGone: false, isPodElsewhere: true } });
   const warning = warnUntilNow('FailedMount', 'MountVolume.NodeAffinity check failed for volume "pvc-1"');
   assert.equal(decide(viewOf(losing({ pod, volume, warning }, 60))).action?.kind, 'DeletePod');
+  assert.match(whyNot(losing({ pod: { ...pod, createdMs: startMs }, volume, warning }, 1)), /NodeAffinity/);
   assert.match(
     whyNot(losing({ pod, volume }, 1)),
     /has not started/,

@@ -3,7 +3,8 @@ import type { ApiMember } from '../../../client/api/membership.ts';
 import { assess } from '../gate/replacement.ts';
 import { removeMember } from '../membership/remove-member.ts';
 import { firstOf, note, type Outcome, type Rule, record, skip } from '../rule.ts';
-import { type ClusterView, type ConfiguredView, type Instance, instanceNamed, isoTime } from '../view/cluster-view.ts';
+import { isReplacing } from '../view/active-replacement.ts';
+import { type ClusterView, type ConfiguredView, type Instance, isoTime } from '../view/cluster-view.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -17,14 +18,6 @@ export const heal: Rule<ConfiguredView> = (view) => {
     }),
   );
 };
-
-/** A finalizer may hold the old claim forever. That wait needs no record, and must not delay other replacements. */
-function isReplacing(view: ClusterView): boolean {
-  const { replacing } = view.status;
-  if (replacing === undefined) return false;
-  const instance = instanceNamed(view, replacing.name);
-  return instance?.member !== null || instance.volume?.isTerminating !== true;
-}
 
 function healOne(view: ConfiguredView, instance: Instance, member: ApiMember): Outcome {
   const verdict = assess(view, instance, member);

@@ -14,6 +14,8 @@ import { nodeFencingAdvice } from '../view/pod-diagnosis.ts';
  * claims may be older than the list of pods.
  */
 const CLAIM_SEEN_MS = 5_000;
+/** Limits the rate of deletions if a scheduler keeps ignoring the disk's node. */
+const MISPLACED_POD_AGE_MS = 60_000;
 
 export const stuckPods: Rule = ({ instances, nowMs }) =>
   firstOf(
@@ -30,7 +32,7 @@ export const stuckPods: Rule = ({ instances, nowMs }) =>
       }
       const isMisplaced =
         volume?.disk.kind === 'InNode' && volume.disk.isPodElsewhere && warning?.cause === 'DiskMount';
-      if (isMisplaced && pod.deletionDueMs === null) {
+      if (isMisplaced && pod.deletionDueMs === null && nowMs - pod.createdMs >= MISPLACED_POD_AGE_MS) {
         // The scheduler can place a pod by a deleted claim of the same name (kubernetes/kubernetes#128164).
         return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'its disk is local to another node');
       }

@@ -4,10 +4,11 @@
  */
 
 import { firstOf, note, type Outcome, type Rule, record, skip } from '../rule.ts';
+import { isReplacing } from '../view/active-replacement.ts';
 import { type ConfiguredView, holds, type Instance, isoTime } from '../view/cluster-view.ts';
 
 export const wipeStaleVolumes: Rule<ConfiguredView> = (view) => {
-  if (view.status.replacing !== undefined) return skip;
+  if (isReplacing(view)) return skip;
   return firstOf(view.instances.filter(({ isWanted }) => isWanted).map((instance) => wipeOne(view, instance)));
 };
 
