@@ -84,7 +84,7 @@ describe('the npm packages', {
   test('only the bundles of the operator and the plugin contain client-node', () => {
     const containing = filesOf(tarballs.quorate).filter(
       (file) =>
-        !file.endsWith('/bin/node') &&
+        !/\/bin\/node$|\.code-cache$/.test(file) &&
         readFileSync(project.path(`node_modules/quorate/${file}`), 'utf8').includes('@kubernetes/client-node/dist/'),
     );
     assert.deepEqual(containing, ['dist/cli/commands/operator.js', 'dist/kubectl/main.js']);
