@@ -6,6 +6,7 @@ import { deadNodeBlocker, mayForceDelete } from '../gate/dead-node.ts';
 import { action, consequence, firstOf, type Outcome, type Rule, skip } from '../rule.ts';
 import { type ConfiguredView, type Instance, ref } from '../view/cluster-view.ts';
 import { diagnose } from '../view/diagnosis.ts';
+import { planDisposal } from '../volumes/scale-down-volumes.ts';
 
 export const releaseDeadNodes: Rule<ConfiguredView> = (view) =>
   view.spec.healing.deadNodeAfterSeconds === undefined
@@ -31,18 +32,18 @@ function release(view: ConfiguredView, instance: Instance): Outcome {
 
 /** Deletes a claim that never held a member's data, or that a scale-down would delete once the pod is gone. */
 function deleteClaim(view: ConfiguredView, instance: Instance): Outcome {
-  const { spec, sets, cluster, configuration } = view;
-  const { name, set, ordinal, volume, isWanted } = instance;
-  if (volume === null || volume.isTerminating || spec.healing.mode === 'Disabled') return skip;
-  const mayDeleteData = spec.storage.scaleDownPolicy === 'Delete';
-  // Only a marked claim is known to be empty. An unmarked one may have lost its annotations.
-  const isDisposable = isWanted
-    ? volume.clusterId === null && (volume.incarnation !== null || mayDeleteData)
-    : ordinal >= (sets[set]?.replicas ?? 0) && mayDeleteData;
-  if (!isDisposable) return skip;
+  if (view.spec.healing.mode === 'Disabled') return skip;
+  const outcome = instance.isWanted ? deleteEmptyClaim(view, instance) : planDisposal(view, instance);
+  if (outcome.kind !== 'Action' || outcome.action.kind === 'ReleaseVolume') return skip;
   const blocker = deadNodeBlocker(view, instance);
-  if (blocker !== null) return consequence(`pod ${name} is on a node that is not ready: ${blocker}`);
+  return blocker === null ? outcome : consequence(`pod ${instance.name} is on a node that is not ready: ${blocker}`);
+}
+
+function deleteEmptyClaim({ spec, cluster, configuration }: ConfiguredView, { volume }: Instance): Outcome {
+  if (volume === null || volume.isTerminating || volume.clusterId !== null) return skip;
   const { incarnation } = volume;
+  // Only a marked claim is known to be empty. An unmarked one may have lost its annotations.
+  if (incarnation === null && spec.storage.scaleDownPolicy !== 'Delete') return skip;
   return action(
     incarnation === null
       ? { kind: 'DisposeVolume', volume: ref(volume), ownerUid: cluster.metadata.uid }

@@ -11,12 +11,13 @@ import { action, firstOf, type Outcome, type Rule, skip } from '../rule.ts';
 import { type ConfiguredView, holds, type Instance, ref } from '../view/cluster-view.ts';
 
 export const disposeVolumes: Rule<ConfiguredView> = (view) =>
-  firstOf(view.instances.map((instance) => dispose(view, instance)));
+  firstOf(view.instances.map((instance) => (instance.pod === null ? planDisposal(view, instance) : skip)));
 
-function dispose(view: ConfiguredView, { set, ordinal, pod, volume, member }: Instance): Outcome {
+/** What the scale-down does with the volume once its pod is gone. */
+export function planDisposal(view: ConfiguredView, { set, ordinal, volume, member }: Instance): Outcome {
   const { configuration, status, spec, cluster, sets } = view;
   const live = sets[set];
-  if (status.clusterID === undefined || volume === null || pod !== null) return skip;
+  if (status.clusterID === undefined || volume === null) return skip;
   if (live !== null && ordinal < live.start + live.replicas) return skip;
   if (volume.isTerminating || volume.isReleased || volume.ownerUid !== cluster.metadata.uid) return skip;
   const { incarnation } = volume;
