@@ -5,8 +5,9 @@
  * - The Node has been missing for a while.
  * - The Node is both not ready and tainted out-of-service.
  */
-import { action, firstOf, note, type Rule, skip } from '../rule.ts';
-import { ref } from '../view/cluster-view.ts';
+import { action, firstOf, note, type Outcome, type Rule, skip } from '../rule.ts';
+import { type ClusterView, type Instance, ref } from '../view/cluster-view.ts';
+import { diagnose } from '../view/diagnosis.ts';
 import { nodeFencingAdvice } from '../view/pod-diagnosis.ts';
 
 /**
@@ -17,33 +18,30 @@ const CLAIM_SEEN_MS = 5_000;
 /** Limits the rate of deletions if a scheduler keeps ignoring the disk's node. */
 const MISPLACED_POD_AGE_MS = 60_000;
 
-export const stuckPods: Rule = ({ instances, nowMs }) =>
-  firstOf(
-    instances.map(({ pod, volume, warning }) => {
-      if (pod === null) return skip;
-      if (pod.node === null && volume === null && pod.deletionDueMs === null && nowMs - pod.createdMs > CLAIM_SEEN_MS) {
-        // A StatefulSet creates a claim along with the pod. For an existing pod, it recreates a missing claim only at
-        // the next scheduling attempt, minutes later. Deleting the pod avoids that delay.
-        return action(
-          { kind: 'DeletePod', pod: ref(pod) },
-          pod.name,
-          'its volume no longer exists, and a new pod gets a new volume',
-        );
-      }
-      const isMisplaced =
-        volume?.disk.kind === 'InNode' && volume.disk.isPodElsewhere && warning?.cause === 'DiskMount';
-      if (isMisplaced && pod.deletionDueMs === null && nowMs - pod.createdMs >= MISPLACED_POD_AGE_MS) {
-        // The scheduler can place a pod by a deleted claim of the same name (kubernetes/kubernetes#128164).
-        return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'its disk is local to another node');
-      }
-      if (pod.node === null || pod.node.isReady) return skip;
-      if (pod.deletionDueMs === null) {
-        // The garbage collector removes only terminating pods. A pod that tolerates the out-of-service taint never
-        // starts terminating, so the operator deletes it.
-        if (!pod.node.isOutOfService) return skip;
-        return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, `its node ${pod.node.name} is out of service`);
-      }
-      if (nowMs < pod.deletionDueMs) return skip;
-      return note(`cannot confirm that pod ${pod.name} has stopped: ${nodeFencingAdvice(pod.node)}`);
-    }),
-  );
+export const stuckPods: Rule = (view) => firstOf(view.instances.map((instance) => freePod(view, instance)));
+
+function freePod(view: ClusterView, instance: Instance): Outcome {
+  const { nowMs } = view;
+  const { pod, volume } = instance;
+  if (pod === null) return skip;
+  if (pod.node === null && volume === null && pod.deletionDueMs === null && nowMs - pod.createdMs > CLAIM_SEEN_MS) {
+    // A StatefulSet creates a claim along with the pod. For an existing pod, it recreates a missing claim only at
+    // the next scheduling attempt, minutes later. Deleting the pod avoids that delay.
+    return action(
+      { kind: 'DeletePod', pod: ref(pod) },
+      pod.name,
+      'its volume no longer exists, and a new pod gets a new volume',
+    );
+  }
+  if (diagnose(view, instance).cause === 'PodMisplaced' && nowMs - pod.createdMs >= MISPLACED_POD_AGE_MS)
+    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'its disk is local to another node');
+  if (pod.node === null || pod.node.isReady) return skip;
+  if (pod.deletionDueMs === null) {
+    // The garbage collector removes only terminating pods. A pod that tolerates the out-of-service taint never
+    // starts terminating, so the operator deletes it.
+    if (!pod.node.isOutOfService) return skip;
+    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, `its node ${pod.node.name} is out of service`);
+  }
+  if (nowMs < pod.deletionDueMs) return skip;
+  return note(`cannot confirm that pod ${pod.name} has stopped: ${nodeFencingAdvice(pod.node)}`);
+}

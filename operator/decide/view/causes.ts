@@ -250,6 +250,12 @@ export const causes = {
     recovery: 'Never',
     start: 'Busy',
   },
+  PodMisplaced: {
+    description: 'The pod cannot mount its local disk, which is on another node. The operator recreates the pod.',
+    replacement: 'Never',
+    recovery: 'Never',
+    start: 'Busy',
+  },
   DiskFailing: {
     description: "The member's own disk keeps failing to attach or mount.",
     replacement: 'AfterTimeout',

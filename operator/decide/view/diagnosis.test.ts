@@ -39,6 +39,13 @@ test('a symptom that protects the data precedes one that blames the disk', () =>
   }
 });
 
+test('a mount error does not count against a local disk on another node', () => {
+  const warning = { cause: 'DiskMount', message: '', sinceMs: 0, lastMs: startMs } as const;
+  const volume = volumeOf(2, { disk: { kind: 'InNode', node: 'n9', isNodeGone: false, isPodElsewhere: true } });
+  assert.equal(findCause({ phase: 'Pending' }, { warning, volume }), 'PodMisplaced');
+  assert.equal(findCause({ phase: 'Pending', deletionDueMs: startMs }, { warning, volume }), 'Terminating');
+});
+
 test('a TLS handshake shows that a member outlives the readiness of its node', () => {
   const report = { kind: 'Unreachable', error: '', tlsFailure: 'Certificate' } as const;
   assert.equal(findCause({ node: lostNode }, { report }), 'NodeDisconnected');

@@ -122,7 +122,10 @@ function isSparedForTrial(view: ClusterView, { name, set, isOutdated }: Instance
   return isSubject && (set === 'Readers' || toleratesRestart(view));
 }
 
-function classifyPending({ warning }: Instance, pod: PodView, isDiskExcused: boolean): Cause {
+function classifyPending({ volume, warning }: Instance, pod: PodView, isDiskExcused: boolean): Cause {
+  // The scheduler can place a pod by a deleted claim of the same name (kubernetes/kubernetes#128164).
+  const isPodElsewhere = volume?.disk.kind === 'InNode' && volume.disk.isPodElsewhere;
+  if (isPodElsewhere && warning?.cause === 'DiskMount') return 'PodMisplaced';
   const isWaiting = warning !== null || pod.containerProblem !== undefined;
   if (isDiskExcused) return isWaiting ? 'PodWaiting' : 'PullingImage';
   if (pod.snapshot === null) return 'DiskFailing';
