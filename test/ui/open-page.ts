@@ -27,7 +27,7 @@ export async function openPage(
     // The last flags disable Chromium's background network requests.
     args: [
       '--no-sandbox',
-      '--host-resolver-rules=MAP *.example 127.0.0.1',
+      '--host-resolver-rules=MAP *.example.com 127.0.0.1',
       '--no-proxy-server',
       '--disable-gpu',
       '--disable-quic',

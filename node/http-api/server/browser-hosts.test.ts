@@ -1,15 +1,16 @@
 import assert from 'node:assert/strict';
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
+import os from 'node:os';
 import { test } from 'node:test';
 import { restrictBrowserHosts } from './browser-hosts.ts';
 
 const browsers = [
   { 'user-agent': 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0' },
   { 'user-agent': 'Mozilla/5.0 (Macintosh) AppleWebKit/605.1.15 (KHTML, like Gecko) Version/18.0 Safari/605.1.15' },
-  { origin: 'http://page.example' },
+  { origin: 'http://page.example.com' },
 ];
 
-function isServed(headers: IncomingHttpHeaders, allowedNames: readonly string[] | null = ['dev.example']): boolean {
+function isServed(headers: IncomingHttpHeaders, allowedNames: readonly string[] | null = ['dev.example.com']): boolean {
   let wasCalled = false;
   const response = { writeHead: () => {}, end: () => {} } as unknown as ServerResponse;
   restrictBrowserHosts(allowedNames, () => (wasCalled = true))({ headers } as IncomingMessage, response);
@@ -17,8 +18,21 @@ function isServed(headers: IncomingHttpHeaders, allowedNames: readonly string[] 
 }
 
 test('a browser may use only addresses, local names and allowed names', () => {
-  const safe = ['127.0.0.1:2379', '[::1]:2379', 'localhost', 'db:80', 'host.docker.internal:2379', 'DEV.example.:1'];
-  const rebindable = ['page.example:2379', 'page.example.', 'localhost.page.example', '127.0.0.1.example', 'a.contest'];
+  const safe = [
+    '127.0.0.1:2379',
+    '[::1]:2379',
+    'localhost',
+    'db:80',
+    'host.docker.internal:2379',
+    'DEV.example.com.:1',
+  ];
+  const rebindable = [
+    'page.example.com:2379',
+    'page.example.com.',
+    'localhost.page.example.com',
+    '127.0.0.1.example.com',
+    'a.contest',
+  ];
   for (const browser of browsers) {
     for (const host of safe) assert.equal(isServed({ ...browser, host }), true, host);
     for (const host of rebindable) {
@@ -28,8 +42,16 @@ test('a browser may use only addresses, local names and allowed names', () => {
   }
 });
 
+test("a browser may use a private network's names, and the machine's own name", (t) => {
+  t.mock.method(os, 'hostname', () => 'Box.example.org');
+  for (const host of ['box.lan:2379', 'box.home', 'db.eu.corp', 'app.example', 'box.example.org:2379'])
+    assert.equal(isServed({ ...browsers[0], host }), true, host);
+  for (const host of ['box.land', 'box.lan.example.org', 'page.box.example.org', 'example.org'])
+    assert.equal(isServed({ ...browsers[0], host }), false, host);
+});
+
 test('other programs may use any name', () => {
   const powerShell = 'Mozilla/5.0 (Windows NT 10.0; Microsoft Windows 10.0.22631; en-US) PowerShell/7.4.1';
   for (const agent of [undefined, 'curl/8.5.0', 'node', powerShell])
-    assert.equal(isServed({ host: 'page.example', 'user-agent': agent }), true, agent);
+    assert.equal(isServed({ host: 'page.example.com', 'user-agent': agent }), true, agent);
 });
