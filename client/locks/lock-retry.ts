@@ -73,10 +73,12 @@ export async function retryCall<T>(contender: Contender, call: Call<T>, priority
       return await getRequestQueue(client, 'Wait').run(send, { signal }, priority);
     } catch (error) {
       queued.delete(outage);
-      // Without any response so far, the cause may be a wrong endpoint or certificate, which waiting would hide.
-      if (!client.hasConnected) throw error;
+      if (!(error instanceof QuorateError)) throw error;
+      // Without any response so far, the cause may be a wrong endpoint or certificate, which waiting would hide. A call
+      // that a clock step has cut short is no sign of that.
+      if (!client.hasConnected && error.code !== 'outcome_unknown') throw error;
       // A compaction can interrupt the reading of a queue that has several pages.
-      if (!(error instanceof QuorateError && (isTransientError(error) || error.code === 'compacted'))) throw error;
+      if (!isTransientError(error) && error.code !== 'compacted') throw error;
     }
     await waitMs(LONGEST_RETRY_PAUSE_MS * Math.random(), signal);
   }

@@ -249,6 +249,19 @@ test('the first waiters of a burst get their locks before the last ones get leas
   assert.ok(grantsBeforeFirstLock < 300, `${grantsBeforeFirstLock} grants`);
 });
 
+test("a waiter continues if the clock steps forward while its client's first response is lost", async (t) => {
+  const { url } = await startTestApi(t);
+  t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
+  const lossyFetch = t.mock.fn(fetch);
+  lossyFetch.mock.mockImplementationOnce(async (...request) => {
+    await fetch(...request);
+    t.mock.timers.tick(3_600_000);
+    throw new TypeError('fetch failed', { cause: Object.assign(new Error('reset'), { code: 'ECONNRESET' }) });
+  });
+  const client = createClient({ endpoints: [url], fetch: lossyFetch });
+  assert.equal(await withLock(client, 'job', async () => 'done'), 'done');
+});
+
 test('a waiter reports an endpoint that has never responded', async (t) => {
   const client = createClient({ endpoints: [await deadEndpoint()], timeoutMs: 1 });
   const grant = t.mock.method(client, 'holdLease');
