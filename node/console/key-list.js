@@ -51,7 +51,7 @@ export class KeyList {
     byId('filter').addEventListener('submit', (event) => {
       event.preventDefault();
       const hash = hashOf({ prefix: this.#prefix.value, contains: this.#part.value });
-      if (location.hash === hash) this.reload();
+      if (hashOf(placeOf(location.hash)) === hash) this.reload();
       else location.hash = hash;
     });
     byId('new-key').addEventListener('click', () => this.#editor.create(this.#place.prefix));

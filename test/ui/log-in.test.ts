@@ -1,8 +1,12 @@
 /** Tests that the web UI at /ui shows a user's keys only to that user. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { createClient } from '../../client/client.ts';
 import { enableAuth } from '../../node/etcd/testing/enable-auth.ts';
 import { inBrowser, openPage } from './open-page.ts';
+import { startProxy } from './start-proxy.ts';
+
+const [READ, WRITE, READWRITE] = [0, 1, 2];
 
 test('a user logs in and out when authentication is enabled', inBrowser, async (t) => {
   const etcd = await enableAuth(t);
@@ -10,7 +14,6 @@ test('a user logs in and out when authentication is enabled', inBrowser, async (
     etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', { name: 'app', password });
   await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: 'app', password: 'p' });
   await etcd.asRoot('RoleAdd', 'AuthRoleAddRequest', { name: 'app' });
-  const [READ, WRITE, READWRITE] = [0, 1, 2];
   for (const [permType, key, end] of [
     [READWRITE, 'app/', 'app0'],
     [READ, 'b', 'd'],
@@ -74,4 +77,31 @@ test('a user logs in and out when authentication is enabled', inBrowser, async (
   await logIn('new');
   await page.locator('#editor[open]').waitFor();
   assert.equal(await page.inputValue('#editor-value'), 'changed', 'a link to a key opens it after the login');
+});
+
+test('a user with one prefix follows a link through a path prefix, and edits a leased key', inBrowser, async (t) => {
+  const etcd = await enableAuth(t);
+  await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: 'app', password: 'p' });
+  await etcd.asRoot('RoleAdd', 'AuthRoleAddRequest', { name: 'app' });
+  await etcd.asRoot('UserGrantRole', 'AuthUserGrantRoleRequest', { user: 'app', role: 'app' });
+  const root = createClient({ endpoints: [etcd.url], user: 'root', password: 'secret' });
+  const { id: lease } = await root.grantLease(600);
+  await root.put('app/a', 'old', { lease });
+  const port = await startProxy(t, etcd.url, ({ url }) => ({ path: /^\/db(\/.*)/.exec(url!)?.[1] ?? '/unknown' }));
+
+  // The page itself would encode the slash.
+  const page = await openPage(t, `http://127.0.0.1:${port}/db`, '#prefix=app/');
+  await page.fill('#user-name', 'app');
+  await page.fill('#password', 'p');
+  await page.press('#password', 'Enter');
+  await page.locator('#grants', { hasText: 'nothing' }).waitFor();
+  const perm = { permType: READWRITE, key: Buffer.from('app/'), range_end: Buffer.from('app0') };
+  await etcd.asRoot('RoleGrantPermission', 'AuthRoleGrantPermissionRequest', { name: 'app', perm });
+  await page.click('#filter button[type=submit]');
+  await page.locator('#key-rows tr .name').click();
+  await page.locator('#editor-lease', { hasText: 'expires in' }).waitFor();
+  await page.fill('#editor-value', 'new');
+  await page.click('#editor-save');
+  await page.locator('#key-rows tr', { hasText: 'new' }).waitFor();
+  assert.equal(new URL(page.url()).pathname, '/db/ui');
 });
