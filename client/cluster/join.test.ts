@@ -4,6 +4,7 @@ import type { ApiCluster, ApiMember } from '../api/membership.ts';
 import type { ApiStatus } from '../api/status.ts';
 import { createClient } from '../client.ts';
 import { FakeMember, failure, json } from '../testing/fake-member.ts';
+import { mockTime } from '../testing/mock-time.ts';
 import { joinCluster, nextJoinStep } from './join.ts';
 import { checkLoss, findLeaderView } from './lost-member.ts';
 
@@ -188,3 +189,14 @@ for (const [older, refusal] of [
     assert.equal(await find(member(1)), null);
   });
 }
+
+test('the leader is asked directly if the follower does not forward in time', async (t) => {
+  const asked: ApiStatus = { ...joined, role: 'Follower', leader: 1 };
+  const leading: ApiStatus = { ...joined, role: 'Leader' };
+  const time = mockTime(t);
+  await using leader = await FakeMember.start(json(200, leading));
+  await using follower = await FakeMember.start(() => time.advance(5_000));
+  const cluster = clusterOf({ ...member(1), client_url: leader.url });
+  const client = createClient({ endpoints: [follower.url] });
+  assert.deepEqual(await findLeaderView(client, cluster, asked, undefined), leading);
+});
