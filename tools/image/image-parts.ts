@@ -1,6 +1,7 @@
 /** Fetches and compiles the parts of the image. Binaries for other platforms are unpacked but never run. */
 import path from 'node:path';
 import { compileProduct } from '../package/compile.ts';
+import { isPinnedNode } from '../package/node-binary.ts';
 import { defaultMirrors, unpackDebianPackages } from './debian-packages.ts';
 import type { ImageParts } from './image.ts';
 import { fetchNode, installModules, pinnedNodeVersion } from './npm-packages.ts';
@@ -17,7 +18,7 @@ export async function fetchImageParts(
   targets: readonly Platform[] = platforms,
 ): Promise<ImageParts> {
   const program = path.join(directory, 'program');
-  await compileProduct(program);
+  await compileProduct(program, { hasCodeCaches: isPinnedNode(process) });
   const modules = installModules(path.join(directory, 'modules'));
   const fetchOwn = (platform: Platform): ImageParts['platforms'][number] => {
     const own = path.join(directory, platform.npm);

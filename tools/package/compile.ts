@@ -23,11 +23,12 @@ const serverBundles = ['cli/commands/node.js', 'cli/commands/operator.js', 'cli/
  * Writes the bundles, their assets, and the list and licenses of the bundled packages. The entry point is `cli/main.js`,
  * and the remaining packages are resolved from a `node_modules` above it.
  * @param directory created if missing; existing files with other names are kept
+ * @param hasCodeCaches false if another Node than this one will run the program
  * @throws {Error} with the compiler's output if it fails
  */
-export async function compileProduct(directory: string): Promise<void> {
+export async function compileProduct(directory: string, { hasCodeCaches = true } = {}): Promise<void> {
   const bundled = await bundleProgram(directory);
-  writeCodeCaches(serverBundles.map((bundle) => path.join(directory, bundle)));
+  if (hasCodeCaches) writeCodeCaches(serverBundles.map((bundle) => path.join(directory, bundle)));
   writeJson(path.join(directory, BUNDLED_PACKAGES), { packages: lockEntriesOf(bundled) });
   writeFileSync(path.join(directory, 'THIRD-PARTY-LICENSES'), licensesOf(bundled));
   for (const asset of assets) {

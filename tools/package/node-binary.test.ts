@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { runCommand } from '../run-command.ts';
+import { isPinnedNode, readPinnedNode } from './node-binary.ts';
 
 /** Like the tar of macOS and Alpine, this one lacks GNU's extensions. */
 const PORTABLE_TAR = `for arg; do case $arg in --strip-components=*) ;; --*) echo "unknown option $arg" >&2; exit 1; esac; done
@@ -37,4 +38,11 @@ test('a download that differs from the lock file is rejected', () => {
 
 test('a failed download names its cause, although the outer npm is silent', () => {
   assert.throws(() => download('case "$*" in *--loglevel=error*) echo ENOTFOUND >&2; esac; exit 1'), /ENOTFOUND/);
+});
+
+test('another version or platform is not the pinned Node', () => {
+  const pinned = { platform: 'linux', arch: 'x64', version: `v${readPinnedNode('linux-x64').version}` };
+  assert.ok(isPinnedNode(pinned));
+  for (const other of [{ version: 'v24.0.0' }, { platform: 'darwin' }, { arch: 's390x' }])
+    assert.ok(!isPinnedNode({ ...pinned, ...other }), JSON.stringify(other));
 });

@@ -22,6 +22,11 @@ export function readPinnedNode(platform: string): { readonly version: string; re
   return lock.packages[`node_modules/node-${platform}`];
 }
 
+export function isPinnedNode({ platform, arch, version }: Record<'platform' | 'arch' | 'version', string>): boolean {
+  const isShipped = platform === 'linux' && (arch === 'x64' || arch === 'arm64');
+  return isShipped && version === `v${readPinnedNode(`linux-${arch}`).version}`;
+}
+
 /** Downloads the package and verifies it against the hash in package-lock.json, as `npm ci` does. */
 export function downloadNode(platform: string, directory: string): NodeFiles {
   const name = `node-${platform}`;
