@@ -121,6 +121,20 @@ test('a rollback of the operator keeps the proven template of a size in Mi', asy
   assert.match(JSON.stringify(stage.store.list('StatefulSet')[0]!.metadata.annotations), /512MiB/);
 });
 
+test('a rollback of the operator restarts no member of a cluster that pins its image', async () => {
+  const { stage, seen } = await startCluster({ readReplicas: 1 }, () => false);
+  seen.isUpgraded = true;
+  stage.editSpec({ image: 'b', podTemplate: { initContainers: [{ name: 'prepare', image: 'prepare' }] } });
+  await stage.settle();
+  const podCount = seen.podUids.size;
+  seen.isUpgraded = false;
+  await stage.settle();
+  assert.deepEqual(
+    [readyReason(stage), stage.cluster.status().plan?.action, seen.podUids.size],
+    ['Healthy', 'Steady', podCount],
+  );
+});
+
 const nodeSelectorTerms = [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' }] }];
 
 // An older image may ignore a setting, so a running cluster can have any value.
