@@ -84,8 +84,8 @@ export function checkSecrets(cluster: RaftCluster, read: ReadSecret, around: Env
   const expiringCas: SecretsState['certificates'] = [];
   for (const group of groupsOf(cluster)) {
     const { own, taken } = sortByOwnership(cluster, group, read, around);
-    if (taken !== undefined) {
-      due.push({ group, names: [taken.metadata.name] });
+    if (taken[0] !== undefined) {
+      due.push({ group, names: [taken[0].metadata.name] });
       continue;
     }
     const outdated = new Set(own.filter((one) => needsPatch(cluster, one)).map(({ metadata }) => metadata.name));
@@ -104,6 +104,31 @@ export function checkSecrets(cluster: RaftCluster, read: ReadSecret, around: Env
   return { due, certificates, expiringCas };
 }
 
+/** The names of the Secrets for which `writeSecrets` would throw `NameTaken`. @throws KubeError */
+export async function findTakenSecrets(
+  cluster: RaftCluster,
+  around: Environment,
+  api: KubeApi,
+): Promise<readonly string[]> {
+  const present = await readSecrets(cluster.metadata.namespace, secretNames(cluster), api);
+  return groupsOf(cluster)
+    .flatMap((group) => sortByOwnership(cluster, group, (name) => present.get(name) ?? null, around).taken)
+    .map(({ metadata }) => metadata.name);
+}
+
+async function readSecrets(
+  namespace: string,
+  names: readonly string[],
+  api: KubeApi,
+): Promise<Map<string, Stored<Secret>>> {
+  const present = new Map<string, Stored<Secret>>();
+  for (const name of names) {
+    const found = await api.get(secretKind, { namespace, name });
+    if (found !== null) present.set(name, found);
+  }
+  return present;
+}
+
 /**
  * Writes the due Secrets of a group. It rereads them first, because a stale cache could cause a token to be generated
  * twice.
@@ -118,18 +143,14 @@ export async function writeSecrets(
   fence: Fence,
 ): Promise<void> {
   const { name, namespace } = cluster.metadata;
-  const present = new Map<string, Stored<Secret>>();
-  for (const secret of namesOf(cluster, group)) {
-    const found = await api.get(secretKind, { namespace, name: secret });
-    if (found !== null) present.set(secret, found);
-  }
+  const present = await readSecrets(namespace, namesOf(cluster, group), api);
   const read: ReadSecret = (secret) => present.get(secret) ?? null;
   const { own, taken } = sortByOwnership(cluster, group, read, around);
-  if (taken !== undefined) {
-    const ca = caOf(taken);
+  if (taken[0] !== undefined) {
+    const ca = caOf(taken[0]);
     throw new NameTaken(
       secretKind.kind,
-      taken.metadata,
+      taken[0].metadata,
       childMeta(cluster, name),
       ca && findCaProblem(ca, around.nowMs),
     );
@@ -185,13 +206,13 @@ async function writeContents(
   }
 }
 
-/** The existing Secrets of a group that the operator may write, and the first that it can neither write nor use. */
+/** The existing Secrets of a group that the operator may write, and those that it can neither write nor use. */
 function sortByOwnership(
   cluster: RaftCluster,
   group: SecretGroup,
   read: ReadSecret,
   { nowMs, clusterDomain }: Environment,
-): { readonly own: readonly Stored<Secret>[]; readonly taken: Stored<Secret> | undefined } {
+): { readonly own: readonly Stored<Secret>[]; readonly taken: readonly Stored<Secret>[] } {
   const { name } = cluster.metadata;
   const isIssuedForCluster = ({ metadata }: Stored<Secret>): boolean => {
     if (group === 'token' || metadata.name !== tlsSecret(name, group)) return false;
@@ -206,7 +227,7 @@ function sortByOwnership(
   };
   const present = namesOf(cluster, group).flatMap((secret) => read(secret) ?? []);
   const own = present.filter((one) => isOurSecret(one.metadata, childMeta(cluster, name), isIssuedForCluster(one)));
-  return { own, taken: present.find((one) => !own.includes(one) && !isUsable(one)) };
+  return { own, taken: present.filter((one) => !own.includes(one) && !isUsable(one)) };
 }
 
 function needsPatch(cluster: RaftCluster, secret: Stored<Secret>): boolean {

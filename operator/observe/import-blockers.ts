@@ -12,7 +12,14 @@ import type { Source } from './source.ts';
 
 const CLIENT_AUTH_USAGE = '1.3.6.1.5.5.7.3.2';
 
-export async function importBlockers(cluster: RaftCluster, source: Source): Promise<readonly string[]> {
+/** Returns the foreign Secrets that keep the operator from generating the cluster's own. */
+export type FindTakenSecrets = (cluster: RaftCluster) => Promise<readonly string[]>;
+
+export async function importBlockers(
+  cluster: RaftCluster,
+  source: Source,
+  findTakenSecrets: FindTakenSecrets | undefined,
+): Promise<readonly string[]> {
   // The status never has this text, so the reconciler always continues with a read from the API server.
   if (source.isCached) return ["the caches do not contain etcd's objects"];
   const { name, namespace } = cluster.metadata;
@@ -31,6 +38,10 @@ export async function importBlockers(cluster: RaftCluster, source: Source): Prom
     ),
     leftover(podDisruptionBudgetKind, name, 'delete it'),
   ]);
+  for (const secret of (await findTakenSecrets?.(cluster)) ?? [])
+    blockers.push(
+      `Secret ${secret} has a name that the operator needs: save a copy, and delete it once etcd has stopped`,
+    );
   return blockers.filter((blocker) => blocker !== null);
 }
 

@@ -16,7 +16,7 @@ import { crowdedNode, nodesFor } from './critical-node.ts';
 import { type CheckClaimDeletion, observeDeadNodes } from './dead-nodes.ts';
 import { findDiskAffinity, isStranded, type NodeLabel, nodeOfDisk } from './disk.ts';
 import { comparisonOf } from './hash-check.ts';
-import { importBlockers } from './import-blockers.ts';
+import { type FindTakenSecrets, importBlockers } from './import-blockers.ts';
 import { splitWords } from './message-patterns.ts';
 import { originOf } from './origin.ts';
 import { rollingElsewhere } from './other-rollouts.ts';
@@ -61,6 +61,8 @@ export type ObserverParts = {
   readonly warningsOf: WarningsOf;
   /** Absent outside the operator, where the permissions differ. */
   readonly checkClaimDeletion?: CheckClaimDeletion;
+  /** Absent outside the operator. */
+  readonly findTakenSecrets?: FindTakenSecrets;
   /** Absent if the operator cannot run Jobs. */
   readonly readTemplateTest?: ((cluster: RaftCluster) => Promise<TemplateTest>) | undefined;
 };
@@ -121,7 +123,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     operatorFormat: parts.operatorFormat,
     origin: await originOf(cluster, volumeViews, source),
     ...(isImportPending(cluster) && sets.Voters === null
-      ? { importBlockers: await importBlockers(cluster, source) }
+      ? { importBlockers: await importBlockers(cluster, source, parts.findTakenSecrets) }
       : {}),
     templateHashes: parts.templateHashes(cluster),
     settingsError: findSettingsError(cluster.spec),

@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { doneEvent } from '../actions/action-events.ts';
 import { type Fence, fenceOf } from '../actions/fence.ts';
+import { findTakenSecrets } from '../actions/secrets.ts';
 import { differs } from '../actions/write-status.ts';
 import { sentence } from '../api/sentence.ts';
 import { stableMessage } from '../api/stable-message.ts';
@@ -82,6 +83,8 @@ export class Reconciler {
         ...parts.observer,
         warningsOf: warnings.of,
         checkClaimDeletion: (claim) => dryRunClaimDeletion(parts.api, claim),
+        findTakenSecrets: (cluster) =>
+          findTakenSecrets(cluster, { nowMs: parts.clock.wallMs(), clusterDomain: parts.clusterDomain }, parts.api),
         readTemplateTest:
           jobs && ((cluster) => readTemplateTest(cluster, parts.api, jobs, warnings.of, parts.caches.nodes)),
       },

@@ -213,3 +213,20 @@ test('a labeled Secret is maintained under any controller except a RaftUser', as
     assert.equal(world.get('Secret', 'c-peer-tls') === secret, kind === 'RaftUser');
   }
 });
+
+test("a takeover lists etcd's conflicting Secrets while etcd runs, and starts no pod with them", async () => {
+  const world = new OperatorWorld({ replicas: 1, bootstrap: { etcd: {} } });
+  world.create('PersistentVolumeClaim', 'data-c-0', { spec: {}, status: { phase: 'Bound' } });
+  world.create('StatefulSet', NAME, foreignContent);
+  const conflicting = ['c-peer-ca', 'c-peer-tls'];
+  for (const name of [...conflicting, 'c-client-tls']) world.create('Secret', name, foreignContent);
+  world.create('Secret', 'c-admin-token', { data: { token: btoa('usable') } });
+  await world.settle();
+  assert.deepEqual(JSON.stringify(world.cluster.status().plan?.blockers).match(/(?<=Secret )\S+/g), conflicting);
+  world.store.delete('StatefulSet', NAMESPACE, NAME);
+  await world.settle();
+  assert.equal(world.get('StatefulSet', NAME), null);
+  for (const name of conflicting) world.store.delete('Secret', NAMESPACE, name);
+  await world.settle();
+  assert.ok(world.get('StatefulSet', NAME));
+});
