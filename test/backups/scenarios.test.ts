@@ -241,6 +241,27 @@ test('backups, archiving and restores continue after all older objects have move
   assert.equal((await archive.restoreFile('latest')).isTarget, true);
 });
 
+test('an idle cluster stays on its timeline after its last backup has moved to an archive tier', async () => {
+  using archive = new Archive();
+  const { cluster } = await archived(archive);
+  const { id } = await backUpLater(archive, cluster);
+  archive.destination.isOffline = (name) => name.includes(id);
+  assert.equal((await backUpLater(archive, cluster, 0)).timeline, 1);
+  await archive.checkLatest(cluster);
+});
+
+test('a corrupt record of an abandoned timeline does not make a restore ask for a timeline', async () => {
+  using archive = new Archive();
+  const { cluster, saved } = await archived(archive);
+  const { id } = await backUpLater(archive, cluster);
+  cluster.state = saved;
+  await cluster.start();
+  assert.equal((await backUpLater(archive, cluster)).timeline, 2);
+  const { objects } = archive.destination;
+  objects.set([...objects.keys()].find((name) => name.endsWith(`${id}.json`))!, Buffer.from('{'));
+  await archive.checkLatest(cluster);
+});
+
 test('a log in an archive tier blocks no new backup', async () => {
   using archive = new Archive();
   const { cluster } = await archived(archive);

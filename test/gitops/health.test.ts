@@ -92,6 +92,15 @@ const cases: Readonly<
     regex: /The cluster is bootstrapping/,
   },
   ready: { see: () => seen(settledOf({}, {})), kstatus: 'Current', argo: 'Healthy', regex: /3 of 3 voters are ready/ },
+  'ready, with warnings about zones and memory': {
+    see: () => {
+      const quorumZone = { name: 'a', voters: ['db-0', 'db-1'] };
+      return seen(settledOf({ resources: { limits: { memory: '128Mi' } } }, {}, { quorumZone }));
+    },
+    kstatus: 'Current',
+    argo: 'Healthy',
+    regex: /3 of 3 voters are ready/,
+  },
   scaling: {
     see: () => seen(settledOf({ replicas: 5 }, {}, { configuration: configurationOf(3) })),
     kstatus: 'InProgress',

@@ -750,3 +750,19 @@ test('a trial that has not evicted its member yields to the resize that a new me
   const slots = { ...situation.slots, 2: { pod: pod(2, 'old', 9000, { deletionDueMs: startMs }) } };
   assert.equal(reconcile({ ...situation, slots, rollout: { trial }, set: holdingNew }).step, 'Wait');
 });
+
+test("a trial continues while a new member's volume resizes online, or after that pod has restarted", () => {
+  const { cluster_id: _, member_id: __, ...status } = reportedStatusOf(3, { state: 'Parked', reason: 'NoData' });
+  for (const [resizeSeconds, podSeconds] of [
+    [299, 9000],
+    [600, 100],
+  ] as const) {
+    const resizing = { canExpand: true, capacityBytes: 1, resizePendingSinceMs: startMs - resizeSeconds * 1000 };
+    const volume = volumeOf(3, { clusterId: null, memberId: null, ...resizing });
+    const slots = { 3: { pod: pod(3, 'old', podSeconds), report: { kind: 'Answered', status }, volume } } as const;
+    assert.equal(
+      reconcile({ spec: { replicas: 4 }, slots, rollout: { trial }, set: holdingNew }).step,
+      'EvictPod db-2',
+    );
+  }
+});
