@@ -35,5 +35,5 @@ test('a pod awaits a node that an autoscaler announces', async () => {
 
 test('only a missing permission counts as the absence of an announcement', async () => {
   assert.equal(await awaitsNode(pod, [], { list: () => Promise.reject(new KubeError('Forbidden', 'denied')) }), false);
-  await assert.rejects(awaitsNode(pod, [], { list: () => Promise.reject(new Error('reset')) }), /reset/);
+  assert.equal(await awaitsNode(pod, [], { list: () => Promise.reject(new KubeError('Unreachable', 'reset')) }), true);
 });

@@ -19,8 +19,8 @@ export async function awaitsNode(
     const { items } = await api.list(eventKind, { namespace, fieldSelector: `regarding.uid=${uid}` });
     return items.some(({ reason = '' }) => announcements.includes(reason));
   } catch (error) {
-    // Any other error must not end the wait, because the next step stops a voter.
-    if (isKubeError(error, 'Forbidden')) return false;
-    throw error;
+    if (!isKubeError(error)) throw error;
+    // An outage of the Events API must neither stop all reconciliation nor end the wait, whose next step stops a voter.
+    return error.code !== 'Forbidden';
   }
 }
