@@ -14,6 +14,8 @@ export type Thresholds = {
    * watch on up to this many of those keys is narrow (watch/waiting-watches.ts).
    */
   readonly maxHeldEvents: number;
+  /** Among scattered keys, only runs of this length get a range tombstone, because each one slows reads until it ends. */
+  readonly minRunKeys: number;
   /** A write that may scan more than this is prescanned (execute/prescan.ts). */
   readonly maxShortScanBytes: number;
   /** A prescan of up to this many slices is repeated when the entry is applied, which needs no new data format. */
@@ -39,6 +41,7 @@ export type Thresholds = {
 export const THRESHOLDS: Thresholds = {
   maxResultBytes: 16 << 20,
   maxHeldEvents: 5000,
+  minRunKeys: 256,
   maxShortScanBytes: 2 << 20,
   maxShortScanSlices: 12,
   sliceRows: 512,

@@ -152,11 +152,12 @@ async function deleteStaged(batch: WriteBatch, { revision, events }: Replay): Pr
 /** @param keyTexts the keys to delete, as sorted latin1 strings */
 async function deleteIfPresent(batch: WriteBatch, keyTexts: readonly string[]): Promise<void> {
   const present: string[] = [];
+  const { tombstonedKeys } = batch.unlisted;
   for (let start = 0; start < keyTexts.length; start += KEYS_PER_CHUNK) {
     const piece = keyTexts.slice(start, start + KEYS_PER_CHUNK);
     const keys = buffersOf(piece);
     const versions = await (await batch.view()).newest(keys);
-    present.push(...piece.filter((_, n) => versions[n] !== null && !batch.unlisted.isTombstoned(keys[n]!)));
+    present.push(...piece.filter((_, n) => versions[n] !== null && !tombstonedKeys.includes(keys[n]!)));
   }
   if (present.length > 0) await deleteMany(batch, present);
 }

@@ -36,7 +36,7 @@ async function leased(options = OPTIONS): Promise<StoreUnderTest> {
 }
 
 test('a lease with very many keys ends in one revision, and its deletes are written in chunks', async () => {
-  const subject = await leased({ ...OPTIONS, maxHeldEvents: 400 });
+  const subject = await leased({ ...OPTIONS, maxHeldEvents: 400, minRunKeys: 1500 });
   const { engine, store } = subject;
   const { revision } = store;
   const writes: (readonly EngineOperation[])[] = [];
@@ -178,3 +178,24 @@ async function crashAfterBatch(engine: MemoryEngine, apply: () => Promise<unknow
   await assert.rejects(apply());
   return copyOf(engine);
 }
+
+test('a few other keys among those of a large lease do not make its end wait for the events', async () => {
+  const subject = await StoreUnderTest.create({ ...OPTIONS, maxHeldEvents: 1000 });
+  await subject.apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
+  const numbered = Array.from({ length: 3000 }, (_, n) => `k${String(n).padStart(5, '0')}`);
+  await subject.applyAll(numbered.map((key, n) => put(key, 'x', { lease: n % 300 === 0 ? 0n : 7n })));
+  const { engine, store } = subject;
+  await store.writeBack();
+  let writtenRows = 0;
+  const write = engine.write.bind(engine);
+  engine.write = (operations) => {
+    writtenRows += operations.length;
+    return write(operations);
+  };
+  await subject.apply(REVOKE);
+  await store.writeBack();
+  assert.ok(writtenRows < 40, `${writtenRows} rows were written`);
+  const kept = numbered.filter((_, n) => n % 300 === 0).map((key) => `${key}=x`);
+  assert.deepEqual(await subject.values(range('a', 'z')), kept);
+  assert.equal((await store.reads.range(range('a', 'z', { countOnly: true }))).count, kept.length);
+});

@@ -11,7 +11,8 @@ import type {
   LeaseRevoke,
   LeasesResult,
 } from '../types.ts';
-import { buffersOf, clearBetween, deleteMany, isTooMany, KEYS_PER_CHUNK, maxHeldKeys } from './large-delete.ts';
+import { isContiguous, type KeySpan, rangeOfSpan, spanOf } from './contiguous-keys.ts';
+import { buffersOf, clear, deleteMany, isTooMany, KEYS_PER_CHUNK, maxHeldKeys } from './large-delete.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 export function executeLeaseGrant(
@@ -63,19 +64,21 @@ export async function* attachedKeys(batch: WriteBatch, ids: readonly LeaseId[]):
 }
 
 async function deleteAttachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): Promise<void> {
-  let firstGroup: string[] = [];
-  let lastKeyText = '';
-  let count = 0;
+  // Contiguous groups share one range tombstone.
+  let run: KeySpan | null = null;
   for await (const group of attachedKeys(batch, ids)) {
-    if (count === 0) firstGroup = group;
-    lastKeyText = group.at(-1)!;
-    count += group.length;
+    const extended = spanOf(group, run);
+    if (!batch.hasWritten && run === null && !isTooMany(batch, group.length)) {
+      await deleteFew(batch, group, new Set(ids));
+    } else if (await isContiguous(batch, extended)) {
+      run = extended;
+    } else {
+      if (run !== null) await clear(batch, rangeOfSpan(run));
+      run = null;
+      await deleteMany(batch, group);
+    }
   }
-  if (count === firstGroup.length) {
-    return isTooMany(batch, count) ? deleteMany(batch, firstGroup) : deleteFew(batch, firstGroup, new Set(ids));
-  }
-  if (await clearBetween(batch, firstGroup[0]!, lastKeyText, count)) return;
-  for await (const group of attachedKeys(batch, ids)) await deleteMany(batch, group);
+  if (run !== null) await clear(batch, rangeOfSpan(run));
 }
 
 async function deleteFew(batch: WriteBatch, keyTexts: readonly string[], dropped: ReadonlySet<LeaseId>): Promise<void> {

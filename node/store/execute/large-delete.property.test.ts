@@ -12,8 +12,10 @@ import {
   del,
   entry,
   put,
+  range,
   rowsInCommon,
   STORE_OPTIONS,
+  StoreUnderTest,
 } from '../testing/store-under-test.ts';
 import type { Command, CommittedEntry } from '../types.ts';
 
@@ -58,10 +60,10 @@ test('after a crash between any two writes of large deletes, replaying the log p
       fc.array(commands, { minLength: 1, maxLength: 20 }),
       sizes,
       writesUntilCrash,
-      fc.constantFrom(1, 2),
-      async (drawn, split, crashes, maxHeldEvents) => {
+      fc.record({ maxHeldEvents: fc.constantFrom(1, 2), minRunKeys: fc.constantFrom(2, 3, 256) }),
+      async (drawn, split, crashes, thresholds) => {
         const entries = [...FIRST, ...drawn].map((command, n) => entry(n + 2, command));
-        const options = { ...STORE_OPTIONS, maxHeldEvents };
+        const options = { ...STORE_OPTIONS, ...thresholds };
         let engine = await bootstrappedEngine();
         for (const writes of crashes) {
           endAfter(engine, writes);
@@ -80,6 +82,43 @@ test('after a crash between any two writes of large deletes, replaying the log p
       },
     ),
     { numRuns: 500 },
+  );
+});
+
+test('any mix of runs and scattered keys in a lease gives the rows and counts of an in-memory delete', async () => {
+  const keyAt = (n: number): string => `k${String(n).padStart(2, '0')}`;
+  const position = fc.nat(59);
+  const change = fc.oneof(
+    fc
+      .tuple(position, fc.constantFrom('', '+'), fc.constantFrom(0n, 1n))
+      .map(([n, suffix, lease]) => put(keyAt(n) + suffix, 'y', { lease })),
+    fc.tuple(position, fc.nat(8)).map(([n, length]) => del(keyAt(n), keyAt(n + length))),
+  );
+  const changes = fc.array(change, { maxLength: 8 });
+  const shrunk = fc.record({
+    maxHeldEvents: fc.constantFrom(2, 5, 20),
+    minRunKeys: fc.constantFrom(2, 6),
+    blockSizes: fc.constant({ split: 2, full: 3, max: 4 }),
+  });
+  await fc.assert(
+    fc.asyncProperty(changes, changes, changes, shrunk, async (before, inBatch, after, thresholds) => {
+      const outcomes = [];
+      for (const options of [STORE_OPTIONS, { ...STORE_OPTIONS, ...thresholds }]) {
+        const subject = await StoreUnderTest.create(options);
+        const { store, engine } = subject;
+        const leased = Array.from({ length: 60 }, (_, n) => put(keyAt(n), 'x', { lease: 1n }));
+        await subject.applyAll([{ kind: 'LeaseGrant', id: 1n, ttlSeconds: 60 }, ...leased, ...before]);
+        await subject.applyAll([...inBatch, { kind: 'LeaseRevoke', id: 1n }, ...after]);
+        const counts = [];
+        for (let n = 0; n < 70; n += 7)
+          counts.push((await store.reads.range(range('a', keyAt(n), { countOnly: true }))).count);
+        await store.settle();
+        await store.writeBack();
+        outcomes.push({ counts, rows: rowsInCommon(engine) });
+      }
+      assert.deepEqual(outcomes[1], outcomes[0]);
+    }),
+    { numRuns: 100 },
   );
 });
 

@@ -5,9 +5,8 @@
  */
 
 import { RemovalCounts } from '../counts/removal-counts.ts';
-import { keyAfter } from '../key-range.ts';
-import { currentRange } from '../layout/row-keys.ts';
 import type { Keys } from '../types.ts';
+import { findRuns, isContiguous, rangeOfSpan, spanOf } from './contiguous-keys.ts';
 import { PrewrittenDeletes } from './prewritten-deletes.ts';
 import { keyTextOf } from './read-set.ts';
 import type { WriteBatch } from './write-batch.ts';
@@ -16,8 +15,6 @@ import type { WriteBatch } from './write-batch.ts';
 export const MAX_DELETED_KEY_BYTES: number = 4 << 20;
 /** Other work can run between two chunks of this size. */
 export const KEYS_PER_CHUNK = 1000;
-/** `clearBetween` reads only the two blocks at the ends of a range, which together hold fewer keys than this. */
-const MAX_KEYS_LOOKED_AT = 5000;
 
 /** How many keys a large delete holds at once. A key takes much less memory than its event. */
 export function maxHeldKeys({ thresholds }: WriteBatch): number {
@@ -43,51 +40,49 @@ export async function clear(batch: WriteBatch, keys: Keys): Promise<number> {
       ends.add(page.map(({ key }) => keyTextOf(key)));
     }
   }
-  batch.unlisted.tombstoned.push({ keys, first: batch.point.nextEvent, ends, authorship: batch.authorship });
-  batch.countDeletes(count);
+  addTombstone(batch, keys, count, ends);
   return count;
 }
 
-/**
- * Deletes the keys from `firstText` through `lastText` as `clear` does. Returns false, and deletes nothing, if:
- * - the range holds rows other than those of the `count` keys to delete;
- * - the batch has changed a key in the range, which would be deleted too; or
- * - checking would read too many keys.
- */
-export async function clearBetween(
-  batch: WriteBatch,
-  firstText: string,
-  lastText: string,
-  count: number,
-): Promise<boolean> {
-  const [first, last] = buffersOf([firstText, lastText]) as [Buffer, Buffer];
-  const keys = { key: first, rangeEnd: keyAfter(last) };
-  if (batch.hasChangedIn(keys)) return false;
-  const known = batch.bounds.counts.within(keys);
-  let left = count - known.count;
-  if (left > MAX_KEYS_LOOKED_AT) return false;
-  const { reader } = await batch.view();
-  for (const part of known.parts) {
-    if (left < 0) return false;
-    left -= (await reader.scan(currentRange(part), { limit: left + 1, keysOnly: true })).length;
+/** Like `clear`, but reads nothing, because the caller knows all keys of the range. */
+function clearRun(batch: WriteBatch, keyTexts: readonly string[]): void {
+  const keys = rangeOfSpan(spanOf(keyTexts));
+  const { counts } = batch.bounds;
+  const ends = new RemovalCounts(counts);
+  for (const part of counts.within(keys).parts) {
+    const [from, to] = [keyTextOf(part.key), keyTextOf(part.rangeEnd!)];
+    ends.add(keyTexts.filter((keyText) => from <= keyText && keyText < to));
   }
-  if (left !== 0) return false;
-  await clear(batch, keys);
-  return true;
+  addTombstone(batch, keys, keyTexts.length, ends);
+}
+
+function addTombstone(batch: WriteBatch, keys: Keys, count: number, ends: RemovalCounts): void {
+  batch.unlisted.tombstoned.push({ keys, first: batch.point.nextEvent, ends, authorship: batch.authorship });
+  batch.countDeletes(count);
 }
 
 /**
- * Deletes existing keys, outside a transaction. Usually no other key lies between them, so one range tombstone deletes
- * them all without blocking. Otherwise the list is halved until each part is contiguous, or small enough to prewrite.
+ * Deletes existing keys, outside a transaction. Each long run of contiguous keys gets a range tombstone. Later entries
+ * wait for the events of the other keys.
  *
  * @param keyTexts sorted latin1 strings, which follow all keys that the command has deleted so far
  */
 export async function deleteMany(batch: WriteBatch, keyTexts: readonly string[]): Promise<void> {
-  if (await clearBetween(batch, keyTexts[0]!, keyTexts.at(-1)!, keyTexts.length)) return;
-  if (keyTexts.length <= KEYS_PER_CHUNK) return deleteAhead(batch, buffersOf(keyTexts));
-  const middle = keyTexts.length >>> 1;
-  await deleteMany(batch, keyTexts.slice(0, middle));
-  await deleteMany(batch, keyTexts.slice(middle));
+  if (await isContiguous(batch, spanOf(keyTexts))) return clearRun(batch, keyTexts);
+  let next = 0;
+  for (const { start, end } of await findRuns(batch, keyTexts)) {
+    if (end - start < batch.thresholds.minRunKeys) continue;
+    await deleteScattered(batch, keyTexts.slice(next, start));
+    clearRun(batch, keyTexts.slice(start, end));
+    next = end;
+  }
+  await deleteScattered(batch, keyTexts.slice(next));
+}
+
+async function deleteScattered(batch: WriteBatch, keyTexts: readonly string[]): Promise<void> {
+  for (let start = 0; start < keyTexts.length; start += KEYS_PER_CHUNK) {
+    await deleteAhead(batch, buffersOf(keyTexts.slice(start, start + KEYS_PER_CHUNK)));
+  }
 }
 
 async function deleteAhead(batch: WriteBatch, keys: readonly Buffer[]): Promise<void> {

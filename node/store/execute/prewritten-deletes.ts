@@ -9,15 +9,7 @@ import { RemovalCounts } from '../counts/removal-counts.ts';
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import { type PrewrittenRows, putPrewrittenRows, spanning } from '../large-deletes/prewritten-rows.ts';
-import {
-  attachmentKey,
-  currentKey,
-  currentKeyOf,
-  currentRange,
-  historyKey,
-  indexKey,
-  keyOfCurrent,
-} from '../layout/row-keys.ts';
+import { attachmentKey, currentKey, currentKeyOf, historyKey, indexKey } from '../layout/row-keys.ts';
 import {
   decodeCurrent,
   deleteEvent,
@@ -34,9 +26,7 @@ export class PrewrittenDeletes {
   /** The number of deleted keys in each block of consecutive keys (block-counts.ts). */
   readonly removal: RemovalCounts;
   readonly #authorship: Authorship | null;
-  /** Ranges in which every key is deleted. */
-  readonly #ranges: Keys[] = [];
-  /** Deleted keys that are interleaved with surviving keys. Null once they no longer fit in memory. */
+  /** The deleted keys, or null once they no longer fit in memory. */
   #keyTexts: string[] | null = [];
   #keyBytes = 0;
   #eventCount = 0;
@@ -57,14 +47,8 @@ export class PrewrittenDeletes {
 
   /** Schedules these sorted keys for deletion with the batch, and returns their stored versions. */
   async find(reader: EngineReader, keys: readonly Buffer[]): Promise<(Version | null)[]> {
-    const range = { key: keys[0]!, rangeEnd: keyAfter(keys.at(-1)!) };
-    // Keys that are deleted together are usually contiguous, so one operation can delete their rows.
-    const found = await reader.scan(currentRange(range), { limit: keys.length + 1 });
-    const isWholeRange =
-      found.length === keys.length && found.every(({ key }, n) => keyOfCurrent(key).equals(keys[n]!));
-    if (isWholeRange) this.#ranges.push(range);
-    else this.#hold(keys);
-    const rows = isWholeRange ? found.map(({ value }) => value) : await reader.getMany(keys.map(currentKey));
+    this.#hold(keys);
+    const rows = await reader.getMany(keys.map(currentKey));
     return rows.map((row, n) => row && decodeCurrent(keys[n]!, row));
   }
 
@@ -92,10 +76,7 @@ export class PrewrittenDeletes {
 
   /** The operations that are written with the entry's batch. They delete the keys themselves. */
   operations(): EngineOperation[] {
-    return [
-      ...this.#ranges.map((keys) => ({ kind: 'DeleteRange' as const, ...currentRange(keys) })),
-      ...(this.#keyTexts ?? []).map((keyText) => ({ kind: 'Delete' as const, key: currentKeyOf(keyText) })),
-    ];
+    return (this.#keyTexts ?? []).map((keyText) => ({ kind: 'Delete', key: currentKeyOf(keyText) }));
   }
 
   /** The number of keys whose rows `operations` omits. `removeDeletedKeys` must remove them before the batch is written. */

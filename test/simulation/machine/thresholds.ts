@@ -15,8 +15,10 @@ export type LocalThresholds = Omit<Thresholds, 'maxResultBytes'> & {
 export function drawLocalThresholds(random: Random): LocalThresholds {
   const shrunk = <Name extends keyof Thresholds>(name: Name, ...small: Thresholds[Name][]): Thresholds[Name] =>
     random.pick([...small, THRESHOLDS[name]]);
+  const maxHeldEvents = shrunk('maxHeldEvents', 1, 2, 4, 4, 10);
   return {
-    maxHeldEvents: shrunk('maxHeldEvents', 1, 2, 4, 4, 10),
+    maxHeldEvents,
+    minRunKeys: Math.min(maxHeldEvents, THRESHOLDS.minRunKeys),
     maxShortScanBytes: shrunk('maxShortScanBytes', 0, 10_000),
     maxShortScanSlices: shrunk('maxShortScanSlices', 0, 4),
     sliceRows: shrunk('sliceRows', 8, 40),
