@@ -100,8 +100,8 @@ export class WriteBuffer {
 
   /** Adds the range tombstones of the last batch, and their rows. */
   addTombstones(tombstones: readonly RangeTombstone[], operations: readonly EngineOperation[]): void {
-    this.#gathered.tombstones.push(...tombstones);
-    this.#gathered.operations.push(...operations);
+    for (const tombstone of tombstones) this.#gathered.tombstones.push(tombstone);
+    for (const operation of operations) this.#gathered.operations.push(operation);
   }
 
   /** The buffered version of a key: null if it is deleted, undefined if the engine has the newest version. */

@@ -92,8 +92,11 @@ export class KeyBlocks {
    * 4. B no longer covers a whole block there, so its keys are never subtracted.
    *
    * @param ends the keys of the range that `counts.within` did not count
+   * @returns the counts of the range's whole blocks before the delete
    */
-  clear(keys: Keys, ends: RemovalCounts): void {
+  clear(keys: Keys, ends: RemovalCounts): BlockCounts {
+    // Using `counts` would copy all blocks for each range.
+    const before = new BlockCounts(this.#blocks).wholeBlocksIn(keys);
     this.#subtract(ends);
     const { start, end } = wholeBlocks(this.#blocks, keys);
     for (let at = start; at < end; at += 1) {
@@ -101,6 +104,7 @@ export class KeyBlocks {
       this.#set(at, 0, null);
     }
     this.#split = null;
+    return before;
   }
 
   /** Subtracts keys that need not be contiguous. Call when the delete becomes visible to readers. */

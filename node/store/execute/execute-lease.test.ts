@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { KeyBlocks } from '../counts/key-blocks.ts';
 import type { EngineOperation } from '../engine.ts';
 import { appliedRowKey } from '../layout/meta.ts';
 import { Store } from '../store.ts';
@@ -18,6 +19,7 @@ import {
   StoreUnderTest,
 } from '../testing/store-under-test.ts';
 import { batchesOf } from '../testing/watch-batches.ts';
+import { THRESHOLDS } from '../thresholds.ts';
 import type { Command } from '../types.ts';
 import { nextBatch } from '../watch/next-batch.ts';
 
@@ -198,4 +200,49 @@ test('a few other keys among those of a large lease do not make its end wait for
   const kept = numbered.filter((_, n) => n % 300 === 0).map((key) => `${key}=x`);
   assert.deepEqual(await subject.values(range('a', 'z')), kept);
   assert.equal((await store.reads.range(range('a', 'z', { countOnly: true }))).count, kept.length);
+});
+
+for (const leaseCount of [1, 50]) {
+  test(`the expiry of ${leaseCount} lease(s) with contiguous keys reads each key only a few times`, async (t) => {
+    const subject = await StoreUnderTest.create({ ...OPTIONS, blockSizes: THRESHOLDS.blockSizes });
+    const { engine, store } = subject;
+    await attachInOrder(subject, leaseCount, 500);
+    const scan = t.mock.method(engine, 'scan');
+    await subject.apply({ kind: 'LeaseExpire', leases: [...store.leases()] });
+    const rows = (await Promise.all(scan.mock.calls.map(({ result }) => result))).flat().length;
+    assert.ok(rows >= 500 && rows < 5 * 500, `${rows} rows were read`);
+    assert.equal(store.keyCount, 0);
+  });
+}
+
+test('the expiry of many leases with scattered keys does not write once per key', async (t) => {
+  const subject = await StoreUnderTest.create(OPTIONS);
+  const { engine, store } = subject;
+  const keys = await attachInOrder(subject, 50, 500);
+  await subject.applyAll(keys.map((key) => put(`${key}+`, 'y')));
+  const write = t.mock.method(engine, 'write');
+  await subject.apply({ kind: 'LeaseExpire', leases: [...store.leases()] });
+  await store.settle();
+  assert.ok(write.mock.callCount() < 50, `${write.mock.callCount()} writes`);
+  assert.equal(store.keyCount, 500);
+});
+
+/** Gives each lease an equal range of keys, and returns all keys. */
+async function attachInOrder(subject: StoreUnderTest, leaseCount: number, keyCount: number): Promise<string[]> {
+  for (let id = 1n; id <= leaseCount; id += 1n) await subject.apply({ kind: 'LeaseGrant', id, ttlSeconds: 60 });
+  const keys = Array.from({ length: keyCount }, (_, n) => `k${String(n).padStart(5, '0')}`);
+  await subject.applyAll(
+    keys.map((key, n) => put(key, 'x', { lease: 1n + BigInt(n * leaseCount) / BigInt(keyCount) })),
+  );
+  return keys;
+}
+
+test('the end of a lease does not copy the key counts for each of its range tombstones', async (t) => {
+  const subject = await StoreUnderTest.create({ ...OPTIONS, minRunKeys: 2 });
+  const keys = await attachInOrder(subject, 1, 200);
+  await subject.applyAll(keys.filter((_, n) => n % 4 === 0).map((key) => put(key, 'y')));
+  const snapshots = t.mock.getter(KeyBlocks.prototype, 'counts');
+  await subject.apply({ kind: 'LeaseRevoke', id: 1n });
+  assert.ok(!subject.store.isSettled);
+  assert.ok(snapshots.mock.callCount() < 10, `${snapshots.mock.callCount()} snapshots`);
 });

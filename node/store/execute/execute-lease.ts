@@ -67,11 +67,10 @@ async function deleteAttachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): P
   // Contiguous groups share one range tombstone.
   let run: KeySpan | null = null;
   for await (const group of attachedKeys(batch, ids)) {
-    const extended = spanOf(group, run);
     if (!batch.hasWritten && run === null && !isTooMany(batch, group.length)) {
       await deleteFew(batch, group, new Set(ids));
-    } else if (await isContiguous(batch, extended)) {
-      run = extended;
+    } else if (await isContiguous(batch, spanOf(run === null ? group : [run.lastText, ...group]))) {
+      run = spanOf(group, run);
     } else {
       if (run !== null) await clear(batch, rangeOfSpan(run));
       run = null;

@@ -83,7 +83,10 @@ export class PendingTombstones {
   }
 
   replacing(tombstone: RangeTombstone, left: readonly RangeTombstone[]): PendingTombstones {
-    return new PendingTombstones(this.all.flatMap((one) => (one === tombstone ? left : [one])));
+    const replaced = new PendingTombstones(this.all.flatMap((one) => (one === tombstone ? left : [one])));
+    // Most steps keep the range, and sorting thousands of ranges again would cost as much as the step.
+    if (left[0]?.keys === tombstone.keys) replaced.#keys = this.#keys;
+    return replaced;
   }
 
   #since(revision: number): PendingTombstones {

@@ -62,8 +62,7 @@ export class RangeTombstones {
   applied({ unlisted }: AppliedBatch): void {
     if (unlisted === null) return;
     const begun = unlisted.tombstoned.map(({ keys, first, ends, authorship }): RangeTombstone => {
-      const counts = { first, counts: this.#blocks.counts.wholeBlocksIn(keys) };
-      this.#blocks.clear(keys, ends);
+      const counts = { first, counts: this.#blocks.clear(keys, ends) };
       return { keys, first, next: keys.key, nextSub: first.sub, counts, authorship };
     });
     this.#pending = this.#pending.with(begun);

@@ -12,6 +12,7 @@ import {
   tombstoneCountsTable,
 } from '../layout/row-keys.ts';
 import type { Position } from '../layout/row-values.ts';
+import { partitionPoint } from '../partition-point.ts';
 import { PendingTombstones, type RangeTombstone, type TombstoneCounts } from './pending-tombstones.ts';
 
 const PAGE = { pageRows: 1000, pageBytes: 1 << 20 };
@@ -52,7 +53,7 @@ export async function readRangeTombstones(reader: EngineReader): Promise<Pending
       const next = fields.bytes();
       const keys = { key: fields.bytes(), rangeEnd: fields.rest() };
       const first = positionOfRangeTombstone(key);
-      const counts = all.findLast((one) => !isAfter(one.first, first))!;
+      const counts = all[partitionPoint(all, (one) => !isAfter(one.first, first)) - 1]!;
       tombstones.push({ keys, first, next, nextSub: numbered % HAS_AUTHOR, counts, authorship });
     }
   }

@@ -8,6 +8,7 @@ import type { EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
 import { attachmentKey, attachmentRange, keyOfAttachment, leaseOfKey } from '../layout/row-keys.ts';
+import { partitionPoint } from '../partition-point.ts';
 import type { LeaseId } from '../types.ts';
 
 /** The number of leases that one sweep (a sequence of scans) reads. Sweeps run concurrently. */
@@ -98,17 +99,26 @@ export async function* attachedKeyGroups(
   all.length = 0;
   const cursors: Cursor[] = ids.map((id) => ({ id, from: attachmentRange(id).from, keyTexts: [] }));
   cursors.push({ id: 0n, from: null, keyTexts: added });
+  let group: string[] = [];
+  let groupBytes = 0;
   for (let open = cursors.slice(0, -1); open.length > 0; ) {
     const share = { keys: Math.ceil(groupKeys / open.length), bytes: GROUP_BYTES / open.length };
     for (const cursor of open) await refill(reader, cursor, share, isSkipped, tombstoned);
     open = open.filter(({ from }) => from !== null);
     // No unread key can precede this one.
     const last = open.map(({ keyTexts }) => keyTexts.at(-1)!).sort()[0];
-    yield cursors
-      .flatMap(({ keyTexts }) =>
-        keyTexts.splice(0, keyTexts.findLastIndex((text) => last === undefined || text <= last) + 1),
-      )
-      .sort();
+    for (const { keyTexts } of cursors) {
+      const ready = partitionPoint(keyTexts, (text) => last === undefined || text <= last);
+      for (const keyText of keyTexts.splice(0, ready)) {
+        group.push(keyText);
+        groupBytes += keyText.length;
+      }
+    }
+    // If each lease has its own prefix, a round adds only one lease's share.
+    if (open.length > 0 && 2 * group.length < groupKeys && 2 * groupBytes < GROUP_BYTES) continue;
+    yield group.sort();
+    group = [];
+    groupBytes = 0;
   }
 }
 
