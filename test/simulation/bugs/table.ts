@@ -64,7 +64,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (index <= log.committed || log.termAt(index) !== core.term) return;',
     replace: 'if (index <= log.committed) return;',
     seeds: 200,
-    lastFoundBy: 3,
+    lastFoundBy: 4,
   },
   {
     name: 'counts a learner',
@@ -83,7 +83,7 @@ export const bugs: readonly Bug[] = [
     find: 'return quorum.leaving === null ? current : Math.min(current, majorityIndex(quorum.leaving, acknowledged));',
     replace: 'return current;',
     seeds: 200,
-    lastFoundBy: 51,
+    lastFoundBy: 19,
   },
   {
     name: 'acknowledges entries before they are durable',
@@ -119,7 +119,7 @@ export const bugs: readonly Bug[] = [
     find: 'const coveredIndex = appliedIndex();\n    await flush();',
     replace: 'await flush();\n    const coveredIndex = appliedIndex();',
     seeds: 200,
-    lastFoundBy: 38,
+    lastFoundBy: 31,
   },
   {
     name: 'truncates applied entries without a flush',
@@ -128,7 +128,7 @@ export const bugs: readonly Bug[] = [
     find: '    await flush();\n',
     replace: '',
     seeds: 100,
-    lastFoundBy: 3,
+    lastFoundBy: 2,
   },
   {
     name: 'acknowledges a snapshot before it is installed',
@@ -147,7 +147,7 @@ export const bugs: readonly Bug[] = [
     find: '      await engine.flush();\n',
     replace: '',
     seeds: 400,
-    lastFoundBy: 109,
+    lastFoundBy: 33,
   },
   {
     name: 'reports its incarnation before it is durable',
@@ -174,7 +174,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#waiting.push(read);',
     replace: '    ((this.#rounds.at(-1)?.reads as Read[]) ?? this.#waiting).push(read);',
     seeds: 400,
-    lastFoundBy: 26,
+    lastFoundBy: 111,
   },
   {
     name: 'serves linearizable reads before it has committed in its term',
@@ -210,7 +210,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (pending.isIdempotent) again.push(pending);',
     replace: 'if (pending.sequence > 0) again.push(pending);',
     seeds: 1000,
-    lastFoundBy: 13,
+    lastFoundBy: 27,
   },
   {
     name: 'renews a lease without confirming its leadership',
