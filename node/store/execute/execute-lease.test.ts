@@ -209,7 +209,7 @@ for (const leaseCount of [1, 50]) {
     await attachInOrder(subject, leaseCount, 500);
     const scan = t.mock.method(engine, 'scan');
     await subject.apply({ kind: 'LeaseExpire', leases: [...store.leases()] });
-    const rows = (await Promise.all(scan.mock.calls.map(({ result }) => result))).flat().length;
+    const rows = (await Promise.all(scan.mock.calls.map(({ result }) => result!))).flat().length;
     assert.ok(rows >= 500 && rows < 5 * 500, `${rows} rows were read`);
     assert.equal(store.keyCount, 0);
   });
