@@ -6,7 +6,7 @@ import { deadNodeBlocker, mayForceDelete } from '../gate/dead-node.ts';
 import { action, consequence, firstOf, type Outcome, type Rule, skip } from '../rule.ts';
 import { type ConfiguredView, type Instance, ref } from '../view/cluster-view.ts';
 import { diagnose } from '../view/diagnosis.ts';
-import { planDisposal } from '../volumes/scale-down-volumes.ts';
+import { planDisposal } from './scale-down-volumes.ts';
 
 export const releaseDeadNodes: Rule<ConfiguredView> = (view) =>
   view.spec.healing.deadNodeAfterSeconds === undefined
