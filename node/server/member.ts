@@ -50,7 +50,7 @@ import { LeaseRenewals } from './leader/lease-renewals.ts';
 import { Lifecycle, type LifecycleDependencies } from './lifecycle.ts';
 import type { MemberStatus } from './member-status.ts';
 import { UnknownCall } from './peers/calls.ts';
-import type { CallBody, CallName, CallResult } from './peers/member-calls.ts';
+import { type CallBody, type CallName, type CallResult, isRepeatableLeaderCall } from './peers/member-calls.ts';
 import { assertValidName, assertValidPeerAddress } from './peers/member-validation.ts';
 import { type Phase, serving } from './phase.ts';
 import { readCompleteCopy } from './reads/complete-copy.ts';
@@ -514,7 +514,7 @@ export class LocalMember implements Member {
 
   /**
    * Calls the leader. During a leader change, the called member may no longer lead. The call then had no effect or is
-   * safe to repeat, and is retried on the next leader.
+   * safe to repeat, and is retried.
    */
   async #callLeader<N extends CallName>(name: N, body: CallBody<N>, options: RequestOptions): Promise<CallResult<N>> {
     const replica = this.#serving();
@@ -529,7 +529,11 @@ export class LocalMember implements Member {
         if (options.mayForward === false || !isNotLeader(error)) throw error;
         const hasMoved = (): boolean =>
           replica.leader.isKnown && (replica.leader.id !== leader || replica.leader.term > term);
-        if (!(await this.#conditions.until(hasMoved, leftMs()))) throw error;
+        // A busy leader can fail to confirm its quorum in time, and still remain the leader.
+        const { heartbeatIntervalMs } = this.#deps.options.timing;
+        const mayRepeat = isRepeatableLeaderCall(name) && leftMs() > heartbeatIntervalMs;
+        if (mayRepeat) await this.#conditions.until(hasMoved, heartbeatIntervalMs);
+        else if (!(await this.#conditions.until(hasMoved, leftMs()))) throw error;
       }
     }
   }

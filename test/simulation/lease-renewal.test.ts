@@ -8,7 +8,7 @@ import { serve } from './actors/connection.ts';
 import { putOf } from './actors/writer.ts';
 import type { Machine } from './machine/machine.ts';
 import { slowDownEntry } from './machine/slow-entry.ts';
-import { type Scenario, scenario } from './scenario.ts';
+import { ELECTION_TIMEOUT_MS, type Scenario, scenario } from './scenario.ts';
 
 const SIZE = { founders: 3, machines: 3 };
 const GRANT: Command = { kind: 'LeaseGrant', id: 7n, ttlSeconds: 2 };
@@ -129,6 +129,16 @@ test('a leader without a quorum renews no lease, because its successor would not
     assert.deepEqual(await renew(), RENEWED);
     for (const follower of scene.followers()) scene.cut(leader, follower);
     assert.deepEqual(await renew(), { code: 'no_leader' });
+  }));
+
+test('a keep-alive outlasts a leader that is slow to confirm its quorum, but stays the leader', (t) =>
+  scenario(SIZE, async (scene) => {
+    await scene.propose(GRANT);
+    const readIndex = t.mock.method(scene.leader()!.member!.replica!.raft, 'readIndex', () => {});
+    const outcomes = scene.cluster.machines.map((machine) => keepAlive(scene, machine));
+    await scene.sleep(3 * ELECTION_TIMEOUT_MS);
+    readIndex.mock.restore();
+    assert.deepEqual(await Promise.all(outcomes), [RENEWED, RENEWED, RENEWED]);
   }));
 
 test('calls that wait for a frozen leader move to its successor before the lease expires', () =>
