@@ -25,6 +25,8 @@ export type ScanOptions = {
   readonly keysOnly?: boolean;
 };
 
+export type RowScanner = Pick<EngineReader, 'scan'>;
+
 /** How an iteration over a range is divided into pages. */
 export type PageOptions = {
   readonly reverse?: boolean;

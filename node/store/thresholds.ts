@@ -14,7 +14,7 @@ export type Thresholds = {
    * watch on up to this many of those keys is narrow (watch/waiting-watches.ts).
    */
   readonly maxHeldEvents: number;
-  /** Among scattered keys, only runs of this length get a range tombstone, because each one slows reads until it ends. */
+  /** Scattered keys get at most one range tombstone per this many keys, because each one slows reads until it ends. */
   readonly minRunKeys: number;
   /** A write that may scan more than this is prescanned (execute/prescan.ts). */
   readonly maxShortScanBytes: number;

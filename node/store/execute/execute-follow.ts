@@ -9,8 +9,9 @@ import { keyOfStaged, stagedKey, stagedRange } from '../layout/row-keys.ts';
 import { sourceOf } from '../replication/state.ts';
 import { diverged, refuseSession, wrongState } from '../replication/transitions.ts';
 import type { Failed, FollowResult, KeyEvent, LeaseId, Replay } from '../types.ts';
+import { splitIntoRuns } from './contiguous-keys.ts';
 import { attachedKeys } from './execute-lease.ts';
-import { buffersOf, deleteMany, KEYS_PER_CHUNK } from './large-delete.ts';
+import { buffersOf, deleteRuns, KEYS_PER_CHUNK } from './large-delete.ts';
 import { keyTextOf } from './read-set.ts';
 import type { WriteBatch } from './write-batch.ts';
 
@@ -159,7 +160,7 @@ async function deleteIfPresent(batch: WriteBatch, keyTexts: readonly string[]): 
     const versions = await (await batch.view()).newest(keys);
     present.push(...piece.filter((_, n) => versions[n] !== null && !tombstonedKeys.includes(keys[n]!)));
   }
-  if (present.length > 0) await deleteMany(batch, present);
+  if (present.length > 0) await deleteRuns(batch, await splitIntoRuns(batch, present));
 }
 
 /** Removes a lease unless it still has keys, which happens if the source has granted the same lease ID again. */

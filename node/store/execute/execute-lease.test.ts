@@ -25,6 +25,7 @@ import { nextBatch } from '../watch/next-batch.ts';
 
 const OPTIONS = { ...STORE_OPTIONS, maxHeldEvents: 10 };
 const REVOKE: Command = { kind: 'LeaseRevoke', id: 7n };
+const OTHER_KEYS = Array.from({ length: 20 }, (_, n) => `k0${1200 + 10 * n}-`);
 
 /** A store with 1500 keys on one lease. The last of them are interleaved with other keys. */
 async function leased(options = OPTIONS): Promise<StoreUnderTest> {
@@ -32,7 +33,7 @@ async function leased(options = OPTIONS): Promise<StoreUnderTest> {
   await subject.apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
   const numbered = Array.from({ length: 1500 }, (_, n) => `k${String(n).padStart(5, '0')}`);
   await subject.applyAll(numbered.map((key) => put(key, 'x', { lease: 7n })));
-  await subject.applyAll([put('k01200-', '1'), put('k01400-', '2'), put('z', '3')]);
+  await subject.applyAll(OTHER_KEYS.map((key) => put(key, '1')));
   await subject.store.writeBack();
   return subject;
 }
@@ -56,7 +57,11 @@ test('a lease with very many keys ends in one revision, and its deletes are writ
     put('k00001', 'z'),
   ]);
   assert.deepEqual(results[2], { kind: 'Leases', revision: revision + 3, affected: [7n] });
-  assert.deepEqual(await subject.values(range('a', 'zz')), ['k00000=y', 'k00001=z', 'k01200-=1', 'k01400-=2', 'z=3']);
+  assert.deepEqual(await subject.values(range('a', 'zz')), [
+    'k00000=y',
+    'k00001=z',
+    ...OTHER_KEYS.map((key) => `${key}=1`),
+  ]);
   assert.ok(writes.length > 3 && writes.every(({ length }) => length <= 4000));
   for await (const batch of batchesOf(watch)) {
     if (batch.revision < revision + 3) continue;
@@ -67,7 +72,7 @@ test('a lease with very many keys ends in one revision, and its deletes are writ
   assert.equal(store.lease(7n), null);
   await store.settle();
   assert.equal((await engine.get(appliedRowKey))![0], 1, 'the state is one that earlier releases may open');
-  assert.equal(store.stats().keyCount, 5);
+  assert.equal(store.stats().keyCount, 2 + OTHER_KEYS.length);
 });
 
 test('a lease with many contiguous keys ends as cheaply as a small one, and its events follow in small steps', async () => {
@@ -126,7 +131,7 @@ test('a crash while a large lease ends is rolled back, and the entry is applied 
     const reopened = await Store.open(left, OPTIONS);
     assert.deepEqual(left.rows, before);
     await reopened.apply([revoke]);
-    assert.equal(reopened.stats().keyCount, 3);
+    assert.equal(reopened.stats().keyCount, OTHER_KEYS.length);
   }
 });
 
@@ -212,6 +217,41 @@ for (const leaseCount of [1, 50]) {
     const rows = (await Promise.all(scan.mock.calls.map(({ result }) => result!))).flat().length;
     assert.ok(rows >= 500 && rows < 5 * 500, `${rows} rows were read`);
     assert.equal(store.keyCount, 0);
+  });
+}
+
+test('the end of a lease reads its keys once, and again only in blocks that have other keys', async (t) => {
+  const blockSizes = { split: 10, full: 10, max: 20 };
+  const subject = await StoreUnderTest.create({ ...OPTIONS, maxHeldEvents: 500, blockSizes });
+  const { engine, store } = subject;
+  const keys = await attachInOrder(subject, 1, 4000);
+  await subject.applyAll([505, 525, 2505, 3505].map((n) => put(keys[n]!, 'y')));
+  await store.writeBack();
+  const scan = t.mock.method(engine, 'scan');
+  const write = t.mock.method(engine, 'write');
+  await subject.apply({ kind: 'LeaseRevoke', id: 1n });
+  await store.writeBack();
+  const rows = (await Promise.all(scan.mock.calls.map(({ result }) => result!))).flat().length;
+  assert.ok(rows >= 4000 && rows < 4400, `${rows} rows were read`);
+  assert.equal(write.mock.callCount(), 1, 'the short run between two other keys needs no events either');
+  assert.equal(store.keyCount, 4);
+});
+
+for (const [keyBytes, isLimited] of [
+  [10, false],
+  [10_000, true],
+] as const) {
+  test(`the scans for a lease ${isLimited ? 'have a' : 'need no'} byte limit beside a key of ${keyBytes} bytes`, async (t) => {
+    const subject = await StoreUnderTest.create(OPTIONS);
+    const keys = await attachInOrder(subject, 1, 30);
+    await subject.apply(put(keys[15]!.padEnd(keyBytes, '+'), 'y'));
+    while (await subject.store.indexKeysStep(1000));
+    const scan = t.mock.method(subject.engine, 'scan');
+    await subject.apply({ kind: 'LeaseRevoke', id: 1n });
+    assert.equal(
+      scan.mock.calls.some(({ arguments: [, options] }) => options!.maxBytes !== undefined),
+      isLimited,
+    );
   });
 }
 

@@ -11,8 +11,9 @@ import type {
   LeaseRevoke,
   LeasesResult,
 } from '../types.ts';
-import { isContiguous, type KeySpan, rangeOfSpan, spanOf } from './contiguous-keys.ts';
-import { buffersOf, clear, deleteMany, isTooMany, KEYS_PER_CHUNK, maxHeldKeys } from './large-delete.ts';
+import { rangeAround, splitIntoRuns } from './contiguous-keys.ts';
+import { openKeyScanner } from './key-scanner.ts';
+import { buffersOf, clear, deleteRuns, isTooMany, KEYS_PER_CHUNK, maxHeldKeys } from './large-delete.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 export function executeLeaseGrant(
@@ -55,29 +56,36 @@ async function drop(batch: WriteBatch, ids: readonly LeaseId[]): Promise<LeasesR
 
 /** The existing keys of these leases as latin1 strings, in order and in groups. The caller may delete each group. */
 export async function* attachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): AsyncGenerator<string[]> {
-  const { reader, tombstones } = await batch.view();
-  for await (const group of batch.leases.keyGroupsOf(reader, ids, maxHeldKeys(batch), tombstones.keys)) {
-    const deleted = [tombstones.keys, batch.unlisted.tombstonedKeys].filter(({ isEmpty }) => !isEmpty);
+  const { tombstones } = await batch.view();
+  const scanner = await openKeyScanner(batch);
+  for await (const group of batch.leases.keyGroupsOf(scanner, ids, maxHeldKeys(batch), tombstones.keys)) {
+    if (group.length === 0) continue;
+    const deleted = [tombstones.keys, batch.unlisted.tombstonedKeys].filter((keys) =>
+      keys.overlaps(rangeAround(group)),
+    );
     const keyTexts = group.filter((keyText) => !deleted.some((keys) => keys.includes(Buffer.from(keyText, 'latin1'))));
     if (keyTexts.length > 0) yield keyTexts;
   }
 }
 
 async function deleteAttachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): Promise<void> {
-  // Contiguous groups share one range tombstone.
-  let run: KeySpan | null = null;
+  // The first and last key of contiguous groups, which share one range tombstone.
+  let ends: readonly [] | readonly [string, string] = [];
   for await (const group of attachedKeys(batch, ids)) {
-    if (!batch.hasWritten && run === null && !isTooMany(batch, group.length)) {
+    if (!batch.hasWritten && ends.length === 0 && !isTooMany(batch, group.length)) {
       await deleteFew(batch, group, new Set(ids));
-    } else if (await isContiguous(batch, spanOf(run === null ? group : [run.lastText, ...group]))) {
-      run = spanOf(group, run);
-    } else {
-      if (run !== null) await clear(batch, rangeOfSpan(run));
-      run = null;
-      await deleteMany(batch, group);
+      continue;
     }
+    const runs = await splitIntoRuns(batch, [...ends.slice(1), ...group]);
+    if (runs.length === 1 && runs[0]!.length > 1) {
+      ends = [ends[0] ?? group[0]!, group.at(-1)!];
+      continue;
+    }
+    if (ends.length > 0) await clear(batch, rangeAround([...ends, ...runs.shift()!]));
+    ends = [];
+    await deleteRuns(batch, runs);
   }
-  if (run !== null) await clear(batch, rangeOfSpan(run));
+  if (ends.length > 0) await clear(batch, rangeAround(ends));
 }
 
 async function deleteFew(batch: WriteBatch, keyTexts: readonly string[], dropped: ReadonlySet<LeaseId>): Promise<void> {

@@ -6,7 +6,7 @@
 
 import { RemovalCounts } from '../counts/removal-counts.ts';
 import type { Keys } from '../types.ts';
-import { findRuns, isContiguous, rangeOfSpan, spanOf } from './contiguous-keys.ts';
+import { rangeAround } from './contiguous-keys.ts';
 import { PrewrittenDeletes } from './prewritten-deletes.ts';
 import { keyTextOf } from './read-set.ts';
 import type { WriteBatch } from './write-batch.ts';
@@ -46,7 +46,7 @@ export async function clear(batch: WriteBatch, keys: Keys): Promise<number> {
 
 /** Like `clear`, but reads nothing, because the caller knows all keys of the range. */
 function clearRun(batch: WriteBatch, keyTexts: readonly string[]): void {
-  const keys = rangeOfSpan(spanOf(keyTexts));
+  const keys = rangeAround(keyTexts);
   const { counts } = batch.bounds;
   const ends = new RemovalCounts(counts);
   for (const part of counts.within(keys).parts) {
@@ -62,21 +62,25 @@ function addTombstone(batch: WriteBatch, keys: Keys, count: number, ends: Remova
 }
 
 /**
- * Deletes existing keys, outside a transaction. Each long run of contiguous keys gets a range tombstone. Later entries
- * wait for the events of the other keys.
+ * Deletes existing keys, outside a transaction. Each run gets a range tombstone, or each long one if there are many.
+ * Later entries wait for the events of the other keys.
  *
- * @param keyTexts sorted latin1 strings, which follow all keys that the command has deleted so far
+ * @param runs from `splitIntoRuns`. They follow all keys that the command has deleted so far.
  */
-export async function deleteMany(batch: WriteBatch, keyTexts: readonly string[]): Promise<void> {
-  if (await isContiguous(batch, spanOf(keyTexts))) return clearRun(batch, keyTexts);
-  let next = 0;
-  for (const { start, end } of await findRuns(batch, keyTexts)) {
-    if (end - start < batch.thresholds.minRunKeys) continue;
-    await deleteScattered(batch, keyTexts.slice(next, start));
-    clearRun(batch, keyTexts.slice(start, end));
-    next = end;
+export async function deleteRuns(batch: WriteBatch, runs: readonly (readonly string[])[]): Promise<void> {
+  const { minRunKeys } = batch.thresholds;
+  const keyCount = runs.reduce((sum, { length }) => sum + length, 0);
+  const areRunsFew = runs.length <= Math.ceil(keyCount / minRunKeys);
+  const scattered: string[] = [];
+  for (const run of runs) {
+    if (run.length > 1 && (areRunsFew || run.length >= minRunKeys)) {
+      await deleteScattered(batch, scattered.splice(0));
+      clearRun(batch, run);
+    } else {
+      scattered.push(...run);
+    }
   }
-  await deleteScattered(batch, keyTexts.slice(next));
+  await deleteScattered(batch, scattered);
 }
 
 async function deleteScattered(batch: WriteBatch, keyTexts: readonly string[]): Promise<void> {

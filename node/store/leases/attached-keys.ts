@@ -4,7 +4,7 @@
  * cheaper to scan past the rows of a few other leases than to seek to each requested lease.
  */
 
-import type { EngineReader } from '../engine.ts';
+import type { RowScanner } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
 import { attachmentKey, attachmentRange, keyOfAttachment, leaseOfKey } from '../layout/row-keys.ts';
@@ -22,7 +22,7 @@ type Visit = (lease: LeaseId, key: Buffer) => void;
 
 /** Calls `visit` for every key attached to these leases. The keys of each lease are visited in order. */
 export async function visitAttachedKeys(
-  reader: EngineReader,
+  reader: RowScanner,
   ids: readonly LeaseId[],
   visit: Visit,
   shouldStop: () => boolean = () => false,
@@ -37,7 +37,7 @@ export async function visitAttachedKeys(
 }
 
 async function sweep(
-  reader: EngineReader,
+  reader: RowScanner,
   ids: readonly LeaseId[],
   visit: Visit,
   shouldStop: () => boolean,
@@ -76,28 +76,30 @@ type Cursor = { readonly id: LeaseId; from: Uint8Array | null; readonly keyTexts
  * @param tombstoned deleted ranges, whose keys need not be yielded
  */
 export async function* attachedKeyGroups(
-  reader: EngineReader,
+  reader: RowScanner,
   ids: readonly LeaseId[],
   added: string[],
   isSkipped: (lease: LeaseId, keyText: string) => boolean,
   groupKeys: number,
   tombstoned: KeyRanges,
 ): AsyncGenerator<string[]> {
-  const all: string[] = [];
-  let allBytes = 0;
-  const isTooLarge = (): boolean => all.length > groupKeys || allBytes > GROUP_BYTES;
+  const firstKeys = new Map<LeaseId, string[]>(ids.map((id) => [id, []]));
+  const held = { keys: 0, bytes: 0 };
+  const isTooLarge = (): boolean => held.keys > groupKeys || held.bytes > GROUP_BYTES;
   const collect: Visit = (lease, key) => {
-    if (isTooLarge() || isSkipped(lease, key.toString('latin1'))) return;
-    all.push(key.toString('latin1'));
-    allBytes += key.length;
+    if (isTooLarge()) return;
+    const keyText = key.toString('latin1');
+    if (isSkipped(lease, keyText)) return;
+    firstKeys.get(lease)!.push(keyText);
+    held.keys += 1;
+    held.bytes += key.length;
   };
   await visitAttachedKeys(reader, ids, collect, isTooLarge, tombstoned);
   if (!isTooLarge()) {
-    yield all.concat(added).sort();
+    yield [...firstKeys.values(), added].flat().sort();
     return;
   }
-  all.length = 0;
-  const cursors: Cursor[] = ids.map((id) => ({ id, from: attachmentRange(id).from, keyTexts: [] }));
+  const cursors = [...firstKeys].map(([id, keyTexts]) => cursorAfter(id, keyTexts));
   cursors.push({ id: 0n, from: null, keyTexts: added });
   let group: string[] = [];
   let groupBytes = 0;
@@ -122,8 +124,14 @@ export async function* attachedKeyGroups(
   }
 }
 
+function cursorAfter(id: LeaseId, keyTexts: string[]): Cursor {
+  const last = keyTexts.at(-1);
+  const from = last === undefined ? attachmentRange(id).from : attachmentKey(id, keyAfter(Buffer.from(last, 'latin1')));
+  return { id, from, keyTexts };
+}
+
 async function refill(
-  reader: EngineReader,
+  reader: RowScanner,
   cursor: Cursor,
   share: { readonly keys: number; readonly bytes: number },
   isSkipped: (lease: LeaseId, keyText: string) => boolean,

@@ -1,6 +1,6 @@
 /** Leases and their attached keys, including the changes of the batch in progress. */
 
-import type { EngineOperation, EngineReader } from '../engine.ts';
+import type { EngineOperation, RowScanner } from '../engine.ts';
 import { invariant } from '../errors.ts';
 import type { KeyRanges } from '../key-ranges.ts';
 import { attachmentKey, leaseKey } from '../layout/row-keys.ts';
@@ -60,7 +60,7 @@ export class LeaseChanges {
 
   /** The keys of these leases as latin1 strings, in order and in groups. The caller may delete each group. */
   keyGroupsOf(
-    reader: EngineReader,
+    reader: RowScanner,
     ids: readonly LeaseId[],
     groupKeys: number,
     tombstoned: KeyRanges,
