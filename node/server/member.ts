@@ -520,26 +520,32 @@ export class LocalMember implements Member {
     const replica = this.#serving();
     const deadlineMs = this.#deps.clock.nowMs() + options.timeoutMs;
     const leftMs = (): number => Math.max(0, deadlineMs - this.#deps.clock.nowMs());
-    for (;;) {
+    const { heartbeatIntervalMs, electionTimeoutMs } = this.#deps.options.timing;
+    const isRepeatable = isRepeatableLeaderCall(name);
+    for (let refusal: RequestError | null = null; ; ) {
       await this.#conditions.until(() => replica.leader.isKnown, leftMs());
       const { id: leader, term } = replica.leader;
       try {
         return await replica.leader.ask(name, body, { ...options, timeoutMs: leftMs() });
       } catch (error) {
-        if (options.mayForward === false || !isNotLeader(error)) throw error;
+        if (options.mayForward !== false && isNotLeader(error)) refusal = error;
+        else if (refusal === null || !isRepeatable || !isUnanswered(error)) throw error;
         const hasMoved = (): boolean =>
           replica.leader.isKnown && (replica.leader.id !== leader || replica.leader.term > term);
-        // A busy leader can fail to confirm its quorum in time, and still remain the leader.
-        const { heartbeatIntervalMs } = this.#deps.options.timing;
-        const mayRepeat = isRepeatableLeaderCall(name) && leftMs() > heartbeatIntervalMs;
+        // A busy leader can fail to confirm its quorum within an election timeout, and still remain the leader.
+        const mayRepeat = isRepeatable && leftMs() > heartbeatIntervalMs + electionTimeoutMs;
         if (mayRepeat) await this.#conditions.until(hasMoved, heartbeatIntervalMs);
-        else if (!(await this.#conditions.until(hasMoved, leftMs()))) throw error;
+        else if (!(await this.#conditions.until(hasMoved, leftMs()))) throw refusal;
       }
     }
   }
 }
 
+function isUnanswered(error: unknown): boolean {
+  return error instanceof RequestError && ['timeout', 'outcome_unknown', 'stopping'].includes(error.code);
+}
+
 /** Whether the called member is not the leader. It may not know a leader yet. */
-function isNotLeader(error: unknown): boolean {
+function isNotLeader(error: unknown): error is RequestError {
   return error instanceof RequestError && (error.code === 'not_leader' || error.code === 'no_leader');
 }

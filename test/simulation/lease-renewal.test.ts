@@ -141,6 +141,27 @@ test('a keep-alive outlasts a leader that is slow to confirm its quorum, but sta
     assert.deepEqual(await Promise.all(outcomes), [RENEWED, RENEWED, RENEWED]);
   }));
 
+test('a call to a leader that never confirms its quorum fails with no_leader at its deadline', (t) =>
+  scenario(SIZE, async (scene) => {
+    await scene.propose(GRANT);
+    t.mock.method(scene.leader()!.member!.replica!.raft, 'readIndex', () => {});
+    const options = { timeoutMs: 1.5 * ELECTION_TIMEOUT_MS, proposer: BY_MEMBER };
+    const outcomes = scene.followers().map((machine) => scene.ask(machine, (member) => member.keepAlive(7n, options)));
+    const inTime = await Promise.race([Promise.all(outcomes), scene.sleep(1.8 * ELECTION_TIMEOUT_MS)]);
+    assert.deepEqual(inTime, [{ code: 'no_leader' }, { code: 'no_leader' }]);
+  }));
+
+test('a refused keep-alive moves to the successor if the leader crashes during the retry', (t) =>
+  scenario(SIZE, async (scene) => {
+    await scene.propose(GRANT);
+    const leader = scene.leader()!;
+    t.mock.method(leader.member!.replica!.raft, 'readIndex', () => {});
+    const outcome = keepAlive(scene, scene.followers()[0]!);
+    await scene.sleep(1.7 * ELECTION_TIMEOUT_MS);
+    leader.kill();
+    assert.deepEqual(await outcome, RENEWED);
+  }));
+
 test('calls that wait for a frozen leader move to its successor before the lease expires', () =>
   scenario(SIZE, async (scene) => {
     await scene.propose(GRANT);
