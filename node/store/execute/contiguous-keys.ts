@@ -12,8 +12,9 @@ import { keyTextOf } from './read-set.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 const KEYS_PER_SCAN = 1000;
+const KEY_BYTES_PER_SCAN = 2 << 20;
 /** Any number of other keys may lie between those of a scan. */
-const SCAN = { limit: 1.25 * KEYS_PER_SCAN, maxBytes: 4 << 20 };
+const SCAN = { limit: 1.25 * KEYS_PER_SCAN, maxBytes: 2 * KEY_BYTES_PER_SCAN };
 
 /** The smallest range that includes these sorted latin1 strings. */
 export function rangeAround(keyTexts: readonly string[]): Keys {
@@ -28,7 +29,10 @@ export async function splitIntoRuns(batch: WriteBatch, keyTexts: readonly string
   const adjoinsNext = adjacencyByCounts(batch, keyTexts);
   for (let first = adjoinsNext.indexOf(false); first >= 0; ) {
     let last = first + 1;
-    while (adjoinsNext[last] === false && last - first < KEYS_PER_SCAN) last += 1;
+    for (let bytes = 0; adjoinsNext[last] === false && last - first < KEYS_PER_SCAN; last += 1) {
+      bytes += keyTexts[last]!.length;
+      if (bytes > KEY_BYTES_PER_SCAN) break;
+    }
     adjoinsNext.splice(first, last - first, ...(await adjacencyByScan(batch, keyTexts.slice(first, last + 1))));
     first = adjoinsNext.indexOf(false, last);
   }

@@ -255,6 +255,31 @@ for (const [keyBytes, isLimited] of [
   });
 }
 
+test('the scans for a lease have a byte limit after a restart with only tombstoned keys', async (t) => {
+  const subject = await StoreUnderTest.create(OPTIONS);
+  await subject.applyAll(Array.from({ length: 20 }, (_, n) => put(`j${n}`.padEnd(10_000, '+'), 'x')));
+  await subject.apply(del('j', 'k'));
+  await subject.reopen(OPTIONS);
+  await attachInOrder(subject, 1, 30);
+  await subject.applyAll([put('a', 'x', { lease: 1n }), put('b', 'y')]);
+  const scan = t.mock.method(subject.engine, 'scan');
+  await subject.apply({ kind: 'LeaseRevoke', id: 1n });
+  assert.ok(scan.mock.calls.some(({ arguments: [, options] }) => options!.maxBytes !== undefined));
+});
+
+test('contiguous keys that exceed the byte limit of a scan still share one range tombstone', async (t) => {
+  const subject = await StoreUnderTest.create({ ...OPTIONS, maxHeldEvents: 50 });
+  await subject.apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
+  await subject.applyAll(
+    Array.from({ length: 200 }, (_, n) => put(`${n}`.padStart(64 << 10, '0'), 'x', { lease: 7n })),
+  );
+  await subject.store.writeBack();
+  const write = t.mock.method(subject.engine, 'write');
+  await subject.apply(REVOKE);
+  await subject.store.writeBack();
+  assert.deepEqual([write.mock.callCount(), subject.store.keyCount], [1, 0]);
+});
+
 test('the expiry of many leases with scattered keys does not write once per key', async (t) => {
   const subject = await StoreUnderTest.create(OPTIONS);
   const { engine, store } = subject;

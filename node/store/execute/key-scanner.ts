@@ -6,10 +6,13 @@ import type { WriteBatch } from './write-batch.ts';
  * time, and each fetch waits for a turn of the event loop. The limit is therefore dropped if no keys can reach it.
  */
 export async function openKeyScanner(batch: WriteBatch): Promise<RowScanner> {
-  const { reader } = await batch.view();
+  const { reader, tombstones } = await batch.view();
+  // The bounds may omit the keys under a range tombstone, which still have rows.
+  const mostBytes = (keys: number): number =>
+    tombstones.isEmpty ? batch.bounds.mostKeyBytes(keys) : Number.POSITIVE_INFINITY;
   return {
     scan(range, { maxBytes, ...options }) {
-      const isLimitReachable = maxBytes !== undefined && batch.bounds.mostKeyBytes(options.limit) > maxBytes;
+      const isLimitReachable = maxBytes !== undefined && mostBytes(options.limit) > maxBytes;
       return reader.scan(range, { ...options, ...(isLimitReachable && { maxBytes }), keysOnly: true });
     },
   };
