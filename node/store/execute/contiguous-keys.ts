@@ -47,7 +47,7 @@ export async function splitIntoRuns(batch: WriteBatch, keyTexts: readonly string
 /** For each pair of neighbors, whether it lies in a sequence of blocks (counts/key-blocks.ts) that have no other keys. */
 function adjacencyByCounts(batch: WriteBatch, keyTexts: readonly string[]): boolean[] {
   const { blocks } = batch.bounds.counts;
-  const adjoinsNext = new Array<boolean>(keyTexts.length - 1).fill(false);
+  const adjoinsNext = keyTexts.slice(1).map(() => false);
   let lastFilledBlock: number | null = null;
   for (let start = 0, end = 0; start < keyTexts.length; start = end) {
     const at = blockAt(blocks, keyTexts[start]!);

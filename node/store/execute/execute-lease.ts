@@ -78,7 +78,7 @@ async function deleteAttachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): P
     }
     const runs = await splitIntoRuns(batch, [...ends.slice(1), ...group]);
     if (runs.length === 1 && runs[0]!.length > 1) {
-      ends = [ends[0] ?? group[0]!, group.at(-1)!];
+      ends = [ends.at(0) ?? group[0]!, group.at(-1)!];
       continue;
     }
     if (ends.length > 0) await clear(batch, rangeAround([...ends, ...runs.shift()!]));
