@@ -34,7 +34,6 @@ test('requests omit the cache option in a runtime that rejects it', async (t) =>
       super(address, init);
     }
   }
-  t.mock.getter(globalThis, 'navigator', () => ({ userAgent: 'Cloudflare-Workers' }));
   t.mock.property(globalThis, 'Request', StrictRequest as typeof Request);
   const fetch: typeof globalThis.fetch = (address, init) => globalThis.fetch(new Request(address, init));
   const client = createClient({ endpoints: [url], fetch, onRetry: assert.ifError });

@@ -2,11 +2,13 @@
 
 export type CacheOption = { readonly cache?: 'no-store' };
 
+/** Marks a `fetch` function that needs no probe. The probe makes Node.js load its own `fetch`, which is slow. */
+export const ACCEPTS_CACHE_OPTION: unique symbol = Symbol('accepts the cache option');
+
 /** Returns the option of `fetch` that bypasses caches, unless the runtime rejects it, as older Cloudflare Workers do. */
-export function detectCacheOption(): CacheOption {
+export function detectCacheOption(fetch: typeof globalThis.fetch): CacheOption {
   const option = { cache: 'no-store' } as const;
-  // Node.js accepts the option, and the probe would load its `fetch` even if the client uses another one.
-  if (globalThis.navigator?.userAgent?.startsWith('Node.js/')) return option;
+  if (ACCEPTS_CACHE_OPTION in fetch) return option;
   try {
     if (typeof Request === 'function') new Request('http://localhost', option);
     return option;

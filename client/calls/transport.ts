@@ -83,7 +83,7 @@ export class Transport {
   }
 
   #send(endpoint: string, request: Request, timer: AttemptTimer): Promise<Response> {
-    this.#cacheOption ??= detectCacheOption();
+    this.#cacheOption ??= detectCacheOption(this.#options.fetch);
     const body = encodeBody(request);
     const send = (headers: Record<string, string>) =>
       this.#options.fetch(encodeUrl(endpoint, request, timer.limits.memberTimeoutMs), {

@@ -79,7 +79,7 @@ export async function checkReadiness(
   // Bypass the retries, because a member that is not ready responds with 503, and that response is the result.
   const response = await fetch(`${endpoint}/readyz?verbose`, {
     headers: { accept: 'application/json' },
-    ...detectCacheOption(),
+    ...detectCacheOption(fetch),
     signal: options.signal ?? null,
   });
   return readReadiness(response, endpoint);
