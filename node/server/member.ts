@@ -45,12 +45,13 @@ import type {
 } from '../store/types.ts';
 import { Conditions } from './conditions.ts';
 import { assertFormatSupports, formatTooOld } from './format-guard.ts';
+import { callLeader, isNotLeader } from './leader/call-leader.ts';
 import { LeaderCalls, leaseNotFound } from './leader/leader-calls.ts';
 import { LeaseRenewals } from './leader/lease-renewals.ts';
 import { Lifecycle, type LifecycleDependencies } from './lifecycle.ts';
 import type { MemberStatus } from './member-status.ts';
 import { UnknownCall } from './peers/calls.ts';
-import { type CallBody, type CallName, type CallResult, isRepeatableLeaderCall } from './peers/member-calls.ts';
+import type { CallBody, CallName, CallResult } from './peers/member-calls.ts';
 import { assertValidName, assertValidPeerAddress } from './peers/member-validation.ts';
 import { type Phase, serving } from './phase.ts';
 import { readCompleteCopy } from './reads/complete-copy.ts';
@@ -512,40 +513,13 @@ export class LocalMember implements Member {
     return serving(this.#lifecycle.phase);
   }
 
-  /**
-   * Calls the leader. During a leader change, the called member may no longer lead. The call then had no effect or is
-   * safe to repeat, and is retried.
-   */
-  async #callLeader<N extends CallName>(name: N, body: CallBody<N>, options: RequestOptions): Promise<CallResult<N>> {
-    const replica = this.#serving();
-    const deadlineMs = this.#deps.clock.nowMs() + options.timeoutMs;
-    const leftMs = (): number => Math.max(0, deadlineMs - this.#deps.clock.nowMs());
-    const { heartbeatIntervalMs, electionTimeoutMs } = this.#deps.options.timing;
-    const isRepeatable = isRepeatableLeaderCall(name);
-    for (let refusal: RequestError | null = null; ; ) {
-      await this.#conditions.until(() => replica.leader.isKnown, leftMs());
-      const { id: leader, term } = replica.leader;
-      try {
-        return await replica.leader.ask(name, body, { ...options, timeoutMs: leftMs() });
-      } catch (error) {
-        if (options.mayForward !== false && isNotLeader(error)) refusal = error;
-        else if (refusal === null || !isRepeatable || !isUnanswered(error)) throw error;
-        const hasMoved = (): boolean =>
-          replica.leader.isKnown && (replica.leader.id !== leader || replica.leader.term > term);
-        // A busy leader can fail to confirm its quorum within an election timeout, and still remain the leader.
-        const mayRepeat = isRepeatable && leftMs() > heartbeatIntervalMs + electionTimeoutMs;
-        if (mayRepeat) await this.#conditions.until(hasMoved, heartbeatIntervalMs);
-        else if (!(await this.#conditions.until(hasMoved, leftMs()))) throw refusal;
-      }
-    }
+  #callLeader<N extends CallName>(name: N, body: CallBody<N>, options: RequestOptions): Promise<CallResult<N>> {
+    const dependencies = {
+      serving: () => this.#serving(),
+      conditions: this.#conditions,
+      clock: this.#deps.clock,
+      timing: this.#deps.options.timing,
+    };
+    return callLeader(dependencies, name, body, options);
   }
-}
-
-function isUnanswered(error: unknown): boolean {
-  return error instanceof RequestError && ['timeout', 'outcome_unknown', 'stopping'].includes(error.code);
-}
-
-/** Whether the called member is not the leader. It may not know a leader yet. */
-function isNotLeader(error: unknown): error is RequestError {
-  return error instanceof RequestError && (error.code === 'not_leader' || error.code === 'no_leader');
 }
