@@ -22,7 +22,7 @@ type Visit = (lease: LeaseId, key: Buffer) => void;
 
 /** Calls `visit` for every key attached to these leases. The keys of each lease are visited in order. */
 export async function visitAttachedKeys(
-  reader: RowScanner,
+  scanner: RowScanner,
   ids: readonly LeaseId[],
   visit: Visit,
   shouldStop: () => boolean = () => false,
@@ -31,13 +31,13 @@ export async function visitAttachedKeys(
   const ordered = [...ids].sort(byId);
   const sweeps: Promise<void>[] = [];
   for (let start = 0; start < ordered.length; start += LEASES_PER_SWEEP) {
-    sweeps.push(sweep(reader, ordered.slice(start, start + LEASES_PER_SWEEP), visit, shouldStop, tombstoned));
+    sweeps.push(sweep(scanner, ordered.slice(start, start + LEASES_PER_SWEEP), visit, shouldStop, tombstoned));
   }
   await Promise.all(sweeps);
 }
 
 async function sweep(
-  reader: RowScanner,
+  scanner: RowScanner,
   ids: readonly LeaseId[],
   visit: Visit,
   shouldStop: () => boolean,
@@ -48,7 +48,7 @@ async function sweep(
   let { from } = attachmentRange(ids[0]!);
   let limit = FIRST_PAGE_ROWS;
   for (let next = 0; ; ) {
-    const rows = await reader.scan({ from, to }, { limit, keysOnly: true });
+    const rows = await scanner.scan({ from, to }, { limit, keysOnly: true });
     let visited = 0;
     for (const { key } of rows) {
       const lease = leaseOfKey(key);
@@ -76,7 +76,7 @@ type Cursor = { readonly id: LeaseId; from: Uint8Array | null; readonly keyTexts
  * @param tombstoned deleted ranges, whose keys need not be yielded
  */
 export async function* attachedKeyGroups(
-  reader: RowScanner,
+  scanner: RowScanner,
   ids: readonly LeaseId[],
   added: string[],
   isSkipped: (lease: LeaseId, keyText: string) => boolean,
@@ -94,7 +94,7 @@ export async function* attachedKeyGroups(
     held.keys += 1;
     held.bytes += key.length;
   };
-  await visitAttachedKeys(reader, ids, collect, isTooLarge, tombstoned);
+  await visitAttachedKeys(scanner, ids, collect, isTooLarge, tombstoned);
   if (!isTooLarge()) {
     yield [...firstKeys.values(), added].flat().sort();
     return;
@@ -105,7 +105,7 @@ export async function* attachedKeyGroups(
   let groupBytes = 0;
   for (let open = cursors.slice(0, -1); open.length > 0; ) {
     const share = { keys: Math.ceil(groupKeys / open.length), bytes: GROUP_BYTES / open.length };
-    for (const cursor of open) await refill(reader, cursor, share, isSkipped, tombstoned);
+    for (const cursor of open) await refill(scanner, cursor, share, isSkipped, tombstoned);
     open = open.filter(({ from }) => from !== null);
     // No unread key can precede this one.
     const last = open.map(({ keyTexts }) => keyTexts.at(-1)!).sort()[0];
@@ -131,7 +131,7 @@ function cursorAfter(id: LeaseId, keyTexts: string[]): Cursor {
 }
 
 async function refill(
-  reader: RowScanner,
+  scanner: RowScanner,
   cursor: Cursor,
   share: { readonly keys: number; readonly bytes: number },
   isSkipped: (lease: LeaseId, keyText: string) => boolean,
@@ -141,7 +141,7 @@ async function refill(
   let bytes = keyTexts.reduce((sum, { length }) => sum + length, 0);
   while (cursor.from !== null && 2 * keyTexts.length < share.keys && bytes < share.bytes) {
     const options = { limit: Math.min(share.keys, PAGE_ROWS), maxBytes: share.bytes, keysOnly: true };
-    const rows = await reader.scan({ from: cursor.from, to: attachmentRange(id).to }, options);
+    const rows = await scanner.scan({ from: cursor.from, to: attachmentRange(id).to }, options);
     cursor.from = rows.length === 0 ? null : rowAfter(rows.at(-1)!.key, tombstoned);
     for (const { key } of rows) {
       const keyText = keyOfAttachment(key).toString('latin1');

@@ -60,7 +60,7 @@ export class LeaseChanges {
 
   /** The keys of these leases as latin1 strings, in order and in groups. The caller may delete each group. */
   keyGroupsOf(
-    reader: RowScanner,
+    scanner: RowScanner,
     ids: readonly LeaseId[],
     groupKeys: number,
     tombstoned: KeyRanges,
@@ -70,7 +70,7 @@ export class LeaseChanges {
       for (const [keyText, { isAttached }] of this.#attachments.get(id) ?? []) if (isAttached) keyTexts.push(keyText);
     }
     const isChanged = (id: LeaseId, keyText: string): boolean => this.#attachments.get(id)?.has(keyText) ?? false;
-    return attachedKeyGroups(reader, ids, keyTexts.sort(), isChanged, groupKeys, tombstoned);
+    return attachedKeyGroups(scanner, ids, keyTexts.sort(), isChanged, groupKeys, tombstoned);
   }
 
   /** The leases whose set of keys changed in this batch. */
