@@ -64,12 +64,18 @@ const bugs: Record<TrapName, Mutation> = {
     find: '{ counter, index,',
     replace: '{ counter: this.oldest?.counter ?? counter, index,',
   },
+  'a revoked lease': {
+    name: 'renews a lease without confirming its leadership',
+    file: 'node/server/leader/leader-calls.ts',
+    find: 'await reads.barrierUnlessSlow({ timeoutMs: this.#deps.electionTimeoutMs, mayForward: false })',
+    replace: 'true',
+  },
 };
 
 for (const [trap, bug] of Object.entries(bugs)) {
   test(`the simulation finds a member that ${bug.name}`, () =>
     withBug(bug, async (root) => {
       const mutated = (await import(join(root, 'test/simulation/reads/traps.ts'))) as { TRAPS: typeof TRAPS };
-      await assert.rejects(mutated.TRAPS[trap as TrapName], /a read saw revision/);
+      await assert.rejects(mutated.TRAPS[trap as TrapName], /a read saw revision|was reported as live/);
     }));
 }

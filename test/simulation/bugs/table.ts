@@ -74,7 +74,7 @@ export const bugs: readonly Bug[] = [
     replace:
       'const { log } = core;\n  const configuration = { ...core.configuration, voters: [...core.configuration.voters, ...core.configuration.learners] };\n  const acknowledged',
     seeds: 200,
-    lastFoundBy: 3,
+    lastFoundBy: 10,
   },
   {
     name: 'forgets the old half of a joint configuration',
@@ -174,7 +174,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#waiting.push(read);',
     replace: '    ((this.#rounds.at(-1)?.reads as Read[]) ?? this.#waiting).push(read);',
     seeds: 400,
-    lastFoundBy: 111,
+    lastFoundBy: 196,
   },
   {
     name: 'serves linearizable reads before it has committed in its term',
@@ -211,15 +211,6 @@ export const bugs: readonly Bug[] = [
     replace: 'if (pending.sequence > 0) again.push(pending);',
     seeds: 1000,
     lastFoundBy: 27,
-  },
-  {
-    name: 'renews a lease without confirming its leadership',
-    finds: /its holder was promised|was reported as live/,
-    file: 'node/server/leader/leader-calls.ts',
-    find: 'await reads.barrierUnlessSlow({ timeoutMs: this.#deps.electionTimeoutMs, mayForward: false })',
-    replace: 'true',
-    seeds: 400,
-    lastFoundBy: 293,
   },
   {
     name: 'sends followers a commit index beyond their match index',
@@ -355,7 +346,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (lease === undefined || lease.isExpiring) return false;',
     replace: 'if (lease === undefined) return false;',
     seeds: 200,
-    lastFoundBy: 113,
+    lastFoundBy: 17,
   },
   {
     name: 'does not time existing leases after an election',
@@ -364,7 +355,7 @@ export const bugs: readonly Bug[] = [
     find: 'this.#leases.start(leases, clock.nowMs());',
     replace: 'this.#leases.start([], clock.nowMs());',
     seeds: 50,
-    lastFoundBy: 1,
+    lastFoundBy: 2,
   },
   {
     name: 'counts keys at a different index than it reads them',
@@ -382,7 +373,7 @@ export const bugs: readonly Bug[] = [
     find: 'nextSub: numbered % HAS_AUTHOR,',
     replace: 'nextSub: 0,',
     seeds: 200,
-    lastFoundBy: 14,
+    lastFoundBy: 9,
   },
   {
     name: 'puts a key into a range that is still being deleted',
@@ -400,7 +391,7 @@ export const bugs: readonly Bug[] = [
     find: 'const sub = nextSub + keysBefore;',
     replace: 'const sub = nextSub;',
     seeds: 200,
-    lastFoundBy: 61,
+    lastFoundBy: 6,
   },
   {
     name: 'skips the events of a large delete that it has created early for a narrow watch',
@@ -497,7 +488,7 @@ export const bugs: readonly Bug[] = [
         async *pages(range, options) { yield* (await live()).pages(range, options); },
       }));`,
     seeds: 400,
-    lastFoundBy: 61,
+    lastFoundBy: 84,
   },
   {
     name: 'lets a watch join a scan that lacks the events of a large delete',
@@ -506,7 +497,7 @@ export const bugs: readonly Bug[] = [
     find: '(this.#view === null || hasEventsFor(this.#view, watcher))',
     replace: 'true',
     seeds: 400,
-    lastFoundBy: 36,
+    lastFoundBy: 140,
   },
   {
     name: 'checks permissions only before it has caught up',

@@ -24,7 +24,8 @@ export type TrapName =
   | 'a delayed request'
   | 'a delayed response'
   | 'a restarted follower'
-  | 'overlapping rounds';
+  | 'overlapping rounds'
+  | 'a revoked lease';
 
 export const TRAPS: Readonly<Record<TrapName, () => Promise<void>>> = {
   'a minority of five': trap(5, async (scene, leader, follower) => {
@@ -110,6 +111,17 @@ export const TRAPS: Readonly<Record<TrapName, () => Promise<void>>> = {
     await scene.sleep(40);
     await writeWithout(scene, [leader]);
     await readDuring(scene, leader, responses);
+  }),
+  'a revoked lease': trap(3, async (scene, leader, successor) => {
+    const { world, observers } = scene.cluster;
+    await scene.propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
+    await scene.until('all members have the lease', () => scene.isSettled());
+    await writeWithout(scene, [leader]);
+    await scene.propose({ kind: 'LeaseRevoke', id: 7n }, {}, successor);
+    await scene.sleep(1);
+    const askedMs = world.nowMs;
+    const renewal = await scene.ask(leader, (member) => member.keepAlive(7n, OPTIONS));
+    if ('response' in renewal) observers.oracle.leaseHeld(7n, askedMs, renewal.response.ttlSeconds);
   }),
 };
 
