@@ -1,13 +1,14 @@
 /** Builds and runs `tests/common` from the Go module go.etcd.io/etcd/tests/v3, unchanged. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, mkdir, mkdtemp, open, readFile, symlink } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, open, readFile, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { cacheDirectory } from '../../../tools/test-runner/cache-directory.ts';
+import { CLI } from '../../../tools/test-runner/programs-under-test.ts';
 import { inNamespaces } from '../namespaces.ts';
-import { QUORATE, testsRealEtcd } from '../server-under-test.ts';
+import { testsRealEtcd } from '../server-under-test.ts';
 
 /** The module of the robustness tests, which pins the version of etcd's tests and tools. */
 const MODULE = join(import.meta.dirname, '../robustness/etcd-tests');
@@ -34,7 +35,7 @@ export class EtcdSuite {
     const programs = {
       etcdctl: await buildProgram('etcdctl'),
       etcdutl: await buildProgram('etcdutl'),
-      etcd: testsRealEtcd ? await buildProgram('server') : QUORATE,
+      etcd: testsRealEtcd ? await buildProgram('server') : await writeLauncher(directory),
     };
     for (const [name, path] of Object.entries(programs)) await symlink(path, join(directory, 'bin', name));
     // The tests read their certificates from ../fixtures.
@@ -74,6 +75,16 @@ export class EtcdSuite {
     if (code !== 0) return { outcome: 'failed', log, failures };
     return { outcome: text.includes(`\n--- PASS: ${name} `) ? 'passed' : 'skipped', log, failures };
   }
+}
+
+/** `bin/quorate-etcd` would load a checkout's sources, which uses up much of the ten seconds that most tests allow. */
+async function writeLauncher(directory: string): Promise<string> {
+  const path = join(directory, 'quorate-etcd');
+  // The tests give their servers a new environment, in which Node.js might not find libatomic.
+  const words = ['env', `LD_LIBRARY_PATH=${process.env['LD_LIBRARY_PATH'] ?? ''}`, process.execPath, CLI];
+  const command = words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+  await writeFile(path, `#!/bin/sh\nexec ${command} etcd "$@"\n`, { mode: 0o755 });
+  return path;
 }
 
 async function buildProgram(module: string): Promise<string> {
