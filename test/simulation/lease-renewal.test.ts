@@ -162,6 +162,28 @@ test('a refused keep-alive moves to the successor if the leader crashes during t
     assert.deepEqual(await outcome, RENEWED);
   }));
 
+test('a follower retries a refused keep-alive with less than an election timeout left', (t) =>
+  scenario(SIZE, async (scene) => {
+    await scene.propose(GRANT);
+    const readIndex = t.mock.method(scene.leader()!.member!.replica!.raft, 'readIndex', () => {});
+    const options = { timeoutMs: 2 * ELECTION_TIMEOUT_MS, proposer: BY_MEMBER };
+    const outcome = scene.ask(scene.followers()[0]!, (member) => member.keepAlive(7n, options));
+    await scene.sleep(ELECTION_TIMEOUT_MS);
+    readIndex.mock.restore();
+    assert.deepEqual(await outcome, RENEWED);
+  }));
+
+test('a member that stops during the retry of a keep-alive fails it immediately', (t) =>
+  scenario(SIZE, async (scene) => {
+    await scene.propose(GRANT);
+    t.mock.method(scene.leader()!.member!.replica!.raft, 'readIndex', () => {});
+    const follower = scene.followers()[0]!;
+    const outcome = keepAlive(scene, follower);
+    await scene.sleep(1.7 * ELECTION_TIMEOUT_MS);
+    void follower.member!.stop();
+    assert.deepEqual(await Promise.race([outcome, scene.sleep(ELECTION_TIMEOUT_MS)]), { code: 'stopping' });
+  }));
+
 test('calls that wait for a frozen leader move to its successor before the lease expires', () =>
   scenario(SIZE, async (scene) => {
     await scene.propose(GRANT);

@@ -38,8 +38,10 @@ export async function callLeader<N extends CallName>(
       if (options.mayForward !== false && isNotLeader(error)) refusal = error;
       else if (refusal === null || !isRepeatable || !isUnanswered(error)) throw error;
       const hasMoved = (): boolean => leader.isKnown && (leader.id !== id || leader.term > term);
+      // Only a call to another member ends at the deadline.
+      const attemptMs = leader.isSelf ? timing.electionTimeoutMs : 0;
       // A busy leader can fail to confirm its quorum within an election timeout, and still remain the leader.
-      const mayRepeat = isRepeatable && leftMs() > timing.heartbeatIntervalMs + timing.electionTimeoutMs;
+      const mayRepeat = isRepeatable && leftMs() > timing.heartbeatIntervalMs + attemptMs;
       if (mayRepeat) await conditions.until(hasMoved, timing.heartbeatIntervalMs);
       else if (!(await conditions.until(hasMoved, leftMs()))) throw refusal;
     }
@@ -47,7 +49,7 @@ export async function callLeader<N extends CallName>(
 }
 
 function isUnanswered(error: unknown): boolean {
-  return error instanceof RequestError && ['timeout', 'outcome_unknown', 'stopping'].includes(error.code);
+  return error instanceof RequestError && ['timeout', 'outcome_unknown'].includes(error.code);
 }
 
 /** Whether the called member is not the leader. It may not know a leader yet. */
