@@ -9,13 +9,13 @@ import type { IncomingMessage } from 'node:http';
 import { json, text } from 'node:stream/consumers';
 import { ACCEPTS_CACHE_OPTION } from '../../client/calls/caching.ts';
 import { LARGE_BODY_BYTES } from '../../client/calls/uplink.ts';
-import { continueInFetch, isFetchLoaded } from './real-fetch.ts';
+import { continueInFetch, isFetchUntouched } from './real-fetch.ts';
 import { type ClientInit, sendRequest, toFetchCause } from './send-request.ts';
 
-/** Sends small, plain HTTP requests until something loads the real `fetch`, as any proxy configuration does. */
+/** Sends small, plain HTTP requests until something loads or replaces the real `fetch`. */
 export const lightFetch: typeof fetch = Object.assign(
   ((url: string, init: ClientInit) =>
-    isSmallAndPlain(url, init) && !isFetchLoaded() ? fetchWithNodeHttp(url, init) : fetch(url, init)) as typeof fetch,
+    isSmallAndPlain(url, init) && isFetchUntouched() ? fetchWithNodeHttp(url, init) : fetch(url, init)) as typeof fetch,
   { [ACCEPTS_CACHE_OPTION]: true },
 );
 

@@ -10,8 +10,9 @@ function findGlobalDispatcher(): Dispatcher | undefined {
   return find(2) ?? find(1);
 }
 
-export function isFetchLoaded(): boolean {
-  return findGlobalDispatcher() !== undefined;
+/** Whether `fetch` is still the stub that loads Node's undici. Otherwise a proxy or a wrapper may need each request. */
+export function isFetchUntouched(): boolean {
+  return findGlobalDispatcher() === undefined && String(fetch).includes('internal/deps/undici');
 }
 
 /** Calls `fetch` as if it had already sent the request and received `message`. It then redirects or decompresses. */

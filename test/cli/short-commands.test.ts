@@ -56,3 +56,14 @@ test('a command uses the proxy that Node.js is configured with', async (t) => {
   const env = { NODE_USE_ENV_PROXY: '1', http_proxy: url, no_proxy: '', NO_PROXY: '' };
   assert.equal((await runAt(closedUrl, ['put', 'a', 'one'], env)).output, 'revision 7');
 });
+
+test('a command uses the fetch of a preloaded module, such as a tracer or a request signer', async (t) => {
+  const { url } = await listen(t, ({ headers }, response) => {
+    response.end(JSON.stringify({ revision: headers['signature'] === 'valid' ? 7 : 0 }));
+  });
+  const signer = `const send = fetch;
+    globalThis.fetch = (url, init) => send(url, { ...init, headers: { ...init.headers, signature: 'valid' } });`;
+  const env = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(signer)}` };
+  const { stdout, stderr } = await run(['put', 'a', 'one', `--endpoints=${url}`], { env });
+  assert.equal(stdout.trim(), 'revision 7', stderr);
+});
