@@ -8,6 +8,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parse } from 'yaml';
+import { operatorNodeFlags } from '../../cli/memory-flags.ts';
 import {
   type CustomResourceDefinition,
   customResourceDefinitionKind,
@@ -28,6 +29,8 @@ import { SimulatedNodes } from './simulated-nodes.ts';
 const NAMESPACE = 'bench';
 const IMAGE = 'quorate:bench';
 const MIB = 2 ** 20;
+/** The chart's default. Without a limit, V8 lets the heap grow to four times its live data. */
+const MEMORY_LIMIT_MIB = 512;
 /** Generous, because the operator shares the machine with a control plane. */
 const TIMEOUT_MS = 1_800_000;
 
@@ -92,6 +95,7 @@ class OperatorProcess {
     const port = await freePorts(1);
     const log = openSync(path.join(directory, 'log'), 'a');
     const args = [
+      ...operatorNodeFlags(MEMORY_LIMIT_MIB),
       shippedProgram(),
       'operator',
       `--kubeconfig=${kubeconfig}`,
