@@ -14,15 +14,15 @@ import { Upload } from '../../admission/upload.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes, reserveBody } from '../../http2/port-sharing.ts';
 import { isUpgradable } from '../../http2/websocket-handshake.ts';
-import { PROGRESS_CHECK } from '../../server/member-status.ts';
 import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import { documentText } from '../../text/utf8.ts';
-import { type EtcdContext, QUOTA_CHECK } from '../context.ts';
+import type { EtcdContext } from '../context.ts';
 import { errorOf, etcdError } from '../errors.ts';
 import { Call, type Metadata } from '../grpc/call.ts';
 import type { Method, Methods } from '../grpc/method.ts';
 import { Code, codeName, GrpcError } from '../grpc/status.ts';
 import { parseTimeout } from '../grpc/timeout.ts';
+import { healthResponse } from './health.ts';
 import { parseDocuments } from './json-documents.ts';
 import { encodeJson } from './json-messages.ts';
 import { chunkConverter, messageToJson, responseToJson } from './json-response.ts';
@@ -101,7 +101,8 @@ export class Gateway {
     if (request.method === 'OPTIONS') return false;
     const [path = '', query] = (request.url ?? '').split('?', 2);
     if (path === '/health') {
-      this.#health(response, new URLSearchParams(query));
+      const { status, body } = healthResponse(this.#options.etcd, new URLSearchParams(query));
+      send(response, status, body);
       return true;
     }
     const name = /^\/v3(?:beta)?\/(.*)$/.exec(path)?.[1];
@@ -118,23 +119,6 @@ export class Gateway {
   endStreams(): void {
     for (const output of this.#open) output.end(streamErrorDocument(etcdError('stopped')));
     this.#open.clear();
-  }
-
-  /**
-   * Serves `/health`. Supports `serializable` and `exclude`, which the probes in etcd's manifests use. For example, a
-   * liveness probe sets `serializable=true` so that it does not require a leader, or restart a member that is catching up
-   * or would lose its data.
-   */
-  #health(response: ServerResponse, query: URLSearchParams): void {
-    const isLocal = query.get('serializable') === 'true';
-    const ignored = [
-      ...(isLocal ? ['leader', 'caught_up', PROGRESS_CHECK, 'data_directory'] : []),
-      ...(query.getAll('exclude').includes('CORRUPT') ? ['data_corruption', 'same_keys'] : []),
-      ...(query.getAll('exclude').includes('NOSPACE') ? [QUOTA_CHECK] : []),
-    ];
-    const { ready, checks } = this.#options.etcd.health(ignored);
-    const reason = checks.filter(({ ok }) => !ok).map(({ message, name }) => message ?? name);
-    send(response, ready ? 200 : 503, { health: String(ready), reason: reason.join('; ') });
   }
 
   async #respond(name: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
