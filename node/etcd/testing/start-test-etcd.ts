@@ -62,6 +62,8 @@ export async function startTestEtcd(
           limits: { ...testLimits, ...limits },
           policies: { ...testPolicies, ...limits },
           ...(limits.reconfiguration && { reconfiguration: limits.reconfiguration }),
+          hasDiskAlarm: () =>
+            'reconfiguration' in limits && member.machine.member.replica?.space.isGrowthRefused === true,
           version: '3.7.4',
           peerScheme: 'http',
           etcdSnapshotOf,
