@@ -29,6 +29,7 @@ import { VERSION } from './process/version.ts';
 import { systemClock } from './runtime/clock.ts';
 import { installDnsFallback } from './runtime/dns-fallback.ts';
 import type { Log } from './runtime/log.ts';
+import { passesProbe } from './server/health/effects.ts';
 import { LocalMember } from './server/member.ts';
 import { SeenClientUrls } from './server/peers/seen-client-urls.ts';
 import { type Addresses, peerEndpoints, resolveAddresses } from './startup/addresses.ts';
@@ -393,8 +394,7 @@ async function startHealth(
  */
 function whenReady(member: LocalMember, signal: AbortSignal, onReady: () => void): void {
   if (signal.aborted) return;
-  const { phase } = member;
-  if (phase.state === 'Member' && phase.replica.hasCaughtUp && !phase.replica.leader.isLost) onReady();
+  if (passesProbe(member.faults(), 'startup')) onReady();
   else setTimeout(whenReady, READY_POLL_MS, member, signal, onReady).unref();
 }
 

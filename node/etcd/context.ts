@@ -1,13 +1,13 @@
 /** The context shared by all etcd services: the member, limits and common checks. */
 
-import type { ApiReadiness } from '../../client/api/status.ts';
 import { LIMITS } from '../admission/limit-table.ts';
 import type { ClientMover } from '../http2/client-mover.ts';
 import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import { type AdminCredentials, AuthorizedMember } from '../server/auth/authorized-member.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
-import { PROGRESS_CHECK } from '../server/member-status.ts';
+import { type FailedCheck, listFailedChecks } from '../server/health/effects.ts';
+import type { Fault, HealthEndpoint } from '../server/health/policy.ts';
 import type { Member, MemberInfo, MemberPosition } from '../server/types.ts';
 import type { EngineReader } from '../store/engine.ts';
 import { etcdClusterId, etcdMemberId, etcdTerm } from '../store/etcd-ids.ts';
@@ -38,9 +38,6 @@ export type EtcdPolicies = {
   readonly grpcGateway: boolean;
 };
 
-/** The name of the health check that fails while the backend quota's NOSPACE alarm is active. */
-export const QUOTA_CHECK = 'backend_quota';
-
 /** Limits that are not configurable. */
 export const fixedLimits = {
   maxCalls: LIMITS.grpc_calls.capacity,
@@ -64,8 +61,8 @@ export type ReconfigurationRules = {
 export type EtcdOptions = {
   readonly member: Member;
   readonly mover: ClientMover;
-  /** Readiness as reported by `/readyz`, which includes whether the process is shutting down. */
-  readonly readiness: () => ApiReadiness;
+  /** The member's faults, including `Draining`. */
+  readonly faults: () => readonly Fault[];
   readonly limits: EtcdLimits;
   readonly policies: EtcdPolicies;
   /** The etcd version that this API reports. */
@@ -74,8 +71,6 @@ export type EtcdOptions = {
   readonly peerScheme: string;
   /** If set, calls wait for it. */
   readonly started?: Promise<void> | undefined;
-  /** Whether low disk space fails the health check, like the backend quota's NOSPACE alarm. */
-  readonly hasDiskAlarm?: () => boolean;
   /** Set only if the member was started with etcd's flags. Otherwise, new members join with `quorate node --join`. */
   readonly reconfiguration?: ReconfigurationRules | undefined;
   /** Shared with the HTTP API. */
@@ -104,8 +99,7 @@ export class EtcdContext {
   readonly etcdSnapshotOf: EtcdOptions['etcdSnapshotOf'];
   readonly reconfiguration: ReconfigurationRules | undefined;
   readonly #requiresAuth: boolean;
-  readonly #hasDiskAlarm: () => boolean;
-  readonly #readiness: EtcdOptions['readiness'];
+  readonly #faults: EtcdOptions['faults'];
   readonly #unchecked: Member;
   readonly #adminCredentialsOf: EtcdOptions['adminCredentialsOf'];
   #identity: { readonly clusterId: string; readonly memberId: number; readonly wire: Identity } | null = null;
@@ -113,7 +107,7 @@ export class EtcdContext {
   constructor({
     member,
     mover,
-    readiness,
+    faults,
     limits,
     policies,
     version,
@@ -123,11 +117,9 @@ export class EtcdContext {
     etcdSnapshotOf,
     reconfiguration,
     requiresAuth = false,
-    hasDiskAlarm = () => false,
   }: EtcdOptions) {
-    this.#hasDiskAlarm = hasDiskAlarm;
     this.#requiresAuth = requiresAuth;
-    this.#readiness = readiness;
+    this.#faults = faults;
     this.#adminCredentialsOf = adminCredentialsOf;
     this.#unchecked = member;
     this.member = member;
@@ -203,25 +195,8 @@ export class EtcdContext {
     if (this.member.position().isLearner && this.hasEtcdFlags) throw etcdError('notForLearner');
   }
 
-  /**
-   * The member's health. It consists of the readiness checks of `/readyz`, plus a failing check while a replicated
-   * alarm (CORRUPT or NOSPACE) is active. An alarm makes the member unhealthy even though it still serves reads.
-   *
-   * @param ignored names of checks to skip
-   */
-  health(ignored: readonly string[] = []): ApiReadiness {
-    const alarms = [
-      { name: 'data_corruption', ok: this.member.corruptMembers().length === 0, message: 'ALARM CORRUPT' },
-      {
-        name: QUOTA_CHECK,
-        ok: this.member.membersOverQuota().length === 0 && !this.#hasDiskAlarm(),
-        message: 'ALARM NOSPACE',
-      },
-    ].filter(({ ok }) => !ok);
-    // Manifests that were written for etcd use every kind of health check as a liveness probe.
-    const skipped = this.hasEtcdFlags ? [...ignored, PROGRESS_CHECK] : ignored;
-    const checks = [...this.#readiness().checks, ...alarms].filter(({ name }) => !skipped.includes(name));
-    return { ready: checks.every(({ ok }) => ok), checks };
+  listFailedChecks(endpoint: HealthEndpoint, excludedAlarms?: readonly string[]): FailedCheck[] {
+    return listFailedChecks(this.#faults(), `${this.hasEtcdFlags ? 'etcd' : 'node'}.${endpoint}`, excludedAlarms);
   }
 
   /**

@@ -1,14 +1,23 @@
 /** Rejects, holds or ends calls that require a leader (`hasleader`) while the member has none. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { findRefusal } from '../server/health/effects.ts';
+import type { Traffic } from '../server/health/policy.ts';
 import type { MemberInfo } from '../server/types.ts';
 import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
 import type { Method, Methods } from './grpc/method.ts';
 
+export const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
+
 const ELECTION_POLL_MS = 10;
 
 export function requiresLeader(call: Call): boolean {
   return call.metadata('hasleader') === 'true';
+}
+
+function trafficOf(call: Call): Traffic {
+  return call.path === KEEP_ALIVE ? 'KeepAlives' : 'Calls';
 }
 
 export class LeaderMonitor {
@@ -25,14 +34,14 @@ export class LeaderMonitor {
   }
 
   /** @throws GrpcError, RequestError when there is no leader */
-  assertLeader({ toleratesElection }: { readonly toleratesElection: boolean }): void {
-    if ((this.#isElecting() && !toleratesElection) || this.#member.outage() !== null) throw etcdError('noLeader');
+  assertLeader(call: Call, { toleratesElection }: { readonly toleratesElection: boolean }): void {
+    if ((this.#isElecting() && !toleratesElection) || this.#refuses(trafficOf(call))) throw etcdError('noLeader');
   }
 
   /** Monitors a streaming call until it ends. */
   watch(call: Call): void {
     this.#calls.add(call);
-    this.#timer ??= setInterval(() => this.#checkLeader(), this.#electionTimeoutMs).unref();
+    this.#timer ??= setInterval(() => this.#endRefusedStreams(), this.#electionTimeoutMs).unref();
     call.onAbort(() => this.#leave(call));
   }
 
@@ -57,12 +66,12 @@ export class LeaderMonitor {
     });
     await this.#election;
     if (call.isOver || call.isPastDeadline) throw etcdError('noLeader');
-    this.assertLeader({ toleratesElection: false });
+    this.assertLeader(call, { toleratesElection: false });
   }
 
   async #awaitElection(): Promise<void> {
     const deadlineMs = performance.now() + this.#electionTimeoutMs;
-    while (this.#isElecting() && this.#member.outage() === null && performance.now() < deadlineMs)
+    while (this.#isElecting() && !this.#refuses('Calls') && performance.now() < deadlineMs)
       await sleep(ELECTION_POLL_MS);
   }
 
@@ -70,13 +79,18 @@ export class LeaderMonitor {
     return this.#member.position().leader === 0;
   }
 
-  #checkLeader(): void {
-    try {
-      this.#member.assertHasLeader();
-    } catch {
+  #refuses(traffic: Traffic): boolean {
+    return findRefusal(this.#member.faults(), traffic) !== null;
+  }
+
+  #endRefusedStreams(): void {
+    const faults = this.#member.faults();
+    for (const traffic of ['KeepAlives', 'Calls'] as const) {
+      const fault = findRefusal(faults, traffic);
+      if (fault === null) continue;
       // A removal is planned, and `no leader` would make clientv3 close the stream for good.
-      const error = etcdError(this.#member.outage() === 'Removed' ? 'stopped' : 'noLeader');
-      for (const call of [...this.#calls]) call.cancel(error);
+      const error = etcdError(fault.kind === 'Removed' ? 'stopped' : 'noLeader');
+      for (const call of [...this.#calls]) if (trafficOf(call) === traffic) call.cancel(error);
     }
   }
 

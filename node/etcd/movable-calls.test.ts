@@ -6,8 +6,8 @@ import { text } from 'node:stream/consumers';
 import test, { type TestContext } from 'node:test';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
 import { until } from '../../test/harness/until.ts';
-import type { MoveCause } from '../http2/move-policies.ts';
 import { testMover } from '../http2/testing/test-mover.ts';
+import type { FaultKind } from '../server/health/policy.ts';
 import { Code } from './grpc/status.ts';
 import type { GrpcStream, Message } from './testing/grpc-client.ts';
 import { startTestEtcd } from './testing/start-test-etcd.ts';
@@ -16,7 +16,7 @@ const key = Buffer.from('k');
 
 async function start(t: TestContext) {
   const clock = new ManualClock();
-  let cause: MoveCause | null = null;
+  let cause: FaultKind | null = null;
   const etcd = await startTestEtcd(t, {}, { mover: testMover({ clock, cause: () => cause }) });
   const open = (path: string, message: Message, metadata = {}): GrpcStream => {
     const type = `etcdserverpb.${path.split('/')[1]}`;
@@ -29,7 +29,7 @@ async function start(t: TestContext) {
     await stream.next();
     return stream;
   };
-  const moveUntil = (next: MoveCause, isDone: () => boolean): Promise<unknown> => {
+  const moveUntil = (next: FaultKind, isDone: () => boolean): Promise<unknown> => {
     cause = next;
     return until('the clients have moved', () => {
       clock.advance(1000);

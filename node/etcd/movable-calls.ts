@@ -3,10 +3,9 @@ import type { ClientMover, MovableStream } from '../http2/client-mover.ts';
 import { clientConnectionOf } from '../http2/port-sharing.ts';
 import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
-import { requiresLeader } from './leader-monitor.ts';
+import { KEEP_ALIVE, requiresLeader } from './leader-monitor.ts';
 
 const WATCH = '/etcdserverpb.Watch/Watch';
-const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
 
 /** After `no leader`, clientv3 would close a watch for good. */
 const MOVED = etcdError('stopped');

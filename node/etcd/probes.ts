@@ -1,6 +1,6 @@
 /** etcd's `/livez` and `/readyz`, with a subpath per check and the parameters `exclude` and `verbose`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { PROGRESS_CHECK } from '../server/member-status.ts';
+import { listFailedChecks, passesProbe } from '../server/health/effects.ts';
 import type { Member } from '../server/types.ts';
 import type { Range } from '../store/types.ts';
 
@@ -23,11 +23,10 @@ const ONE_KEY: Range = {
 };
 
 function readCheck(consistency: 'serializable' | 'linearizable'): Check {
-  const required = ['storage', 'data_directory', ...(consistency === 'linearizable' ? [PROGRESS_CHECK] : [])];
   return async (member, timeoutMs) => {
     // Name the cause, instead of waiting for a read that may hang too.
-    const fault = member.readiness().checks.find(({ name, ok }) => !ok && required.includes(name));
-    if (fault !== undefined) throw new Error(fault.message);
+    const [failed] = listFailedChecks(member.faults(), `etcd.${consistency}Read`);
+    if (failed !== undefined) throw new Error(failed.message);
     await member.range(ONE_KEY, { consistency, timeoutMs });
   };
 }
@@ -38,12 +37,12 @@ const probes: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
   livez: {
     // Skip the read while the member is not ready. It may be waiting for its cluster, and a restart would not help.
     serializable_read: async (member, timeoutMs) => {
-      if (member.readiness().ready) await serializableRead(member, timeoutMs);
+      if (passesProbe(member.faults(), 'ready')) await serializableRead(member, timeoutMs);
     },
   },
   readyz: {
     data_corruption: async (member) => {
-      if (member.corruptMembers().length > 0) throw new Error('alarm activated: CORRUPT');
+      if (!passesProbe(member.faults(), 'etcd.dataCorruption')) throw new Error('alarm activated: CORRUPT');
     },
     serializable_read: serializableRead,
     linearizable_read: readCheck('linearizable'),

@@ -5,9 +5,9 @@
 
 import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import type { ApiReadiness } from '../../client/api/status.ts';
 import { LISTEN_BACKLOG } from '../admission/scheduler.ts';
-import { STANDBY_CHECK } from '../server/status.ts';
+import { buildReadiness } from '../server/health/effects.ts';
+import type { Fault } from '../server/health/policy.ts';
 import type { MemberInfo } from '../server/types.ts';
 import { prestop } from './routes/prestop.ts';
 import type { HttpMetrics } from './server/context.ts';
@@ -40,10 +40,7 @@ export type HealthServer = {
 
 type Call = (target: ProbeTarget | null, request: IncomingMessage, response: ServerResponse) => Promise<void> | void;
 
-const starting: ApiReadiness = {
-  ready: false,
-  checks: [{ name: 'state', ok: false, message: 'starting: loading the log and the store' }],
-};
+const STARTING: readonly Fault[] = [{ kind: 'Parked', message: 'starting: loading the log and the store' }];
 
 /** Rejects with the system's error (EADDRINUSE, EACCES) when it cannot listen. */
 export async function startHealthServer(options: HealthServerOptions): Promise<HealthServer> {
@@ -84,7 +81,7 @@ function callsOf(options: HealthServerOptions): Map<string, Call> {
   const { drain, prestopTimeoutMs: timeoutMs, prestopKey, drainMs, onPrestop } = options;
   const livez: Call = (_target, _request, response) => send(response, 200, 'text/plain; charset=utf-8', 'ok\n');
   const readyz: Call = (target, request, response) => {
-    const { ready, checks } = drain.readiness(target === null ? starting : ownReadiness(target.member));
+    const { ready, checks } = buildReadiness(drain.faults(target?.member.faults() ?? STARTING), 'healthPort');
     const isVerbose = request.url!.endsWith('?verbose');
     sendJson(response, ready ? 200 : 503, {
       ready,
@@ -94,7 +91,7 @@ function callsOf(options: HealthServerOptions): Map<string, Call> {
     });
   };
   const metrics: Call = async (target, request, response) => {
-    if (target === null) return sendJson(response, 503, starting);
+    if (target === null) return sendJson(response, 503, buildReadiness(STARTING, 'healthPort'));
     const { admission } = target.member;
     const scrape = admission.begin(admission.clients.of(request.socket), `${request.method} /metrics`);
     response.once('close', () => scrape.end(response.writableFinished ? response.statusCode : 'Canceled'));
@@ -117,17 +114,6 @@ function callsOf(options: HealthServerOptions): Map<string, Call> {
     ['/metrics', metrics],
     [prestopKey === null ? '/prestop' : `/prestop/${prestopKey}`, beforeStop],
   ]);
-}
-
-/**
- * The member's readiness without the standby check, which fails until a standby cluster has a complete copy of its
- * source. That check fails on all members at once, and a supervisor must still be able to restart or replace members
- * one at a time.
- */
-function ownReadiness(member: MemberInfo): ApiReadiness {
-  const readiness = member.readiness();
-  const checks = readiness.checks.filter(({ name }) => name !== STANDBY_CHECK);
-  return checks.length === readiness.checks.length ? readiness : { ready: checks.every(({ ok }) => ok), checks };
 }
 
 async function serve(

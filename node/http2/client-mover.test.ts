@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import test from 'node:test';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
-import { ClientMover } from './client-mover.ts';
+import type { FaultKind } from '../server/health/policy.ts';
 import type { Connection } from './connection.ts';
-import type { MoveCause } from './move-policies.ts';
+import { testMover } from './testing/test-mover.ts';
 
 class FakeConnection {
   readonly socket = new PassThrough();
@@ -18,9 +18,9 @@ class FakeConnection {
 /** A member with one long-standing connection. */
 function start() {
   const clock = new ManualClock();
-  const member = { cause: null as MoveCause | null };
+  const member = { cause: null as FaultKind | null };
   const logged: unknown[] = [];
-  const mover = new ClientMover({ cause: () => member.cause, clock, log: (...line) => void logged.push(line[2]) });
+  const mover = testMover({ cause: () => member.cause, clock, log: (...line) => void logged.push(line[2]) });
   const connect = (): FakeConnection => {
     const connection = new FakeConnection();
     mover.addConnection(connection.socket, connection);

@@ -10,11 +10,11 @@ import type { Duplex } from 'node:stream';
 import type { Clock } from '../runtime/clock.ts';
 import type { Log } from '../runtime/log.ts';
 import type { Connection } from './connection.ts';
-import { MOVE_POLICIES, type MoveCause, type MovePolicy } from './move-policies.ts';
+import type { Move, MovePolicy } from './move-policy.ts';
 
 export type ClientMoverOptions = {
-  /** Why this member reports not ready, or null if its clients should stay. */
-  readonly cause: () => MoveCause | null;
+  /** Why and how the clients must move, or null if they should stay. */
+  readonly move: () => Move | null;
   readonly clock: Clock;
   readonly log: Log;
 };
@@ -51,7 +51,7 @@ const BATCH_SIZE = 100;
 export class ClientMover {
   readonly #options: ClientMoverOptions;
   readonly #connections = new Map<Duplex, ClientConnection>();
-  #episode: { readonly cause: MoveCause; readonly sinceMs: number; isLogged: boolean } | null = null;
+  #episode: { readonly cause: string; readonly sinceMs: number; isLogged: boolean } | null = null;
   #quorumReportedMs = Number.NEGATIVE_INFINITY;
   #isCheckScheduled = false;
 
@@ -61,10 +61,10 @@ export class ClientMover {
 
   /** Whether clients should leave, so that an HTTP/1.1 response must close its connection. */
   get isMoving(): boolean {
-    const cause = this.#options.cause();
-    if (cause === null) return false;
+    const move = this.#options.move();
+    if (move === null) return false;
     const reportAgeMs = this.#options.clock.nowMs() - this.#quorumReportedMs;
-    return !MOVE_POLICIES[cause].needsQuorumReport || reportAgeMs < QUORUM_REPORT_MS;
+    return !move.policy.needsQuorumReport || reportAgeMs < QUORUM_REPORT_MS;
   }
 
   /** Records that a quorum currently serves without this member. */
@@ -112,12 +112,15 @@ export class ClientMover {
   /** The policy to apply now, or null if the clients stay. */
   #duePolicy(): MovePolicy | null {
     const { clock, log } = this.#options;
-    const cause = this.#options.cause();
-    if (cause !== this.#episode?.cause) this.#episode = cause && { cause, sinceMs: clock.nowMs(), isLogged: false };
+    const move = this.#options.move();
+    if (move === null) {
+      this.#episode = null;
+      return null;
+    }
+    const { cause, policy } = move;
+    if (this.#episode?.cause !== cause) this.#episode = { cause, sinceMs: clock.nowMs(), isLogged: false };
     const episode = this.#episode;
-    if (episode === null || !this.isMoving) return null;
-    const policy = MOVE_POLICIES[episode.cause];
-    if (clock.nowMs() - episode.sinceMs < policy.delayMs) return null;
+    if (!this.isMoving || clock.nowMs() - episode.sinceMs < policy.delayMs) return null;
     if (!episode.isLogged) log('info', 'moving_clients', { cause, connections: this.#connections.size });
     episode.isLogged = true;
     return policy;
@@ -131,7 +134,7 @@ export class ClientMover {
   }
 
   /** Yields after each GOAWAY and each ended stream. */
-  *#move({ endsAllWatches, keepsWaitingCalls }: MovePolicy): Generator<void> {
+  *#move({ endsAllWatches, waitingCalls }: MovePolicy): Generator<void> {
     const nowMs = this.#options.clock.nowMs();
     for (const { sinceMs, http2, streams } of this.#connections.values()) {
       if (nowMs - sinceMs < MIN_STAY_MS) continue;
@@ -140,7 +143,7 @@ export class ClientMover {
       if (http2 !== null && http2.phase !== 'Closing') continue;
       for (const stream of streams) {
         if (!endsAllWatches && !stream.expectsInterruption) continue;
-        if (keepsWaitingCalls && stream.isWaitingCall) continue;
+        if (waitingCalls === 'Continue' && stream.isWaitingCall) continue;
         streams.delete(stream);
         yield stream.end();
       }

@@ -19,6 +19,7 @@ import { LogWriter, type LogWriterEvents } from './disk/log-writer.ts';
 import { Scrubber } from './disk/scrubber.ts';
 import { SpaceGuard } from './disk/space-guard.ts';
 import { ForkGuard } from './forks/fork-guard.ts';
+import { describeHungWrite } from './health/faults.ts';
 import { Handover } from './leader/handover.ts';
 import { Leadership } from './leader/leadership.ts';
 import type { Observer } from './observer.ts';
@@ -51,6 +52,8 @@ export type ComponentDependencies = {
   readonly options: MemberOptions;
   readonly observer: Observer;
   readonly callHandlers: LeaderCallHandlers;
+  /** Whether the member's health allows it to succeed a slow leader. */
+  readonly mayLead: () => boolean;
   /** Called when a peer refuses this member. */
   readonly refused: (reason: RefusedHandshake) => void;
 };
@@ -209,7 +212,7 @@ function consensusParts(
     peers,
     clock,
     electionTimeoutMs,
-    isStorageStalled: () => log.stall.stalledMs !== null || state.isStalled,
+    isStorageStalled: () => describeHungWrite({ log, state }) !== null,
     isApplying: () => state.batchAgeMs > 0,
     appliedIndex: () => state.appliedIndex,
   });
@@ -335,6 +338,7 @@ function requestParts(
     schedule,
   });
   const committedLog = new CommittedLog({ raft, stored: given.directory.log, clock });
-  const handover = new Handover({ raft, state, log, space, peers, calls, leadership, clock, observer, options });
+  const { mayLead } = given;
+  const handover = new Handover({ raft, state, log, mayLead, peers, calls, leadership, clock, observer, options });
   return { writes, reads, hashes, committedLog, leadership, handover };
 }

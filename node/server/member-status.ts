@@ -126,6 +126,3 @@ export function showMembership(
   });
   return { ...membership, members };
 }
-
-/** This readiness check fails throughout a snapshot transfer, so a probe that may restart the member must ignore it. */
-export const PROGRESS_CHECK = 'progress';

@@ -45,6 +45,9 @@ import type {
 } from '../store/types.ts';
 import { Conditions } from './conditions.ts';
 import { assertFormatSupports, formatTooOld } from './format-guard.ts';
+import { buildReadiness, findRefusal } from './health/effects.ts';
+import { listFaults } from './health/faults.ts';
+import type { Fault } from './health/policy.ts';
 import { callLeader, isNotLeader } from './leader/call-leader.ts';
 import { LeaderCalls, leaseNotFound } from './leader/leader-calls.ts';
 import { LeaseRenewals } from './leader/lease-renewals.ts';
@@ -56,13 +59,12 @@ import { assertValidName, assertValidPeerAddress } from './peers/member-validati
 import { type Phase, serving } from './phase.ts';
 import { readCompleteCopy } from './reads/complete-copy.ts';
 import type { Replica } from './replica.ts';
-import { buildReadiness, buildStatus, showWithUrls } from './status.ts';
+import { buildStatus, showWithUrls } from './status.ts';
 import { asRequestErrors, refusalOf, toRequestError } from './store-errors.ts';
 import type {
   Member,
   MemberEvent,
   MemberPosition,
-  Outage,
   ProposalOptions,
   Proposed,
   ReadOptions,
@@ -206,7 +208,7 @@ export class LocalMember implements Member {
   }
 
   readiness(): ApiReadiness {
-    return buildReadiness(this.phase);
+    return buildReadiness(this.faults(), 'ready');
   }
 
   position(): MemberPosition {
@@ -225,14 +227,16 @@ export class LocalMember implements Member {
     };
   }
 
-  outage(): Outage | null {
-    const { phase } = this;
-    if (phase.state === 'Parked') return phase.reason === 'Removed' ? 'Removed' : 'Parked';
-    return phase.replica.wasRemoved ? 'Removed' : phase.replica.progress.outage;
+  faults(): readonly Fault[] {
+    return listFaults(this.phase);
   }
 
   assertHasLeader(): void {
-    this.#serving().progress.assertProgress();
+    const fault = findRefusal(this.faults(), 'HttpStreams');
+    if (fault === null) return;
+    // A parked, joining or removed member has its own error code.
+    this.#serving();
+    throw new RequestError('no_leader', fault.refusal ?? fault.message);
   }
 
   auth(): AuthState {

@@ -3,11 +3,12 @@
  * has applied further is out of service, whatever the cause. So is a member that has no leader to compare itself with.
  */
 import type { Clock } from '../runtime/clock.ts';
-import { RequestError } from '../runtime/request-error.ts';
 import { UnknownCall } from './peers/calls.ts';
 import { type KnownLeader, LOST_AFTER_ELECTION_TIMEOUTS } from './peers/known-leader.ts';
 import type { Peers } from './peers/peers.ts';
-import type { Outage } from './types.ts';
+
+/** Why a running member cannot serve current data. health/policy.ts describes each fault. */
+export type Outage = 'NoLeader' | 'LeaderUnreachable' | 'NoProgress' | 'StorageStalled';
 
 export type ProgressMonitorDependencies = {
   readonly leader: KnownLeader;
@@ -51,7 +52,7 @@ export class ProgressMonitor {
   }
 
   /** Null while this member makes progress, or has been interrupted only briefly. */
-  get outage(): Exclude<Outage, 'Removed' | 'Parked'> | null {
+  get outage(): Outage | null {
     const { leader, isStorageStalled } = this.#deps;
     if (this.#isCutOff) return leader.isKnown ? 'LeaderUnreachable' : 'NoLeader';
     if (!this.#isLeftBehind) return null;
@@ -68,20 +69,6 @@ export class ProgressMonitor {
 
   get withoutLeaderMs(): number {
     return this.#withoutLeaderSinceMs === null ? 0 : this.#deps.clock.nowMs() - this.#withoutLeaderSinceMs;
-  }
-
-  /** @throws RequestError during an outage */
-  assertProgress(): void {
-    const { outage } = this;
-    if (outage === null) return;
-    const seconds = Math.round(this.withoutLeaderMs / 1000);
-    const why = {
-      NoLeader: `has had no leader for ${seconds} s`,
-      LeaderUnreachable: `has been unable to reach its leader for ${seconds} s`,
-      StorageStalled: 'cannot follow its leader because its storage has stalled',
-      NoProgress: 'is behind its leader and applies no entries',
-    }[outage];
-    throw new RequestError('no_leader', `this member ${why}, so its data may be stale: use another member`);
   }
 
   /** The response to another member's comparison. */

@@ -1,18 +1,14 @@
-/** Builds a member's status and readiness from local information. */
-import type { ApiReadiness } from '../../client/api/status.ts';
+/** Builds a member's status from local information. */
 import type { Identity } from '../data-directory/types.ts';
 import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import type { RaftStatus } from '../raft/types.ts';
 import { isVoter } from '../store/membership.ts';
-import { isIncomplete, PRIMARY, type Replication } from '../store/replication/state.ts';
 import type { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';
-import { DIRECTORY_DELETED } from './disk/space-guard.ts';
 import { isQuorumCritical } from './leader/membership-guard.ts';
 import {
   type MemberStatus,
   type PeerStatus,
-  PROGRESS_CHECK,
   type RunningStatus,
   type ShownMembership,
   type StoreStatus,
@@ -118,61 +114,4 @@ export function peersOf(replica: Replica, raft: RaftStatus): PeerStatus[] {
 function roleOf(raft: RaftStatus, membership: Membership | null): RunningStatus['role'] {
   const isLearner = raft.role === 'Follower' && membership !== null && !isVoter(membership, raft.id);
   return isLearner ? 'Learner' : raft.role;
-}
-
-const STALLED = 'RocksDB has stalled writes: nothing was applied for several election timeouts';
-
-const JOINING = 'waiting for its first snapshot, or for log entries that it had acknowledged';
-const CATCHING_UP = 'catching up on the entries that were committed before it started';
-const NO_PROGRESS = "it is not applying its leader's entries, for example because it is waiting for a snapshot";
-
-export function buildReadiness(phase: Phase): ApiReadiness {
-  if (phase.state === 'Parked')
-    return { ready: false, checks: [{ name: 'state', ok: false, message: `${phase.reason}: ${phase.message}` }] };
-  const { replica } = phase;
-  const isMember = phase.state === 'Member';
-  // Only the corrupt member is unready, because its responses may be wrong. The others keep serving.
-  const differs = replica.state.store?.corrupt.includes(replica.id) ?? false;
-  const checks: ApiReadiness['checks'] = [
-    isMember && replica.hasCaughtUp
-      ? { name: 'caught_up', ok: true }
-      : { name: 'caught_up', ok: false, message: isMember ? CATCHING_UP : JOINING },
-    replica.wasRemoved
-      ? { name: 'member', ok: false, message: 'it was removed from its cluster' }
-      : { name: 'member', ok: true },
-    leaderCheck(replica),
-    differs
-      ? { name: 'same_keys', ok: false, message: 'its keys differ from those of a quorum (alarm CORRUPT)' }
-      : { name: 'same_keys', ok: true },
-    storageCheck(replica),
-    ...(replica.progress.lacksProgress ? [{ name: PROGRESS_CHECK, ok: false, message: NO_PROGRESS }] : []),
-    ...(replica.space.isDirectoryDeleted ? [{ name: 'data_directory', ok: false, message: DIRECTORY_DELETED }] : []),
-    ...standbyChecks(replica.state.store?.replication ?? PRIMARY),
-  ];
-  return { ready: checks.every(({ ok }) => ok), checks };
-}
-
-function leaderCheck({ progress, leader }: Replica): ApiReadiness['checks'][number] {
-  const { outage, withoutLeaderMs } = progress;
-  if (outage !== 'NoLeader' && outage !== 'LeaderUnreachable') return { name: 'leader', ok: true };
-  const what = outage === 'NoLeader' ? 'no leader known' : `no connection to the leader, member ${leader.id},`;
-  return { name: 'leader', ok: false, message: `${what} for ${Math.round(withoutLeaderMs)} ms` };
-}
-
-/** While its storage is stalled, a member can serve neither writes nor linearizable reads. */
-function storageCheck({ log, state }: Replica): ApiReadiness['checks'][number] {
-  const { stalledMs } = log.stall;
-  if (stalledMs !== null) {
-    const message = `the disk has stalled: a write to the Raft log has not completed for ${stalledMs} ms`;
-    return { name: 'storage', ok: false, message };
-  }
-  return state.isStalled ? { name: 'storage', ok: false, message: STALLED } : { name: 'storage', ok: true };
-}
-
-/** The name of the check that fails while a standby would serve reads from an incomplete copy. */
-export const STANDBY_CHECK = 'standby_copy';
-
-function standbyChecks(replication: Replication): ApiReadiness['checks'] {
-  if (!isIncomplete(replication)) return [];
-  return [{ name: STANDBY_CHECK, ok: false, message: 'the standby has no complete copy of its source' }];
 }

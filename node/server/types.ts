@@ -32,6 +32,7 @@ import type {
   Watch,
   WatchOptions,
 } from '../store/types.ts';
+import type { Fault } from './health/policy.ts';
 import type { MemberStatus, ShownMembership } from './member-status.ts';
 import type { LeaderView } from './peers/member-calls.ts';
 import type { PrefixStatus } from './writes/quota-guard.ts';
@@ -116,15 +117,6 @@ export type InitialSnapshot = {
   release(): Promise<void>;
 };
 
-/**
- * Why a member cannot serve current data:
- * - `NoLeader`: it has known no leader for three election timeouts. The whole cluster may lack a quorum.
- * - `LeaderUnreachable`: it hears a leader, but has been unable to send to one for as long.
- * - `NoProgress`: it applies nothing, although the leader has applied further. It may be waiting for a snapshot.
- * - `StorageStalled`: the same, while its storage is stalled.
- */
-export type Outage = 'NoLeader' | 'LeaderUnreachable' | 'NoProgress' | 'StorageStalled' | 'Removed' | 'Parked';
-
 /** The member's own condition. It needs no permission, and includes no keys. */
 export interface MemberInfo {
   readonly admission: Admission;
@@ -132,9 +124,9 @@ export interface MemberInfo {
   readiness(): ApiReadiness;
   /** @throws RequestError while this member is joining or not participating in a cluster */
   position(): MemberPosition;
-  outage(): Outage | null;
+  faults(): readonly Fault[];
   /**
-   * Throws during an outage. A client would otherwise mistake the lack of updates from this member for an idle cluster.
+   * Throws if a fault refuses the HTTP API's streams, whose clients would mistake this member for an idle cluster.
    * @throws RequestError
    */
   assertHasLeader(): void;

@@ -5,7 +5,6 @@
 
 import type { RequestListener } from 'node:http';
 import { resolve } from 'node:path';
-import type { ApiReadiness } from '../../client/api/status.ts';
 import type { Config } from '../config/config.ts';
 import { logRefusals } from '../diagnostics/refusal-log.ts';
 import { logSlowRequests } from '../diagnostics/slow-log.ts';
@@ -31,11 +30,12 @@ import { systemClock } from '../runtime/clock.ts';
 import type { Log } from '../runtime/log.ts';
 import { logAuthFailures } from '../server/auth/failure-log.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
+import { findMove, passesProbe } from '../server/health/effects.ts';
+import type { Fault } from '../server/health/policy.ts';
 import type { LocalMember } from '../server/member.ts';
 import type { ReloadingTls } from '../transport/tls.ts';
 import type { Addresses } from './addresses.ts';
 import { startListeners } from './listeners.ts';
-import { findMoveCause } from './move-cause.ts';
 import type { StartMode } from './start-mode.ts';
 
 /** JSON is larger than the bytes that it carries, because of base64 and escapes. */
@@ -74,12 +74,13 @@ export async function startClientPort({
   const { etcdAccess } = config;
   const rules = etcdAccess && (await import('./etcd-access.ts')).etcdRules(etcdAccess, member, config.requestTimeoutMs);
   const caFile = config.clientTls?.caFile ?? null;
-  const readiness = (): ApiReadiness => drain.readiness(member.readiness());
-  const mover = new ClientMover({ cause: () => findMoveCause(drain, mode, member), clock: systemClock, log });
+  const faults = (): readonly Fault[] => drain.faults(member.faults());
+  const move = () => findMove(faults(), mode.etcdFlags === null ? 'node' : 'etcd');
+  const mover = new ClientMover({ move, clock: systemClock, log });
   const disk = () => diskSizeOf(resolve(config.dataDir));
   const shownMetrics = httpMetrics(metrics, {
     status: () => member.status(),
-    isReady: () => readiness().ready,
+    isReady: () => passesProbe(faults(), 'ready'),
     hasQuotaAlarm: () => member.membersOverQuota().length > 0,
     disk: freshUnlessHung(disk),
     certificates: () => [
@@ -124,11 +125,10 @@ export async function startClientPort({
     {
       member,
       mover,
-      readiness,
+      faults,
       version: VERSION.etcdserver,
       peerScheme: config.peerScheme,
       started,
-      hasDiskAlarm: () => etcdAccess !== null && member.replica?.space.isGrowthRefused === true,
       reconfiguration:
         mode.etcdFlags !== null
           ? { ...config.membership, connectedMs: (id) => member.replica?.peers.connectedMs(id) ?? null }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UnknownCall } from '../../node/server/peers/calls.ts';
-import type { Outage } from '../../node/server/types.ts';
+import type { Outage } from '../../node/server/progress-monitor.ts';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { Watcher } from './actors/watcher.ts';
 import { putOf } from './actors/writer.ts';
@@ -27,7 +27,8 @@ async function observeOutages(scene: Scenario): Promise<string[]> {
   const seen = new Set<string>();
   for (const untilMs = world.nowMs + OBSERVED_MS; world.nowMs < untilMs; await scene.sleep(100)) {
     write(scene, `${world.nowMs}`);
-    for (const { name, member } of machines) if (member?.outage()) seen.add(`${name} ${member.outage()}`);
+    for (const { name, member } of machines)
+      if (member?.replica?.progress.outage) seen.add(`${name} ${member.replica.progress.outage}`);
   }
   return [...seen];
 }
@@ -59,7 +60,7 @@ async function hangInEntry(machine: Machine, scene: Scenario): Promise<void> {
   slowDownEntry(machine, ({ kind }) => kind === 'Put', toleratedMs + STALL_MS);
   write(scene, 'hangs');
   await scene.sleep(toleratedMs);
-  assert.equal(machine.member!.outage(), null);
+  assert.equal(machine.member!.replica!.progress.outage, null);
 }
 
 function listFailedChecks({ member }: Machine): string[] {
@@ -93,7 +94,10 @@ for (const [role, fault, outage, inject] of OUTAGES) {
       assert.equal(watcher.seenRevision, healthy.member!.position().revision);
       assert.equal(faulty.member!.readiness().ready, false);
       scene.heal();
-      await scene.until('it has recovered', () => faulty.member!.outage() === null && faulty.member!.readiness().ready);
+      await scene.until(
+        'it has recovered',
+        () => faulty.member!.replica!.progress.outage === null && faulty.member!.readiness().ready,
+      );
     }));
 }
 
@@ -141,18 +145,21 @@ test('a follower that returns from a partition stays unready until its snapshot 
     await scene.until('it has started', () => behind.member!.readiness().ready);
     for (const other of [scene.leader()!, successor]) scene.cut(behind, other);
     for (let n = 0; n < 50; n++) await scene.propose(putOf('k', `${n}`.padEnd(1_000), 0n));
-    await scene.until('it is cut off', () => behind.member!.outage() === 'NoLeader');
+    await scene.until('it is cut off', () => behind.member!.replica!.progress.outage === 'NoLeader');
     await scene.sleep(1_000);
     network.heldSnapshotReceivers.add(behind.address);
     scene.heal();
     await scene.until('it ends its streams', () => {
       assert.equal(behind.member!.readiness().ready, false);
-      return behind.member!.outage() === 'NoProgress';
+      return behind.member!.replica!.progress.outage === 'NoProgress';
     });
 
     void scene.leader()!.member!.transferLeader(successor.memberId, { timeoutMs: 5_000, proposer: BY_MEMBER });
     for (const untilMs = world.nowMs + OBSERVED_MS; world.nowMs < untilMs; await scene.sleep(10))
-      assert.deepEqual([behind.member!.outage(), ...listFailedChecks(behind)], ['NoProgress', 'progress']);
+      assert.deepEqual(
+        [behind.member!.replica!.progress.outage, ...listFailedChecks(behind)],
+        ['NoProgress', 'progress'],
+      );
     network.heldSnapshotReceivers.clear();
     await scene.until('it is ready', () => behind.member!.readiness().ready);
     assert.equal(behind.member!.position().revision, successor.member!.position().revision);
@@ -166,7 +173,7 @@ test("a stall of the leader's disk does not make a member ready that is known to
     await scene.until('it has started', () => learner.member!.readiness().ready);
     dropEntries(learner, scene);
     write(scene, 'missed');
-    await scene.until('it is out of service', () => learner.member!.outage() === 'NoProgress');
+    await scene.until('it is out of service', () => learner.member!.replica!.progress.outage === 'NoProgress');
     const stallMs = 5 * ELECTION_TIMEOUT_MS;
     leader.disk.stall(stallMs);
     write(scene, 'stalls');
@@ -182,10 +189,10 @@ for (const release of ['this', 'an earlier']) {
       if (release !== 'this') calls.ask = (to, name) => Promise.reject(new UnknownCall(to, name));
       await scene.sleep(OBSERVED_MS);
       scene.cut(follower, scene.leader()!);
-      await scene.until('it is cut off', () => follower.member!.outage() !== null);
+      await scene.until('it is cut off', () => follower.member!.replica!.progress.outage !== null);
       await scene.sleep(ELECTION_TIMEOUT_MS);
       scene.heal();
-      await scene.until('it has a leader', () => follower.member!.outage() === null);
+      await scene.until('it has a leader', () => follower.member!.replica!.progress.outage === null);
       await scene.sleep(ELECTION_TIMEOUT_MS / 3);
       assert.deepEqual(listFailedChecks(follower), []);
     }));

@@ -27,7 +27,7 @@ async function start(t: TestContext, limits: Partial<typeof testLimits & typeof 
   const options = {
     member,
     mover: testMover(),
-    readiness: () => drain.readiness(member.readiness()),
+    faults: () => drain.faults(member.faults()),
     limits: { ...testLimits, ...limits },
     policies: { ...testPolicies, ...limits },
     version: '3.7.4',

@@ -1,5 +1,5 @@
-/** `grpc.health.v1.Health`, for load balancers. Reports the same status as `/health`. */
-import { type EtcdContext, QUOTA_CHECK } from '../context.ts';
+/** `grpc.health.v1.Health`, for load balancers. */
+import type { EtcdContext } from '../context.ts';
 import type { Call } from '../grpc/call.ts';
 import { type Methods, type Send, serverStream, unary } from '../grpc/method.ts';
 import { Code, GrpcError } from '../grpc/status.ts';
@@ -20,8 +20,7 @@ const LOOK_EVERY_MS = 500;
 export function healthMethods(etcd: EtcdContext, services: () => readonly string[]): Methods {
   const statusOf = (service: string): number => {
     if (service !== '' && !services().includes(service)) return SERVICE_UNKNOWN;
-    // A member that is over its quota must stay reachable for the deletes and compaction that free space.
-    return etcd.health([QUOTA_CHECK]).ready ? SERVING : NOT_SERVING;
+    return etcd.listFailedChecks('grpcHealth').length === 0 ? SERVING : NOT_SERVING;
   };
   return {
     '/grpc.health.v1.Health/Check': unary(request.decode, response.encode, async ({ service }) => {

@@ -3,8 +3,8 @@ import { EventEmitter } from 'node:events';
 import { Socket } from 'node:net';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { type TestMember, testMemberOn } from '../../http-api/testing/test-member.ts';
-import type { MoveCause } from '../../http2/move-policies.ts';
 import { testMover } from '../../http2/testing/test-mover.ts';
+import type { FaultKind } from '../../server/health/policy.ts';
 import { PATIENT, type TestMachine } from '../../server/testing/test-cluster.ts';
 import { Call } from '../grpc/call.ts';
 import type { Method, Methods } from '../grpc/method.ts';
@@ -28,7 +28,7 @@ export class QueueMember {
   readonly member: TestMember;
   readonly #clock = new ManualClock();
   readonly #methods: Methods;
-  #cause: MoveCause | null = null;
+  #cause: FaultKind | null = null;
   #frozen: PromiseWithResolvers<void> | null = null;
 
   constructor(machine: TestMachine) {

@@ -58,12 +58,10 @@ export async function startTestEtcd(
         {
           member,
           mover,
-          readiness: () => drain.readiness(member.readiness()),
+          faults: () => drain.faults(member.faults()),
           limits: { ...testLimits, ...limits },
           policies: { ...testPolicies, ...limits },
           ...(limits.reconfiguration && { reconfiguration: limits.reconfiguration }),
-          hasDiskAlarm: () =>
-            'reconfiguration' in limits && member.machine.member.replica?.space.isGrowthRefused === true,
           version: '3.7.4',
           peerScheme: 'http',
           etcdSnapshotOf,
@@ -113,7 +111,7 @@ export function contextOf(member: TestMember, mover = testMover()): EtcdContext 
   return new EtcdContext({
     member,
     mover,
-    readiness: () => member.readiness(),
+    faults: () => member.faults(),
     limits: testLimits,
     policies: testPolicies,
     version: '',

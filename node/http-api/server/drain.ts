@@ -2,7 +2,11 @@
  * Drains a member before it stops. The member reports not ready, so that Services send it no new clients, and
  * moves its existing clients (node/http2/client-mover.ts).
  */
+
 import type { ApiReadiness } from '../../../client/api/status.ts';
+import { listFailedChecks } from '../../server/health/effects.ts';
+import { DRAINING } from '../../server/health/faults.ts';
+import type { Fault } from '../../server/health/policy.ts';
 
 /**
  * How long an announced shutdown of all members stays in effect. The shutdown normally follows within seconds. After
@@ -37,9 +41,13 @@ export class Drain {
     };
   }
 
+  /** The member's faults, and `Draining` during a drain. */
+  faults(ofMember: readonly Fault[]): readonly Fault[] {
+    return this.isOn ? [DRAINING, ...ofMember] : ofMember;
+  }
+
   readiness(ofMember: ApiReadiness): ApiReadiness {
-    if (!this.isOn) return ofMember;
-    const stopping = { name: 'stopping', ok: false, message: 'this member is shutting down' };
-    return { ready: false, checks: [...ofMember.checks, stopping] };
+    const failed = listFailedChecks(this.faults([]), 'ready');
+    return failed.length === 0 ? ofMember : { ready: false, checks: [...ofMember.checks, ...failed] };
   }
 }

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import type { ApiReadiness } from '../../../client/api/status.ts';
 import { RequestError } from '../../runtime/request-error.ts';
+import { FAULT_KINDS, FAULT_POLICIES, type Fault } from '../../server/health/policy.ts';
 import {
   type MemberStatus,
   type ParkedStatus,
@@ -149,7 +150,12 @@ function overridesOf(real: Member, faults: Faults): Partial<Member> {
     cluster: async (options) => ({ ...(await real.cluster(options)), ...shown() }),
     readiness: () => faults.readinessResponse ?? real.readiness(),
     position: () => ({ ...real.position(), isLearner: faults.isLearner, ...(faults.isLeaderLost && { leader: 0 }) }),
-    outage: () => (faults.isLeaderLost ? 'NoLeader' : real.outage()),
+    faults: () => {
+      if (faults.isLeaderLost) return [{ kind: 'NoLeader', message: 'no leader for 3 s' }];
+      const hasMockedAlarm = (faults as TestMember).corruptMembers().length > real.corruptMembers().length;
+      if (hasMockedAlarm) return [{ kind: 'CorruptAlarm', message: 'ALARM CORRUPT' }];
+      return faults.readinessResponse === null ? real.faults() : faultsBehind(faults.readinessResponse);
+    },
     assertHasLeader: () => {
       if (faults.isLeaderLost) throw new RequestError('no_leader', 'no leader for 3 s');
       real.assertHasLeader();
@@ -199,6 +205,13 @@ function overridesOf(real: Member, faults: Faults): Partial<Member> {
       })();
     },
   };
+}
+
+function faultsBehind({ checks }: ApiReadiness): Fault[] {
+  return checks.flatMap(({ name, ok, message = name }) => {
+    const kind = FAULT_KINDS.find((one) => FAULT_POLICIES[one].check === name);
+    return ok || kind === undefined ? [] : [{ kind, message }];
+  });
 }
 
 async function* oneByOne(chunks: readonly Buffer[]): AsyncGenerator<Buffer> {

@@ -2,6 +2,7 @@
  * Records what each fault does to every probe and call, in both start modes. After an intended change, run this file
  * with `--test-update-snapshots`, and review the difference.
  */
+import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { until } from '../../../test/harness/until.ts';
 import { serveProbe } from '../../etcd/probes.ts';
@@ -9,8 +10,9 @@ import { startTestEtcd } from '../../etcd/testing/start-test-etcd.ts';
 import { startHealthServer } from '../../http-api/health-server.ts';
 import { Drain } from '../../http-api/server/drain.ts';
 import { startHttpServer } from '../../http-api/server/http-server.ts';
-import { findMoveCause } from '../../startup/move-cause.ts';
 import { faultInjectors } from '../testing/inject-fault.ts';
+import { findMove } from './effects.ts';
+import type { FaultKind } from './policy.ts';
 
 const ETCD_FLAGS = { reconfiguration: { strictReconfigCheck: true, maxLearners: null, connectedMs: () => null } };
 const HEALTH_TYPES = ['grpc.health.v1.HealthCheckRequest', 'grpc.health.v1.HealthCheckResponse'] as const;
@@ -71,7 +73,7 @@ async function start(t: TestContext, hasEtcdFlags: boolean) {
       member.assertHasLeader();
       return null;
     },
-    move: async () => findMoveCause(drain, { etcdFlags: hasEtcdFlags ? {} : null }, real),
+    move: async () => findMove(drain.faults(real.faults()), hasEtcdFlags ? 'etcd' : 'node')?.cause ?? null,
     handover: async () => (real.replica?.handover.reportHealth(0) ? null : 'declined'),
   };
   return {
@@ -98,3 +100,12 @@ for (const command of ['node', 'etcd']) {
     t.assert.snapshot(lines.join('\n'), { serializers: [String] });
   });
 }
+
+test('a corrupt member without a leader waits for a quorum to move its clients to, unless it drains', () => {
+  const causeOf = (...kinds: FaultKind[]) => {
+    const faults = kinds.map((kind) => ({ kind, message: '' }));
+    return findMove(faults, 'node')?.cause;
+  };
+  assert.equal(causeOf('Corrupt', 'NoLeader'), 'NoLeader');
+  assert.equal(causeOf('Corrupt', 'NoLeader', 'Draining'), 'Draining');
+});

@@ -6,7 +6,6 @@
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { LogWriter } from '../disk/log-writer.ts';
-import type { SpaceGuard } from '../disk/space-guard.ts';
 import type { HandoverReason, Observer } from '../observer.ts';
 import type { MemberOptions } from '../options.ts';
 import { type Calls, UnknownCall } from '../peers/calls.ts';
@@ -38,7 +37,7 @@ type HandoverDependencies = {
   readonly raft: RaftCore;
   readonly state: AppliedState;
   readonly log: LogWriter;
-  readonly space: SpaceGuard;
+  readonly mayLead: () => boolean;
   readonly peers: Peers;
   readonly calls: Calls;
   readonly leadership: Leadership;
@@ -136,11 +135,9 @@ export class Handover {
   }
 
   #issueReport(): HealthReport | null {
-    const { state, log, space, peers, options } = this.#deps;
+    const { state, peers, mayLead } = this.#deps;
     const delayMs = this.#delays === null ? null : estimateVoterDelayMs(this.#delays);
-    const isStalled = state.isStalled || log.stall.stalledMs !== null;
-    const isStopping = this.#isStopped || options.isDraining?.();
-    if (delayMs === null || isStalled || isStopping || space.isLow || space.isDirectoryDeleted) return null;
+    if (delayMs === null || this.#isStopped || !mayLead()) return null;
     this.#reportRounds = addReportRound(this.#reportRounds, this.#round);
     const connected = peers
       .states()

@@ -72,7 +72,7 @@ function etcdOptions(member: LocalMember): EtcdOptions {
   return {
     member,
     mover: testMover(),
-    readiness: () => member.readiness(),
+    faults: () => member.faults(),
     limits: {
       ...fixedLimits,
       maxRequestBytes: 200,

@@ -1,0 +1,21 @@
+/** When and how a member moves its clients (client-mover.ts). node/server/health/policy.ts has the policies. */
+
+export type MovePolicy = {
+  /** The time between turning unready and the first GOAWAY. */
+  readonly delayMs: number;
+  /**
+   * Whether the member cannot know that other members serve. Without a quorum, a Service has no endpoints, so a moved
+   * client would lose even its serializable reads.
+   */
+  readonly needsQuorumReport: boolean;
+  /** Some clients never resume a watch. Their watches stay open on a member that may recover. */
+  readonly endsAllWatches: boolean;
+  /**
+   * What happens to the calls that wait for a lock or an election:
+   * - `Continue`: they keep waiting, because the member can still grant them.
+   * - `Fail`: they fail at once, and their entries stay in the queue.
+   */
+  readonly waitingCalls: 'Continue' | 'Fail';
+};
+
+export type Move = { readonly cause: string; readonly policy: MovePolicy };

@@ -1,0 +1,247 @@
+/**
+ * What each health fault does. faults.ts detects the faults, and every probe, refusal and move looks its result up
+ * here, through effects.ts. `npm run docs` renders the table in docs/reference/health-checks.md.
+ */
+import type { MovePolicy } from '../../http2/move-policy.ts';
+
+/** The released names of the checks, in the order in which probes report them. */
+export const CHECKS = [
+  'state',
+  'caught_up',
+  'member',
+  'leader',
+  'same_keys',
+  'storage',
+  'progress',
+  'data_directory',
+  'standby_copy',
+  'stopping',
+  'data_corruption',
+  'backend_quota',
+] as const;
+
+export type CheckName = (typeof CHECKS)[number];
+
+/** Whether the member runs as `quorate node` or as `quorate etcd`. */
+export type Mode = 'node' | 'etcd';
+
+/** `/health`, `/health?serializable=true` and gRPC health. Both modes serve them, with different results. */
+export type HealthEndpoint = 'health' | 'serializableHealth' | 'grpcHealth';
+
+export type Probe =
+  /** The metric `quorate_ready`, and `/readyz` on the client port of `quorate node`. */
+  | 'ready'
+  /** `/readyz` on the health port. */
+  | 'healthPort'
+  /** The end of the startup, which `quorate etcd` logs and reports to systemd. */
+  | 'startup'
+  | `${Mode}.${HealthEndpoint}`
+  /** The checks of `/readyz` on the client port of `quorate etcd`. */
+  | `etcd.${'serializableRead' | 'linearizableRead' | 'dataCorruption'}`;
+
+/** The traffic that requires a leader: keep-alives with `hasleader`, other calls with it, and the HTTP API's streams. */
+export type Traffic = 'KeepAlives' | 'Calls' | 'HttpStreams';
+
+export type FaultPolicy = {
+  readonly description: string;
+  readonly check: CheckName | null;
+  /** All other probes pass. */
+  readonly fails: readonly Probe[];
+  /** The value of `/health?exclude=` that ignores the fault. */
+  readonly alarm?: 'CORRUPT' | 'NOSPACE';
+  /** The member rejects new traffic of these kinds, and ends the open streams. */
+  readonly refuses: readonly Traffic[];
+  /** Null if the clients stay. */
+  readonly move: (MovePolicy & { readonly modes: readonly Mode[] }) | null;
+  /** Whether the member offers to succeed a slow leader. That leader still skips a member that lags or has an alarm. */
+  readonly mayLead: boolean;
+};
+
+const READINESS = ['ready', 'healthPort'] as const;
+const NODE_HEALTH = ['node.health', 'node.grpcHealth'] as const;
+const HEALTH = [...NODE_HEALTH, 'etcd.health', 'etcd.grpcHealth'] as const;
+/** Manifests use these as liveness probes, so a failure restarts the member. */
+const LIVENESS = ['node.serializableHealth', 'etcd.serializableHealth'] as const;
+const ETCD_READS = ['etcd.serializableRead', 'etcd.linearizableRead'] as const;
+/** Manifests for etcd also use its other health endpoints for liveness, and a restart would abort a snapshot transfer. */
+const PROGRESS = [...READINESS, ...NODE_HEALTH, 'etcd.linearizableRead'] as const;
+
+const ALL_TRAFFIC = ['KeepAlives', 'Calls', 'HttpStreams'] as const;
+
+const MOVE = {
+  // etcd keeps the clients of a faulty member.
+  modes: ['node'],
+  // A load balancer usually takes this long to drop an unready member.
+  delayMs: 2000,
+  // A known leader would have stepped down without a quorum.
+  needsQuorumReport: false,
+  endsAllWatches: false,
+} as const;
+
+/** If several faults move the clients or refuse a call, the first row applies. */
+const TABLE = {
+  Draining: {
+    description: 'The member is about to stop.',
+    check: 'stopping',
+    fails: [...READINESS, ...HEALTH, ...LIVENESS],
+    refuses: [],
+    move: { ...MOVE, modes: ['node', 'etcd'], endsAllWatches: true, waitingCalls: 'Continue' },
+    mayLead: false,
+  },
+  Removed: {
+    description: 'The member was removed from its cluster.',
+    check: 'member',
+    fails: [...READINESS, ...HEALTH, ...LIVENESS],
+    refuses: ALL_TRAFFIC,
+    // Every call fails here, so a client has nothing to lose.
+    move: { ...MOVE, delayMs: 0, endsAllWatches: true, waitingCalls: 'Fail' },
+    mayLead: true,
+  },
+  Parked: {
+    description: 'The member does not participate in a cluster.',
+    check: 'state',
+    fails: [...READINESS, ...HEALTH, ...LIVENESS, 'startup'],
+    refuses: ALL_TRAFFIC,
+    move: { ...MOVE, needsQuorumReport: true, waitingCalls: 'Fail' },
+    mayLead: false,
+  },
+  Joining: {
+    description: 'The member waits for its first snapshot, or for entries that it had acknowledged.',
+    check: 'caught_up',
+    fails: [...READINESS, ...HEALTH, 'startup'],
+    refuses: ALL_TRAFFIC,
+    move: null,
+    mayLead: true,
+  },
+  CatchingUp: {
+    description: 'The member has not yet applied the entries that were committed before it started.',
+    check: 'caught_up',
+    fails: [...READINESS, ...HEALTH, 'startup'],
+    refuses: [],
+    move: null,
+    mayLead: true,
+  },
+  NoLeader: {
+    description: 'The member is cut off: it has known no leader for three election timeouts.',
+    check: 'leader',
+    fails: [...READINESS, ...HEALTH, 'startup'],
+    refuses: ALL_TRAFFIC,
+    move: { ...MOVE, needsQuorumReport: true, waitingCalls: 'Fail' },
+    mayLead: true,
+  },
+  LeaderUnreachable: {
+    description: 'The member is cut off: it hears a leader, but could not send to one for three election timeouts.',
+    check: 'leader',
+    fails: [...READINESS, ...HEALTH],
+    refuses: ALL_TRAFFIC,
+    move: { ...MOVE, waitingCalls: 'Fail' },
+    mayLead: true,
+  },
+  Reconnected: {
+    description: 'The member was cut off, and has not yet shown that it follows its leader again.',
+    check: 'progress',
+    fails: PROGRESS,
+    refuses: [],
+    move: null,
+    mayLead: true,
+  },
+  NoProgress: {
+    description: 'The member is stalled, but its storage works. Typically, it waits for a snapshot.',
+    check: 'progress',
+    fails: PROGRESS,
+    refuses: ALL_TRAFFIC,
+    move: { ...MOVE, waitingCalls: 'Fail' },
+    mayLead: true,
+  },
+  StorageStalled: {
+    description: 'The member is stalled, and also has the fault `WriteHung`.',
+    check: 'progress',
+    fails: PROGRESS,
+    refuses: ALL_TRAFFIC,
+    move: { ...MOVE, waitingCalls: 'Fail' },
+    mayLead: false,
+  },
+  WriteHung: {
+    description: 'A write to the Raft log hangs, or RocksDB has stalled writes.',
+    check: 'storage',
+    fails: [...READINESS, ...HEALTH, ...ETCD_READS, ...LIVENESS],
+    refuses: [],
+    move: null,
+    mayLead: false,
+  },
+  DirectoryDeleted: {
+    description: 'The data directory was deleted or renamed. A restart would lose the data.',
+    check: 'data_directory',
+    fails: [...READINESS, ...HEALTH, ...ETCD_READS],
+    refuses: [],
+    move: null,
+    mayLead: false,
+  },
+  IncompleteCopy: {
+    description: 'The cluster is a standby without a complete copy of its source.',
+    check: 'standby_copy',
+    // All members have this fault at once, and a supervisor must still be able to restart them one at a time.
+    fails: ['ready', ...HEALTH, ...LIVENESS],
+    refuses: [],
+    move: null,
+    mayLead: true,
+  },
+  Corrupt: {
+    description: 'A CORRUPT alarm names this member.',
+    check: 'same_keys',
+    fails: [...READINESS, ...HEALTH, ...LIVENESS],
+    alarm: 'CORRUPT',
+    refuses: [],
+    move: { ...MOVE, waitingCalls: 'Fail' },
+    mayLead: true,
+  },
+  CorruptAlarm: {
+    description: 'A CORRUPT alarm is active for any member.',
+    check: 'data_corruption',
+    fails: [...HEALTH, ...LIVENESS, 'etcd.dataCorruption'],
+    alarm: 'CORRUPT',
+    refuses: [],
+    move: null,
+    mayLead: true,
+  },
+  QuotaAlarm: {
+    description: "The backend quota's NOSPACE alarm is active for any member.",
+    check: 'backend_quota',
+    // The member must stay reachable for the deletes and the compaction that free space.
+    fails: ['node.health', 'etcd.health', ...LIVENESS],
+    alarm: 'NOSPACE',
+    refuses: [],
+    move: null,
+    mayLead: true,
+  },
+  DiskAlarm: {
+    description: "The member knows that its own or another member's disk is almost full.",
+    check: 'backend_quota',
+    fails: ['etcd.health', 'etcd.serializableHealth'],
+    alarm: 'NOSPACE',
+    refuses: [],
+    move: null,
+    mayLead: true,
+  },
+  LowSpace: {
+    description: "The member's own disk is almost full.",
+    check: null,
+    fails: [],
+    refuses: [],
+    move: null,
+    mayLead: false,
+  },
+} satisfies Record<string, FaultPolicy>;
+
+export type FaultKind = keyof typeof TABLE;
+
+export const FAULT_POLICIES: Readonly<Record<FaultKind, FaultPolicy>> = TABLE;
+export const FAULT_KINDS = Object.keys(TABLE) as readonly FaultKind[];
+
+export type Fault = {
+  readonly kind: FaultKind;
+  /** The reason that probes report. */
+  readonly message: string;
+  /** The error message for a refused stream, if it differs. */
+  readonly refusal?: string;
+};
