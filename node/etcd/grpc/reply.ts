@@ -13,6 +13,7 @@ const HEADERS: Headers = [
 // These are identical for all successful responses, so encode them once.
 const OK_HEADERS = encodeHeaders(HEADERS);
 const OK_TRAILERS = encodeHeaders(trailersOf(Code.Ok, ''));
+const OK_TRAILERS_ONLY = encodeHeaders([...HEADERS, ...trailersOf(Code.Ok, '')]);
 
 /** Sends a successful response with one message. */
 export function replyOnce(stream: Stream, chunks: readonly Buffer[]): void {
@@ -42,7 +43,7 @@ export class StreamReply {
   /** Sends a frame. Under backpressure, returns a promise that resolves when more can be sent. */
   readonly send = (frame: Buffer, more: readonly Buffer[] = []): Promise<void> | undefined => {
     if (this.#isEnded) return undefined;
-    this.#open();
+    if (!this.#stream.hasSentHeaders) this.#stream.sendHeaders(OK_HEADERS);
     this.#request.responseBytes += more.reduce((bytes, { length }) => bytes + length, frame.length);
     let hasCapacity = this.#stream.send(frame);
     for (const chunk of more) hasCapacity = this.#stream.send(chunk);
@@ -55,13 +56,9 @@ export class StreamReply {
     if (this.#isEnded) return;
     this.#isEnded = true;
     if (stream.destroyed) return;
-    if (error !== null && !stream.hasSentHeaders) return replyFailure(stream, error);
-    this.#open();
-    stream.finish(error === null ? OK_TRAILERS : encodeTrailers(error));
-  }
-
-  #open(): void {
-    if (!this.#stream.hasSentHeaders) this.#stream.sendHeaders(OK_HEADERS);
+    if (stream.hasSentHeaders) stream.finish(error === null ? OK_TRAILERS : encodeTrailers(error));
+    else if (error === null) stream.finish(OK_TRAILERS_ONLY);
+    else replyFailure(stream, error);
   }
 }
 
@@ -70,7 +67,10 @@ export function encodeTrailers({ code, message }: GrpcError): Buffer {
   return encodeHeaders(trailersOf(code, message));
 }
 
+/** As in etcd, an empty message is sent too. The Erlang client eetcd matches exactly this pair. */
 function trailersOf(code: Code, message: string): Headers {
-  const status = ['grpc-status', String(code)] as const;
-  return message === '' ? [status] : [status, ['grpc-message', encodeMessage(message)]];
+  return [
+    ['grpc-status', String(code)],
+    ['grpc-message', encodeMessage(message)],
+  ];
 }
