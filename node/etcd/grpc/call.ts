@@ -105,6 +105,11 @@ export class Call {
     return this.deadlineMs === null ? Number.POSITIVE_INFINITY : this.deadlineMs - performance.now();
   }
 
+  /** False for a call through the JSON gateway. */
+  get isGrpc(): boolean {
+    return this.#stream.session !== undefined;
+  }
+
   get isOver(): boolean {
     return this.#stream.destroyed;
   }

@@ -59,6 +59,7 @@ export class WatchStream {
   readonly #failed = Promise.withResolvers<never>();
   /** Whether the call has ended. A watch can fail the call while requests are still queued. */
   #isOver = false;
+  #hasCancelRequest = false;
   readonly #wasOpenedBeforeAuth: boolean;
 
   constructor(etcd: EtcdContext, call: Call, send: Send<WatchResponse>) {
@@ -82,7 +83,7 @@ export class WatchStream {
     const gone = new Promise<void>((resolve) => this.#call.onAbort(() => resolve()));
     try {
       await Promise.race([
-        this.#take(requests).then(() => (this.#watching.size > 0 ? gone : undefined)),
+        this.#take(requests).then(() => (this.#outlivesHalfClose() ? gone : undefined)),
         this.#failed.promise,
       ]);
     } finally {
@@ -90,6 +91,14 @@ export class WatchStream {
       this.#progressTimer?.cancel();
       for (const watching of this.#watching.values()) this.#forget(watching);
     }
+  }
+
+  /**
+   * etcd never ends a half-closed stream, and eetcd relies on that after it cancels its watch. Other streams without
+   * watches end, so that a script whose watch was refused does not hang.
+   */
+  #outlivesHalfClose(): boolean {
+    return this.#watching.size > 0 || (this.#hasCancelRequest && this.#call.isGrpc && this.#etcd.hasEtcdFlags);
   }
 
   async #take(requests: AsyncIterable<WatchRequest>): Promise<void> {
@@ -174,6 +183,7 @@ export class WatchStream {
   }
 
   async #cancel(watchId: number): Promise<void> {
+    this.#hasCancelRequest = true;
     const watching = this.#watching.get(watchId);
     if (watching !== undefined) await this.#close(watching, { header: this.#etcd.header() });
     else if (this.#compacted.delete(watchId))
