@@ -173,7 +173,11 @@ test('a snapshot is in etcd format and fits the message size limit of clients', 
   assert.equal(all.length % 512, 32);
   assert.deepEqual(all.subarray(-32), createHash('sha256').update(all.subarray(0, -32)).digest());
   assert.ok(all.includes(value));
-  assert.equal(replies.at(-1)?.['remaining_bytes'], 0n);
+  let remainingBytes = all.length;
+  for (const { blob, remaining_bytes: reported } of replies) {
+    remainingBytes -= blob.length;
+    assert.ok(remainingBytes > 0 ? reported > 0 && reported <= remainingBytes : reported === 0n);
+  }
   assert.equal(member.snapshotsOpen, 0);
 });
 

@@ -16,7 +16,7 @@ export const snapshotResponse = reflected<SnapshotResponse>('etcdserverpb.Snapsh
 
 type SnapshotResponse = {
   readonly header: HeaderMessage;
-  /** A lower bound on the number of bytes that follow. */
+  /** A lower bound on the number of bytes that follow. Clients may stop reading at 0, so only the last message has it. */
   readonly remaining_bytes: number;
   readonly blob: Buffer;
   readonly version: string;
@@ -24,6 +24,8 @@ type SnapshotResponse = {
 
 /** Maximum snapshot bytes per message. Clients accept at most 4 MiB by default, and a single value can be larger. */
 const MAX_BLOB_BYTES = 1 << 20;
+/** The file ends with its SHA-256, which is the only piece of this size. */
+const CHECKSUM_BYTES = 32;
 
 export function snapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotResponse>): Promise<void> {
   return call.request.runIn(etcd.member.admission.snapshots, () => sendSnapshot(etcd, call, send));
@@ -36,10 +38,11 @@ async function sendSnapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotRe
     const common = { header, version: etcd.storageVersion };
     for await (const piece of pacedChunks(etcd.etcdSnapshotOf(source.rows), call.request)) {
       if (call.isOver) return;
+      const laterBytes = piece.length === CHECKSUM_BYTES ? 0 : CHECKSUM_BYTES;
       for (let at = 0; at < piece.length; at += MAX_BLOB_BYTES) {
         if (call.isOver) return;
         const blob = piece.subarray(at, at + MAX_BLOB_BYTES);
-        const drained = send({ ...common, remaining_bytes: piece.length - at - blob.length, blob });
+        const drained = send({ ...common, remaining_bytes: piece.length - at - blob.length + laterBytes, blob });
         if (drained !== undefined) await inTime(drained, etcd.limits.maxStallMs);
       }
     }

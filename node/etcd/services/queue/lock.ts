@@ -2,6 +2,7 @@
 
 import type { LeaseId } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';
+import { etcdError } from '../../errors.ts';
 import type { Call } from '../../grpc/call.ts';
 import { type Methods, unary } from '../../grpc/method.ts';
 import { Code, GrpcError } from '../../grpc/status.ts';
@@ -22,6 +23,7 @@ export function lockMethods(etcd: EtcdContext): Methods {
   return {
     '/v3lockpb.Lock/Lock': unary(lockRequest.decode, lockResponse.encode, (request, call) => lock(etcd, request, call)),
     '/v3lockpb.Lock/Unlock': unary(unlockRequest.decode, unlockResponse.encode, async ({ key }, call) => {
+      if (key.length === 0) throw etcdError('emptyKey');
       const command = { kind: 'DeleteRange', key, rangeEnd: null, returnPrevious: false } as const;
       const { revision } = await write(etcd, command, 'DeleteRange', call);
       return { header: headerMessage(etcd.header(revision)) };
