@@ -25,7 +25,7 @@ export function txnSize({ compares, success, failure }: Txn): number {
 }
 
 /** A decoded operation is an object with a few buffers. */
-const DECODED_OPERATION_BYTES = 512;
+export const DECODED_OPERATION_BYTES = 512;
 
 /** Estimates the memory that a transaction takes once it is decoded, in addition to its bytes. */
 export function decodedTxnBytes({ compares, success, failure }: Txn): number {

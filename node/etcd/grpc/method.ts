@@ -104,7 +104,8 @@ async function* decodedEach<T>(decode: Decode<T>, messages: AsyncIterable<Buffer
   for await (const message of messages) yield decoded(decode, message);
 }
 
-function decoded<T>(decode: Decode<T>, message: Buffer): T {
+/** @throws GrpcError if the message is malformed */
+export function decoded<T>(decode: Decode<T>, message: Buffer): T {
   try {
     return decode(message);
   } catch (error) {

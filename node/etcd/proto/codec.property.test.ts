@@ -210,7 +210,7 @@ test('Compact, Watch and LeaseKeepAlive requests decode the same as with protobu
           create_request.key,
           create_request.range_end,
           create_request.progress_notify,
-          create_request.filters,
+          [...new Set(create_request.filters)],
           create_request.prev_kv,
           create_request.watch_id,
           create_request.fragment,

@@ -73,6 +73,14 @@ export function decodeTxnRequest(bytes: Buffer): TxnRequest {
   return readTxn(new ProtoReader(bytes));
 }
 
+/** The numbers of compares and operations: in the longest of the three lists, and in all lists at any depth. */
+export type TxnCounts = { readonly longestList: number; readonly total: number };
+
+/** Counts without decoding, which turns two bytes into an object of a hundred. */
+export function countTxnRequest(bytes: Buffer): TxnCounts {
+  return countTxn(new ProtoReader(bytes));
+}
+
 export function decodeCompactionRequest(bytes: Buffer): CompactionRequest {
   const reader = new ProtoReader(bytes);
   const request: CompactionRequest = { revision: 0, physical: false };
@@ -206,6 +214,27 @@ function readTxn(reader: ProtoReader): TxnRequest {
     else reader.skip(tag);
   }
   return request;
+}
+
+function countTxn(reader: ProtoReader): TxnCounts {
+  let [compares, successes, failures, nested] = [0, 0, 0, 0];
+  for (let tag = reader.tag(); tag !== 0; tag = reader.tag()) {
+    if (tag === 10) compares += 1;
+    else if (tag === 18) successes += 1;
+    else if (tag === 26) failures += 1;
+    if (tag === 18 || tag === 26) nested += reader.nested(countInOperation);
+    else reader.skip(tag);
+  }
+  return { longestList: Math.max(compares, successes, failures), total: compares + successes + failures + nested };
+}
+
+function countInOperation(reader: ProtoReader): number {
+  let total = 0;
+  for (let tag = reader.tag(); tag !== 0; tag = reader.tag()) {
+    if (tag === 34) total += reader.nested(countTxn).total;
+    else reader.skip(tag);
+  }
+  return total;
 }
 
 function readCompare(reader: ProtoReader): CompareRequest {

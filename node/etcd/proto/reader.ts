@@ -86,9 +86,9 @@ export class ProtoReader {
   }
 
   /** Reads a packed repeated integer field. */
-  packedIntegers(into: number[]): void {
+  packedIntegers(take: (integer: number) => void): void {
     const end = this.#lengthEnd();
-    while (this.#at < end) into.push(this.integer());
+    while (this.#at < end) take(this.integer());
     if (this.#at > end) throw new MalformedMessage('a packed field exceeds its length');
   }
 

@@ -5,6 +5,9 @@ import { encodeEvents } from './key-value-codec.ts';
 import { ProtoReader } from './reader.ts';
 import { ProtoWriter } from './writer.ts';
 
+export const NOPUT = 0;
+export const NODELETE = 1;
+
 export type WatchCreateRequest = {
   readonly kind: 'Create';
   key: Buffer;
@@ -118,10 +121,10 @@ function readCreate(reader: ProtoReader): WatchCreateRequest {
         request.progressNotify = reader.bool();
         break;
       case 40:
-        request.filters.push(reader.integer());
+        addFilter(request, reader.integer());
         break;
       case 42:
-        reader.packedIntegers(request.filters);
+        reader.packedIntegers((filter) => addFilter(request, filter));
         break;
       case 48:
         request.prevKv = reader.bool();
@@ -137,6 +140,11 @@ function readCreate(reader: ProtoReader): WatchCreateRequest {
     }
   }
   return request;
+}
+
+/** Drops repeated and unknown filters, of which one message can hold two million. */
+function addFilter({ filters }: WatchCreateRequest, filter: number): void {
+  if ((filter === NOPUT || filter === NODELETE) && !filters.includes(filter)) filters.push(filter);
 }
 
 function readCancel(reader: ProtoReader): number {

@@ -65,11 +65,8 @@ export function clusterMethods(etcd: EtcdContext): Methods {
       updateRequest.decode,
       updateResponse.encode,
       async ({ ID, peerURLs }, call) => {
-        await change(
-          etcd,
-          { kind: 'UpdateAddress', id: await idOf(etcd, ID, call), ...addressOf(etcd, peerURLs) },
-          call,
-        );
+        const address = addressOf(etcd, peerURLs);
+        await change(etcd, { kind: 'UpdateAddress', id: await idOf(etcd, ID, call), ...address }, call);
         return listed(etcd, call);
       },
     ),
@@ -181,10 +178,11 @@ function membersOf({ peerScheme }: EtcdContext, { members }: ShownMembership): M
  * flags.
  */
 function addressOf(etcd: EtcdContext, urls: readonly string[]): Pick<MemberRecord, 'peerAddress' | 'peerUrls'> {
+  const maxUrls = etcd.reconfiguration === undefined ? 1 : MAX_PEER_URLS;
+  if (urls.length > maxUrls) throw etcdError('badPeerUrls');
   const peerUrls = urls.map((url) => url.replace(/\/$/, '')).sort();
   const [peerAddress] = peerUrls.map((url) => peerAddressOf(url, etcd.peerScheme));
-  const maxUrls = etcd.reconfiguration === undefined ? 1 : MAX_PEER_URLS;
-  if (peerAddress === undefined || urls.length > maxUrls) throw etcdError('badPeerUrls');
+  if (peerAddress === undefined) throw etcdError('badPeerUrls');
   return etcd.reconfiguration === undefined ? { peerAddress } : { peerAddress, peerUrls };
 }
 

@@ -6,15 +6,16 @@ import type { ReadOptions, WriteOptions } from '../../server/types.ts';
 import { payloadBytes } from '../../store/commands.ts';
 import { validate } from '../../store/execute/validate.ts';
 import { isReadOnly } from '../../store/reads/read-only.ts';
-import { decodedTxnBytes } from '../../store/txn-size.ts';
+import { DECODED_OPERATION_BYTES } from '../../store/txn-size.ts';
 import type { Command, RangeResult, TxnResult } from '../../store/types.ts';
 import type { EtcdContext } from '../context.ts';
 import { errorOfCode, etcdError } from '../errors.ts';
 import { type Call, untilAborted } from '../grpc/call.ts';
-import { type Methods, serverStream, unary } from '../grpc/method.ts';
+import { decoded, type Methods, serverStream, unary } from '../grpc/method.ts';
 import { encodeHeader, type Header } from '../proto/header.ts';
 import {
   type CompactionRequest,
+  countTxnRequest,
   decodeCompactionRequest,
   decodeDeleteRangeRequest,
   decodePutRequest,
@@ -59,10 +60,14 @@ export function kvMethods(etcd: EtcdContext): Methods {
         return { header: etcd.header(result.revision), result };
       },
     ),
-    '/etcdserverpb.KV/Txn': unary(decodeTxnRequest, encodeTxnResponse, async (request, call) => {
-      const result = await txn(etcd, request, call);
-      return { header: etcd.header(result.revision), result };
-    }),
+    '/etcdserverpb.KV/Txn': unary(
+      (message) => message,
+      encodeTxnResponse,
+      async (message, call) => {
+        const result = await txn(etcd, decodeTxnWithinBudget(etcd, message, call), call);
+        return { header: etcd.header(result.revision), result };
+      },
+    ),
     '/etcdserverpb.KV/Compact': unary(decodeCompactionRequest, encodeHeader, (request, call) =>
       compact(etcd, request, call),
     ),
@@ -77,13 +82,19 @@ async function range(etcd: EtcdContext, request: RangeRequest, call: Call): Prom
   return { header: etcd.header(result.revision), result };
 }
 
+function decodeTxnWithinBudget(etcd: EtcdContext, message: Buffer, call: Call): TxnRequest {
+  const { longestList, total } = decoded(countTxnRequest, message);
+  if (longestList > etcd.limits.maxTxnOperations) throw etcdError('tooManyOperations', 'request_size');
+  call.request.hold(total * DECODED_OPERATION_BYTES);
+  return decoded(decodeTxnRequest, message);
+}
+
 /**
  * Executes a transaction. A read-only transaction needs no log entry: it is a linearizable read, unless all of its
  * reads are serializable.
  */
 async function txn(etcd: EtcdContext, request: TxnRequest, call: Call): Promise<TxnResult> {
   const command = checked(etcd, toTxn(request, etcd.limits.maxTxnOperations));
-  call.request.hold(decodedTxnBytes(command));
   const isRead = isReadOnly(command);
   const consistency = isRead && isSerializable(request) ? 'serializable' : 'linearizable';
   if (consistency === 'linearizable') etcd.assertServesAllCalls();

@@ -40,6 +40,13 @@ export class ByteReader {
     throw new DamagedRecord('a number in a record is larger than 2^53');
   }
 
+  /** The number of items that follow. Each takes at least one byte. */
+  listLength(): number {
+    const count = this.varint();
+    if (count > this.#buffer.length - this.#position) throw new DamagedRecord('a record is truncated');
+    return count;
+  }
+
   raw(length: number): Buffer {
     const start = this.#take(length);
     return this.#buffer.subarray(start, start + length);

@@ -497,10 +497,8 @@ function writeList<T>(writer: ByteWriter, items: readonly T[], write: (writer: B
 }
 
 function readList<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
-  const count = reader.varint();
+  const count = reader.listLength();
   const items: T[] = [];
-  // Grow the list incrementally instead of using `new Array(count)`, so that a corrupt count hits the end of the record
-  // instead of exhausting memory.
   for (let n = 0; n < count; n += 1) items.push(read(reader));
   return items;
 }

@@ -5,6 +5,14 @@ import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { readCommand, writeCommand } from './command-codec.ts';
 
+/** The memory of a decoded event or lease, whose encoding can be three bytes. */
+const LIST_ITEM_BYTES = 256;
+/** The memory of a command, and of its proposal. */
+const REPLAY_BYTES = 2048;
+
+/** Reserves memory for the next objects, or throws. */
+type Reserve = (bytes: number) => void;
+
 export function encodeReplays(replays: readonly Replay[]): Buffer {
   const writer = new ByteWriter(4096);
   writer.varint(replays.length);
@@ -13,9 +21,10 @@ export function encodeReplays(replays: readonly Replay[]): Buffer {
 }
 
 /** @throws DamagedRecord, UnknownEntry */
-export function decodeReplays(data: Uint8Array): Replay[] {
-  const reader = new ByteReader(data);
-  const count = reader.varint();
+export function decodeReplays(data: Uint8Array, reserve: Reserve = () => {}): Replay[] {
+  const reader = new ReservingReader(data, reserve);
+  const count = reader.listLength();
+  reserve(count * REPLAY_BYTES);
   const replays: Replay[] = [];
   for (let n = 0; n < count; n += 1) {
     const command = readCommand(reader);
@@ -24,4 +33,19 @@ export function decodeReplays(data: Uint8Array): Replay[] {
   }
   reader.end();
   return replays;
+}
+
+class ReservingReader extends ByteReader {
+  readonly #reserve: Reserve;
+
+  constructor(data: Uint8Array, reserve: Reserve) {
+    super(data);
+    this.#reserve = reserve;
+  }
+
+  override listLength(): number {
+    const count = super.listLength();
+    this.#reserve(count * LIST_ITEM_BYTES);
+    return count;
+  }
 }

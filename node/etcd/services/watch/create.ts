@@ -2,10 +2,8 @@
 import type { WatchAccount } from '../../../admission/watch-account.ts';
 import { isEmpty } from '../../../store/key-range.ts';
 import type { WatchOptions } from '../../../store/types.ts';
-import type { WatchCreateRequest } from '../../proto/watch-codec.ts';
+import { NODELETE, NOPUT, type WatchCreateRequest } from '../../proto/watch-codec.ts';
 
-const NOPUT = 0;
-const NODELETE = 1;
 const FIRST_KEY = Buffer.from([0]);
 
 export type Refused = { readonly refused: 'EmptyRange' | 'Compacted' };
