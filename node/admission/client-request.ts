@@ -8,13 +8,17 @@ import type { LimitName } from './limit-table.ts';
 import type { Failure } from './limits.ts';
 import type { MemoryBudget, Reservation } from './memory-budget.ts';
 import type { Pacer } from './pacer.ts';
+import type { Scheduler } from './scheduler.ts';
 
 /** The size of a read is unknown in advance, so it counts as small until it exceeds one of these. */
 const SMALL_READ = { slices: 4, rows: 256, bytes: 256 << 10 };
+/** A request may have no deadline, and the memory that it waits for may be that of its own body. */
+const MAX_STEP_WAIT_MS = 30_000;
 
 type RequestOwner = {
   readonly clock: Clock;
   readonly memory: MemoryBudget;
+  readonly scheduler: Scheduler;
   readonly smallReads: FairQueue;
   readonly largeReads: FairQueue;
   ended(request: ClientRequest): void;
@@ -136,15 +140,28 @@ export class ClientRequest implements Pacer {
     }
   }
 
+  /** Waits for memory that only one synchronous step needs, and runs the step. @throws LimitError */
+  async runWithMemory<T>(bytes: number, step: () => T): Promise<T> {
+    if (this.outcome !== null) throw canceled();
+    if (!this.#reservation().tryAdd(bytes)) {
+      await this.#waitForMemory(bytes, MAX_STEP_WAIT_MS);
+      // The budget resumes many waiters at once.
+      await this.#owner.scheduler.turn(this.client);
+      if (this.outcome !== null) throw canceled();
+    }
+    try {
+      return step();
+    } finally {
+      this.hold(-bytes);
+    }
+  }
+
   pace(rows: number, bytes: number): Promise<void> | undefined {
     this.endTurn();
     this.rowsScanned += rows;
     if (this.outcome !== null) throw canceled();
     if (bytes === 0 || this.#reservation().tryAdd(bytes)) return this.#takeTurn();
-    const cause = this.#owner.memory.spentReason;
-    return this.#wait('memory', cause, (resume) => this.#reservation().enqueue(bytes, resume)).then(() =>
-      this.#takeTurn(),
-    );
+    return this.#waitForMemory(bytes).then(() => this.#takeTurn());
   }
 
   endTurn(): void {
@@ -187,6 +204,10 @@ export class ClientRequest implements Pacer {
   #reservation(): Reservation {
     this.#memory ??= this.#owner.memory.reserve(this.client, 'request');
     return this.#memory;
+  }
+
+  #waitForMemory(bytes: number, maxMs?: number): Promise<void> {
+    return this.#wait('memory', this.budget.spentReason, (resume) => this.#reservation().enqueue(bytes, resume), maxMs);
   }
 
   #takeTurn(): Promise<void> | undefined {

@@ -273,3 +273,15 @@ test('a stalled body that gives way to other requests is not logged as an intern
   await until(() => calls.length > 0);
   assert.deepEqual([calls, faults], [['/etcdserverpb.KV/Put Canceled'], []]);
 });
+
+test('a unary call parses only its first document, and a stream serves those before an invalid one', async (t) => {
+  const { url } = await startTestEtcd(t);
+  const post = (path: string, body: string) => fetch(`${url}/v3/${path}`, { method: 'POST', body });
+  assert.equal((await post('lease/grant', '{"ID":7,"TTL":600} {')).status, 200);
+  assert.equal((await post('lease/keepalive', '{')).status, 400);
+  const lines = (await (await post('lease/keepalive', '{"ID":7} {')).text()).trim().split('\n');
+  assert.deepEqual(
+    lines.map((line) => Object.keys(JSON.parse(line))),
+    [['result'], ['error']],
+  );
+});

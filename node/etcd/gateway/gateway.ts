@@ -6,16 +6,13 @@
  */
 
 import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
-import { creditBody } from '../../admission/body-pace.ts';
 import { isInMemory } from '../../admission/chunk.ts';
 import { SharedLimit } from '../../admission/shared-limit.ts';
 import { streamChunks } from '../../admission/streamed-response.ts';
-import { Upload } from '../../admission/upload.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
-import { clientConnectionOf, requestOverheadBytes, reserveBody } from '../../http2/port-sharing.ts';
+import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
 import { isUpgradable } from '../../http2/websocket-handshake.ts';
 import { totalBytes } from '../../store/reads/encoded-pages.ts';
-import { documentText } from '../../text/utf8.ts';
 import type { EtcdContext } from '../context.ts';
 import { errorOf, etcdError } from '../errors.ts';
 import { Call, type Metadata } from '../grpc/call.ts';
@@ -23,9 +20,8 @@ import type { Method, Methods } from '../grpc/method.ts';
 import { Code, codeName, GrpcError } from '../grpc/status.ts';
 import { parseTimeout } from '../grpc/timeout.ts';
 import { healthResponse } from './health.ts';
-import { parseDocuments } from './json-documents.ts';
-import { encodeJson } from './json-messages.ts';
 import { chunkConverter, messageToJson, responseToJson } from './json-response.ts';
+import { RequestMessages } from './request-messages.ts';
 import { type GatewayRoute, gatewayRoutes } from './routes.ts';
 import { LineOutput, type StreamOutput } from './stream-output.ts';
 
@@ -44,7 +40,6 @@ export type GatewayOptions = {
 
 type Unary = Extract<Method, { readonly kind: 'Unary' }>;
 
-const EMPTY_MESSAGE = Buffer.alloc(0);
 /** Size of the gRPC prefix in the frames that methods return. */
 const FRAME_HEAD_BYTES = 5;
 /** How many times larger JSON is than protobuf, because of base64, field names and quotes. */
@@ -58,7 +53,6 @@ const MAX_JOINED_BYTES = 4 << 20;
  */
 const MONITORING_URL = /^\/(?:health|metrics|version|(?:livez|readyz)(?:\/\w+)?)(?:\?|$)/;
 
-const MESSAGES_PER_TURN = 64;
 const JSON_HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' };
 /** Maps gRPC codes to HTTP statuses as grpc-gateway does. */
 const HTTP_STATUSES: Readonly<Record<Code, number>> = {
@@ -154,19 +148,27 @@ export class Gateway {
       assertSameOrigin(request.headers);
       if (!this.#calls.allows(client, 0)) throw etcdError('tooManyRequests', 'gateway_calls');
       call.request.hold(requestOverheadBytes(request));
+      const messages = new RequestMessages(route.request, call.request, admission.scheduler);
+      const maxBytes = etcd.limits.maxRequestBytes * JSON_OVERHEAD;
       if (isWebSocket) {
         const { acceptWebSocket } = await import('./websocket.ts');
         before(call, method.kind);
-        const stream = acceptWebSocket(request, call, etcd.limits.maxRequestBytes * JSON_OVERHEAD);
+        const stream = acceptWebSocket(request, call, admission.scheduler, maxBytes);
         output = stream;
-        return await this.#runStream(method, route, this.#parseEach(route, stream, call), call, output);
+        return await this.#runStream(method, route, messages.parseEach(stream, call.signal), call, output);
       }
-      const messages = await this.#read(route, request, response, call);
+      if (method.kind === 'Unary') {
+        const message = await messages.readFirst(request, response, maxBytes);
+        before(call, method.kind);
+        return await this.#runUnary(method, route, message, call, response);
+      }
+      const requests =
+        method.kind === 'ServerStream'
+          ? only(await messages.readFirst(request, response, maxBytes))
+          : messages.parseEach([await messages.readBody(request, response, maxBytes)], call.signal);
       before(call, method.kind);
-      const [first = EMPTY_MESSAGE] = messages;
-      if (method.kind === 'Unary') return await this.#runUnary(method, route, first, call, response);
       output = new LineOutput(response, call.request);
-      await this.#runStream(method, route, inOrder(method.kind === 'ServerStream' ? [first] : messages), call, output);
+      await this.#runStream(method, route, requests, call, output);
     } catch (error) {
       if (response.destroyed) {
         code = Code.Canceled;
@@ -244,65 +246,10 @@ export class Gateway {
     signal.throwIfAborted();
     output.end();
   }
-
-  /** Reads the messages of a request body, up to the size limit. */
-  async #read(route: GatewayRoute, request: IncomingMessage, response: ServerResponse, call: Call): Promise<Buffer[]> {
-    const { limits, member } = this.#options.etcd;
-    const maxBytes = limits.maxRequestBytes * JSON_OVERHEAD;
-    const upload = new Upload(call.request, () => {
-      request.destroy();
-      // This marks the call as canceled. Otherwise the failed read would be logged as an internal error.
-      response.destroy();
-    });
-    const { scheduler } = member.admission;
-    const chunks: Buffer[] = [];
-    let bytes = 0;
-    try {
-      if (Number(request.headers['content-length']) <= maxBytes) await reserveBody(request, upload);
-      if (request.headers.expect !== undefined) response.writeContinue();
-      for await (const chunk of request as AsyncIterable<Buffer>) {
-        chunks.push(chunk);
-        bytes += chunk.length;
-        if (bytes > maxBytes) throw etcdError('requestTooLarge', 'request_size');
-        creditBody(request, chunk.length);
-        upload.advance(chunk.length);
-        upload.resize(bytes);
-        if (!request.complete) await scheduler.turn(call.request.client);
-      }
-    } finally {
-      upload.resize(0);
-    }
-    upload.complete(bytes);
-    return this.#parse(route, chunks, call);
-  }
-
-  async *#parseEach(route: GatewayRoute, texts: AsyncIterable<Buffer>, call: Call): AsyncGenerator<Buffer> {
-    for await (const text of texts) yield* await this.#parse(route, [text], call);
-  }
-
-  /** Converts the JSON documents of a body or a WebSocket message to protobuf. */
-  async #parse(route: GatewayRoute, chunks: readonly Buffer[], call: Call): Promise<Buffer[]> {
-    const { scheduler } = this.#options.etcd.member.admission;
-    await scheduler.turn(call.request.client);
-    const messages: Buffer[] = [];
-    for (const document of documentsOf(chunks)) {
-      messages.push(encodeJson(route.request, document));
-      if (messages.length % MESSAGES_PER_TURN === 0) await scheduler.turn(call.request.client);
-    }
-    return messages;
-  }
 }
 
-function documentsOf(chunks: readonly Buffer[]): unknown[] {
-  try {
-    return parseDocuments(documentText(Buffer.concat(chunks), 'the request body'));
-  } catch (error) {
-    throw new GrpcError(Code.InvalidArgument, (error as Error).message);
-  }
-}
-
-async function* inOrder(messages: readonly Buffer[]): AsyncGenerator<Buffer, void, undefined> {
-  yield* messages;
+async function* only(message: Buffer): AsyncGenerator<Buffer, void, undefined> {
+  yield message;
 }
 
 async function firstOf(messages: AsyncIterable<Buffer>): Promise<Buffer | null> {

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import { parseDocuments } from './json-documents.ts';
+import { longIntegerOf, parseDocument, splitDocuments } from './json-documents.ts';
+
+const split = (text: string) => Array.from(splitDocuments(text), (document) => document.text);
 
 test('concatenated objects are split regardless of formatting', () => {
   fc.assert(
@@ -10,28 +12,28 @@ test('concatenated objects are split regardless of formatting', () => {
       fc.constantFrom('', '\n', ' \r\n '),
       (list, gap) => {
         const texts = list.map((one) => JSON.stringify(one));
-        const documents = parseDocuments(gap + texts.join(gap) + gap);
-        assert.deepEqual(
-          documents.map((one) => JSON.parse(JSON.stringify(one, withoutBigints))),
-          texts.map((text) => JSON.parse(text)),
-        );
+        assert.deepEqual(split(gap + texts.join(gap) + gap), texts);
       },
     ),
   );
 });
 
-test('integers of any size are parsed exactly', () => {
-  const text = '{"ID":4743856030204780040,"a":[-9223372036854775808,9007199254740991,1.5,1e300,"9007199254740993"]}';
-  const [document] = parseDocuments(text);
-  const a = [-9223372036854775808n, 9007199254740991, 1.5, 1e300, '9007199254740993'];
-  assert.deepEqual(document, { ID: 4743856030204780040n, a });
+test('64-bit integers are parsed exactly', () => {
+  const parsed = parseDocument('{"ID":4743856030204780040,"a" :\n-9223372036854775808 ,"b":18446744073709551615}');
+  assert.deepEqual(Object.values(parsed as object).map(longIntegerOf), [
+    '4743856030204780040',
+    '-9223372036854775808',
+    '18446744073709551615',
+  ]);
+});
+
+test('other numbers, and digits inside strings, stay as they are', () => {
+  const strings = ['{"ID":4743856030204780040}', ':4743856030204780040,', '4743856030204780040'];
+  const text = `{"a":4743856030204780040.5,"b":4743856030204780040e1,"c":7,"d":${JSON.stringify(strings)}}`;
+  assert.deepEqual(parseDocument(text), JSON.parse(text));
 });
 
 test('invalid JSON is rejected', () => {
-  for (const text of ['{', '}', '{} {', 'x', '{}x', '"', '{"a":}', '}{'])
-    assert.throws(() => parseDocuments(text), text);
+  for (const text of ['{', '}', '{} {', 'x', '{}x', '"', '{"a":}', '}{', '{"a":04743856030204780040}'])
+    assert.throws(() => split(text).map(parseDocument), SyntaxError, text);
 });
-
-function withoutBigints(_name: string, value: unknown): unknown {
-  return typeof value === 'bigint' ? Number(value) : value;
-}

@@ -7,34 +7,39 @@ import protobuf from 'protobufjs';
 import { bytesOfBase64 } from '../../text/base64.ts';
 import { Code, GrpcError } from '../grpc/status.ts';
 import { protoRoot } from '../proto/reflected.ts';
+import { longIntegerOf } from './json-documents.ts';
 
 const MAX_DEPTH = 64;
+const WireType = { Varint: 0, LengthDelimited: 2 } as const;
 
-/** @throws GrpcError */
+/** Writes each value directly, because the memory budget has space for only one copy of the objects. @throws GrpcError */
 export function encodeJson(typeName: string, json: unknown): Buffer {
-  const type = protoRoot().lookupType(typeName);
-  return Buffer.from(type.encode(type.fromObject(objectOf(type, json, typeName, 0))).finish());
+  const writer = protobuf.Writer.create();
+  writeMessage(writer, protoRoot().lookupType(typeName), json, typeName, 0);
+  return writer.finish() as Buffer;
 }
 
-function objectOf(type: protobuf.Type, json: unknown, at: string, depth: number): Record<string, unknown> {
-  if (typeof json !== 'object' || json === null || Array.isArray(json)) throw invalid(`${at} must be an object`);
+function writeMessage(writer: protobuf.Writer, type: protobuf.Type, json: unknown, at: string, depth: number): void {
+  if (!isObject(json)) throw invalid(`${at} must be an object`);
   if (depth > MAX_DEPTH) throw invalid(`${at} is nested too deeply`);
-  const message: Record<string, unknown> = {};
-  const isTaken = new Set<string>();
-  for (const [name, value] of Object.entries(json)) {
+  const taken: (protobuf.OneOf | protobuf.Field)[] = [];
+  for (const name in json) {
+    const value = json[name];
     const field = fieldOf(type, name);
     if (field === undefined || value === null) continue;
-    const group = field.partOf?.name ?? `.${field.name}`;
-    if (isTaken.has(group))
-      throw invalid(`${at}.${name} is given twice, or together with another field of the same oneof`);
-    isTaken.add(group);
     const where = `${at}.${name}`;
-    if (field.repeated) {
-      if (!Array.isArray(value)) throw invalid(`${where} must be an array`);
-      message[field.name] = value.map((item, n) => fieldValue(field, item, `${where}[${n}]`, depth));
-    } else message[field.name] = fieldValue(field, value, where, depth);
+    const group = field.partOf ?? field;
+    if (taken.includes(group))
+      throw invalid(`${where} is given twice, or together with another field of the same oneof`);
+    taken.push(group);
+    if (!field.repeated) writeField(writer, field, value, where, depth);
+    else if (!Array.isArray(value)) throw invalid(`${where} must be an array`);
+    else for (const [n, item] of value.entries()) writeField(writer, field, item, `${where}[${n}]`, depth);
   }
-  return message;
+}
+
+function isObject(json: unknown): json is Readonly<Record<string, unknown>> {
+  return typeof json === 'object' && json !== null && !Array.isArray(json) && longIntegerOf(json) === undefined;
 }
 
 const fieldsByName = new WeakMap<protobuf.Type, ReadonlyMap<string, protobuf.Field>>();
@@ -53,23 +58,35 @@ function fieldOf(type: protobuf.Type, name: string): protobuf.Field | undefined 
   return fields.get(name);
 }
 
-function fieldValue(field: protobuf.Field, value: unknown, at: string, depth: number): unknown {
-  const { resolvedType } = field;
-  if (resolvedType instanceof protobuf.Type) return objectOf(resolvedType, value, at, depth + 1);
-  if (resolvedType instanceof protobuf.Enum) return enumOf(resolvedType, value, at);
-  switch (field.type) {
-    case 'bytes':
-      return bytesOf(value, at);
-    case 'string':
-      // JSON can represent a lone surrogate, but UTF-8 cannot.
-      if (typeof value === 'string' && value.isWellFormed()) return value;
-      throw invalid(`${at} must be a string`);
-    case 'bool':
-      if (typeof value === 'boolean') return value;
-      throw invalid(`${at} must be true or false`);
-    default:
-      return integerOf(value, at, field.type);
-  }
+function writeField(writer: protobuf.Writer, field: protobuf.Field, value: unknown, at: string, depth: number): void {
+  const { id, type, resolvedType } = field;
+  const isMessage = resolvedType instanceof protobuf.Type;
+  writer.uint32(
+    id * 8 + (isMessage || type === 'bytes' || type === 'string' ? WireType.LengthDelimited : WireType.Varint),
+  );
+  if (isMessage) {
+    writeMessage(writer.fork(), resolvedType, value, at, depth + 1);
+    writer.ldelim();
+  } else if (resolvedType instanceof protobuf.Enum) writer.int32(enumOf(resolvedType, value, at));
+  else if (type === 'bytes') writer.bytes(bytesOf(value, at));
+  else if (type === 'string') writer.string(stringOf(value, at));
+  else if (type === 'bool') writer.bool(booleanOf(value, at));
+  else writer.int64(toLong(integerOf(longIntegerOf(value) ?? value, at, type)));
+}
+
+function stringOf(value: unknown, at: string): string {
+  // JSON can represent a lone surrogate, but UTF-8 cannot.
+  if (typeof value === 'string' && value.isWellFormed()) return value;
+  throw invalid(`${at} must be a string`);
+}
+
+function booleanOf(value: unknown, at: string): boolean {
+  if (typeof value === 'boolean') return value;
+  throw invalid(`${at} must be true or false`);
+}
+
+function toLong(integer: bigint): protobuf.Long {
+  return { low: Number(BigInt.asIntN(32, integer)), high: Number(BigInt.asIntN(32, integer >> 32n)), unsigned: false };
 }
 
 function bytesOf(value: unknown, at: string): Buffer {
@@ -79,11 +96,10 @@ function bytesOf(value: unknown, at: string): Buffer {
 }
 
 function integerOf(value: unknown, at: string, type: string): bigint {
-  const isWhole = typeof value === 'bigint' || Number.isSafeInteger(value);
-  if (!isWhole && !(typeof value === 'string' && /^-?\d{1,20}$/.test(value))) {
+  if (!Number.isSafeInteger(value) && !(typeof value === 'string' && /^-?\d{1,20}$/.test(value))) {
     throw invalid(`${at} must be a whole number`);
   }
-  const integer = BigInt(value as string | number | bigint);
+  const integer = BigInt(value as string | number);
   const bits = type.endsWith('64') ? 64 : 32;
   const fits = type.startsWith('u') ? BigInt.asUintN(bits, integer) : BigInt.asIntN(bits, integer);
   if (fits !== integer) throw invalid(`${at} is out of range for ${type}`);

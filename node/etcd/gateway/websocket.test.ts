@@ -136,6 +136,36 @@ test('incomplete messages and unread responses count toward the memory budget, b
   await until(() => used().request + used().response === 0 && etcd.member.watchesOpen === 0);
 });
 
+test('tiny fragments count with the memory of their objects', async (t) => {
+  const etcd = await startTestEtcd(t, {}, { budgetBytes: 64 << 20 });
+  const { socket, ask } = await open(etcd);
+  for (let count = 0; count < 5000; count++) socket.send(' ', { fin: false });
+  await until(() => etcd.member.admission.memory.bytesByUse.request > 1_000_000);
+  assert.equal((await ask(CREATE))['result'].created, true);
+  await until(() => etcd.member.admission.memory.bytesByUse.request < 100_000);
+});
+
+for (const [frames, send] of Object.entries({
+  pongs: (socket: WebSocket) => socket.pong(),
+  'empty fragments': (socket: WebSocket) => socket.send('', { fin: false }),
+  'discarded messages': (socket: WebSocket) => socket.send(''),
+})) {
+  test(`${frames} are parsed in the turns of their client`, async (t) => {
+    const etcd = await startTestEtcd(t);
+    await etcd.post('/v3/lease/grant', { ID: 7, TTL: 600 });
+    await etcd.post('/v3/election/campaign', { name: key, lease: 7 });
+    const { socket, ask } = await open(etcd, 'election/observe');
+    await ask({ name: key });
+    const { scheduler } = etcd.member.admission;
+    t.mock.method(scheduler, 'admits', () => false);
+    const turns = t.mock.method(scheduler, 'defer');
+    for (let count = 0; count < 10_000; count++) send(socket);
+    socket.ping();
+    await once(socket, 'pong');
+    assert.ok(turns.mock.callCount() >= 10, `${turns.mock.callCount()} turns`);
+  });
+}
+
 for (const ending of ['drains', 'stops'] as const) {
   test(`a member that ${ending} sends an error, and closes the WebSocket`, async (t) => {
     const clock = new ManualClock();

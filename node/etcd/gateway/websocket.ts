@@ -2,22 +2,35 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
+import type { Scheduler } from '../../admission/scheduler.ts';
 import { Transfer } from '../../admission/transfer.ts';
 import { etcdError } from '../errors.ts';
 import type { Call } from '../grpc/call.ts';
 import { Code, GrpcError } from '../grpc/status.ts';
+import { PacedSocket } from './paced-socket.ts';
 import type { StreamOutput } from './stream-output.ts';
 
 const NORMAL_CLOSURE = 1000;
 /** A client that ignores the close frame must not delay a shutdown. */
 const CLOSE_TIMEOUT_MS = 2000;
-/** The header and the mask of a client's ping or pong. */
-const CONTROL_HEAD_BYTES = 6;
-/** The memory of a queued message's objects. */
-const MESSAGE_OVERHEAD_BYTES = 128;
+/** The memory of the objects of a queued message, a fragment or a chunk. */
+const BUFFER_OVERHEAD_BYTES = 256;
+
+/** The private state of `ws`. No event reports a fragment, and one of seven bytes takes as much heap as a large one. */
+type Receiver = {
+  readonly _buffers: readonly Buffer[];
+  readonly _bufferedBytes: number;
+  readonly _fragments: readonly Buffer[];
+  readonly _messageLength: number;
+};
 
 /** Completes the handshake. @throws GrpcError if it is invalid, before anything has been sent */
-export function acceptWebSocket(request: IncomingMessage, call: Call, maxMessageBytes: number): WebSocketStream {
+export function acceptWebSocket(
+  request: IncomingMessage,
+  call: Call,
+  scheduler: Scheduler,
+  maxMessageBytes: number,
+): WebSocketStream {
   const options = {
     noServer: true,
     clientTracking: false,
@@ -32,7 +45,7 @@ export function acceptWebSocket(request: IncomingMessage, call: Call, maxMessage
       reason = message;
     })
     .handleUpgrade(request, request.socket, Buffer.alloc(0), (webSocket) => {
-      stream = new WebSocketStream(webSocket, request.socket, call);
+      stream = new WebSocketStream(webSocket, request.socket, call, scheduler);
     });
   if (stream === undefined) throw new GrpcError(Code.InvalidArgument, `the WebSocket handshake failed: ${reason}`);
   return stream;
@@ -42,32 +55,29 @@ export function acceptWebSocket(request: IncomingMessage, call: Call, maxMessage
 class WebSocketStream implements StreamOutput, AsyncIterable<Buffer> {
   readonly hasStarted = true;
   readonly #webSocket: WebSocket;
+  readonly #socket: Socket;
+  readonly #input: PacedSocket;
   readonly #call: Call;
   readonly #unread: Transfer;
   readonly #unsent: Transfer;
   #queue: Buffer[] = [];
   #queuedBytes = 0;
-  /** An estimate of the incomplete message in `ws`. It can be too low by one read from the socket. */
-  #partialBytes = 0;
   #isReading = true;
   #wake: () => void = () => {};
 
-  constructor(webSocket: WebSocket, socket: Socket, call: Call) {
+  constructor(webSocket: WebSocket, socket: Socket, call: Call, scheduler: Scheduler) {
     const { budget, client } = call.request;
     this.#webSocket = webSocket;
     this.#call = call;
     this.#unread = new Transfer(budget, client, 'request', () => socket.destroy());
     this.#unsent = new Transfer(budget, client, 'response', () => socket.destroy());
-    // `ws` parses each chunk between these two listeners.
-    socket.prependListener('data', ({ length }: Buffer) => {
-      this.#partialBytes += length;
+    this.#socket = socket;
+    this.#input = new PacedSocket(socket, client, scheduler);
+    // `ws` has parsed the chunk before this listener runs.
+    socket.on('data', ({ length }: Buffer) => {
       this.#unread.advance(length);
+      this.#chargeUnread();
     });
-    socket.on('data', () => this.#chargeUnread());
-    const discountControlFrame = ({ length }: Buffer): void => {
-      this.#partialBytes = Math.max(0, this.#partialBytes - CONTROL_HEAD_BYTES - length);
-    };
-    webSocket.on('ping', discountControlFrame).on('pong', discountControlFrame);
     webSocket.on('message', (message: Buffer) => this.#receive(message));
     webSocket.on('error', (error) => call.cancel(protocolErrorOf(error)));
     call.onAbort(() => this.#stopReading());
@@ -104,12 +114,12 @@ class WebSocketStream implements StreamOutput, AsyncIterable<Buffer> {
       while (this.#isReading) {
         const message = this.#queue.shift();
         if (message === undefined) {
-          this.#webSocket.resume();
+          this.#input.resume();
           await new Promise<void>((resolve) => {
             this.#wake = resolve;
           });
         } else {
-          this.#queuedBytes -= message.length + MESSAGE_OVERHEAD_BYTES;
+          this.#queuedBytes -= message.length + BUFFER_OVERHEAD_BYTES;
           yield message;
           this.#chargeUnread();
         }
@@ -120,12 +130,11 @@ class WebSocketStream implements StreamOutput, AsyncIterable<Buffer> {
   }
 
   #receive(message: Buffer): void {
-    this.#partialBytes = 0;
     if (!this.#isReading) return;
     this.#call.request.requestBytes += message.length;
-    this.#queuedBytes += message.length + MESSAGE_OVERHEAD_BYTES;
+    this.#queuedBytes += message.length + BUFFER_OVERHEAD_BYTES;
     this.#queue.push(message);
-    this.#webSocket.pause();
+    this.#input.pause();
     this.#wake();
   }
 
@@ -135,13 +144,14 @@ class WebSocketStream implements StreamOutput, AsyncIterable<Buffer> {
     this.#queue = [];
     this.#queuedBytes = 0;
     this.#chargeUnread();
-    this.#webSocket.resume();
+    this.#input.resume();
     this.#wake();
   }
 
   #chargeUnread(): void {
+    const bytes = this.#socket.readableLength + incompleteMessageBytes(this.#webSocket) + this.#queuedBytes;
     try {
-      if (!this.#call.isOver) this.#unread.resize(this.#queuedBytes + this.#partialBytes);
+      if (!this.#call.isOver) this.#unread.resize(bytes);
     } catch {
       // The budget is spent, and only closing the connection frees an incomplete message.
       this.#webSocket.terminate();
@@ -151,6 +161,11 @@ class WebSocketStream implements StreamOutput, AsyncIterable<Buffer> {
   #chargeUnsent(): void {
     if (!this.#call.isOver) this.#unsent.resize(this.#webSocket.bufferedAmount);
   }
+}
+
+function incompleteMessageBytes(webSocket: WebSocket): number {
+  const { _buffers, _bufferedBytes, _fragments, _messageLength } = Reflect.get(webSocket, '_receiver') as Receiver;
+  return _bufferedBytes + _messageLength + (_buffers.length + _fragments.length) * BUFFER_OVERHEAD_BYTES;
 }
 
 function protocolErrorOf({ code, message }: NodeJS.ErrnoException): GrpcError {

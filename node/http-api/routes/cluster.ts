@@ -18,6 +18,7 @@ import type {
 } from '../../../client/api/membership.ts';
 import { etcdClusterId } from '../../store/etcd-ids.ts';
 import type { MembershipChange } from '../../store/types.ts';
+import { withFewIssues } from '../json/list-schema.ts';
 import { bootstrapToJson, membershipToJson, statusToJson } from '../json/status-json.ts';
 import { readBodyAs } from '../server/body.ts';
 import { invalid } from '../server/errors.ts';
@@ -41,10 +42,12 @@ const bodies = {
   bootstrap: z
     .strictObject({
       cluster_id: clusterId,
-      founders: z
-        .array(z.strictObject({ id: memberId, name, peer_address: address, incarnation }))
-        .min(1)
-        .max(15),
+      founders: withFewIssues(
+        z
+          .array(z.strictObject({ id: memberId, name, peer_address: address, incarnation }))
+          .min(1)
+          .max(15),
+      ),
       snapshot_path: z.string().min(1).max(4096).exactOptional(),
       snapshot_sha256: z
         .string()
@@ -61,7 +64,7 @@ const bodies = {
     cluster_id: clusterId,
     member_id: memberId,
     incarnation,
-    peers: z.array(z.strictObject({ id: memberId, peer_address: address, incarnation })).min(1),
+    peers: withFewIssues(z.array(z.strictObject({ id: memberId, peer_address: address, incarnation })).min(1)),
   }) satisfies z.ZodType<ApiJoin>,
   recover: z.strictObject({
     cluster_id: clusterId,
@@ -75,7 +78,7 @@ const bodies = {
   }) satisfies z.ZodType<ApiAddMember>,
   expected: z.strictObject({ expected_config_index }) satisfies z.ZodType<ApiExpected>,
   replaceVoters: z.strictObject({
-    voters: z.array(memberId).min(1),
+    voters: withFewIssues(z.array(memberId).min(1)),
     expected_config_index,
   }) satisfies z.ZodType<ApiReplaceVoters>,
   nothing: z.strictObject({}),

@@ -17,6 +17,7 @@ import { decodeReplays } from '../../store/codec/replays-codec.ts';
 import { DamagedRecord, UnknownEntry } from '../../store/errors.ts';
 import { etcdClusterId } from '../../store/etcd-ids.ts';
 import type { Follow } from '../../store/types.ts';
+import { withFewIssues } from '../json/list-schema.ts';
 import { followedToJson, replicateCommand } from '../json/replication-json.ts';
 import { readBody, readBodyAs } from '../server/body.ts';
 import { invalid } from '../server/errors.ts';
@@ -32,19 +33,19 @@ const permission = z.strictObject({
   key: z.base64(),
   rangeEnd: z.base64().nullable(),
 });
+const user = z.strictObject({
+  name: z.string().min(1),
+  passwordHash: z.string().nullable(),
+  roles: withFewIssues(z.array(z.string())),
+  changedAt: z.int(),
+});
+const role = z.strictObject({ name: z.string().min(1), permissions: withFewIssues(z.array(permission)) });
 const auth = z.strictObject({
   isEnabled: z.boolean(),
   revision: z.int().positive(),
   tokenKey: z.string(),
-  users: z.array(
-    z.strictObject({
-      name: z.string().min(1),
-      passwordHash: z.string().nullable(),
-      roles: z.array(z.string()),
-      changedAt: z.int(),
-    }),
-  ),
-  roles: z.array(z.strictObject({ name: z.string().min(1), permissions: z.array(permission) })),
+  users: withFewIssues(z.array(user)),
+  roles: withFewIssues(z.array(role)),
 });
 const clusterId = z.string().regex(/^[0-9a-f]{16}$/, 'must be the ID of a cluster, 16 hexadecimal digits');
 const count = z.int().nonnegative();
@@ -59,7 +60,7 @@ const changeSchema: z.ZodType<ApiReplicationChange> = z.discriminatedUnion('kind
   change('Synced', { epoch: count, revision: count, age_ms: count }),
   change('Diverge', { epoch: count, reason: text }),
   change('SetUsers', { epoch: count, previous: count, auth }),
-  change('StageDeletes', { epoch: count, revision: count, keys: z.array(z.base64().min(1)) }),
+  change('StageDeletes', { epoch: count, revision: count, keys: withFewIssues(z.array(z.base64().min(1))) }),
   change('Promote', { epoch: count, revision: count }),
   change('Report', { problem: text }),
   change('AllowRecopy', {}),
@@ -112,7 +113,7 @@ export async function changeReplication(exchange: Exchange): Promise<void> {
 export async function replay(exchange: Exchange): Promise<void> {
   const { member } = exchange;
   const options = requestOptions(exchange.query(parameters), exchange);
-  const replays = replaysIn(await readBody(exchange, MAX_BODY_BYTES));
+  const replays = replaysIn(await readBody(exchange, MAX_BODY_BYTES), exchange);
   const results = await Promise.all(replays.map((command) => member.propose(command, options)));
   for (const result of results) if (result.kind === 'Failed') throw refusalOf(result);
   const last = results.at(-1)!;
@@ -125,9 +126,9 @@ function followedBy({ api: { member } }: Exchange): ApiFollowed {
   return followedToJson({ ...member.position(), replication: member.replication(), auth: member.auth() });
 }
 
-function replaysIn(body: Buffer): ReturnType<typeof decodeReplays> {
+function replaysIn(body: Buffer, { clientRequest }: Exchange): ReturnType<typeof decodeReplays> {
   try {
-    const replays = decodeReplays(body);
+    const replays = decodeReplays(body, (bytes) => clientRequest.hold(bytes));
     if (replays.length > 0) return replays;
   } catch (error) {
     if (!(error instanceof DamagedRecord || error instanceof UnknownEntry)) throw error;

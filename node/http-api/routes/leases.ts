@@ -9,7 +9,7 @@ import type {
   ApiLeases,
 } from '../../../client/api/leases.ts';
 import { encodeLeases } from '../../server/reads/paced-encoding.ts';
-import type { LeaseId } from '../../store/types.ts';
+import type { Command, LeaseId } from '../../store/types.ts';
 import { parseLeaseId } from '../json/json.ts';
 import { objectOf } from '../json/json-object.ts';
 import { readJson } from '../server/body.ts';
@@ -29,15 +29,8 @@ const statusParameters: ReadonlySet<string> = new Set(['keys', ...requestParamet
 
 export async function grantLease(exchange: Exchange): Promise<void> {
   const query = exchange.query(grantParameters);
-  const { body, json } = await readJson(exchange);
-  const fields = objectOf(json, 'body');
-  fields.allow('body', ['id', 'ttl_seconds']);
-  const ttlSeconds = fields.count('ttl_seconds', 'body');
-  if (ttlSeconds === null || ttlSeconds < 1 || ttlSeconds > maxTtlSeconds) {
-    throw invalid(`body.ttl_seconds must be a whole number from 1 to ${maxTtlSeconds}`);
-  }
-  const id = fields.has('id') ? parseLeaseId(fields.get('id'), 'body.id') : CHOSEN_BY_MEMBER;
-  const result = await propose(exchange, { kind: 'LeaseGrant', id, ttlSeconds }, query, body);
+  const { body, decoded: command } = await readJson(exchange, decodeGrant);
+  const result = await propose(exchange, command, query, body);
   if (result.kind !== 'Lease') throw new Error(`unexpected result ${result.kind} for a lease grant`);
   const response: ApiLeaseResponse = {
     id: String(result.id),
@@ -45,6 +38,17 @@ export async function grantLease(exchange: Exchange): Promise<void> {
     revision: result.revision,
   };
   exchange.json(200, response);
+}
+
+function decodeGrant(json: unknown): Command {
+  const fields = objectOf(json, 'body');
+  fields.allow('body', ['id', 'ttl_seconds']);
+  const ttlSeconds = fields.count('ttl_seconds', 'body');
+  if (ttlSeconds === null || ttlSeconds < 1 || ttlSeconds > maxTtlSeconds) {
+    throw invalid(`body.ttl_seconds must be a whole number from 1 to ${maxTtlSeconds}`);
+  }
+  const id = fields.has('id') ? parseLeaseId(fields.get('id'), 'body.id') : CHOSEN_BY_MEMBER;
+  return { kind: 'LeaseGrant', id, ttlSeconds };
 }
 
 export async function listLeases(exchange: Exchange): Promise<void> {

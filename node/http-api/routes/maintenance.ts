@@ -7,6 +7,7 @@ import type { ApiCompactResponse, ApiHash } from '../../../client/api/keys.ts';
 import type { SnapshotSource } from '../../data-directory/types.ts';
 import { openBackupSnapshot } from '../../server/backup-snapshot.ts';
 import { pacedChunks } from '../../server/reads/paced-encoding.ts';
+import type { Command } from '../../store/types.ts';
 import { objectOf } from '../json/json-object.ts';
 import { readJson } from '../server/body.ts';
 import { sendBytes } from '../server/byte-stream.ts';
@@ -21,15 +22,19 @@ const snapshotParameters: ReadonlySet<string> = new Set(['format', ...readParame
 
 export async function compact(exchange: Exchange): Promise<void> {
   const query = exchange.query(compactParameters);
-  const { body, json } = await readJson(exchange);
+  const { body, decoded: command } = await readJson(exchange, decodeCompaction);
+  const result = await propose(exchange, command, query, body);
+  if (result.kind !== 'Compact') throw new Error(`unexpected result ${result.kind} for a compaction`);
+  const reply: ApiCompactResponse = { revision: result.revision, compacted_revision: result.compactedRevision };
+  exchange.json(200, reply);
+}
+
+function decodeCompaction(json: unknown): Command {
   const fields = objectOf(json, 'body');
   fields.allow('body', ['revision']);
   const revision = fields.count('revision', 'body');
   if (revision === null || revision === 0) throw invalid('body.revision must be a positive integer');
-  const result = await propose(exchange, { kind: 'Compact', revision }, query, body);
-  if (result.kind !== 'Compact') throw new Error(`unexpected result ${result.kind} for a compaction`);
-  const reply: ApiCompactResponse = { revision: result.revision, compacted_revision: result.compactedRevision };
-  exchange.json(200, reply);
+  return { kind: 'Compact', revision };
 }
 
 export async function hash(exchange: Exchange): Promise<void> {

@@ -27,8 +27,8 @@ const txnParameters: ReadonlySet<string> = new Set(requestParameters);
 
 export async function txn(exchange: Exchange): Promise<void> {
   const query = exchange.query(txnParameters);
-  const { body, json } = await readJson(exchange);
-  const command = decodeTxn(objectOf(json, 'body'), exchange.api.limits);
+  const decode = (json: unknown): Txn => decodeTxn(objectOf(json, 'body'), exchange.api.limits);
+  const { body, decoded: command } = await readJson(exchange, decode);
   exchange.clientRequest.hold(decodedTxnBytes(command));
   const result = await proposeOrRead(exchange, command, query, body);
   if (result.kind !== 'Txn') throw new Error(`unexpected result ${result.kind} for a transaction`);
@@ -85,31 +85,37 @@ class TxnDecoder {
   txn(json: JsonObject, at: string, depth: number): Txn {
     if (depth > maxNesting) throw invalid(`transactions are nested more than ${maxNesting} levels deep`);
     json.allow(at, ['if', 'then', 'else']);
-    const compares = json
-      .array('if', at)
-      .map((one, index) => this.#compare(objectOf(one, `${at}.if[${index}]`), `${at}.if[${index}]`));
-    const success = this.#branch(json, 'then', at, depth);
-    const failure = this.#branch(json, 'else', at, depth);
-    for (const [name, size] of [
-      ['if', compares.length],
-      ['then', weightOf(success)],
-      ['else', weightOf(failure)],
-    ] as const) {
-      if (size > this.#maxOperations)
-        throw new LimitError(
-          'invalid_request',
-          `${at}.${name} has ${size} entries, including nested ones; the limit is ${this.#maxOperations}`,
-          'request_size',
-        );
-    }
-    return { kind: 'Txn', compares, success, failure };
+    const conditions = json.array('if', at);
+    this.#assertAllowed(conditions.length, at, 'if');
+    return {
+      kind: 'Txn',
+      compares: conditions.map((one, index) =>
+        this.#compare(objectOf(one, `${at}.if[${index}]`), `${at}.if[${index}]`),
+      ),
+      success: this.#branch(json, 'then', at, depth),
+      failure: this.#branch(json, 'else', at, depth),
+    };
   }
 
   #branch(json: JsonObject, name: 'then' | 'else', at: string, depth: number): TxnOperation[] {
-    return json.array(name, at).map((one, index) => {
+    const entries = json.array(name, at);
+    // A list that is too long must not be decoded, because that needs more memory than its JSON.
+    this.#assertAllowed(entries.length, at, name);
+    const operations = entries.map((one, index) => {
       const where = `${at}.${name}[${index}]`;
       return this.#operation(objectOf(one, where), where, depth);
     });
+    this.#assertAllowed(weightOf(operations), at, name);
+    return operations;
+  }
+
+  #assertAllowed(count: number, at: string, name: string): void {
+    if (count <= this.#maxOperations) return;
+    throw new LimitError(
+      'invalid_request',
+      `${at}.${name} has ${count} entries, including nested ones; the limit is ${this.#maxOperations}`,
+      'request_size',
+    );
   }
 
   #operation(json: JsonObject, at: string, depth: number): TxnOperation {

@@ -4,7 +4,9 @@
  */
 
 import type { z } from 'zod';
+import { BodyChunks } from '../../admission/body-chunks.ts';
 import { creditBody } from '../../admission/body-pace.ts';
+import { parseWithinBudget, scanDocument } from '../../admission/json-cost.ts';
 import { Upload } from '../../admission/upload.ts';
 import { reserveBody } from '../../http2/port-sharing.ts';
 import { RequestError } from '../../runtime/request-error.ts';
@@ -14,6 +16,10 @@ import type { Exchange } from './exchange.ts';
 import { DRAINABLE_BYTES, sendContinue } from './unread-body.ts';
 
 const empty = Buffer.alloc(0);
+/** The copies of a JSON body: its parsed strings, and the keys and values that are decoded from them. */
+const JSON_COPIES = 2;
+/** An error quotes the unknown fields, which can fill the whole body. */
+const MAX_PROBLEMS_LENGTH = 4096;
 
 /**
  * Reads a request's body. Throws `too_large`, `overloaded`, or `ClientGone`.
@@ -32,12 +38,12 @@ export function readBody(exchange: Exchange, maxBytes: number, costFactor = 1): 
 function collect(exchange: Exchange, maxBytes: number, declaredBytes: number, costFactor: number): Promise<Buffer> {
   const { request, response, clientRequest } = exchange;
   return new Promise((resolve, reject) => {
-    let chunks: Buffer[] = [];
+    let chunks = new BodyChunks();
     let sizeBytes = 0;
     let isRefused = false;
     const refuse = (error: unknown): void => {
       isRefused = true;
-      chunks = [];
+      chunks = new BodyChunks();
       upload.resize(0);
       reject(error);
     };
@@ -70,8 +76,7 @@ function collect(exchange: Exchange, maxBytes: number, declaredBytes: number, co
       if (isRefused) return;
       try {
         upload.complete(sizeBytes);
-        resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks, sizeBytes));
-        chunks = [];
+        resolve(chunks.take());
       } catch (error) {
         refuse(error);
       }
@@ -91,46 +96,54 @@ function collect(exchange: Exchange, maxBytes: number, declaredBytes: number, co
   });
 }
 
-/** @param ifEmpty the value to use for an empty body; if undefined, an empty body is an error */
-export async function readJson(
+/**
+ * @param decode validates the parsed body, whose objects are charged only until it returns
+ * @param ifEmpty the value to use for an empty body; if undefined, an empty body is an error
+ */
+export async function readJson<T>(
   exchange: Exchange,
+  decode: (json: unknown) => T,
   ifEmpty?: unknown,
   maxBytes: number = exchange.api.limits.maxJsonBytes,
-): Promise<{ body: Buffer; json: unknown }> {
-  const body = await readBody(exchange, maxBytes, 1 + parsedJsonBytes(1));
+): Promise<{ body: Buffer; decoded: T }> {
+  const body = await readBody(exchange, maxBytes, 1 + JSON_COPIES);
   if (body.length === 0) {
     if (ifEmpty === undefined) throw invalid('the request body is empty; it must be JSON');
-    return { body, json: ifEmpty };
+    return { body, decoded: decode(ifEmpty) };
   }
   await exchange.takeTurn();
-  exchange.clientRequest.hold(parsedJsonBytes(body.length));
+  exchange.clientRequest.hold(JSON_COPIES * body.length);
+  const text = orInvalid(() => documentText(body, 'the request body'));
+  const parse = (): T => decode(orInvalid(() => JSON.parse(text)));
+  return { body, decoded: await parseWithinBudget(exchange.clientRequest, scanDocument(text), parse) };
+}
+
+function orInvalid<T>(parse: () => T): T {
   try {
-    return { body, json: JSON.parse(documentText(body, 'the request body')) };
+    return parse();
   } catch (error) {
     if (error instanceof NotUtf8) throw invalid(error.message);
     throw invalid(`the request body is not JSON: ${(error as Error).message}`);
   }
 }
 
-/** Reads a JSON body and validates it against a schema. The error names every invalid field. */
+/** Reads a JSON body and validates it against a schema. The error names the invalid fields. */
 export async function readBodyAs<T>(
   exchange: Exchange,
   schema: z.ZodType<T>,
   ifEmpty?: unknown,
   maxBytes?: number,
 ): Promise<T> {
-  const { json } = await readJson(exchange, ifEmpty, maxBytes);
+  return (await readJson(exchange, (json) => validate(json, schema), ifEmpty, maxBytes)).decoded;
+}
+
+function validate<T>(json: unknown, schema: z.ZodType<T>): T {
   const parsed = schema.safeParse(json);
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.map(({ path, message }) => `${['body', ...path].join('.')}: ${message}`);
-  throw invalid(problems.join('; '));
+  throw invalid(problems.join('; ').slice(0, MAX_PROBLEMS_LENGTH));
 }
 
 function tooLarge(maxBytes: number): RequestError {
   return new RequestError('too_large', `the request body is larger than ${maxBytes} bytes`);
-}
-
-/** The parsed strings, and the keys and values that are decoded from them. */
-function parsedJsonBytes(bodyBytes: number): number {
-  return 2 * bodyBytes;
 }
