@@ -7,7 +7,7 @@ import { annotations, argoCdProtection, labels } from '../operator/api/names.ts'
 import { raftClusterSpec } from '../operator/api/spec.ts';
 
 const root = path.join(import.meta.dirname, '..');
-const pages = globSync(['*.md', 'docs/**/*.md', 'client/README.md'], { cwd: root }).map((file) => ({
+const pages = globSync(['*.md', 'CHANGELOG/*.md', 'docs/**/*.md', 'client/README.md'], { cwd: root }).map((file) => ({
   file,
   text: readFileSync(path.join(root, file), 'utf8'),
 }));

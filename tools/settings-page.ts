@@ -33,7 +33,7 @@ join: [http://10.0.0.1:2379, http://10.0.0.2:2379]
 const memory = `## Memory
 
 RocksDB's buffers and cache take about 65 MiB. This table gives the upper bound of each other buffer.
-[Typical usage](performance.md#sizing) is far below their sum.
+[Typical usage](sizing.md#sizing) is far below their sum.
 
 | Buffer | Limit |
 |---|---|
