@@ -151,6 +151,15 @@ test('a call to a leader that never confirms its quorum fails with no_leader at 
     assert.deepEqual(inTime, [{ code: 'no_leader' }, { code: 'no_leader' }]);
   }));
 
+test('the leader does not repeat a call to itself if the attempt could outlast the deadline', (t) =>
+  scenario(SIZE, async (scene) => {
+    await scene.propose(GRANT);
+    t.mock.method(scene.leader()!.member!.replica!.raft, 'readIndex', () => {});
+    const options = { timeoutMs: 1.5 * ELECTION_TIMEOUT_MS };
+    const outcome = scene.ask(scene.leader()!, (member) => member.timeToLive(7n, options));
+    assert.deepEqual(await Promise.race([outcome, scene.sleep(1.8 * ELECTION_TIMEOUT_MS)]), { code: 'no_leader' });
+  }));
+
 test('a refused keep-alive moves to the successor if the leader crashes during the retry', (t) =>
   scenario(SIZE, async (scene) => {
     await scene.propose(GRANT);

@@ -125,7 +125,7 @@ test('a streaming call ends at its deadline, or when the client resets it', asyn
 });
 
 test('a client that cancels before its response causes no internal error', async (t) => {
-  const { client, member } = await startTestEtcd(t);
+  const { client, member, faults } = await startTestEtcd(t);
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
   const stream = client.open(rangePath, range);
@@ -135,6 +135,7 @@ test('a client that cancels before its response causes no internal error', async
   await once(stream.http2, 'close');
   resolve();
   assert.equal((await client.outcome(rangePath, range, someKey)).code, Code.Ok);
+  assert.deepEqual(faults, []);
 });
 
 test('errors carry their code and message', async (t) => {
