@@ -10,7 +10,7 @@ import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
 import { run } from '../cli/testing/program.ts';
 import { endProcess } from '../harness/end-process.ts';
-import { assertPrints, linesOf, root } from './console-lines.ts';
+import { linesOf, root } from './console-lines.ts';
 
 const read = (file: string): string => readFileSync(path.join(root, file), 'utf8');
 
@@ -28,7 +28,7 @@ test('the local tour works', async () => {
     assert.deepEqual([npx, program], ['npx', 'quorate']);
     const { code, stdout, stderr } = await run([...args, '--timeout=60s'], { env: cluster.env });
     assert.equal(code, 0, `${line.text}\n${stderr}`);
-    assertPrints(line, stdout);
+    assert.deepEqual(stdout.trimEnd().split('\n'), line.shown, line.text);
   }
   assert.equal(await (await fetch(`${cluster.endpoints[0]}/v1/kv/greeting`)).text(), 'hello');
   assert.equal((await fetch(`${cluster.endpoints[0]}/ui`)).status, 200);
