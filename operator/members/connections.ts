@@ -5,8 +5,9 @@
 import { lookup as lookupByDns } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
-import { Agent, fetch as undiciFetch } from 'undici';
+import { Agent } from 'undici';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
+import { type BasicFetch, basicFetch } from './basic-fetch.ts';
 
 export type Fetch = typeof globalThis.fetch;
 
@@ -25,8 +26,8 @@ export class MemberConnections {
   readonly #lookup: LookupFunction;
   readonly #plain: Agent;
   /** Connections with TLS, by the key of the RaftCluster and the name of the pod. */
-  readonly #secured = new Map<string, { readonly tls: MemberTls; readonly agent: Agent; readonly fetch: Fetch }>();
-  readonly #plainFetch: Fetch;
+  readonly #secured = new Map<string, { readonly tls: MemberTls; readonly agent: Agent; readonly fetch: BasicFetch }>();
+  readonly #plainFetch: BasicFetch;
 
   constructor(addressOf: (host: string) => string | null) {
     this.#lookup = (host, options, callback) => {
@@ -36,14 +37,14 @@ export class MemberConnections {
       else callback(null, address, familyOf(address));
     };
     this.#plain = this.#agent({});
-    this.#plainFetch = fetchOver(this.#plain);
+    this.#plainFetch = basicFetch(this.#plain);
   }
 
   /**
    * @param cluster the key of the RaftCluster, as passed to `forget`
    * @param tls the TLS credentials; null for plain HTTP
    */
-  fetchFor(cluster: string, pod: string, tls: MemberTls | null): Fetch {
+  fetchFor(cluster: string, pod: string, tls: MemberTls | null): BasicFetch {
     if (tls === null) return this.#plainFetch;
     const key = `${cluster}/${pod}`;
     const known = this.#secured.get(key);
@@ -51,7 +52,7 @@ export class MemberConnections {
     // The certificates were rotated. close() lets requests over the old connections finish.
     void known?.agent.close();
     const agent = this.#agent(tls);
-    const fetch = fetchOver(agent);
+    const fetch = basicFetch(agent);
     this.#secured.set(key, { tls, agent, fetch });
     return fetch;
   }
@@ -79,10 +80,4 @@ export class MemberConnections {
 
 function familyOf(address: string): 4 | 6 {
   return address.includes(':') ? 6 : 4;
-}
-
-/** undici's fetch with this dispatcher. The cast is needed because Node and undici declare the same interface twice. */
-function fetchOver(dispatcher: Agent): Fetch {
-  const fetch = (url: string, init: Parameters<typeof undiciFetch>[1]) => undiciFetch(url, { ...init, dispatcher });
-  return fetch as unknown as Fetch;
 }

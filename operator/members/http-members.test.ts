@@ -113,8 +113,7 @@ test('a member is reached at its pod IP, regardless of DNS', async (t) => {
   t.after(() => connections.close());
   const { port } = server.address() as AddressInfo;
   const name = 'db-0.db-peers.ns.svc';
-  const respond = await connections.fetchFor('ns/db', 'db-0', null)(`http://${name}:${port}/`);
-  await respond.text();
+  await connections.fetchFor('ns/db', 'db-0', null)(`http://${name}:${port}/`, {});
   assert.equal(host, `${name}:${port}`);
 });
 

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
+import { getEventListeners, once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { type TestContext, test } from 'node:test';
-import { gzipSync } from 'node:zlib';
+import { after, describe, type TestContext, test } from 'node:test';
+import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
+import { Agent } from 'undici';
+import { describeConnectionFailure } from '../../client/calls/connection-errors.ts';
 import { archiverHealth } from '../backups/controller/archiver-health.ts';
+import { type BasicFetch, basicFetch } from './basic-fetch.ts';
 import type { Fetch } from './connections.ts';
 import { httpMembers } from './http-members.ts';
 import { CALL_LIMITS, podFetch } from './pod-fetch.ts';
@@ -16,37 +19,105 @@ async function serve(t: TestContext, listener: RequestListener): Promise<string>
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-const membersWith = (fetch: Fetch) =>
+const membersWith = (fetch: BasicFetch) =>
   httpMembers({ peerServiceName: 'db-peers', namespace: 'ns', scheme: 'http', token: null, prestopKey: '', fetch });
 const read = async (send: Fetch, url: string): Promise<string> => (await send(url)).text();
 
-test('a redirect is not followed', async (t) => {
-  const url = await serve(t, (request, response) =>
-    request.url === '/' ? response.writeHead(307, { location: '/elsewhere' }).end() : response.end(),
-  );
-  await assert.rejects(podFetch(fetch)(url), ({ cause }: Error) => /redirect/.test(String(cause)));
-});
+const COMPRESSORS = { gzip: gzipSync, deflate: deflateSync, br: brotliCompressSync, zstd: zstdCompressSync };
 
-test('the size limit counts a response as it is decompressed and parsed', async (t) => {
-  for (const text of [' '.repeat(2 ** 21), ' '.repeat(2 ** 19), '{},'.repeat(20_000)]) {
-    const url = await serve(t, (_, response) => response.setHeader('content-encoding', 'gzip').end(gzipSync(text)));
-    await assert.rejects(read(podFetch(fetch), url), /exceeds 1 MiB/);
-  }
-});
+const agent = new Agent();
+after(() => agent.destroy());
 
-test('the requests of one operation share the size limit', async (t) => {
-  const url = await serve(t, (_, response) => response.end(' '.repeat(250_000)));
-  const send = podFetch(fetch);
-  await read(send, url);
-  await assert.rejects(read(send, url), /exceeds 1 MiB/);
-});
+// The operator calls members with the first. The plugin and the archiver's probe use the second.
+describe('with basicFetch', () => testRequests(basicFetch(agent)));
+describe('with a full fetch', () => testRequests(fetch));
 
-test('the deadline ends a response that keeps arriving', async (t) => {
-  const url = await serve(t, (_, response) => {
-    const timer = setInterval(() => response.write(' '), 5);
-    response.on('close', () => clearInterval(timer));
+function testRequests(fetch: BasicFetch): void {
+  test('a redirect is not followed', async (t) => {
+    const url = await serve(t, (request, response) =>
+      request.url === '/' ? response.writeHead(307, { location: '/elsewhere' }).end() : response.end(),
+    );
+    await assert.rejects(podFetch(fetch)(url), (error) => /redirect/.test(describeConnectionFailure(error, url).why));
   });
-  await assert.rejects(read(podFetch(fetch, { ...CALL_LIMITS, deadlineMs: 100 }), url), { name: 'TimeoutError' });
+
+  test('the size limit counts a response as it is decompressed and parsed', async (t) => {
+    for (const text of [' '.repeat(2 ** 21), ' '.repeat(2 ** 19), '{},'.repeat(20_000)]) {
+      const url = await serve(t, (_, response) => response.setHeader('content-encoding', 'gzip').end(gzipSync(text)));
+      await assert.rejects(read(podFetch(fetch), url), /exceeds 1 MiB/);
+    }
+  });
+
+  test('the requests of one operation share the size limit', async (t) => {
+    const url = await serve(t, (_, response) => response.end(' '.repeat(250_000)));
+    const send = podFetch(fetch);
+    await read(send, url);
+    await assert.rejects(read(send, url), /exceeds 1 MiB/);
+  });
+
+  test('the deadline ends a response that keeps arriving', async (t) => {
+    const url = await serve(t, (_, response) => {
+      const timer = setInterval(() => response.write(' '), 5);
+      response.on('close', () => clearInterval(timer));
+    });
+    await assert.rejects(read(podFetch(fetch, { ...CALL_LIMITS, deadlineMs: 100 }), url), { name: 'TimeoutError' });
+  });
+
+  test('the deadline ends a request that stalls before its headers or within its body', async (t) => {
+    const stalls: RequestListener[] = [
+      () => {},
+      (_, response) => response.write('{'),
+      (_, response) => response.setHeader('content-encoding', 'gzip').write(gzipSync('{}').subarray(0, 5)),
+    ];
+    for (const stall of stalls) {
+      const url = await serve(t, stall);
+      await assert.rejects(read(podFetch(fetch, { ...CALL_LIMITS, deadlineMs: 100 }), url), { name: 'TimeoutError' });
+    }
+  });
+
+  test('responses that a service mesh has compressed are read, including errors', async (t) => {
+    for (const [encoding, compress] of Object.entries(COMPRESSORS)) {
+      const url = await serve(t, (request, response) => {
+        const [status, body] =
+          request.method === 'GET' ? [200, { leader: 1 }] : [400, { message: 'etcdserver: authentication failed' }];
+        response.writeHead(status, { 'content-encoding': encoding }).end(compress(JSON.stringify(body)));
+      });
+      const members = membersWith((_, init) => fetch(url, init));
+      assert.equal((await members.status('db-0')).leader, 1);
+      await assert.rejects(members.users(['db-0']).read(''), { code: 'unauthenticated' });
+    }
+  });
+
+  test('a damaged compressed response fails its reader', async (t) => {
+    const url = await serve(t, (_, response) => response.setHeader('content-encoding', 'gzip').end('plain text'));
+    await assert.rejects(read(podFetch(fetch), url));
+  });
+
+  test('a response that is canceled, aborted or too large releases its connection', { timeout: 60_000 }, async (t) => {
+    const endings: ((response: Response, caller: AbortController) => unknown)[] = [
+      (response) => response.body!.cancel(),
+      (_, caller) => caller.abort(),
+      (response) => assert.rejects(response.text(), /exceeds/),
+    ];
+    for (const end of endings) {
+      for (const encoding of ['identity', 'gzip']) {
+        const closed = Promise.withResolvers<void>();
+        const url = await serve(t, (_, response) =>
+          response.on('close', closed.resolve).setHeader('content-encoding', encoding).write(gzipSync('{}')),
+        );
+        const caller = new AbortController();
+        const send = podFetch(fetch, { maxDecodedBytes: 1, deadlineMs: 600_000 });
+        await end(await send(url, { signal: caller.signal }), caller);
+        await closed.promise;
+        assert.deepEqual(getEventListeners(caller.signal, 'abort'), []);
+      }
+    }
+  });
+}
+
+test('an abort does not wait for the connection', async () => {
+  const caller = new AbortController();
+  const neverConnects = new Agent({ connect: () => caller.abort(new Error('canceled')) });
+  await assert.rejects(podFetch(basicFetch(neverConnects))('http://127.0.0.1', { signal: caller.signal }), /canceled/);
 });
 
 test('requests to every port of a member, and to the archiver, are limited', async () => {

@@ -2,6 +2,9 @@
  * The only way in which the operator sends requests to pods. The author of a RaftCluster chooses what its pods run, so a
  * pod must not be able to redirect the operator, fill its memory, or hold a worker forever.
  */
+import { json, text } from 'node:stream/consumers';
+import { ACCEPTS_CACHE_OPTION } from '../../client/calls/caching.ts';
+import type { BasicFetch, BasicResponse } from './basic-fetch.ts';
 import type { Fetch } from './connections.ts';
 
 export type PodLimits = {
@@ -21,37 +24,88 @@ export const USER_LIST_LIMITS: PodLimits = { maxDecodedBytes: 48 * MIB, deadline
  * Returns a fetch for one operation. All of its requests share the limits, because a pod can also multiply requests, for
  * example by listing more users.
  */
-export function podFetch(
-  fetch: (url: string, init: RequestInit) => Promise<Response>,
-  { maxDecodedBytes, deadlineMs }: PodLimits = CALL_LIMITS,
-): Fetch {
-  const deadline = AbortSignal.timeout(deadlineMs);
+export function podFetch(fetch: BasicFetch, { maxDecodedBytes, deadlineMs }: PodLimits = CALL_LIMITS): Fetch {
+  const endMs = performance.now() + deadlineMs;
   let decodedBytes = 0;
   const checkLimits = (): void => {
-    deadline.throwIfAborted();
+    if (performance.now() >= endMs) throw timedOut();
     if (decodedBytes > maxDecodedBytes)
       throw new Error(`the pod's response exceeds ${maxDecodedBytes / MIB} MiB: check its image and sidecars`);
   };
-  return async (url, init) => {
+  const count = (chunk: Uint8Array, offsetBytes: number): void => {
+    decodedBytes += estimateDecodedBytes(chunk, offsetBytes);
     checkLimits();
-    const signal = init?.signal ? AbortSignal.any([init.signal, deadline]) : deadline;
-    const response = await fetch(url instanceof Request ? url.url : url.toString(), {
-      ...init,
-      signal,
-      redirect: 'error',
-    });
-    let receivedBytes = 0;
-    const counter = new TransformStream<Uint8Array, Uint8Array>({
-      transform: (chunk, stream) => {
-        decodedBytes += estimateDecodedBytes(chunk, receivedBytes);
-        receivedBytes += chunk.length;
-        checkLimits();
-        stream.enqueue(chunk);
-      },
-    });
-    const { body, status, headers } = response;
-    return body === null ? response : new Response(body.pipeThrough(counter, { signal }), { status, headers });
   };
+  const limitedFetch: Fetch = async (url, init) => {
+    checkLimits();
+    const deadline = startDeadline(endMs, init?.signal);
+    try {
+      const options: RequestInit = { ...init, signal: deadline.signal, redirect: 'error' };
+      const response = await fetch(url instanceof Request ? url.url : url.toString(), options);
+      return toResponse(response, readChunks(response, count, deadline), deadline);
+    } catch (error) {
+      deadline.abort(error);
+      throw error;
+    }
+  };
+  return Object.assign(limitedFetch, { [ACCEPTS_CACHE_OPTION]: true });
+}
+
+type Deadline = { readonly signal: AbortSignal; abort(reason?: unknown): void; clear(): void };
+
+/** Like `AbortSignal.any` with `AbortSignal.timeout`, which would keep a finished request in memory until `endMs`. */
+function startDeadline(endMs: number, callerSignal: RequestInit['signal']): Deadline {
+  callerSignal?.throwIfAborted();
+  const controller = new AbortController();
+  const clear = (): void => {
+    clearTimeout(timer);
+    callerSignal?.removeEventListener('abort', forwardAbort);
+  };
+  const abort = (reason?: unknown): void => {
+    clear();
+    controller.abort(reason);
+  };
+  const forwardAbort = (): void => abort(callerSignal?.reason);
+  const timer = setTimeout(() => abort(timedOut()), Math.max(0, Math.ceil(endMs - performance.now()))).unref();
+  callerSignal?.addEventListener('abort', forwardAbort);
+  return { signal: controller.signal, abort, clear };
+}
+
+function timedOut(): Error {
+  return new DOMException('the pod did not complete its response in time', 'TimeoutError');
+}
+
+async function* readChunks(
+  { body }: BasicResponse,
+  count: (chunk: Uint8Array, offsetBytes: number) => void,
+  deadline: Deadline,
+): AsyncGenerator<Uint8Array> {
+  let offsetBytes = 0;
+  try {
+    for await (const chunk of body ?? []) {
+      count(chunk, offsetBytes);
+      offsetBytes += chunk.length;
+      yield chunk;
+    }
+  } finally {
+    deadline.clear();
+  }
+}
+
+/** The part of a `Response` that the probes and the client's unary calls use. A real one needs a web stream. */
+function toResponse(
+  { status, headers }: BasicResponse,
+  chunks: AsyncGenerator<Uint8Array>,
+  deadline: Deadline,
+): Response {
+  return {
+    status,
+    ok: status >= 200 && status < 300,
+    headers,
+    body: { getReader: () => ({ read: () => chunks.next() }), cancel: async () => deadline.abort() },
+    text: () => text(chunks),
+    json: () => json(chunks),
+  } as Response;
 }
 
 const [BRACE, BRACKET, COMMA] = Buffer.from('{[,');

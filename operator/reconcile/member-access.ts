@@ -46,7 +46,7 @@ export class MemberAccess {
       token: adminTokenIn(await this.#readSecret(cluster, adminTokenSecret(name))),
       prestopKey: prestopKey(cluster),
       fetch: async (url, init) => {
-        const [pod = ''] = new URL(url instanceof Request ? url.url : url).hostname.split('.');
+        const [pod = ''] = new URL(url).hostname.split('.');
         return this.#connections.fetchFor(`${namespace}/${name}`, pod, await this.tlsFor(cluster, pod))(url, init);
       },
     });

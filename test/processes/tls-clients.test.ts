@@ -36,7 +36,7 @@ const CLIENTS: Record<string, (target: Target) => Promise<unknown>> = {
     statusOverHttp(() => new ReloadingTls(files, () => {}).requestOptions())(url, 60_000),
   'the gRPC client of a standby': ({ url, pem }) => GrpcConnection.open(url, pem, { detectsSilence: false }),
   'the metrics client of a standby': async ({ url, pem }) => assert.equal(await startTimeAt(url, pem), '7'),
-  'the operator': ({ url, pem }) => new MemberConnections(() => null).fetchFor('cluster', 'pod', pem)(url),
+  'the operator': ({ url, pem }) => new MemberConnections(() => null).fetchFor('cluster', 'pod', pem)(url, {}),
   'the plugin': ({ port, pem }) => startTls(connect(port, host), 'localhost', pem),
   'the Kubernetes client': async ({ url, port, files }) => {
     const cluster = { name: 'c', server: url, caFile: files.caPath, skipTLSVerify: false };

@@ -1,0 +1,59 @@
+/** The part of `fetch` that pod-fetch.ts needs. The web streams of a full `fetch` cost more than the request itself. */
+import { pipeline, type Readable, type Transform } from 'node:stream';
+import { createBrotliDecompress, createUnzip, createZstdDecompress } from 'node:zlib';
+import type { Dispatcher } from 'undici';
+
+export type BasicResponse = Pick<Response, 'status' | 'headers'> & {
+  /** Decompressed. Aborting the request or leaving the iteration releases the connection. */
+  readonly body: AsyncIterable<Uint8Array> | null;
+};
+
+/** The global `fetch` also has this type. */
+export type BasicFetch = (url: string, init: RequestInit) => Promise<BasicResponse>;
+
+const REDIRECT_STATUSES: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
+
+/** Requests do not ask for compression, but a service mesh may still apply it. */
+const DECOMPRESSORS = new Map<string | undefined, () => Transform>([
+  ['gzip', createUnzip],
+  ['x-gzip', createUnzip],
+  ['deflate', createUnzip],
+  ['br', createBrotliDecompress],
+  ['zstd', createZstdDecompress],
+]);
+
+/** Always behaves as `fetch` does with `redirect: 'error'` and `cache: 'no-store'`. */
+export function basicFetch(dispatcher: Dispatcher): BasicFetch {
+  return async (url, init) => {
+    const { statusCode: status, headers: fields, body } = await sendRequest(dispatcher, url, init);
+    // A failure must not end the process while the body has no reader. A later reader still gets the error.
+    body.on('error', () => {});
+    if (REDIRECT_STATUSES.has(status)) {
+      body.destroy();
+      throw new Error(`the pod responded with a redirect (HTTP ${status}): check its image and sidecars`);
+    }
+    const headers = new Headers();
+    for (const name in fields) headers.set(name, String(fields[name]));
+    return { status, headers, body: decompress(body, headers) };
+  };
+}
+
+function sendRequest(dispatcher: Dispatcher, url: string, init: RequestInit): Promise<Dispatcher.ResponseData> {
+  const { method = 'GET', body, signal } = init;
+  signal?.throwIfAborted();
+  const { origin, pathname, search } = new URL(url);
+  const headers = new Headers(init.headers);
+  headers.set('cache-control', 'no-cache');
+  const options = { origin, path: pathname + search, method, headers, body, signal } as Dispatcher.RequestOptions;
+  const { promise, resolve, reject } = Promise.withResolvers<Dispatcher.ResponseData>();
+  // undici reports an abort only after it has connected, or failed to.
+  const abort = (): void => reject(signal?.reason);
+  signal?.addEventListener('abort', abort);
+  dispatcher.request(options).then(resolve, reject);
+  return promise.finally(() => signal?.removeEventListener('abort', abort));
+}
+
+function decompress(body: Readable, headers: Headers): Readable {
+  const decompressor = DECOMPRESSORS.get(headers.get('content-encoding')?.toLowerCase())?.();
+  return decompressor === undefined ? body : pipeline(body, decompressor, () => {}); // the reader gets the error
+}
