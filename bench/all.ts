@@ -14,7 +14,7 @@ export const PUBLISHED: Measurements = {
   'small-requests': bench('etcd', '--rounds', '3', '--only', 'post-pause'),
   'large-requests': bench('etcd', '--rounds', '1', '--only', 'large values,bulk,list 30'),
   'large-stores': bench('large', '--etcd', '--scale', '0.1', '--only', 'fill,restart,pages,delete'),
-  compaction: bench('large', '--etcd', '--scale', '0.03', '--only', 'compaction'),
+  compaction: bench('large', '--etcd', '--scale', '0.03', '--only', 'compaction,overwrites'),
   recovery: bench('large', '--etcd', '--only', 'watches-return,many-watches-return,restart-all'),
   links: bench('links', '--seconds', '10'),
   failover: bench('failover'),

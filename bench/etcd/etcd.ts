@@ -10,10 +10,10 @@ export const etcd: System = {
 };
 
 /** The larger loads exceed the default quota of 2 GiB. */
-const FLAGS = [`--quota-backend-bytes=${32 * 2 ** 30}`, '--log-level=error'];
+export const ETCD_FLAGS: readonly string[] = [`--quota-backend-bytes=${32 * 2 ** 30}`, '--log-level=error'];
 
 const program: Program = {
-  launch: (member, initialMembers) => etcdCommand(member, initialMembers, FLAGS),
+  launch: (member, initialMembers) => etcdCommand(member, initialMembers, ETCD_FLAGS),
   logsToFiles: true,
   register: async (cluster, member) => {
     // etcd refuses a new member until all existing members have been connected for five seconds.

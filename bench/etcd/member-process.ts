@@ -31,6 +31,8 @@ export type StartOptions = {
   readonly heapMiB?: number;
   /** Additional flags for Node.js, if the system runs on it. */
   readonly nodeFlags?: readonly string[];
+  /** Whether Quorate runs as `quorate etcd`, with the same flags and backend quota as etcd. */
+  readonly usesEtcdFlags?: boolean;
   /** The round-trip time between members. If absent, no delay is added to loopback. */
   readonly roundTripMs?: number;
   /** The certificate that all members present to clients and peers, and its CA. If absent, TLS is disabled. */

@@ -1,8 +1,9 @@
 /** A three-member Quorate cluster with default settings: it syncs every write. */
-import { quorateCommand } from '../../test/harness/member-commands.ts';
+import { etcdCommand, quorateCommand } from '../../test/harness/member-commands.ts';
 import type { Launch } from '../../test/harness/process-cluster.ts';
 import { lastRelease } from '../../tools/release/releases.ts';
 import { lastReleaseProgram, shippedProgram } from '../program.ts';
+import { ETCD_FLAGS } from './etcd.ts';
 import { reportHandovers } from './handovers.ts';
 import type { RunningCluster, StartOptions, System } from './member-process.ts';
 import { startMembers } from './start-members.ts';
@@ -21,7 +22,9 @@ async function startQuorate(program: string, options: StartOptions): Promise<Run
   const heapFlags = options.heapMiB === undefined ? [] : [`--max-old-space-size=${options.heapMiB}`];
   const nodeFlags = [...heapFlags, ...(options.nodeFlags ?? [])];
   const launch: Launch = (member, initialMembers) =>
-    quorateCommand(member, { program, initialMembers, nodeFlags, flags: ['--log-level=error'] });
+    options.usesEtcdFlags
+      ? [process.execPath, ...nodeFlags, program, ...etcdCommand(member, initialMembers, ETCD_FLAGS)]
+      : quorateCommand(member, { program, initialMembers, nodeFlags, flags: ['--log-level=error'] });
   const cluster = await startMembers({ launch }, options);
   const stop = async (): Promise<void> => {
     try {

@@ -11,6 +11,7 @@ import { largeValues } from './loads/large-values.ts';
 import { leases } from './loads/leases.ts';
 import { limits } from './loads/limits.ts';
 import { listedPrefixes } from './loads/listed-prefixes.ts';
+import { overwrites } from './loads/overwrites.ts';
 import { pages } from './loads/pages.ts';
 import { restart } from './loads/restart.ts';
 import { restartAll } from './loads/restart-all.ts';
@@ -27,6 +28,7 @@ export const largeLoads: readonly Load[] = [
   join,
   deletePrefixInSmallContainer,
   deletePrefix,
+  overwrites,
   watchesReturn,
   manyWatchesReturn,
   leases,
