@@ -27,6 +27,14 @@ test('the limits follow the memory limit, the heap and the open file limit', () 
   assert.equal(admissionLimits({ ...resources, openFiles: 4096 }, false).maxConnections, 3584);
 });
 
+test('memory that is set aside is unavailable to clients', () => {
+  const { memory, take, connect } = setUp();
+  memory.setAside(4 * MIB);
+  const client = connect();
+  while (take(client, MIB));
+  assert.deepEqual([memory.usedBytesOf(client), memory.usedBytes], [60 * MIB, 64 * MIB]);
+});
+
 test('a spent budget refuses large requests first, then their connection, then its host', () => {
   const { memory, take, connect } = setUp();
   const careless = connect();

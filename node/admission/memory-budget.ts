@@ -80,6 +80,11 @@ export class MemoryBudget {
     return new Reservation(this, client, use, evict);
   }
 
+  /** Charges memory that the member itself holds until it stops. */
+  setAside(bytes: number): void {
+    this.#shared.setAside(bytes);
+  }
+
   get spentReason(): string {
     return `its memory budget of ${this.limitBytes} bytes for clients is spent (--memory-limit)`;
   }

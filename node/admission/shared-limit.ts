@@ -53,6 +53,11 @@ export class SharedLimit {
     return client.usage[this.#resource] > ofClient || client.host.usage[this.#resource] > ofHost || this.#used > ofAll;
   }
 
+  /** Counts an amount that belongs to no client. */
+  setAside(amount: number): void {
+    this.#used += amount;
+  }
+
   /** Counts an amount unconditionally. A negative amount is returned. */
   add(client: Client, amount: number): void {
     this.#used += amount;

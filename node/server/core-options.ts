@@ -45,7 +45,23 @@ export function raftOptions(
   };
 }
 
-export function storeOptions({ limits, thresholds }: MemberOptions): StoreOptions {
+export function storeOptions(options: MemberOptions): StoreOptions {
+  const { limits, thresholds } = options;
   const tracksSize = limits.backendQuotaBytes !== null;
-  return { ...thresholds, maxQueuedBytesPerWatch: limits.watcherQueueBytes, tracksSize };
+  return {
+    ...thresholds,
+    maxQueuedBytesPerWatch: limits.watcherQueueBytes,
+    tracksSize,
+    replacedSizesBytes: replacedSizesBytes(options),
+  };
+}
+
+const REPLACED_SIZES_SHARE = 1 / 64;
+/** Enough for the ten minutes of history that kube-apiserver keeps, at 400 writes per second. */
+const MAX_REPLACED_SIZES_BYTES = 4 << 20;
+
+/** The part of the memory budget that store/history/replaced-sizes.ts takes. */
+export function replacedSizesBytes({ limits, admission }: MemberOptions): number {
+  if (limits.backendQuotaBytes === null) return 0;
+  return Math.min(MAX_REPLACED_SIZES_BYTES, Math.floor(admission.budgetBytes * REPLACED_SIZES_SHARE));
 }

@@ -93,6 +93,8 @@ export type StoreOptions = Partial<Thresholds> & {
   readonly maxQueuedBytesPerWatch: number;
   /** Whether to track `retainedBytes`, which takes a scan of history at startup. */
   readonly tracksSize?: boolean | undefined;
+  /** The memory for history/replaced-sizes.ts, which speeds up compaction with `tracksSize`. Default: 0. */
+  readonly replacedSizesBytes?: number;
 };
 
 /**
@@ -155,7 +157,7 @@ export class Store {
     }));
     const { readView } = this.#writeBuffer;
     this.#tombstones = new RangeTombstones(this.#engine, this.#writeBuffer, blocks, tombstones);
-    this.#size = options.tracksSize === true ? new RetainedSize(revision) : null;
+    this.#size = options.tracksSize === true ? new RetainedSize(revision, options.replacedSizesBytes ?? 0) : null;
     this.compaction = new Compaction(this.#engine, readView, loaded.compaction, this.#size);
     this.#cache = new EngineCache(new AbsentRows(readView, meta.applied), revision, options.recentVersions, (id) =>
       readView((view) => fewAttachedKeys(view, id)),

@@ -15,7 +15,7 @@ import type { EngineOperation, EngineReader, Row } from '../engine.ts';
 import type { IsolatedEngine } from '../isolated-engine.ts';
 import { forgetTimes } from '../layout/revision-times.ts';
 import { historyKey, indexKey, metaKey, positionOfHistory } from '../layout/row-keys.ts';
-import { decodeEvent, type Position } from '../layout/row-values.ts';
+import { decodeEvent, type Position, type StoredEvent } from '../layout/row-values.ts';
 import type { ReadView } from '../store-view.ts';
 import { HistoryPages } from './history-pages.ts';
 import type { RetainedSize } from './retained-size.ts';
@@ -83,11 +83,9 @@ export class Compaction {
     const { target, next } = progress;
     const { page, erased, times } = await this.#readView(async ({ reader }) => {
       const page = await this.#pages.read(reader, next, target, maxRows, next.revision > largeValueRevision);
-      const erased = erasedBy(page.rows, target);
-      await size?.erasing(
-        reader,
-        erased.map(({ at }) => at),
-      );
+      const events = page.rows.map(({ key, value }) => decodeEvent(positionOfHistory(key), value));
+      await size?.erasing(reader, events);
+      const erased = erasedBy(events, target);
       return { page, erased, times: page.next === null ? await forgetTimes(reader, target) : [] };
     });
     progress = { target, next: page.next ?? { revision: target, sub: 0 }, isDone: page.next === null };
@@ -126,12 +124,11 @@ function extendChecksum({ afterRevision, crc }: CompactionChecksum, rows: readon
 
 type Erased = { readonly key: Buffer; readonly at: Position };
 
-/** The events that become obsolete because of the events in `rows`. */
-function erasedBy(rows: readonly Row[], target: number): Erased[] {
+/** The events that become obsolete because of these events. */
+function erasedBy(events: readonly StoredEvent[], target: number): Erased[] {
   const erased: Erased[] = [];
-  for (const row of rows) {
-    const position = positionOfHistory(row.key);
-    const { kind, item, previous } = decodeEvent(position, row.value);
+  for (const { kind, item, sub, previous } of events) {
+    const position = { revision: item.modRevision, sub };
     if (previous !== null) erased.push({ key: item.key, at: previous });
     if (kind === 'Delete' && position.revision < target) erased.push({ key: item.key, at: position });
   }

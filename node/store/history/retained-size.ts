@@ -11,6 +11,7 @@ import type { EngineReader } from '../engine.ts';
 import { historyKey, positionOfHistory } from '../layout/row-keys.ts';
 import { decodeEvent, type Position, type StoredEvent } from '../layout/row-values.ts';
 import { HistoryPages } from './history-pages.ts';
+import { ReplacedSizes } from './replaced-sizes.ts';
 
 /** The nominal size of an empty store's metadata. */
 export const EMPTY_STORE_BYTES = 4096;
@@ -21,13 +22,15 @@ const ROWS_PER_LOOKUP = 32;
 
 export class RetainedSize {
   readonly #pages = new HistoryPages();
+  readonly #replaced: ReplacedSizes;
   /** The last revision that was in the engine when the store was opened. Later ones are counted as they are applied. */
   readonly #openedAt: number;
   /** The next event to count, or null when counting has finished. */
   #next: Position | null = { revision: 0, sub: 0 };
   #bytes = EMPTY_STORE_BYTES;
 
-  constructor(revision: number) {
+  constructor(revision: number, replacedSizesBytes: number) {
+    this.#replaced = new ReplacedSizes(replacedSizesBytes);
     this.#openedAt = revision;
   }
 
@@ -52,13 +55,31 @@ export class RetainedSize {
   }
 
   applied({ events, unlisted }: AppliedBatch): void {
-    for (const { key, valueBytes } of unlisted?.prewrittenPuts ?? [])
-      this.#bytes += RECORD_BYTES + key.length + valueBytes;
-    for (const { event } of events) this.#bytes += bytesOf(event);
+    for (const { key, valueBytes } of unlisted?.prewrittenPuts ?? []) this.#bytes += versionBytes(key, valueBytes);
+    for (const { event, previous } of events) {
+      this.#bytes += bytesOf(event);
+      // With unlisted changes, a revision's total would be incomplete.
+      if (previous !== null && unlisted === null)
+        this.#replaced.add(event.item.modRevision, versionBytes(event.item.key, previous.valueBytes));
+    }
   }
 
-  /** Subtracts the events that compaction is about to erase. Some of them may be erased already. */
-  async erasing(reader: EngineReader, positions: readonly Position[]): Promise<void> {
+  /**
+   * Subtracts the versions that these events have replaced, which compaction is about to erase. Some of them may be
+   * erased already. The events must arrive in revision order.
+   */
+  async erasing(reader: EngineReader, events: readonly StoredEvent[]): Promise<void> {
+    const unknown: Position[] = [];
+    for (const { item, previous } of events) {
+      if (previous === null) continue;
+      const bytes = this.#replaced.take(item.modRevision);
+      if (bytes === null) unknown.push(previous);
+      else this.#bytes -= bytes;
+    }
+    await this.#subtractStored(reader, unknown);
+  }
+
+  async #subtractStored(reader: EngineReader, positions: readonly Position[]): Promise<void> {
     for (let from = 0; from < positions.length; from += ROWS_PER_LOOKUP) {
       const some = positions.slice(from, from + ROWS_PER_LOOKUP);
       const rows = await reader.getMany(some.map(({ revision, sub }) => historyKey(revision, sub)));
@@ -69,5 +90,9 @@ export class RetainedSize {
 
 /** Delete events count as 0 bytes, so that they never bring a store closer to its quota. */
 function bytesOf({ kind, item }: StoredEvent): number {
-  return kind === 'Put' ? RECORD_BYTES + item.key.length + item.value.length : 0;
+  return kind === 'Put' ? versionBytes(item.key, item.value.length) : 0;
+}
+
+function versionBytes(key: Buffer, valueBytes: number): number {
+  return RECORD_BYTES + key.length + valueBytes;
 }
