@@ -15,11 +15,15 @@ import { Model } from './testing/model.ts';
 import {
   applyAll,
   bootstrappedEngine,
+  del,
   entry,
+  pull,
   pullFrom,
+  put,
   rowsInCommon,
   STORE_OPTIONS,
   StoreUnderTest,
+  span,
 } from './testing/store-under-test.ts';
 import { batchesOf } from './testing/watch-batches.ts';
 import type { CommittedEntry, Proposal, Range, RangeResult, Result, Watch, WatchBatch, WatchOptions } from './types.ts';
@@ -264,6 +268,51 @@ test('watches deliver every event once and in order, however slowly they are pul
       },
     ),
     { numRuns: 120 },
+  );
+});
+
+test('a watch that returns at any revision gets the events that it has missed', async () => {
+  const names = ['a', 'b', 'c'];
+  const changes = fc.constantFrom(...names.flatMap((key) => [put(key, '1'), put(key, '2'), del(key)]), del('a', 'd'));
+  const plan = fc.array(
+    fc.oneof({ weight: 8, arbitrary: changes }, fc.constantFrom('Reopen' as const, 'Read' as const)),
+    { maxLength: 16, size: 'max' },
+  );
+  const others = [put('b', '1'), put('b', '2'), put('b', '3'), put('b', '4')];
+  const deleted = [put('a', '1'), ...others, del('a'), ...others];
+  const createdAndDeleted = [...others, put('a', '1'), del('a'), ...others];
+  const recreated = [...deleted, put('a', '2')];
+  await fc.assert(
+    fc.asyncProperty(plan, fc.constantFrom(1, 2, 4), heldEvents, async (planned, recentEvents, maxHeldEvents) => {
+      const options = { ...STORE_OPTIONS, recentEvents, maxHeldEvents };
+      const subject = await StoreUnderTest.create(options);
+      const model = new Model();
+      for (const step of planned) {
+        if (step === 'Reopen') await subject.reopen(options);
+        else if (step === 'Read') await subject.store.reads.range(everything);
+        else {
+          model.apply(entry(subject.store.appliedIndex + 1, step));
+          await subject.apply(step);
+        }
+      }
+      const { store } = subject;
+      const checks = [...names.map((key) => span(key, null)), span('a', 'c')].flatMap((keys) =>
+        Array.from({ length: model.revision }, async (_, n) => {
+          const wanted = { ...keys, startRevision: n + 1, returnPrevious: true };
+          const got = await pull(store.watch(wanted), { through: model.revision });
+          assert.deepEqual(eventful(got), model.eventsBetween(wanted, n + 1, model.revision));
+        }),
+      );
+      // The watches have returned while large deletes were still pending.
+      await Promise.all([...checks, store.settle()]);
+    }),
+    {
+      examples: [
+        [deleted, 2, 5000],
+        [createdAndDeleted, 2, 5000],
+        [recreated, 2, 5000],
+      ],
+    },
   );
 });
 

@@ -162,7 +162,9 @@ export class Store {
     this.#cache = new EngineCache(new AbsentRows(readView, meta.applied), revision, options.recentVersions, (id) =>
       readView((view) => fewAttachedKeys(view, id)),
     );
-    this.#hub = new WatchHub(readView, this.#tombstones, meta.applied, options);
+    this.#hub = new WatchHub(readView, this.#tombstones, meta.applied, options, (key) =>
+      this.reads.cachedVersion(key.toString('latin1'), key),
+    );
     this.usage = new PrefixUsage(meta.limits, timeMs);
     this.reads = new StoreReads({
       meta: () => this.#meta,

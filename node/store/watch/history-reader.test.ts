@@ -42,6 +42,21 @@ async function putMany(subject: StoreUnderTest, count: number): Promise<void> {
   await subject.applyAll(Array.from({ length: count }, (_, n) => put(`k${n % 500}`, 'v')));
 }
 
+test('a watch on a key that is unchanged, or has changed only recently, returns without reading history', async (t) => {
+  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, recentEvents: 4 });
+  const keys = ['quiet', 'changed', 'deleted'];
+  await subject.applyAll(keys.map((key) => put(key, '1')));
+  await putMany(subject, 20);
+  await subject.applyAll([put('changed', '2'), del('deleted')]);
+  const reads = (['get', 'getMany', 'scan', 'pages'] as const).map((name) => t.mock.method(subject.engine, name));
+  const watches = keys.map((key) => watchFrom(subject, 5, key));
+  const missed = await Promise.all(watches.map((watch) => pull(watch, { through: 26 })));
+  assert.deepEqual(missed.map(eventsOf), [[], ['25:changed'], ['26:deleted']]);
+  for (const { mock } of reads) assert.equal(mock.callCount(), 0);
+  await subject.apply(put('quiet', '2'));
+  assert.deepEqual(eventsOf(await pull(watches[0]!, { count: 1 })), ['27:quiet']);
+});
+
 test('history is read once for all lagging watches', async () => {
   const subject = await StoreUnderTest.create();
   await putMany(subject, 3000);

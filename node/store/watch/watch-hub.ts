@@ -7,6 +7,7 @@ import type { AppliedBatch, AppliedEvent } from '../applied-batch.ts';
 import { StoreError } from '../errors.ts';
 import type { KeyRanges } from '../key-ranges.ts';
 import type { RangeTombstones } from '../large-deletes/range-tombstones.ts';
+import type { Version } from '../layout/row-values.ts';
 import type { ReadView } from '../store-view.ts';
 import type { LaggingWatch, Watch, WatchOptions } from '../types.ts';
 import { HistoryReader, type ReadStore } from './history-reader.ts';
@@ -21,6 +22,9 @@ import { type WatchedStore, Watcher, type WatchLimits } from './watcher.ts';
 /** If no value is larger than this, many events can be fetched at once, because they total only a few MiB. */
 const MAX_SMALL_VALUE_BYTES = 16 << 10;
 
+/** The newest version of a key. Null: the key does not exist. Undefined: not cached. */
+type CachedVersion = (key: Buffer) => Version | null | undefined;
+
 type State = { readonly revision: number; readonly compactedRevision: number };
 
 export class WatchHub implements WatchedStore, ReadStore {
@@ -33,6 +37,7 @@ export class WatchHub implements WatchedStore, ReadStore {
   /** Whether a snapshot is about to replace the store. The watches then pause until the new store's hub adopts them. */
   isHeld = false;
   readonly #limits: WatchLimits;
+  readonly #cachedVersion: CachedVersion;
   readonly #all = new Set<Watcher>();
   readonly #nearReader = new HistoryReader(this);
   readonly #farReader = new HistoryReader(this);
@@ -48,6 +53,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     tombstones: RangeTombstones,
     { revision, compactedRevision }: State,
     limits: WatchLimits,
+    cachedVersion: CachedVersion,
   ) {
     this.readView = readView;
     this.waiting = new WaitingWatches(tombstones, limits.maxHeldEvents);
@@ -57,6 +63,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     this.#tombstoneRevision = tombstones.pending.all.at(-1)?.first.revision ?? 0;
     this.#recent = new RecentEvents(revision, limits.recentEvents);
     this.#limits = limits;
+    this.#cachedVersion = cachedVersion;
   }
 
   /** Everything through this revision has been published. */
@@ -142,19 +149,32 @@ export class WatchHub implements WatchedStore, ReadStore {
   }
 
   catchUp(watcher: Watcher): number {
-    const { position } = watcher;
+    const { keys, position } = watcher;
     // A watch can get a second turn while it waits for a scan.
     this.#leaveReaders(watcher);
     if (this.endIfCompacted(watcher)) return 0;
-    if (position.revision >= this.#recent.firstRevision) return this.#finishAlone(watcher);
+    if (this.#hasMissedNothing(watcher)) return this.#finishAlone(watcher, []);
+    const isRecent = position.revision >= this.#recent.firstRevision;
+    const events = isRecent || keys.rangeEnd === null ? this.#recent.since(position, boundsOf(keys)) : [];
+    if (isRecent || isFirstChangeSince(events[0], position.revision)) return this.#finishAlone(watcher, events);
+    this.#catchUpFromHistory(watcher);
+    return events.length;
+  }
+
+  /** A key has no event after its newest version. An absent key proves nothing: it may have been deleted at any time. */
+  #hasMissedNothing({ keys, position }: Watcher): boolean {
+    const newestRevision = keys.rangeEnd === null ? this.#cachedVersion(keys.key)?.modRevision : undefined;
+    return newestRevision !== undefined && newestRevision < position.revision;
+  }
+
+  #catchUpFromHistory(watcher: Watcher): void {
     if (this.waiting.lacksEvents(watcher)) {
       this.waiting.add(watcher);
-      return 0;
+      return;
     }
     // Look up by key after a large delete too, because even a few revisions may then have millions of events to scan.
-    if (this.#isFar(watcher) || position.revision <= this.#tombstoneRevision) this.#lookups.add(watcher);
+    if (this.#isFar(watcher) || watcher.position.revision <= this.#tombstoneRevision) this.#lookups.add(watcher);
     else this.#nearReader.add(watcher);
-    return 0;
   }
 
   #isFar({ position }: Watcher): boolean {
@@ -185,8 +205,7 @@ export class WatchHub implements WatchedStore, ReadStore {
   }
 
   /** Delivers the remaining events to a single watch. Most reconnecting watches have missed none and need no group. */
-  #finishAlone(watcher: Watcher): number {
-    const events = this.#recent.since(watcher.position, boundsOf(watcher.keys));
+  #finishAlone(watcher: Watcher, events: readonly AppliedEvent[]): number {
     if (events.length === 0) {
       this.#keepUp(watcher);
       return 0;
@@ -218,6 +237,12 @@ export class WatchHub implements WatchedStore, ReadStore {
   close(): void {
     for (const watcher of this.#all) watcher.close();
   }
+}
+
+/** Whether the event has replaced a version from before this revision, so that its key has no other event in between. */
+function isFirstChangeSince(applied: AppliedEvent | undefined, revision: number): boolean {
+  const replacedRevision = applied?.event.previous?.revision;
+  return replacedRevision !== undefined && replacedRevision < revision;
 }
 
 function compacted(revision: number, compactedRevision: number): StoreError {
