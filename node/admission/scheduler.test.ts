@@ -8,7 +8,15 @@ import type { Client } from './client.ts';
 import { type ApplyProgress, Scheduler, type WorkClass } from './scheduler.ts';
 import { testAdmission, testClient } from './testing/test-admission.ts';
 
-const CLASSES = ['input', 'watchEvents', 'watchCatchUp', 'smallReads', 'expensiveRequests', 'background'] as const;
+const CLASSES = [
+  'input',
+  'bulkInput',
+  'watchEvents',
+  'watchCatchUp',
+  'smallReads',
+  'expensiveRequests',
+  'background',
+] as const;
 const UP_TO_DATE: ApplyProgress = { batchAgeMs: () => 0, isLagging: () => false };
 
 function setUp(progress: Partial<ApplyProgress> = {}) {
@@ -37,7 +45,7 @@ function setUp(progress: Partial<ApplyProgress> = {}) {
 }
 
 test('all classes together stay within the budget of an iteration, and none starves', () => {
-  const durations = fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 6, maxLength: 6 });
+  const durations = fc.array(fc.integer({ min: 1, max: 20 }), { minLength: CLASSES.length, maxLength: CLASSES.length });
   fc.assert(
     fc.property(durations, (jobsMs) => {
       const { clock, scheduler, client, flood, iterate } = setUp();
@@ -82,15 +90,17 @@ test('light use schedules one callback per iteration, and an idle member none', 
   assert.deepEqual([soon.mock.callCount(), clock.delaysMs], [1, []]);
 });
 
-test('watch events get three times the share of another class, and hosts share a class equally', () => {
-  const { admission, flood, iterate } = setUp();
-  const input = flood('input', 0.25);
-  const many = [1, 2, 3, 4].map(() => flood('watchEvents', 0.25, testClient(admission)));
-  const one = flood('watchEvents', 0.25, testClient(admission, '127.0.0.2'));
-  for (let n = 0; n < 100; n += 1) iterate();
-  assert.ok(Math.abs(one.spentMs - many.reduce((sum, { spentMs }) => sum + spentMs, 0)) <= 1);
-  assert.equal(Math.round((2 * one.spentMs) / input.spentMs), 3);
-});
+for (const workClass of ['input', 'watchEvents'] as const) {
+  test(`${workClass} gets three times the share of bulk input, and hosts share a class equally`, () => {
+    const { admission, flood, iterate } = setUp();
+    const bulk = flood('bulkInput', 0.25);
+    const many = [1, 2, 3, 4].map(() => flood(workClass, 0.25, testClient(admission)));
+    const one = flood(workClass, 0.25, testClient(admission, '127.0.0.2'));
+    for (let n = 0; n < 100; n += 1) iterate();
+    assert.ok(Math.abs(one.spentMs - many.reduce((sum, { spentMs }) => sum + spentMs, 0)) <= 1);
+    assert.equal(Math.round((2 * one.spentMs) / bulk.spentMs), 3);
+  });
+}
 
 for (const [jobMs, skipped] of [
   [20, 0],
@@ -123,22 +133,24 @@ test('a round ends although the clock stands still', () => {
   assert.equal(iterate(), 0);
 });
 
-test("the promises of an input job count toward the round's time", async () => {
-  let nowMs = 0;
-  const client = testClient(testAdmission());
-  const scheduler = new Scheduler({ ...systemClock, nowMs: () => nowMs }, client, UP_TO_DATE);
-  for (let n = 0; n < 100; n += 1) {
-    void new Promise<void>((resolve) => scheduler.defer('input', client, resolve)).then(() => (nowMs += 1));
-  }
-  await setImmediate();
-  const beforeMs = nowMs;
-  await setImmediate();
-  assert.equal(nowMs - beforeMs, 15);
-});
+for (const workClass of ['input', 'bulkInput'] as const) {
+  test(`the promises of a job of ${workClass} count toward the round's time`, async () => {
+    let nowMs = 0;
+    const client = testClient(testAdmission());
+    const scheduler = new Scheduler({ ...systemClock, nowMs: () => nowMs }, client, UP_TO_DATE);
+    for (let n = 0; n < 100; n += 1) {
+      void new Promise<void>((resolve) => scheduler.defer(workClass, client, resolve)).then(() => (nowMs += 1));
+    }
+    await setImmediate();
+    const beforeMs = nowMs;
+    await setImmediate();
+    assert.equal(nowMs - beforeMs, 15);
+  });
+}
 
 for (const [when, progress, paused] of [
-  ['a batch is slow', { batchAgeMs: () => 101 }, ['input', 'smallReads', 'expensiveRequests']],
-  ['the member lags', { isLagging: () => true }, ['input', 'expensiveRequests']],
+  ['a batch is slow', { batchAgeMs: () => 101 }, ['bulkInput', 'smallReads', 'expensiveRequests']],
+  ['the member lags', { isLagging: () => true }, ['bulkInput', 'expensiveRequests']],
 ] as const) {
   test(`while ${when}, ${paused.join(', ')} pause for five steps between their rounds`, () => {
     const { clock, scheduler, client } = setUp(progress);
@@ -161,7 +173,7 @@ test('a pause ends early when the member has caught up', () => {
   let isLagging = true;
   const { clock, scheduler, client } = setUp({ isLagging: () => isLagging });
   let ranMs = 0;
-  scheduler.defer('input', client, () => {
+  scheduler.defer('bulkInput', client, () => {
     ranMs = clock.nowMs();
   });
   clock.advance(30);
@@ -170,11 +182,43 @@ test('a pause ends early when the member has caught up', () => {
   assert.equal(ranMs, 40);
 });
 
-test('while the member lags, only the new input of a heavy client waits', () => {
-  const { admission, scheduler, client } = setUp({ isLagging: () => true });
-  admission.begin(client, 'Put').hold(1 << 19);
-  assert.deepEqual([scheduler.admits(client), scheduler.admits(testClient(admission))], [false, true]);
+test('new input does not overtake queued input', () => {
+  const { clock, admission, scheduler, iterate } = setUp();
+  const served: number[] = [];
+  const arrivals = Array.from({ length: 200 }, (_, n) => n);
+  for (const n of arrivals) {
+    const client = testClient(admission);
+    const job = (): void => {
+      clock.sleepThrough(1);
+      served.push(n);
+    };
+    if (scheduler.admits(client)) job();
+    else scheduler.defer('input', client, job);
+    if (n % 40 === 39) iterate();
+  }
+  while (iterate() > 0);
+  assert.deepEqual(served, arrivals);
 });
+
+for (const [when, progress] of [
+  ['a batch is slow', { batchAgeMs: () => 101 }],
+  ['the member lags', { isLagging: () => true }],
+] as const) {
+  test(`while ${when}, a paused heavy client delays neither the new nor the queued input of a light client`, () => {
+    const { clock, admission, scheduler, client: heavy, iterate } = setUp(progress);
+    const light = testClient(admission);
+    const served: string[] = [];
+    admission.begin(heavy, 'Put').hold(1 << 19);
+    assert.ok(!scheduler.admits(heavy));
+    scheduler.defer('input', heavy, () => served.push('heavy'));
+    assert.ok(scheduler.admits(light));
+    scheduler.defer('input', light, () => served.push('light'));
+    iterate();
+    assert.deepEqual(served, ['light']);
+    clock.advance(100);
+    assert.deepEqual(served, ['light', 'heavy']);
+  });
+}
 
 test('a burst of connections gets half of the time, until an iteration accepts none', () => {
   const { clock, scheduler, flood, iterate } = setUp();
@@ -184,9 +228,18 @@ test('a burst of connections gets half of the time, until an iteration accepts n
     clock.sleepThrough(0.1);
     iterate();
   }
-  assert.equal(Math.round(input.spentMs / 100), 15);
+  assert.equal((input.spentMs / clock.nowMs()).toFixed(1), '0.5');
   iterate();
   assert.deepEqual([iterate(), iterate(), iterate()], [15, 15, 15]);
+});
+
+test('an iteration that only accepts a connection schedules one callback, although input is queued', (t) => {
+  const { clock, scheduler, flood, iterate } = setUp();
+  scheduler.recordAccept();
+  flood('input', 1);
+  clock.sleepThrough(15);
+  const soon = t.mock.method(clock, 'soon');
+  assert.deepEqual([iterate(), soon.mock.callCount()], [0, 1]);
 });
 
 test('background work rests for three times its work, and at most 200 ms', async () => {

@@ -43,19 +43,30 @@ export type ApplyProgress = {
   isLagging(): boolean;
 };
 
-export type WorkClass = 'input' | 'watchEvents' | 'watchCatchUp' | 'smallReads' | 'expensiveRequests' | 'background';
+export type WorkClass =
+  /** Parsing and starting the requests that have just arrived on a connection, including keep-alives. */
+  | 'input'
+  /** The input that remains after a connection's turn, and the input of a heavy client while the member is behind. */
+  | 'bulkInput'
+  | 'watchEvents'
+  | 'watchCatchUp'
+  | 'smallReads'
+  | 'expensiveRequests'
+  | 'background';
 
 type Queue = {
   readonly jobs: RoundRobin<{ readonly client: Client; readonly job: () => void }>;
   readonly weight: number;
+  /** An input job starts requests, which do most of their work in promise callbacks after the job has returned. */
+  readonly isInput: boolean;
   readonly shouldPause: () => boolean;
   readonly maxDebtMs: number;
   /** The time that the class has recently had. It decays with each iteration. */
   spentMs: number;
 };
 
-function newQueue({ weight = 1, shouldPause = (): boolean => false, maxDebtMs = SLICE_MS }): Queue {
-  return { jobs: new RoundRobin(), weight, shouldPause, maxDebtMs, spentMs: 0 };
+function newQueue({ weight = 1, isInput = false, shouldPause = (): boolean => false, maxDebtMs = SLICE_MS }): Queue {
+  return { jobs: new RoundRobin(), weight, isInput, shouldPause, maxDebtMs, spentMs: 0 };
 }
 
 export class Scheduler {
@@ -67,8 +78,8 @@ export class Scheduler {
   #deadlineMs: number | null = null;
   #callbacksLeft = 0;
   #round: 'Due' | 'Running' | 'Skipped' = 'Due';
-  /** When the last input job returned. Its promises run until the round's next callback. */
-  #inputReturnedMs: number | null = null;
+  /** The input job whose promise callbacks are running. The round's next callback charges their time to its queue. */
+  #lastInput: { readonly queue: Queue; readonly returnedMs: number } | null = null;
   #pauseSteps = 0;
   #isPauseTimerSet = false;
   /** Since when every iteration has accepted a connection. */
@@ -82,7 +93,9 @@ export class Scheduler {
     this.#clock = clock;
     this.#member = member;
     this.#classes = {
-      input: newQueue({ shouldPause: isBehind }),
+      // This class never pauses, because all new input waits behind its queue.
+      input: newQueue({ weight: 3, isInput: true }),
+      bulkInput: newQueue({ shouldPause: isBehind, isInput: true }),
       watchEvents: newQueue({ weight: 3, maxDebtMs: MAX_WATCH_DEBT_MS }),
       watchCatchUp: newQueue({ maxDebtMs: MAX_WATCH_DEBT_MS }),
       // Lag can last long, so it does not pause small reads.
@@ -95,7 +108,7 @@ export class Scheduler {
 
   /** Whether the client's input may be processed now. Node reads up to 2 MiB from every connection in each iteration. */
   admits(client: Client): boolean {
-    if (client.usage.memory > HEAVY_CLIENT_BYTES && this.#classes.input.shouldPause()) return false;
+    if (this.#classes.input.jobs.size > 0 || this.#shouldSlowDown(client)) return false;
     return !this.#isTurnOfAccepts && this.#hasTime();
   }
 
@@ -118,7 +131,8 @@ export class Scheduler {
   }
 
   defer(workClass: WorkClass, client: Client, job: () => void): void {
-    this.#classes[workClass].jobs.push({ client, job });
+    const isDemoted = workClass === 'input' && this.#shouldSlowDown(client);
+    this.#classes[isDemoted ? 'bulkInput' : workClass].jobs.push({ client, job });
     this.#scheduleRound();
   }
 
@@ -148,6 +162,10 @@ export class Scheduler {
     return this.#acceptingSinceMs !== null && (this.#clock.nowMs() - this.#acceptingSinceMs) % BUDGET_MS >= SLICE_MS;
   }
 
+  #shouldSlowDown(client: Client): boolean {
+    return client.usage.memory > HEAVY_CLIENT_BYTES && this.#classes.bulkInput.shouldPause();
+  }
+
   #hasTime(): boolean {
     if (this.#deadlineMs !== null) return this.#clock.nowMs() < this.#deadlineMs;
     this.#deadlineMs = this.#clock.nowMs() + SLICE_MS;
@@ -173,21 +191,27 @@ export class Scheduler {
   /** An input job needs a callback of its own, so that the promises of its requests run, and count, before the next. */
   #scheduleRound(): void {
     if (this.#callbacksLeft > 0) return;
-    this.#callbacksLeft = this.#classes.input.jobs.size > 0 ? MAX_INPUT_JOBS_PER_ROUND : 1;
+    const { input, bulkInput } = this.#classes;
+    const willRunInput = input.jobs.size + bulkInput.jobs.size > 0 && !this.#isTurnOfAccepts;
+    this.#callbacksLeft = willRunInput ? MAX_INPUT_JOBS_PER_ROUND : 1;
     for (let n = 0; n < this.#callbacksLeft; n += 1) this.#clock.soon(this.#continueRound);
   }
 
   readonly #continueRound = (): void => {
-    const { input } = this.#classes;
     if (this.#round === 'Due') {
       this.#round = this.#isTurnOfAccepts ? 'Skipped' : 'Running';
       // The round's time starts with its first job, so that every round makes progress.
       this.#deadlineMs = this.#round === 'Running' ? null : Number.NEGATIVE_INFINITY;
-    } else if (this.#inputReturnedMs !== null) input.spentMs += this.#clock.nowMs() - this.#inputReturnedMs;
-    this.#inputReturnedMs = null;
-    for (let queue = this.#next(); queue !== null && this.#hasTime(); queue = queue === input ? null : this.#next()) {
+    } else if (this.#lastInput !== null) {
+      this.#lastInput.queue.spentMs += this.#clock.nowMs() - this.#lastInput.returnedMs;
+    }
+    this.#lastInput = null;
+    for (let queue = this.#next(); queue !== null && this.#hasTime(); queue = this.#next()) {
       this.#measure(queue, queue.jobs.shift()!.job);
-      if (queue === input) this.#inputReturnedMs = this.#clock.nowMs();
+      if (queue.isInput) {
+        this.#lastInput = { queue, returnedMs: this.#clock.nowMs() };
+        break;
+      }
     }
     if (--this.#callbacksLeft === 0) this.#endIteration();
   };

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { until } from '../../test/harness/until.ts';
 import { testAdmission } from '../admission/testing/test-admission.ts';
 import { systemClock } from '../runtime/clock.ts';
 import { Flag, FrameType, PREFACE } from './protocol.ts';
@@ -42,4 +43,19 @@ test('a client is not closed for an acknowledgement of SETTINGS that waits for i
   admits.mock.restore();
   takeTurn();
   await client.settled();
+});
+
+test('on a lagging member, a flood of frames pauses while another connection is served', async (t) => {
+  // Without timers, the pause never ends.
+  const clock = { ...systemClock, after: () => ({ cancel() {} }) };
+  const admission = testAdmission({}, clock, { batchAgeMs: () => 0, isLagging: () => true });
+  const onStream = t.mock.fn(() => null);
+  const server = await serve(t, { onStream, admission });
+  const [heavy, light] = await Promise.all([RawClient.connect(t, server), RawClient.connect(t, server)]);
+  heavy.socket.cork();
+  for (let n = 0; n < 100; n += 1) heavy.request(1 + 2 * n);
+  heavy.socket.uncork();
+  await until('the flood to arrive', () => onStream.mock.callCount() > 0);
+  for (let n = 0; n < 10; n += 1) await light.settled();
+  assert.ok(onStream.mock.callCount() < 100);
 });

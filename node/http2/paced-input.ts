@@ -60,7 +60,7 @@ export class PacedInput {
       return this.#connection.fail(error);
     }
     if (this.#admission.scheduler.admits(this.#client)) this.#processFrames();
-    else this.#defer();
+    else this.#defer('input');
   }
 
   /**
@@ -75,7 +75,7 @@ export class PacedInput {
     this.#isDeferred = false;
     try {
       for (let count = 0; !this.#connection.isOver; count += 1) {
-        if (count === FRAMES_PER_TURN) return this.#defer();
+        if (count === FRAMES_PER_TURN) return this.#defer('bulkInput');
         const frame = this.#reader.next();
         if (frame === null) break;
         const heldBytes = this.#client.usage.memory;
@@ -90,10 +90,10 @@ export class PacedInput {
     else if (this.#socket.isPaused()) this.#socket.resume();
   };
 
-  #defer(): void {
+  #defer(workClass: 'input' | 'bulkInput'): void {
     this.#isDeferred = true;
     this.#socket.pause();
-    this.#admission.scheduler.defer('input', this.#client, this.#processFrames);
+    this.#admission.scheduler.defer(workClass, this.#client, this.#processFrames);
   }
 
   #needsMemory(): boolean {
@@ -109,7 +109,7 @@ export class PacedInput {
   #pauseForMemory(pausedMs: number): void {
     const { maxMs, stepMs, maxUnsentBytes } = MEMORY_PAUSE;
     if (pausedMs >= maxMs || this.#sender.waitingBytes > maxUnsentBytes) this.#isMemoryPauseExhausted = true;
-    if (!this.#needsMemory()) return this.#defer();
+    if (!this.#needsMemory()) return this.#defer('bulkInput');
     this.#isDeferred = true;
     this.#socket.pause();
     this.#admission.clock.after(stepMs, () => this.#pauseForMemory(pausedMs + stepMs));

@@ -2,10 +2,15 @@ import { type Clock, systemClock } from '../../runtime/clock.ts';
 import { Admission } from '../admission.ts';
 import type { AdmissionLimits } from '../admission-limits.ts';
 import type { Client } from '../client.ts';
+import type { ApplyProgress } from '../scheduler.ts';
 
-export function testAdmission(limits: Partial<AdmissionLimits> = {}, clock: Clock = systemClock): Admission {
+export function testAdmission(
+  limits: Partial<AdmissionLimits> = {},
+  clock: Clock = systemClock,
+  progress?: ApplyProgress,
+): Admission {
   const { budgetBytes = 64 << 20, maxOversizedBytes = 2 * budgetBytes, maxConnections = 100_000 } = limits;
-  return new Admission({ budgetBytes, maxOversizedBytes, maxConnections }, clock);
+  return new Admission({ budgetBytes, maxOversizedBytes, maxConnections }, clock, progress);
 }
 
 /** Registers a client that has no real socket. */

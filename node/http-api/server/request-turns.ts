@@ -99,7 +99,7 @@ class ConnectionQueue {
   readonly #takeTurn = (): void => {
     const start = this.#waiting.shift();
     if (start === undefined || this.#socket.destroyed) return;
-    if (this.#waiting.length > 0) this.#scheduler.defer('input', this.#client, this.#takeTurn);
+    if (this.#waiting.length > 0) this.#scheduler.defer('bulkInput', this.#client, this.#takeTurn);
     else if (this.#isPaused) {
       this.#isPaused = false;
       this.#socket.resume();
