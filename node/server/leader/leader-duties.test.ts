@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { until } from '../../../test/harness/until.ts';
 import { REPLICATION_FORMAT } from '../../formats/data-formats.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import type { ReplicationChange } from '../../store/replication/state.ts';
+import { put } from '../../store/testing/store-under-test.ts';
+import type { Command } from '../../store/types.ts';
 import { PATIENT, startTestCluster, TEST_CLUSTER_ID, type TestMachine } from '../testing/test-cluster.ts';
 
 const IDEMPOTENT = { idempotency: { key: 'once', fingerprint: Buffer.alloc(32) } };
@@ -38,3 +41,18 @@ for (const [name, changes] of Object.entries(RESUMPTIONS)) {
     assert.ok((await member.timeToLive(7n, options)).remainingMs <= 3 * 3_600_000 - 120_000);
   });
 }
+
+test('large leases that are due together expire in several entries', async (t) => {
+  const [machine] = (await startTestCluster(t, 1)).machines as [TestMachine];
+  const { member } = machine;
+  const propose = (command: Command) => member.propose(command, { ...PATIENT, proposer: BY_MEMBER });
+  for (let id = 1n; id <= 8n; id += 1n) {
+    await propose({ kind: 'LeaseGrant', id, ttlSeconds: 3600 });
+    await Promise.all(Array.from({ length: 400 }, (_, n) => propose(put(`k/${n}/${id}`, '', { lease: id }))));
+  }
+  const store = member.replica!.state.servingStore();
+  const { revision } = store;
+  machine.aheadMs += 3_600_000;
+  await until('the leases to expire', () => store.leaseCount === 0);
+  assert.equal(store.revision - revision, 3, 'entries of 4, 2 and 2 leases');
+});

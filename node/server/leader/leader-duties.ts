@@ -110,7 +110,7 @@ export class LeaderDuties {
         return this.#syncTimer(command.id);
       case 'LeaseExpire':
         for (const { id } of command.leases) this.#syncTimer(id);
-        this.#leases.expirySettled();
+        this.#leases.expiryApplied(this.#deps.store.expiredKeysInLastBatch);
         // Continue immediately, because one entry per tick would limit the expiry rate. If the entry expired nothing,
         // wait for the next tick.
         if (result.kind === 'Leases' && result.affected.length > 0) this.#endLeasesDue();

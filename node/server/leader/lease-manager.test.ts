@@ -58,7 +58,7 @@ test('leases that are due together are expired one entry at a time and only once
     manager.tick();
     assert.equal(entries.length, 0);
     for (const id of ids) manager.gone(id);
-    manager.expirySettled();
+    manager.expiryApplied(0);
     expired.push(...ids);
   }
   manager.tick();
@@ -72,12 +72,46 @@ test('an expiry is retried if its entry was refused or had no effect', async () 
   entries[0]!.reject(new RequestError('overloaded', 'many writes wait'));
   await new Promise(setImmediate);
   manager.tick();
-  manager.expirySettled();
-  for (let ticks = 0; ticks < 25; ticks += 1) {
+  manager.expiryApplied(0);
+  for (let ticks = 0; ticks < 30; ticks += 1) {
     manager.tick();
     for (const id of entries.at(-1)!.ids) manager.gone(id);
-    manager.expirySettled();
+    manager.expiryApplied(0);
   }
   const expired = new Set(entries.slice(2).flatMap(({ ids }) => ids));
   assert.equal(expired.size, leases.length);
+});
+
+for (const [name, keysPerLease, sizes] of [
+  ['grow to 100 leases if each has one key', [1, 1, 1, 1], [4, 20, 100, 100]],
+  ['stay small if each lease has hundreds of keys', [300, 300, 300], [4, 3, 3]],
+  ['shrink to one huge lease, and grow again', [0, 60_000, 60_000, 1, 1, 1], [4, 20, 1, 1, 5, 25]],
+] as const) {
+  test(`expiry entries ${name}`, () => {
+    const { manager, entries } = ending();
+    for (const keys of keysPerLease) {
+      manager.tick();
+      const { ids } = entries.at(-1)!;
+      for (const id of ids) manager.gone(id);
+      manager.expiryApplied(ids.length * keys);
+    }
+    assert.deepEqual(
+      entries.map(({ ids }) => ids.length),
+      sizes,
+    );
+  });
+}
+
+test('each burst of expiries starts with a few leases', () => {
+  const { manager, entries } = ending();
+  manager.tick();
+  for (const { id } of leases) manager.gone(id);
+  manager.expiryApplied(0);
+  manager.tick();
+  for (const lease of leases) manager.granted({ ...lease, remainingSeconds: 0 });
+  manager.tick();
+  assert.deepEqual(
+    entries.map(({ ids }) => ids.length),
+    [4, 4],
+  );
 });

@@ -12,6 +12,7 @@ import {
   MAX_CHECKPOINTS_PER_ENTRY,
 } from '../../store/leases/lease-clock.ts';
 import type { Command, Lease, LeaseId, Result } from '../../store/types.ts';
+import { FIRST_EXPIRY_LIMIT, nextExpiryLimit } from './expiry-limit.ts';
 
 export class LeaseManager {
   readonly #leases = new LeaseClock();
@@ -22,6 +23,7 @@ export class LeaseManager {
    * can run in between.
    */
   #ending: readonly Expiry[] = [];
+  #expiryLimit = FIRST_EXPIRY_LIMIT;
   /**
    * The renewed leases for the next checkpoint entry, which resets them to their full TTL. Null once it is proposed.
    */
@@ -53,8 +55,14 @@ export class LeaseManager {
     };
   }
 
-  /** Call when the expiry entry was applied or refused. Its leases that still exist become due again. */
-  expirySettled(): void {
+  /** Call when the expiry entry was applied, with the number of keys that it has deleted. */
+  expiryApplied(keyCount: number): void {
+    this.#expiryLimit = nextExpiryLimit(this.#ending.length, keyCount);
+    this.#finishExpiry();
+  }
+
+  /** Allows the next expiry entry. The leases of this one that still exist become due again. */
+  #finishExpiry(): void {
     this.#leases.retryExpiry(this.#ending, this.#clock.nowMs());
     this.#ending = [];
   }
@@ -117,13 +125,16 @@ export class LeaseManager {
   }
 
   #endLeases(nowMs: number): void {
-    const leases = this.#leases.due(nowMs);
-    if (leases.length === 0) return;
+    const leases = this.#leases.due(nowMs, this.#expiryLimit);
+    if (leases.length === 0) {
+      this.#expiryLimit = FIRST_EXPIRY_LIMIT;
+      return;
+    }
     this.#ending = leases;
     this.#propose({ kind: 'LeaseExpire', leases }).catch((error: unknown) => {
       // An entry that timed out is still in the log and will be applied while this member leads. Proposing it again
       // would add work for members that are already behind.
-      if (!(error instanceof RequestError && error.code === 'outcome_unknown')) this.expirySettled();
+      if (!(error instanceof RequestError && error.code === 'outcome_unknown')) this.#finishExpiry();
     });
   }
 }

@@ -33,7 +33,10 @@ export async function executeLeaseRevoke(batch: WriteBatch, { id }: LeaseRevoke)
 
 export async function executeLeaseExpire(batch: WriteBatch, { leases }: LeaseExpire): Promise<LeasesResult> {
   const due = leases.filter(({ id, epoch }) => batch.leases.get(id)?.epoch === epoch).map(({ id }) => id);
-  return drop(batch, [...new Set(due)]);
+  const result = await drop(batch, [...new Set(due)]);
+  // Each event of this command is a deleted key.
+  batch.leases.expiredKeys += batch.point.nextEvent.sub;
+  return result;
 }
 
 export function executeLeaseCheckpoint(batch: WriteBatch, { leases }: LeaseCheckpoint): LeasesResult {

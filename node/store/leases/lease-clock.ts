@@ -9,8 +9,6 @@ import { Heap } from './heap.ts';
 /** A lease with a longer TTL is checkpointed at this interval, so that elections do not reset it (etcd issue 9888). */
 export const CHECKPOINT_INTERVAL_MS: number = 5 * 60 * 1000;
 export const MAX_CHECKPOINTS_PER_ENTRY = 1000;
-/** Limited because reads and writes wait until the entry has deleted all keys of its leases. */
-const MAX_EXPIRIES_PER_ENTRY = 100;
 /** The maximum number of expired leases that are sorted at a time. */
 const MAX_ORDERED_EXPIRIES = 1 << 14;
 
@@ -155,11 +153,11 @@ export class LeaseClock {
     return Math.max(0, (this.#leases.get(id)?.expiresAtMs ?? 0) - nowMs);
   }
 
-  /** Returns the leases to expire in one entry and marks them as expiring. Later calls return the rest. */
-  due(nowMs: number): Expiry[] {
+  /** Returns up to `limit` leases to expire in one entry, and marks them as expiring. Later calls return the rest. */
+  due(nowMs: number, limit: number): Expiry[] {
     if (this.#over.length === 0) this.#over = this.#takeOverdue(nowMs);
     const due: Expiry[] = [];
-    while (due.length < MAX_EXPIRIES_PER_ENTRY) {
+    while (due.length < limit) {
       const lease = this.#over.pop();
       if (lease === undefined) break;
       if (lease.isRemoved) continue;
