@@ -215,7 +215,7 @@ export class StoreReads {
    * @throws StoreError with `compacted` or `future_revision`
    */
   async hash(revision: number, pause?: () => Promise<void>, { request }: ReadContext = {}): Promise<StateHash> {
-    await this.#deps.tombstones.settle();
+    await this.#deps.tombstones.convertAll();
     const found = await this.#readPaced(request, async ({ reader, tombstones, meta: { applied } }) => {
       assertReadable(revision, applied);
       // Another large delete was applied in the meantime.

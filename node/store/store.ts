@@ -523,7 +523,7 @@ export class Store {
 
   /** Resolves when all range tombstones created before the call are fully converted. */
   settle(): Promise<void> {
-    return this.#tombstones.settle();
+    return this.#tombstones.convertAll();
   }
 
   /**

@@ -2,6 +2,17 @@
  * Buffers changes that are applied but not yet written to the engine. They are durable in the log on a quorum, so
  * responses and watchers need not wait for the engine. Their rows (RocksDB key-value pairs) are written together a few
  * times per second, or when a read needs them. A row that is overwritten in the meantime is never written.
+ *
+ * 1. `applied` adds each batch of entries to the *pending* changes.
+ * 2. `write` waits for the previous write, and then commits all pending changes in one transaction. They are *in flight*
+ *    until it ends, while later batches collect as new pending changes.
+ * 3. A lookup of one key (`find`) checks the pending changes, and then those in flight. A scan cannot, so `readView`
+ *    first writes the buffer.
+ *
+ * A batch whose events do not fit in memory *prewrites* them: it opens its transaction early, and writes them to the
+ * engine while it executes. The next `write` commits that transaction (docs/internals/large-deletes.md).
+ *
+ * At most one write is in flight, and it contains only whole batches. A view thus shows the state at one log index.
  */
 
 import type { AppliedBatch } from './applied-batch.ts';
@@ -16,42 +27,51 @@ import { encodeCurrent, type Version } from './layout/row-values.ts';
 import { type HeldView, type ReadView, readAndRelease, StoreView } from './store-view.ts';
 
 /** The maximum size of the buffered operations. A write of about the same size may also be in flight. */
-const MAX_GATHERED_BYTES = 1 << 20;
+const MAX_PENDING_BYTES = 1 << 20;
 /** The memory overhead of an operation, in addition to its key and value. */
 const OPERATION_OVERHEAD_BYTES = 64;
-/** Removing a row takes about as long as writing this many bytes. The buffer's size decides when a write is stalled. */
+/** Each omitted delete adds this to `bytes`, because the time after which a write counts as stalled grows with `bytes`. */
 const REMOVED_ROW_BYTES = 512;
 
-/** Returns the member's own rows and its key counts, as of the changes that a write has just taken from the buffer. */
+/**
+ * Returns the rows that no entry writes, such as the stored key counts, and those counts. Each write includes them, so
+ * that they match its applied index.
+ */
 type LocalRows = (applied: Applied) => {
   readonly operations: readonly EngineOperation[];
   readonly counts: BlockCounts;
 };
 
-type Gathered = {
+type Changes = {
   readonly operations: EngineOperation[];
+  /** The newest version of each changed key, or null if it is deleted. Keys are latin1 strings. */
   readonly versions: Map<string, Version | null>;
+  /** The results of idempotent writes, by row key. `operations` has the same rows. */
   readonly storedResults: Map<string, Buffer>;
   readonly tombstones: RangeTombstone[];
-  /** Whether the rows of the last revision's deleted keys must be removed before the write. */
-  needsRemoval: boolean;
+  /**
+   * Whether the last batch deleted too many keys to list them in `operations`. The write then finds the keys through
+   * their prewritten events, and removes their rows before it commits.
+   */
+  hasOmittedDeletes: boolean;
   bytes: number;
+  /** The store's metadata after the last batch, or null if there are no changes. */
   meta: Meta | null;
 };
 
 export class WriteBuffer {
   readonly #engine: IsolatedEngine;
   readonly #localRows: LocalRows;
-  /** The transaction that has prewritten rows of the next batch. See prewritten-rows.ts. */
-  #ahead: Transaction | null = null;
-  #gathered: Gathered = nothing();
-  #inFlight: Gathered = NOTHING;
+  /** The transaction that `prewrite` has opened, until `write` commits it. */
+  #openTransaction: Transaction | null = null;
+  #pending: Changes = emptyChanges();
+  #inFlight: Changes = NO_CHANGES;
   /**
    * The most recently started write, settled if none is in progress. A failure is permanent, because nothing may be
    * written after it.
    */
-  #write: Promise<void> = Promise.resolve();
-  /** The write that starts once `#write` completes. */
+  #lastWrite: Promise<void> = Promise.resolve();
+  /** The write that starts once `#lastWrite` completes. */
   #nextWrite: Promise<void> | null = null;
 
   constructor(engine: IsolatedEngine, localRows: LocalRows) {
@@ -70,49 +90,50 @@ export class WriteBuffer {
 
   /** Like `holdView`, but includes the rows that the batch in progress has prewritten. */
   async holdViewForBatch(): Promise<HeldView> {
-    return this.#ahead === null ? this.holdView() : holdUncommitted(this.#ahead);
+    return this.#openTransaction === null ? this.holdView() : holdUncommitted(this.#openTransaction);
   }
 
   get isEmpty(): boolean {
-    return this.#gathered.meta === null && this.#inFlight.meta === null;
+    return this.#pending.meta === null && this.#inFlight.meta === null;
   }
 
   get bytes(): number {
-    return this.#gathered.bytes + this.#inFlight.bytes;
+    return this.#pending.bytes + this.#inFlight.bytes;
   }
 
+  /** Adds the changes of a batch that has just been applied. */
   applied({ operations, versions, storedResults, meta, unlisted }: AppliedBatch): void {
-    const gathered = this.#gathered;
+    const pending = this.#pending;
     for (const operation of operations) {
-      gathered.operations.push(operation);
-      gathered.bytes += sizeOf(operation);
+      pending.operations.push(operation);
+      pending.bytes += sizeOf(operation);
     }
     for (const { keyText, version } of versions) {
-      gathered.versions.set(keyText, version);
-      gathered.bytes += OPERATION_OVERHEAD_BYTES + (version?.value?.length ?? 0);
+      pending.versions.set(keyText, version);
+      pending.bytes += OPERATION_OVERHEAD_BYTES + (version?.value?.length ?? 0);
     }
-    for (const [rowKeyText, row] of storedResults) gathered.storedResults.set(rowKeyText, row);
-    gathered.meta = meta;
+    for (const [rowKeyText, row] of storedResults) pending.storedResults.set(rowKeyText, row);
+    pending.meta = meta;
     const omittedKeys = unlisted?.prewrittenDeletes?.omittedKeys ?? 0;
-    gathered.needsRemoval ||= omittedKeys > 0;
-    gathered.bytes += REMOVED_ROW_BYTES * omittedKeys;
+    pending.hasOmittedDeletes ||= omittedKeys > 0;
+    pending.bytes += REMOVED_ROW_BYTES * omittedKeys;
   }
 
   /** Adds the range tombstones of the last batch, and their rows. */
   addTombstones(tombstones: readonly RangeTombstone[], operations: readonly EngineOperation[]): void {
-    for (const tombstone of tombstones) this.#gathered.tombstones.push(tombstone);
-    for (const operation of operations) this.#gathered.operations.push(operation);
+    for (const tombstone of tombstones) this.#pending.tombstones.push(tombstone);
+    for (const operation of operations) this.#pending.operations.push(operation);
   }
 
   /** The buffered version of a key: null if it is deleted, undefined if the engine has the newest version. */
   find(keyText: string): Version | null | undefined {
-    const version = this.#gathered.versions.get(keyText);
+    const version = this.#pending.versions.get(keyText);
     return version === undefined ? this.#inFlight.versions.get(keyText) : version;
   }
 
   /** The buffered row of an idempotent result, or undefined if the engine must be read. */
   findStoredResult(rowKeyText: string): Buffer | undefined {
-    return this.#gathered.storedResults.get(rowKeyText) ?? this.#inFlight.storedResults.get(rowKeyText);
+    return this.#pending.storedResults.get(rowKeyText) ?? this.#inFlight.storedResults.get(rowKeyText);
   }
 
   /**
@@ -120,28 +141,29 @@ export class WriteBuffer {
    * fails.
    */
   async waitForCapacity(): Promise<void> {
-    if (this.#gathered.bytes < MAX_GATHERED_BYTES) return;
-    const before = this.#write;
+    if (this.#pending.bytes < MAX_PENDING_BYTES) return;
+    const previousWrite = this.#lastWrite;
     this.write()?.catch(() => {}); // the next caller gets the error
-    await before;
+    await previousWrite;
   }
 
   /**
-   * Writes rows of the next batch before that batch is applied. Other writes then wait until the batch is written.
+   * Writes rows of the batch in progress, invisibly to readers. Other transactions wait until the batch is committed.
    *
-   * @returns a view that includes these rows and the later ones of the batch
+   * @returns a view that includes all rows that the batch prewrites, also in later calls
    */
   async prewrite(operations: readonly EngineOperation[]): Promise<StoreView> {
     await this.write();
-    this.#ahead ??= await this.#engine.begin();
-    const { engine, before } = this.#ahead;
+    this.#openTransaction ??= await this.#engine.begin();
+    const { engine, before } = this.#openTransaction;
+    // The flag keeps releases that cannot roll these rows back from opening the store after a crash.
     await engine.write([...operations, putApplied(before.meta.applied, true)]);
     return new StoreView(engine, before);
   }
 
   /** Call if a batch fails. Its prewritten rows, if it has any, are rolled back at the next start. */
   abandonBatch(error: unknown): void {
-    this.#ahead?.fail(error);
+    this.#openTransaction?.fail(error);
   }
 
   /**
@@ -150,47 +172,47 @@ export class WriteBuffer {
    */
   write(): Promise<void> | null {
     if (this.isEmpty) return null;
-    if (this.#gathered.meta === null) return this.#write;
-    this.#nextWrite ??= this.#write.then(() => this.#begin());
+    if (this.#pending.meta === null) return this.#lastWrite;
+    this.#nextWrite ??= this.#lastWrite.then(() => this.#startWrite());
     return this.#nextWrite;
   }
 
-  #begin(): Promise<void> {
-    const batch = this.#gathered;
-    this.#inFlight = batch;
-    this.#gathered = nothing();
+  #startWrite(): Promise<void> {
+    const changes = this.#pending;
+    this.#inFlight = changes;
+    this.#pending = emptyChanges();
     this.#nextWrite = null;
-    this.#write = this.#commit(batch, batch.meta!).then(() => {
-      this.#inFlight = NOTHING;
+    this.#lastWrite = this.#commit(changes, changes.meta!).then(() => {
+      this.#inFlight = NO_CHANGES;
     });
-    return this.#write;
+    return this.#lastWrite;
   }
 
-  async #commit(batch: Gathered, meta: Meta): Promise<void> {
+  async #commit(changes: Changes, meta: Meta): Promise<void> {
     const { operations, counts } = this.#localRows(meta.applied);
-    for (const operation of operations) batch.operations.push(operation);
-    const { engine, before, commit } = this.#ahead ?? (await this.#engine.begin());
-    if (batch.needsRemoval) await removeDeletedKeys(engine, meta.applied.revision, before.meta.applied);
-    await commit(operationsOf(batch), { meta, counts, tombstones: before.tombstones.with(batch.tombstones) });
-    this.#ahead = null;
+    for (const operation of operations) changes.operations.push(operation);
+    const { engine, before, commit } = this.#openTransaction ?? (await this.#engine.begin());
+    if (changes.hasOmittedDeletes) await removeDeletedKeys(engine, meta.applied.revision, before.meta.applied);
+    await commit(operationsOf(changes), { meta, counts, tombstones: before.tombstones.with(changes.tombstones) });
+    this.#openTransaction = null;
   }
 }
 
-const NOTHING = nothing();
+const NO_CHANGES = emptyChanges();
 
-function nothing(): Gathered {
+function emptyChanges(): Changes {
   return {
     operations: [],
     versions: new Map(),
     storedResults: new Map(),
     tombstones: [],
-    needsRemoval: false,
+    hasOmittedDeletes: false,
     bytes: 0,
     meta: null,
   };
 }
 
-function operationsOf({ operations, versions }: Gathered): EngineOperation[] {
+function operationsOf({ operations, versions }: Changes): EngineOperation[] {
   versions.forEach((version, keyText) => {
     const key = currentKeyOf(keyText);
     if (version === null) operations.push({ kind: 'Delete', key });

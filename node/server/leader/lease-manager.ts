@@ -22,12 +22,12 @@ export class LeaseManager {
    * The leases in the expiry entry that is in flight. The next expiry entry waits for this one, so that other writes
    * can run in between.
    */
-  #ending: readonly Expiry[] = [];
+  #expiring: readonly Expiry[] = [];
   #expiryLimit = FIRST_EXPIRY_LIMIT;
   /**
    * The renewed leases for the next checkpoint entry, which resets them to their full TTL. Null once it is proposed.
    */
-  #restores: { readonly leases: LeaseCheckpoint[]; readonly applied: Promise<Result> } | null = null;
+  #nextCheckpoint: { readonly leases: LeaseCheckpoint[]; readonly applied: Promise<Result> } | null = null;
 
   /**
    * @param propose a function that proposes a command, and rejects if the entry was refused or its outcome is unknown
@@ -57,14 +57,14 @@ export class LeaseManager {
 
   /** Call when the expiry entry was applied, with the number of keys that it has deleted. */
   expiryApplied(keyCount: number): void {
-    this.#expiryLimit = nextExpiryLimit(this.#ending.length, keyCount);
+    this.#expiryLimit = nextExpiryLimit(this.#expiring.length, keyCount);
     this.#finishExpiry();
   }
 
   /** Allows the next expiry entry. The leases of this one that still exist become due again. */
   #finishExpiry(): void {
-    this.#leases.retryExpiry(this.#ending, this.#clock.nowMs());
-    this.#ending = [];
+    this.#leases.retryExpiry(this.#expiring, this.#clock.nowMs());
+    this.#expiring = [];
   }
 
   /**
@@ -75,13 +75,13 @@ export class LeaseManager {
    */
   async renew({ id, ttlSeconds }: Lease): Promise<boolean> {
     if (!this.#leases.renew(id, this.#clock.nowMs())) return false;
-    if (!this.#leases.startRestore(id)) return true;
+    if (!this.#leases.startFullTtlCheckpoint(id)) return true;
     let isApplied = false;
     try {
-      await this.#restore({ id, remainingSeconds: ttlSeconds });
+      await this.#checkpointFullTtl({ id, remainingSeconds: ttlSeconds });
       isApplied = true;
     } finally {
-      this.#leases.endRestore(id, isApplied);
+      this.#leases.endFullTtlCheckpoint(id, isApplied);
     }
     return !this.#leases.isExpiring(id);
   }
@@ -90,17 +90,17 @@ export class LeaseManager {
    * Batches the full-TTL checkpoints of one event loop iteration. After a leadership transfer, nearly every lease needs
    * one.
    */
-  #restore(checkpoint: LeaseCheckpoint): Promise<unknown> {
-    if (this.#restores === null || this.#restores.leases.length >= MAX_CHECKPOINTS_PER_ENTRY) {
+  #checkpointFullTtl(checkpoint: LeaseCheckpoint): Promise<unknown> {
+    if (this.#nextCheckpoint === null || this.#nextCheckpoint.leases.length >= MAX_CHECKPOINTS_PER_ENTRY) {
       const leases: LeaseCheckpoint[] = [];
       const applied = Promise.resolve().then(() => {
-        if (this.#restores?.leases === leases) this.#restores = null;
+        if (this.#nextCheckpoint?.leases === leases) this.#nextCheckpoint = null;
         return this.#propose({ kind: 'LeaseCheckpoint', leases });
       });
-      this.#restores = { leases, applied };
+      this.#nextCheckpoint = { leases, applied };
     }
-    this.#restores.leases.push(checkpoint);
-    return this.#restores.applied;
+    this.#nextCheckpoint.leases.push(checkpoint);
+    return this.#nextCheckpoint.applied;
   }
 
   remainingMs(id: LeaseId): number {
@@ -118,19 +118,19 @@ export class LeaseManager {
 
   tick(): void {
     const nowMs = this.#clock.nowMs();
-    if (this.#ending.length === 0) this.#endLeases(nowMs);
+    if (this.#expiring.length === 0) this.#proposeExpiry(nowMs);
     const checkpoints = this.#leases.checkpointsDue(nowMs);
     // A lost checkpoint only extends the lease after the next election.
     if (checkpoints.length > 0) this.#propose({ kind: 'LeaseCheckpoint', leases: checkpoints }).catch(() => {});
   }
 
-  #endLeases(nowMs: number): void {
+  #proposeExpiry(nowMs: number): void {
     const leases = this.#leases.due(nowMs, this.#expiryLimit);
     if (leases.length === 0) {
       this.#expiryLimit = FIRST_EXPIRY_LIMIT;
       return;
     }
-    this.#ending = leases;
+    this.#expiring = leases;
     this.#propose({ kind: 'LeaseExpire', leases }).catch((error: unknown) => {
       // An entry that timed out is still in the log and will be applied while this member leads. Proposing it again
       // would add work for members that are already behind.

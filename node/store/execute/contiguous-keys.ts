@@ -1,6 +1,7 @@
 /**
  * Finds runs of contiguous keys, which one range tombstone can delete (large-delete.ts). Keys are contiguous if no other
- * key lies between them, and the batch has changed nothing in their range. In case of doubt, they are not.
+ * key lies between them, and the batch has changed nothing in their range. Keys count as scattered unless
+ * the key counts or a scan prove that they are contiguous.
  */
 
 import { blockAt } from '../counts/block-counts.ts';
@@ -13,7 +14,7 @@ import type { WriteBatch } from './write-batch.ts';
 
 const KEYS_PER_SCAN = 1000;
 const KEY_BYTES_PER_SCAN = 2 << 20;
-/** Any number of other keys may lie between those of a scan. */
+/** Bounds a scan, because any number of other keys may lie in its range. Keys that it does not reach count as scattered. */
 const SCAN = { limit: 1.25 * KEYS_PER_SCAN, maxBytes: 2 * KEY_BYTES_PER_SCAN };
 
 /** The smallest range that includes these sorted latin1 strings. */
@@ -22,8 +23,9 @@ export function rangeAround(keyTexts: readonly string[]): Keys {
 }
 
 /**
- * Splits sorted, existing keys wherever they are not contiguous. Reads only where the stored counts leave doubt.
- * The batch may have changed the key of a run that has only one.
+ * Splits sorted, existing keys wherever they are not contiguous. Scans only where the stored key counts cannot prove
+ * that they are. A key that the batch has changed always forms a run of its own, so the caller must not delete a
+ * one-key run with a tombstone.
  */
 export async function splitIntoRuns(batch: WriteBatch, keyTexts: readonly string[]): Promise<string[][]> {
   const adjoinsNext = adjacencyByCounts(batch, keyTexts);

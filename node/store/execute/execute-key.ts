@@ -5,7 +5,7 @@ import { MAX_KEPT_VALUE_BYTES, toKeyValue, type Version } from '../layout/row-va
 import { rangeOf } from '../reads/range-of.ts';
 import { pointResult, unreadable } from '../reads/range-read.ts';
 import type { DeleteRange, DeleteRangeResult, Failed, Put, PutResult, Range, RangeResult } from '../types.ts';
-import { clear, isTooMany, MAX_DELETED_KEY_BYTES } from './large-delete.ts';
+import { exceedsHeldEvents, MAX_DELETED_KEY_BYTES, tombstoneRange } from './large-delete.ts';
 import type { OperationResult, PlannedRead } from './planned-result.ts';
 import type { ReadSet } from './read-set.ts';
 import { MAX_HELD_BYTES, type WriteBatch } from './write-batch.ts';
@@ -91,7 +91,7 @@ async function deleteRange(batch: WriteBatch, command: DeleteRange): Promise<Del
   const at = batch.point;
   const found = await versionsIfFew(batch, command);
   for (const version of found ?? []) batch.delete(version.key, version);
-  const deleted = found?.length ?? (await clear(batch, command));
+  const deleted = found?.length ?? (await tombstoneRange(batch, command));
   const revision = batch.readRevision;
   if (!command.returnPrevious || deleted === 0) return { kind: 'DeleteRange', revision, deleted, previous: [] };
   return { kind: 'PlannedRead', range: rangeOf(command), at, revision, isDelete: true };
@@ -100,7 +100,7 @@ async function deleteRange(batch: WriteBatch, command: DeleteRange): Promise<Del
 /** The versions in a range, or null if their delete events would not fit in memory. */
 async function versionsIfFew(batch: WriteBatch, keys: DeleteRange): Promise<Version[] | null> {
   const source = await batch.source(0, keys);
-  if (!batch.canHold(batch.bounds.mostKeys(keys)) && isTooMany(batch, await source.count(keys))) return null;
+  if (!batch.canHold(batch.bounds.mostKeys(keys)) && exceedsHeldEvents(batch, await source.count(keys))) return null;
   const found: Version[] = [];
   let keyBytes = batch.deletedKeyBytes;
   for await (const page of source.pages(keys, { descending: false, pageRows: PAGE_ROWS })) {

@@ -13,7 +13,14 @@ import type {
 } from '../types.ts';
 import { rangeAround, splitIntoRuns } from './contiguous-keys.ts';
 import { openKeyScanner } from './key-scanner.ts';
-import { buffersOf, clear, deleteRuns, isTooMany, KEYS_PER_CHUNK, maxHeldKeys } from './large-delete.ts';
+import {
+  buffersOf,
+  deleteRuns,
+  exceedsHeldEvents,
+  KEYS_PER_CHUNK,
+  maxHeldKeys,
+  tombstoneRange,
+} from './large-delete.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 export function executeLeaseGrant(
@@ -75,7 +82,7 @@ async function deleteAttachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): P
   // The first and last key of contiguous groups, which share one range tombstone.
   let ends: readonly [] | readonly [string, string] = [];
   for await (const group of attachedKeys(batch, ids)) {
-    if (!batch.hasWritten && ends.length === 0 && !isTooMany(batch, group.length)) {
+    if (!batch.hasWritten && ends.length === 0 && !exceedsHeldEvents(batch, group.length)) {
       await deleteFew(batch, group, new Set(ids));
       continue;
     }
@@ -84,11 +91,11 @@ async function deleteAttachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): P
       ends = [ends.at(0) ?? group[0]!, group.at(-1)!];
       continue;
     }
-    if (ends.length > 0) await clear(batch, rangeAround([...ends, ...runs.shift()!]));
+    if (ends.length > 0) await tombstoneRange(batch, rangeAround([...ends, ...runs.shift()!]));
     ends = [];
     await deleteRuns(batch, runs);
   }
-  if (ends.length > 0) await clear(batch, rangeAround(ends));
+  if (ends.length > 0) await tombstoneRange(batch, rangeAround(ends));
 }
 
 async function deleteFew(batch: WriteBatch, keyTexts: readonly string[], dropped: ReadonlySet<LeaseId>): Promise<void> {

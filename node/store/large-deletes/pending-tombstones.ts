@@ -78,14 +78,14 @@ export class PendingTombstones {
     return end === this.all.length ? this : new PendingTombstones(this.all.slice(0, end));
   }
 
-  with(begun: readonly RangeTombstone[]): PendingTombstones {
-    return begun.length === 0 ? this : new PendingTombstones([...this.all, ...begun]);
+  with(added: readonly RangeTombstone[]): PendingTombstones {
+    return added.length === 0 ? this : new PendingTombstones([...this.all, ...added]);
   }
 
-  replacing(tombstone: RangeTombstone, left: readonly RangeTombstone[]): PendingTombstones {
-    const replaced = new PendingTombstones(this.all.flatMap((one) => (one === tombstone ? left : [one])));
+  replacing(tombstone: RangeTombstone, remainder: readonly RangeTombstone[]): PendingTombstones {
+    const replaced = new PendingTombstones(this.all.flatMap((one) => (one === tombstone ? remainder : [one])));
     // Most steps keep the range, and sorting thousands of ranges again would cost as much as the step.
-    if (left[0]?.keys === tombstone.keys) replaced.#keys = this.#keys;
+    if (remainder[0]?.keys === tombstone.keys) replaced.#keys = this.#keys;
     return replaced;
   }
 

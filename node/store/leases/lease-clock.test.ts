@@ -46,7 +46,7 @@ test('an expiry is due once and again if it failed, and the lease can be renewed
   assert.equal(clock.renew(1n, 2000), false);
 });
 
-test('a lease granted again under an old ID does not inherit the old alarms', () => {
+test('a lease granted again under an old ID does not inherit the old timers', () => {
   const clock = started([lease(1n, 1)]);
   clock.remove(1n);
   clock.add({ ...lease(1n, 100), epoch: 7 }, 500);
@@ -93,7 +93,7 @@ test('before a leadership transfer, every lease below its full TTL is checkpoint
   const clock = started([lease(1n, 60), lease(2n, 60), lease(3n, 20), lease(4n, 60)]);
   clock.renew(2n, 20_000);
   clock.due(20_000, LIMIT);
-  clock.startRestore(4n);
+  clock.startFullTtlCheckpoint(4n);
   assert.deepEqual(
     [...clock.lastCheckpoints(20_000)],
     [
@@ -103,7 +103,7 @@ test('before a leadership transfer, every lease below its full TTL is checkpoint
       ],
     ],
   );
-  assert.equal(clock.startRestore(1n), true, 'a renewal must be in the log from now on');
+  assert.equal(clock.startFullTtlCheckpoint(1n), true, 'a renewal must be in the log from now on');
   const many = started(Array.from({ length: 2500 }, (_, n) => lease(BigInt(n + 1), 60)));
   assert.deepEqual(
     [...many.lastCheckpoints(1000)].map((portion) => portion.length),
@@ -114,19 +114,19 @@ test('before a leadership transfer, every lease below its full TTL is checkpoint
 
 test('a renewal after a checkpoint must be in the log before it is acknowledged', () => {
   const clock = started([lease(1n, 3600), lease(2n, 3600, 60)]);
-  assert.equal(clock.startRestore(1n), false);
-  assert.equal(clock.startRestore(2n), true);
+  assert.equal(clock.startFullTtlCheckpoint(1n), false);
+  assert.equal(clock.startFullTtlCheckpoint(2n), true);
   assert.deepEqual(clock.checkpointsDue(CHECKPOINT_INTERVAL_MS), [{ id: 1n, remainingSeconds: 3300 }]);
-  assert.equal(clock.startRestore(1n), true);
-  clock.endRestore(1n, false);
-  assert.equal(clock.startRestore(1n), true);
+  assert.equal(clock.startFullTtlCheckpoint(1n), true);
+  clock.endFullTtlCheckpoint(1n, false);
+  assert.equal(clock.startFullTtlCheckpoint(1n), true);
   assert.deepEqual(
     clock.checkpointsDue(2 * CHECKPOINT_INTERVAL_MS),
     [],
     'a shorter TTL must not follow the full TTL into the log',
   );
-  clock.endRestore(1n, true);
-  assert.equal(clock.startRestore(1n), false);
+  clock.endFullTtlCheckpoint(1n, true);
+  assert.equal(clock.startFullTtlCheckpoint(1n), false);
 });
 
 test('leases expire on time and never early, matching a naive model', () => {

@@ -12,19 +12,19 @@ export const MAX_CHECKPOINTS_PER_ENTRY = 1000;
 /** The maximum number of expired leases that are sorted at a time. */
 const MAX_ORDERED_EXPIRIES = 1 << 14;
 
-type Running = {
+type Countdown = {
   readonly id: LeaseId;
   readonly epoch: number;
   readonly ttlSeconds: number;
   expiresAtMs: number;
-  /** Whether the lease was removed, or granted again under the same ID. Its alarms are then ignored. */
+  /** Whether the lease was removed, or granted again under the same ID. Its timers are then ignored. */
   isRemoved: boolean;
   /** Whether an entry that expires the lease is in flight. */
   isExpiring: boolean;
   /** Whether a checkpoint with less than the full TTL may be in the log. */
   isShortened: boolean;
   /** The number of full-TTL checkpoints in flight. While there are any, no checkpoint with a shorter TTL is created. */
-  restoring: number;
+  fullTtlCheckpoints: number;
   /** The number of keep-alives in progress. The lease does not expire while there are any. */
   holds: number;
 };
@@ -34,22 +34,23 @@ export type Expiry = { readonly id: LeaseId; readonly epoch: number };
 
 export type LeaseCheckpoint = { readonly id: LeaseId; readonly remainingSeconds: number };
 
-type Alarm = { readonly atMs: number; readonly lease: Running };
+/** The time at which to check a lease. It fires when `due` or `checkpointsDue` is next called after that time. */
+type Timer = { readonly atMs: number; readonly lease: Countdown };
 
 export class LeaseClock {
-  readonly #leases = new Map<LeaseId, Running>();
+  readonly #leases = new Map<LeaseId, Countdown>();
   /**
-   * One alarm (a scheduled expiry check) for each lease that is not expiring. Renewals do not move alarms: an alarm
+   * One timer for each lease that is not expiring. Renewals do not move timers: a timer
    * that fires early is rescheduled.
    */
-  readonly #expiries = new Heap<Alarm>(isEarlier);
+  readonly #expiries = new Heap<Timer>(isEarlier);
   /**
-   * Leases whose alarm has fired, highest ID first. They are expired in ID order, because their keys are indexed by
+   * Leases whose timer has fired, highest ID first. They are expired in ID order, because their keys are indexed by
    * lease ID and adjacent leases cost one read. Each can still be renewed until `due` returns it.
    */
-  #over: Running[] = [];
-  readonly #checkpoints = new Heap<Alarm>(isEarlier);
-  /** The number of removed leases that may still have alarms. */
+  #overdue: Countdown[] = [];
+  readonly #checkpoints = new Heap<Timer>(isEarlier);
+  /** The number of removed leases that may still have timers. */
   #removedCount = 0;
 
   /** Call when this member becomes the leader. */
@@ -63,7 +64,7 @@ export class LeaseClock {
     const { id, epoch, ttlSeconds, remainingSeconds } = lease;
     const isShortened = remainingSeconds < ttlSeconds;
     const expiresAtMs = nowMs + remainingSeconds * 1000;
-    const running: Running = {
+    const countdown: Countdown = {
       id,
       epoch,
       ttlSeconds,
@@ -71,14 +72,14 @@ export class LeaseClock {
       isRemoved: false,
       isExpiring: false,
       isShortened,
-      restoring: 0,
+      fullTtlCheckpoints: 0,
       holds: 0,
     };
     this.remove(id);
-    this.#leases.set(id, running);
-    this.#expiries.push({ atMs: expiresAtMs, lease: running });
+    this.#leases.set(id, countdown);
+    this.#expiries.push({ atMs: expiresAtMs, lease: countdown });
     if (ttlSeconds * 1000 > CHECKPOINT_INTERVAL_MS) {
-      this.#checkpoints.push({ atMs: nowMs + CHECKPOINT_INTERVAL_MS, lease: running });
+      this.#checkpoints.push({ atMs: nowMs + CHECKPOINT_INTERVAL_MS, lease: countdown });
     }
   }
 
@@ -88,15 +89,15 @@ export class LeaseClock {
     if (removed === undefined) return;
     removed.isRemoved = true;
     this.#leases.delete(id);
-    // Alarms can be years away. Sweeping them in proportion to the live leases costs constant time per removal.
+    // Timers can be years away. Sweeping them in proportion to the live leases costs constant time per removal.
     if (++this.#removedCount <= this.#leases.size / 4) return;
     this.#removedCount = 0;
-    for (const alarms of [this.#expiries, this.#checkpoints]) alarms.retain(({ lease }) => !lease.isRemoved);
+    for (const timers of [this.#expiries, this.#checkpoints]) timers.retain(({ lease }) => !lease.isRemoved);
   }
 
   /**
    * Resets a lease to its full TTL. Returns false if the lease is unknown or expiring, in which case the renewal must
-   * fail. Call `startRestore` next, to learn whether the response must wait for a checkpoint.
+   * fail. Call `startFullTtlCheckpoint` next, to learn whether the response must wait for a checkpoint.
    */
   renew(id: LeaseId, nowMs: number): boolean {
     const lease = this.#leases.get(id);
@@ -108,12 +109,12 @@ export class LeaseClock {
   /**
    * Returns true if a full-TTL checkpoint must be committed before the renewal is acknowledged. Otherwise the next
    * leader would count from the shorter TTL in the log and expire the lease too early. After a true result, call
-   * `endRestore`.
+   * `endFullTtlCheckpoint`.
    */
-  startRestore(id: LeaseId): boolean {
+  startFullTtlCheckpoint(id: LeaseId): boolean {
     const lease = this.#leases.get(id);
     if (!lease?.isShortened) return false;
-    lease.restoring += 1;
+    lease.fullTtlCheckpoints += 1;
     return true;
   }
 
@@ -121,10 +122,10 @@ export class LeaseClock {
    * @param isApplied whether the checkpoint was applied. If it failed or its outcome is unknown, the renewal must not
    * be acknowledged.
    */
-  endRestore(id: LeaseId, isApplied: boolean): void {
+  endFullTtlCheckpoint(id: LeaseId, isApplied: boolean): void {
     const lease = this.#leases.get(id);
-    if (lease === undefined || lease.restoring === 0) return;
-    lease.restoring -= 1;
+    if (lease === undefined || lease.fullTtlCheckpoints === 0) return;
+    lease.fullTtlCheckpoints -= 1;
     if (isApplied) lease.isShortened = false;
   }
 
@@ -155,10 +156,10 @@ export class LeaseClock {
 
   /** Returns up to `limit` leases to expire in one entry, and marks them as expiring. Later calls return the rest. */
   due(nowMs: number, limit: number): Expiry[] {
-    if (this.#over.length === 0) this.#over = this.#takeOverdue(nowMs);
+    if (this.#overdue.length === 0) this.#overdue = this.#takeOverdue(nowMs);
     const due: Expiry[] = [];
     while (due.length < limit) {
-      const lease = this.#over.pop();
+      const lease = this.#overdue.pop();
       if (lease === undefined) break;
       if (lease.isRemoved) continue;
       if (lease.holds > 0) lease.expiresAtMs = nowMs + lease.ttlSeconds * 1000;
@@ -172,16 +173,16 @@ export class LeaseClock {
     return due;
   }
 
-  /** Takes the leases whose alarm has fired, highest ID first. */
-  #takeOverdue(nowMs: number): Running[] {
-    const over: Running[] = [];
-    while (over.length < MAX_ORDERED_EXPIRIES) {
-      const alarm = this.#expiries.peek();
-      if (alarm === null || alarm.atMs > nowMs) break;
+  /** Takes the leases whose timer has fired, highest ID first. */
+  #takeOverdue(nowMs: number): Countdown[] {
+    const overdue: Countdown[] = [];
+    while (overdue.length < MAX_ORDERED_EXPIRIES) {
+      const timer = this.#expiries.peek();
+      if (timer === null || timer.atMs > nowMs) break;
       this.#expiries.pop();
-      over.push(alarm.lease);
+      overdue.push(timer.lease);
     }
-    return over.sort((a, b) => (a.id < b.id ? 1 : -1));
+    return overdue.sort((a, b) => (a.id < b.id ? 1 : -1));
   }
 
   /** Makes these leases due again after their expiry entry failed. They can be renewed until `due` returns them. */
@@ -198,10 +199,10 @@ export class LeaseClock {
   checkpointsDue(nowMs: number): readonly LeaseCheckpoint[] {
     const due: LeaseCheckpoint[] = [];
     while (due.length < MAX_CHECKPOINTS_PER_ENTRY) {
-      const alarm = this.#checkpoints.peek();
-      if (alarm === null || alarm.atMs > nowMs) break;
+      const timer = this.#checkpoints.peek();
+      if (timer === null || timer.atMs > nowMs) break;
       this.#checkpoints.pop();
-      const { lease } = alarm;
+      const { lease } = timer;
       if (lease.isRemoved) continue;
       // Reschedule even an expiring lease, because the expiry may fail and the holder may then renew it.
       this.#checkpoints.push({ atMs: nowMs + CHECKPOINT_INTERVAL_MS, lease });
@@ -230,14 +231,14 @@ export class LeaseClock {
 }
 
 /** Returns the checkpoint for a lease, or null if the lease has its full TTL or is being renewed. */
-function checkpointOf(lease: Running, nowMs: number): LeaseCheckpoint | null {
+function checkpointOf(lease: Countdown, nowMs: number): LeaseCheckpoint | null {
   // Checkpoint an overdue lease too. Otherwise the next leader would restart its TTL.
   const remainingSeconds = Math.max(1, Math.ceil((lease.expiresAtMs - nowMs) / 1000));
-  if (remainingSeconds >= lease.ttlSeconds || lease.restoring > 0 || lease.holds > 0) return null;
+  if (remainingSeconds >= lease.ttlSeconds || lease.fullTtlCheckpoints > 0 || lease.holds > 0) return null;
   lease.isShortened = true;
   return { id: lease.id, remainingSeconds };
 }
 
-function isEarlier(a: Alarm, b: Alarm): boolean {
+function isEarlier(a: Timer, b: Timer): boolean {
   return a.atMs < b.atMs;
 }

@@ -91,7 +91,7 @@ export class WaitingWatches {
   /** A watch that also needs a later delete returns here. */
   async #resumeAllAtEnd(): Promise<void> {
     this.#isAwaitingEnd = true;
-    await this.#tombstones.nextEnd;
+    await this.#tombstones.historyAdvanced;
     this.#isAwaitingEnd = false;
     this.#candidates = new RoundRobin();
     this.#sweep = [];
