@@ -45,7 +45,7 @@ export function dial(
   calledFrom: string | null = null,
 ): DialAttempt {
   const { address, otherAddresses: _, usesTls, ...expected } = peer;
-  let isOver = false;
+  let isFinished = false;
   let wasReached = false;
   let isResolving = false;
   let socket: Socket | null = null;
@@ -56,20 +56,20 @@ export function dial(
     if (isResolving) fail(`the DNS lookup of ${address} takes more than ${CONNECT_TIMEOUT_MS} ms`);
     else if (socket?.connecting === true) fail(`no connection within ${CONNECT_TIMEOUT_MS} ms`);
   });
-  const over = (): boolean => {
-    if (isOver) return false;
-    isOver = true;
+  const tryFinish = (): boolean => {
+    if (isFinished) return false;
+    isFinished = true;
     timer.cancel();
     connectTimer.cancel();
     return true;
   };
   const fail = (reason: string, refusal: RefusedHandshake | null = null): void => {
-    if (!over()) return;
+    if (!tryFinish()) return;
     if (refusal === null) socket?.destroy();
     handler.failed(reason, refusal, wasReached);
   };
   const greet = (): void => {
-    if (isOver || socket === null) return;
+    if (isFinished || socket === null) return;
     const connection = new Connection(socket, options.clock, options.maxFrameBytes, {
       frame: (body) => {
         if (body[0] === FrameType.Refused) {
@@ -87,7 +87,7 @@ export function dial(
           fail(refusal.message, refusal);
           return;
         }
-        if (over()) handler.connected(connection, hello);
+        if (tryFinish()) handler.connected(connection, hello);
       },
       ended: (end: ConnectionEnd) => fail(end.reason, end.refusal),
     });
@@ -110,10 +110,10 @@ export function dial(
   }
   return {
     cancel: () => {
-      if (over()) socket?.destroy();
+      if (tryFinish()) socket?.destroy();
     },
     get isConnecting() {
-      return !isOver && socket?.connecting === true;
+      return !isFinished && socket?.connecting === true;
     },
   };
 }

@@ -112,7 +112,7 @@ export class Listener {
       });
       socket.destroy();
     });
-    const over = (): void => {
+    const endHandshake = (): void => {
       timer.cancel();
       this.#greeting.delete(socket);
     };
@@ -125,14 +125,14 @@ export class Listener {
       frame: (body) => {
         if (hasInquired) throw new ProtocolError(`a frame of type ${body[0]} came after an inquiry`);
         hasInquired = body[0] === FrameType.Inquiry;
-        if (hasInquired) return this.#inquired(connection, body, over);
+        if (hasInquired) return this.#inquired(connection, body, endHandshake);
         if (body[0] !== FrameType.Hello) throw new ProtocolError(`a frame of type ${body[0]} came before the hello`);
         const opening = readOpening(body);
-        over();
+        endHandshake();
         this.#respond(connection, opening);
       },
       ended: ({ isDeliberate, reason }: ConnectionEnd) => {
-        over();
+        endHandshake();
         if (isDeliberate) return;
         if (isEtcd) return this.#logEtcd(connection.remoteAddress);
         this.#options.log('warn', 'peer_handshake_failed', { address: connection.remoteAddress, reason });
@@ -140,8 +140,8 @@ export class Listener {
     });
   }
 
-  /** @param over called after the answer, so that the handshake deadline also limits an inquiry */
-  #inquired(connection: Connection, body: Buffer, over: () => void): void {
+  /** @param endHandshake called after the answer, so that the handshake deadline also limits an inquiry */
+  #inquired(connection: Connection, body: Buffer, endHandshake: () => void): void {
     const { inquiries, log } = this.#options;
     if (inquiries === undefined) throw new ProtocolError('this member was not started with the command line of etcd');
     inquiries
@@ -151,7 +151,7 @@ export class Listener {
         log('warn', 'peer_handshake_failed', { address: connection.remoteAddress, reason: String(error) });
         connection.closeWithoutGoodbye();
       })
-      .finally(over);
+      .finally(endHandshake);
   }
 
   #logEtcd(address: string): void {

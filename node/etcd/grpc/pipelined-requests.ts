@@ -30,7 +30,7 @@ export class PipelinedRequests implements Receiver {
   #running = 0;
   /** Whether the client has sent its last message. */
   #isEnded = false;
-  #isOver = false;
+  #isTerminated = false;
 
   constructor(
     stream: Stream,
@@ -47,7 +47,7 @@ export class PipelinedRequests implements Receiver {
   }
 
   data(chunk: Buffer): void {
-    if (this.#isOver) return;
+    if (this.#isTerminated) return;
     const { maxMessageBytes } = this.#handler;
     const sole = this.#reader === null && this.#hasCapacity ? soleMessage(chunk, maxMessageBytes) : null;
     if (sole !== null) {
@@ -65,7 +65,7 @@ export class PipelinedRequests implements Receiver {
   }
 
   closed(): void {
-    this.#over(null);
+    this.#terminate(null);
     this.#handler.closed(this.#call);
   }
 
@@ -75,14 +75,14 @@ export class PipelinedRequests implements Receiver {
 
   #takeWaiting(reader: MessageReader): void {
     try {
-      while (this.#hasCapacity && !this.#isOver) {
+      while (this.#hasCapacity && !this.#isTerminated) {
         const message = reader.next();
         if (message === null) break;
         this.#respond(message);
       }
       reader.charge();
     } catch (error) {
-      this.#over(error);
+      this.#terminate(error);
     }
     if (this.#hasCapacity) this.#stream.resume();
     else this.#stream.pause();
@@ -104,21 +104,21 @@ export class PipelinedRequests implements Receiver {
     else void hasCapacity.then(this.#done);
   };
 
-  readonly #failed = (error: unknown): void => this.#over(error);
+  readonly #failed = (error: unknown): void => this.#terminate(error);
 
   readonly #done = (): void => {
     this.#running -= 1;
-    if (this.#reader !== null && !this.#isOver) this.#takeWaiting(this.#reader);
+    if (this.#reader !== null && !this.#isTerminated) this.#takeWaiting(this.#reader);
     this.#endIfIdle();
   };
 
   #endIfIdle(): void {
-    if (this.#isEnded && this.#running === 0) this.#over(null);
+    if (this.#isEnded && this.#running === 0) this.#terminate(null);
   }
 
-  #over(error: unknown): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+  #terminate(error: unknown): void {
+    if (this.#isTerminated) return;
+    this.#isTerminated = true;
     this.#reader?.release();
     this.#handler.ended(this.#call, this.#reply, error);
   }
