@@ -48,7 +48,10 @@ export async function runEtcd(args: readonly string[]): Promise<void> {
   });
 }
 
-/** Scripts use `pgrep -x etcd` to see whether etcd has stopped. `process.title` would also erase the flags from `ps`. */
+/**
+ * Sets the name that `pgrep -x` and `ps -C` match. `applyMemoryFlags` has set `argv[0]`. `process.title` would set both,
+ * but erase the flags from `ps`.
+ */
 function nameProcess(): void {
   try {
     writeFileSync('/proc/self/comm', 'etcd');

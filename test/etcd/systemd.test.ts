@@ -39,7 +39,9 @@ test('the main process notifies systemd once it accepts writes, and stops cleanl
   assert.equal(await Promise.race([systemd.next(), ended]), `${member.pid} READY=1`);
   const put = await fetch(`${client}/v3/kv/put`, { method: 'POST', body: '{"key": "YQ==", "value": "Yg=="}' });
   assert.equal(put.status, 200, await put.text());
-  assert.match(readFileSync(`/proc/${member.pid}/cmdline`, 'utf8'), /--max-old-space-size=/);
+  const commandLine = readFileSync(`/proc/${member.pid}/cmdline`, 'utf8');
+  assert.match(commandLine, /^etcd\0.*--max-old-space-size=/);
+  assert.ok(commandLine.endsWith(`\0${args.join('\0')}\0`), commandLine);
   assert.equal(readFileSync(`/proc/${member.pid}/comm`, 'utf8'), 'etcd\n');
 
   member.kill('SIGTERM');

@@ -42,6 +42,7 @@ after(() => rmSync(directory, { recursive: true }));
 test('the default image has quorate on its PATH and at the old path, but no shell and no root user', async () => {
   await using member = new Container(minimal, { command: ['etcd'] });
   await member.ready();
+  assert.equal(member.readCommandLine()[0], 'etcd');
   await member.exec('quorate', 'put', 'greeting', 'hello');
   assert.equal(await member.exec('node', '/app/cli/main.js', 'get', 'greeting'), 'hello');
   assert.equal(await member.exec('node', '--print', 'process.getuid()'), '65532');
@@ -98,6 +99,7 @@ describe("in place of etcd's image", () => {
       'etcd -advertise-client-urls=http://etcd:2379 -listen-client-urls http://0.0.0.0:2379 --data-dir'.split(' ');
     await using member = run({ volumes, command: [...command, '/etcd'] });
     await member.ready();
+    assert.match(member.readCommandLine().join(' '), /^etcd .* --data-dir \/etcd $/);
     await member.exec('etcdctl', 'endpoint', 'health');
     await member.exec('etcdctl', 'snapshot', 'save', '/tmp/snapshot');
     await member.exec('etcdutl', 'snapshot', 'restore', '/tmp/snapshot', '--data-dir=/etcd/restored');

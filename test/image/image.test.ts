@@ -104,7 +104,14 @@ describe('the image', () => {
     const { npm, loader, triplet } = platforms.find((one) => one.npm === process.arch)!;
     const root = path.join(directory, npm);
     const run = (...args: readonly string[]): string => {
-      const loaded = ['--inhibit-cache', '--library-path', `${root}/lib/${triplet}`, `${root}/usr/local/bin/node`];
+      const loaded = [
+        '--inhibit-cache',
+        '--argv0',
+        'etcd',
+        '--library-path',
+        `${root}/lib/${triplet}`,
+        `${root}/usr/local/bin/node`,
+      ];
       const options = { cwd: path.join(root, 'app'), encoding: 'utf8', env: {} } as const;
       const { stdout, stderr, status } = spawnSync(path.join(root, loader), [...loaded, ...args], options);
       assert.equal(status, 0, stderr);
@@ -118,7 +125,7 @@ describe('the image', () => {
     assert.equal(statSync(etcd).mode & 0o111, 0o111);
     const [interpreter, program] = readFileSync(etcd, 'utf8').split('\n')[0]!.split(' ');
     assert.equal(interpreter, '#!/usr/local/bin/node');
-    // With its memory flags already set, the program does not re-execute itself, which would bypass the loader.
+    // With its name and memory flags already set, the program does not re-execute itself, which would bypass the loader.
     const version = run(...memberNodeFlags, path.join(root, program!), '/usr/local/bin/etcd', '--version');
     assert.match(version, /^etcd Version: /);
   });
