@@ -1,25 +1,38 @@
 // @test {"needs": ["python"]}
 
-/** Tests the Python package `aetcd` with three real members: its scenarios are in `python/scenarios.py`. */
+/** Tests etcd's Python clients with real members. Their scenarios are in `python/`. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { test } from 'node:test';
+import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { LocalCluster } from '../harness/local-cluster.ts';
-import { createTestDirectory } from '../harness/temporary-directory.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 const SOURCE = fileURLToPath(new URL('python', import.meta.url));
 
-test('keys, leases, locks, watches, members, a snapshot, and the loss of the leader', async (t) => {
-  const directory = createTestDirectory(t);
-  const python = join(directory, 'bin/python');
-  await promisify(execFile)('python3', ['-m', 'venv', directory]);
-  const requirements = join(SOURCE, 'requirements.txt');
-  await promisify(execFile)(python, ['-m', 'pip', 'install', '--quiet', '--requirement', requirements]);
+const directory = await temporaryDirectory();
+after(() => directory[Symbol.asyncDispose]());
+const python = join(directory.path, 'bin/python');
 
+before(async () => {
+  await promisify(execFile)('python3', ['-m', 'venv', directory.path]);
+  const requirements = join(SOURCE, 'requirements.txt');
+  await promisify(execFile)(python, ['-m', 'pip', 'install', '--quiet', '--no-compile', '--requirement', requirements]);
+});
+
+for (const client of ['etcd3gw', 'etcd3-py']) {
+  test(`${client}: a watch receives every event of four concurrent writers`, async (t) => {
+    const cluster = await LocalCluster.form(1);
+    t.after(() => cluster.remove());
+    const { port } = await cluster.leader();
+    await promisify(execFile)(python, [join(SOURCE, 'gateway_watch.py'), client, String(port)], { timeout: 300_000 });
+  });
+}
+
+test('aetcd: keys, leases, locks, watches, members, a snapshot, and the loss of the leader', async (t) => {
   const cluster = await LocalCluster.form(3);
   t.after(() => cluster.remove());
   const leader = await cluster.leader();
