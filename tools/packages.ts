@@ -1,6 +1,6 @@
 /**
  * `npm run packages -- DIRECTORY`: writes the tarballs of `quorate` and `quorate-client` to DIRECTORY and prints their
- * names.
+ * names. Progress goes to standard error, so that scripts can read the names.
  */
 import { packPackages } from './package/pack.ts';
 
@@ -9,5 +9,5 @@ if (directory === undefined) {
   console.error('usage: npm run packages -- DIRECTORY');
   process.exitCode = 2;
 } else {
-  for (const file of Object.values(await packPackages(directory))) console.log(file);
+  for (const file of Object.values(await packPackages(directory, console.error))) console.log(file);
 }

@@ -4,7 +4,7 @@
 /** Tests the npm packages as users get them: installed in an empty directory and run with the user's own Node. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { hostPlatform, platforms } from '../../tools/image/platforms.ts';
@@ -14,6 +14,7 @@ import { bundledOnly } from '../../tools/package/packed-manifest.ts';
 import { Program } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { startTrustedServer } from '../kubectl/trusted-server.ts';
+import { copyCheckout } from './copy-checkout.ts';
 import { Project } from './installed.ts';
 
 const root = path.join(import.meta.dirname, '../..');
@@ -30,10 +31,13 @@ describe('the npm packages', {
   let oldestNode: string;
   let cluster: Program;
   let endpoint: string;
+  const tarballCountsAtSteps: number[] = [];
 
   before(async () => {
     project = await Project.create();
-    tarballs = await packPackages(project.path('tarballs'));
+    tarballs = await packPackages(project.path('tarballs'), () => {
+      tarballCountsAtSteps.push(readdirSync(project.path('tarballs')).length);
+    });
     const node = `node-linux-${process.arch}`;
     // Install an old Node under an alias, next to the one that the package includes.
     await project.install(tarballs.quorate, tarballs.client, `oldest-node@npm:${node}@${OLDEST_NODE}`);
@@ -56,6 +60,10 @@ describe('the npm packages', {
   /** Runs the command with the oldest Node as the system Node. */
   const quorate = (...args: string[]): Promise<string> =>
     project.run(oldestNode, ['node_modules/quorate/bin/quorate.cjs', ...args], { QUORATE_ENDPOINTS: endpoint });
+
+  test('packing reports a step before each tarball', () => {
+    assert.deepEqual(tarballCountsAtSteps, [0, 1, 2, 3]);
+  });
 
   test('the packaged commands run: a cluster with its web UI, the operator, and kubectl quorate', async () => {
     await quorate('put', 'greeting', 'hello');
@@ -289,13 +297,4 @@ function filesOf(tarball: string): string[] {
     .filter((line) => !line.startsWith('d'))
     .map((line) => line.replace(/^.*? package\//, ''))
     .sort();
-}
-
-/** Copies the tracked files from the work tree, except those that no package needs. */
-function copyCheckout(directory: string): void {
-  const args = ['-c', 'safe.directory=*', 'ls-files', '-z', '--cached', '--others', '--exclude-standard'];
-  const names = execFileSync('git', args, { cwd: root, encoding: 'utf8' }).split('\0').slice(0, -1);
-  for (const name of names.filter((file) => !/^(?:test|bench|docs)\//.test(file))) {
-    cpSync(path.join(root, name), path.join(directory, name));
-  }
 }

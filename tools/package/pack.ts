@@ -14,24 +14,27 @@ export type Tarballs = Readonly<Record<'quorate' | 'client' | 'x64' | 'arm64', s
 
 /**
  * @param directory created if missing
+ * @param onStep called with a description before each step
  * @returns the paths of the tarballs, prefixed with `directory`
  * @throws {Error} if the compiler or npm fails
  */
-export async function packPackages(directory: string): Promise<Tarballs> {
+export async function packPackages(directory: string, onStep: (step: string) => void = () => {}): Promise<Tarballs> {
   mkdirSync(directory, { recursive: true });
   const work = mkdtempSync(path.join(tmpdir(), 'quorate-packages-'));
   try {
     const staged = path.join(work, 'client');
+    onStep('Building quorate-client');
     stageClient(staged);
+    const client = pack(staged, directory);
+    onStep('Building quorate for all platforms, which downloads Node.js and takes the longest');
     const quorate = pack(root, directory);
     runCommand('tar', ['-xzf', path.resolve(quorate), '-C', work]);
     const universal = path.join(work, 'package');
-    return {
-      quorate,
-      client: pack(staged, directory),
-      x64: await packForLinux(universal, 'x64', directory),
-      arm64: await packForLinux(universal, 'arm64', directory),
-    };
+    onStep('Building quorate for Linux on x64');
+    const x64 = await packForLinux(universal, 'x64', directory);
+    onStep('Building quorate for Linux on arm64');
+    const arm64 = await packForLinux(universal, 'arm64', directory);
+    return { quorate, client, x64, arm64 };
   } finally {
     rmSync(work, { recursive: true });
   }
