@@ -113,6 +113,16 @@ function findProblem(host) {
   );
 }
 
+/** The flags that make an early Node 24 behave like later versions. */
+function listCompatibilityFlags(host) {
+  var flags = [];
+  // These versions print a warning whenever they run TypeScript.
+  if (/^v24\.[0-2]\./.test(host.version)) flags.push('--disable-warning=ExperimentalWarning');
+  // These versions ignore the variable.
+  if (/^v24\.[0-5]\./.test(host.version) && host.env.NODE_USE_SYSTEM_CA === '1') flags.push('--use-system-ca');
+  return flags;
+}
+
 /**
  * @param {string} file absolute path of the program
  * @param {string[]} args its arguments
@@ -134,9 +144,10 @@ function launch(file, args) {
   var isTrustSet = process.env.NODE_USE_SYSTEM_CA !== undefined;
   if (!isTrustSet) process.env.NODE_USE_SYSTEM_CA = '1';
   var node = chooseNode(host).node;
-  var command = node === null ? [process.execPath].concat(process.execArgv) : [node];
+  var flags = listCompatibilityFlags(host);
+  var command = node === null ? [process.execPath].concat(flags, process.execArgv) : [node];
   var canReplace = typeof process.execve === 'function' && process.platform !== 'win32';
-  if (node === null && (isTrustSet || !canReplace)) {
+  if (node === null && ((isTrustSet && flags.length === 0) || !canReplace)) {
     process.argv = [process.argv[0], file].concat(args);
     void require('./enter.cjs')(file);
   } else if (canReplace) {

@@ -4,7 +4,7 @@
  * respond.
  */
 import { lstat, unlink } from 'node:fs/promises';
-import { BoundSocket, connect, createServer, isIP, type Server } from 'node:net';
+import net, { connect, createServer, isIP, type Server } from 'node:net';
 import { ConfigError } from '../process/configuration.ts';
 import { formatAddress, type HostPort } from '../transport/address.ts';
 import type { Addresses } from './addresses.ts';
@@ -51,8 +51,10 @@ function areDistinct(a: HostPort, b: HostPort): boolean {
 }
 
 function canBind(at: HostPort): boolean {
+  // Node.js has this class since 24.19 and 26.4. Without it, the caller listens.
+  if (net.BoundSocket === undefined) return false;
   try {
-    new BoundSocket(at).close();
+    new net.BoundSocket(at).close();
     return true;
   } catch {
     return false;

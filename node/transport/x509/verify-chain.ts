@@ -103,7 +103,7 @@ function ownProblem(certificate: CertificateFields, isAnchor: boolean, usage: Us
   if (certificate.hasUnsupportedExtension)
     return 'has an unknown critical extension, or policy constraints or mappings';
   if (!isAnchor && !certificate.hasStrongSignature)
-    return `has a weak or unsupported signature (${x509.signatureAlgorithm})`;
+    return `has a weak or unsupported signature (${x509.signatureAlgorithm ?? 'unknown algorithm'})`;
   const hasUsage = extendedUsages?.some((id) => id === USAGE_IDS[usage] || id === USAGE_IDS.any) ?? true;
   return hasUsage ? null : `lacks ${usage} in its extendedKeyUsage`;
 }

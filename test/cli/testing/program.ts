@@ -15,9 +15,12 @@ export class Program implements AsyncDisposable {
   constructor(
     file: string,
     args: readonly string[],
-    options: { env?: Readonly<Record<string, string>>; input?: string | Buffer } = {},
+    options: { env?: Readonly<Record<string, string>>; input?: string | Buffer; node?: string } = {},
   ) {
-    this.child = spawn(process.execPath, [file, ...args], { env: { ...process.env, ...options.env }, stdio: 'pipe' });
+    this.child = spawn(options.node ?? process.execPath, [file, ...args], {
+      env: { ...process.env, ...options.env },
+      stdio: 'pipe',
+    });
     this.child.stdin!.end(options.input ?? '');
     this.child.stdout!.setEncoding('utf8').on('data', (text: string) => {
       this.#stdout += text;
