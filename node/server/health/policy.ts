@@ -149,7 +149,8 @@ const TABLE = {
     description: 'The member is stalled, but its storage works. Typically, it waits for a snapshot.',
     check: 'progress',
     fails: PROGRESS,
-    refuses: ALL_TRAFFIC,
+    // A renewal needs the leader, but not this member's data.
+    refuses: ['Calls', 'HttpStreams'],
     move: { ...MOVE, waitingCalls: 'Fail' },
     mayLead: true,
   },
@@ -157,6 +158,7 @@ const TABLE = {
     description: 'The member is stalled, and also has the fault `WriteHung`.',
     check: 'progress',
     fails: PROGRESS,
+    // The disk may never recover. A lock waiter that kept its lease here would then block the lock forever.
     refuses: ALL_TRAFFIC,
     move: { ...MOVE, waitingCalls: 'Fail' },
     mayLead: false,
