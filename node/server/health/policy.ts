@@ -166,7 +166,8 @@ const TABLE = {
   WriteHung: {
     description: 'A write to the Raft log hangs, or RocksDB has stalled writes.',
     check: 'storage',
-    fails: [...READINESS, ...HEALTH, ...ETCD_READS, ...LIVENESS],
+    // etcd passes its liveness probe too. A restart cannot fix a disk, and shared storage hangs for all members at once.
+    fails: [...READINESS, ...HEALTH, ...ETCD_READS, 'node.serializableHealth'],
     refuses: [],
     move: null,
     mayLead: false,
@@ -183,7 +184,7 @@ const TABLE = {
     description: 'The cluster is a standby without a complete copy of its source.',
     check: 'standby_copy',
     // All members have this fault at once, and a supervisor must still be able to restart them one at a time.
-    fails: ['ready', ...HEALTH, ...LIVENESS],
+    fails: ['ready', ...HEALTH, 'node.serializableHealth'],
     refuses: [],
     move: null,
     mayLead: true,
