@@ -1,5 +1,6 @@
 /** Selects the calls that end when the member moves its clients: watches, keep-alives and lock waiters. */
 import type { ClientMover, MovableStream } from '../http2/client-mover.ts';
+import type { MovePolicy } from '../http2/move-policy.ts';
 import { clientConnectionOf } from '../http2/port-sharing.ts';
 import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
@@ -15,20 +16,20 @@ export function trackIfMovable(call: Call, mover: ClientMover): void {
   // etcd's Go client resumes its watches, and identifies itself with `client-api-version`.
   const expectsInterruption =
     call.path === KEEP_ALIVE || requiresLeader(call) || call.metadata('client-api-version') !== undefined;
-  track(call, mover, { expectsInterruption });
+  track(call, mover, { expectsInterruption, end: () => call.cancel(MOVED) });
 }
 
 /** Tracks a queued `Lock` or `Campaign` call. If only its keep-alives moved, it would block the queue indefinitely. */
-export function trackWaitingCall(call: Call, mover: ClientMover): void {
-  track(call, mover, { expectsInterruption: true, isWaitingCall: true });
+export function trackWaitingCall(call: Call, mover: ClientMover, onMove: (policy: MovePolicy) => void): void {
+  const end = (policy: MovePolicy): void => {
+    onMove(policy);
+    call.cancel(MOVED);
+  };
+  track(call, mover, { expectsInterruption: true, isWaitingCall: true, end });
 }
 
-export function wasMoved(call: Call): boolean {
-  return call.signal.reason === MOVED;
-}
-
-function track(call: Call, mover: ClientMover, traits: Omit<MovableStream, 'end'>): void {
+function track(call: Call, mover: ClientMover, stream: MovableStream): void {
   const socket = clientConnectionOf(call);
   if (socket === null || call.isOver) return;
-  call.onClose(mover.addStream(socket, { ...traits, end: () => call.cancel(MOVED) }));
+  call.onClose(mover.addStream(socket, stream));
 }

@@ -25,7 +25,7 @@ export type MovableStream = {
   readonly expectsInterruption: boolean;
   /** Whether it is a call that waits for a lock or an election. */
   readonly isWaitingCall?: boolean;
-  end(): void;
+  end(policy: MovePolicy): void;
 };
 
 type Http2Connection = Pick<Connection, 'phase' | 'goAway'>;
@@ -134,7 +134,8 @@ export class ClientMover {
   }
 
   /** Yields after each GOAWAY and each ended stream. */
-  *#move({ endsAllWatches, waitingCalls }: MovePolicy): Generator<void> {
+  *#move(policy: MovePolicy): Generator<void> {
+    const { endsAllWatches, waitingCalls } = policy;
     const nowMs = this.#options.clock.nowMs();
     for (const { sinceMs, http2, streams } of this.#connections.values()) {
       if (nowMs - sinceMs < MIN_STAY_MS) continue;
@@ -145,7 +146,7 @@ export class ClientMover {
         if (!endsAllWatches && !stream.expectsInterruption) continue;
         if (waitingCalls === 'Continue' && stream.isWaitingCall) continue;
         streams.delete(stream);
-        yield stream.end();
+        yield stream.end(policy);
       }
     }
   }

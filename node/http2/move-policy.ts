@@ -13,9 +13,10 @@ export type MovePolicy = {
   /**
    * What happens to the calls that wait for a lock or an election:
    * - `Continue`: they keep waiting, because the member can still grant them.
-   * - `Fail`: they fail at once, and their entries stay in the queue.
+   * - `Dequeue`: they ask the leader to delete their queue entries, and then fail.
+   * - `Fail`: they fail at once. Their entries stay, because the member cannot delete them.
    */
-  readonly waitingCalls: 'Continue' | 'Fail';
+  readonly waitingCalls: 'Continue' | 'Dequeue' | 'Fail';
 };
 
 export type Move = { readonly cause: string; readonly policy: MovePolicy };

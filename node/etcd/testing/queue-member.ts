@@ -75,8 +75,8 @@ export class QueueMember {
     this.#frozen = null;
   }
 
-  moveClients(): void {
-    this.#cause = 'LeaderUnreachable';
+  moveClients(cause: FaultKind = 'LeaderUnreachable'): void {
+    this.#cause = cause;
     for (let seconds = 0; seconds < 5; seconds++) this.#clock.advance(1000);
     this.#cause = null;
   }

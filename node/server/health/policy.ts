@@ -151,7 +151,7 @@ const TABLE = {
     fails: PROGRESS,
     // A renewal needs the leader, but not this member's data.
     refuses: ['Calls', 'HttpStreams'],
-    move: { ...MOVE, waitingCalls: 'Fail' },
+    move: { ...MOVE, waitingCalls: 'Dequeue' },
     mayLead: true,
   },
   StorageStalled: {
@@ -160,7 +160,7 @@ const TABLE = {
     fails: PROGRESS,
     // The disk may never recover. A lock waiter that kept its lease here would then block the lock forever.
     refuses: ALL_TRAFFIC,
-    move: { ...MOVE, waitingCalls: 'Fail' },
+    move: { ...MOVE, waitingCalls: 'Dequeue' },
     mayLead: false,
   },
   WriteHung: {
@@ -195,6 +195,7 @@ const TABLE = {
     fails: [...READINESS, ...HEALTH, ...LIVENESS],
     alarm: 'CORRUPT',
     refuses: [],
+    // The alarm refuses every delete.
     move: { ...MOVE, waitingCalls: 'Fail' },
     mayLead: true,
   },

@@ -15,7 +15,7 @@ import { nextBatch } from '../../../store/watch/next-batch.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError } from '../../errors.ts';
 import { type Call, untilAborted } from '../../grpc/call.ts';
-import { trackWaitingCall, wasMoved } from '../../movable-calls.ts';
+import { trackWaitingCall } from '../../movable-calls.ts';
 import { write } from '../write.ts';
 
 /**
@@ -52,15 +52,21 @@ export async function acquire(
   call: Call,
 ): Promise<{ readonly entry: QueueEntry; readonly headRevision: number } | null> {
   const { entry, isCreator } = await enqueue(etcd, request, call);
+  let mayDequeue = true;
   try {
     // The retry of a call without a lease could not take the entry over, and would wait behind it.
-    if (request.lease !== 0n) trackWaitingCall(call, etcd.mover);
+    if (request.lease !== 0n) {
+      trackWaitingCall(call, etcd.mover, ({ waitingCalls }) => {
+        mayDequeue = waitingCalls === 'Dequeue';
+      });
+    }
     const headRevision = await untilAborted(waitForHead(etcd, entry, call), call);
     return headRevision === null ? null : { entry, headRevision };
   } catch (error) {
-    // An abandoned entry would block later waiters until its lease ends. A moved client keeps its position.
-    if (wasMoved(call)) throw error;
+    if (!mayDequeue) throw error;
+    // An abandoned entry would block later waiters until its lease ends.
     const leaving = isCreator ? dequeue(etcd, entry, 'Mod', call) : dequeueUnlessHead(etcd, entry, call);
+    // The retry must come after the cleanup, because a member before 0.7.0 does not take the entry over.
     await leaving.catch(() => undefined);
     throw error;
   }
@@ -147,7 +153,8 @@ export async function dequeue(
 }
 
 async function dequeueUnlessHead(etcd: EtcdContext, entry: QueueEntry, call: Call): Promise<void> {
-  const options = { timeoutMs: etcd.limits.requestTimeoutMs, consistency: 'linearizable' } as const;
+  // A stalled member serves no linearizable read. A stale one is safe, because the transaction verifies its result.
+  const options = { timeoutMs: etcd.limits.requestTimeoutMs, consistency: 'serializable' } as const;
   const read = async (range: Range) => (await etcd.memberOf(call).range(range, options)).items[0];
   do {
     const older = await read(firstInOrder(entry.prefix, { descending: false, maxCreateRevision: entry.revision - 1 }));

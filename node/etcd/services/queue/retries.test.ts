@@ -99,6 +99,31 @@ for (const rpc of ['Lock', 'Campaign'] as const) {
     assert.equal(await outcomeOf(last), 'Granted');
   });
 
+  for (const cause of ['NoProgress', 'StorageStalled'] as const) {
+    for (const isRetry of [false, true]) {
+      test(`${rpc}: a ${isRetry ? 'retry' : 'waiter'} that is moved for ${cause} leaves the queue`, async () => {
+        const { call, wait, release, leases } = newQueue(rpc);
+        await outcomeOf(call(healthy, 1n));
+        if (isRetry) {
+          const first = await wait(faulty, 2n);
+          faulty.moveClients();
+          await outcomeOf(first);
+        }
+        const moved = await wait(faulty, 2n);
+        network.links.set(faulty.member.machine.id, 'Lagging');
+        const last = await wait(healthy, 3n);
+        faulty.moveClients(cause);
+        await until('the entry to leave', async () => !(await leases()).includes(2n));
+        await release(1n);
+        assert.equal(await outcomeOf(last), 'Granted');
+        assert.equal(moved.state, 'Running', 'the call did not wait for its cleanup');
+        network.heal();
+        await release(3n);
+        assert.equal(await outcomeOf(moved), 'Failed');
+      });
+    }
+  }
+
   test(`${rpc}: waiters that give up after a retry leave the queue`, async () => {
     const { call, wait, leases } = newQueue(rpc);
     await outcomeOf(call(healthy, 1n));
@@ -149,7 +174,7 @@ for (const rpc of ['Lock', 'Campaign'] as const) {
     const step: fc.Arbitrary<Step> = fc.record({
       kind: fc.oneof(
         fc.constant('Call' as const),
-        fc.constantFrom('Release', 'Freeze', 'Resume', 'Partition', 'Heal', 'Move'),
+        fc.constantFrom('Release', 'Freeze', 'Resume', 'Partition', 'Heal', 'Move', 'MoveAndDequeue'),
       ),
       lease: fc.constantFrom(...LEASES),
       memberIndex: fc.nat(members.length - 1),
@@ -164,7 +189,7 @@ for (const rpc of ['Lock', 'Campaign'] as const) {
 }
 
 type Step = {
-  readonly kind: 'Call' | 'Release' | 'Freeze' | 'Resume' | 'Partition' | 'Heal' | 'Move';
+  readonly kind: 'Call' | 'Release' | 'Freeze' | 'Resume' | 'Partition' | 'Heal' | 'Move' | 'MoveAndDequeue';
   readonly lease: bigint;
   readonly memberIndex: number;
   /** How far the calls get before the next step. */
@@ -204,7 +229,7 @@ async function checkSchedule(rpc: QueueRpc, steps: readonly Step[]): Promise<voi
     else if (kind === 'Resume') member.resume();
     else if (kind === 'Partition') partition();
     else if (kind === 'Heal') network.heal();
-    else member.moveClients();
+    else member.moveClients(kind === 'Move' ? 'LeaderUnreachable' : 'NoProgress');
     for (let trip = 0; trip < roundTrips; trip++) await checkHolder();
   }
 
