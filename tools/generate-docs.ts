@@ -3,6 +3,7 @@ import { CAUSES_PAGE, causesPage } from './causes-page.ts';
 import { cliPage } from './cli-page.ts';
 import { etcdFlagsPage } from './etcd-flags-page.ts';
 import { writeGeneratedFile } from './generated-file.ts';
+import { HEALTH_PAGE, healthPage } from './health-page.ts';
 import { LIMITS_PAGE, limitsPage } from './limits-page.ts';
 import { logEventsPage } from './log-events/page.ts';
 import { metricsPage } from './metrics-page.ts';
@@ -15,6 +16,7 @@ writeGeneratedFile(
 );
 writeGeneratedFile('docs/reference/etcd-flags.md', etcdFlagsPage(), 'does not match node/config/etcd/flag-table.ts');
 writeGeneratedFile(CAUSES_PAGE, causesPage(), 'does not match operator/decide/view/causes.ts');
+writeGeneratedFile(HEALTH_PAGE, healthPage(), 'does not match node/server/health/policy.ts');
 writeGeneratedFile(LIMITS_PAGE, limitsPage(), 'does not match node/admission/limit-table.ts');
 writeGeneratedFile(
   'docs/reference/metrics.md',
