@@ -11,7 +11,7 @@ export type TestFile = Duration & {
   readonly runsAlone: boolean;
 };
 
-/** Keeps `npm test` within four minutes on two cores. */
+/** Keeps the expensive files out of `npm test`. */
 const MAX_CORE_CPU_SECONDS = 2;
 /** For the files outside the core suite. It is calibrated against the recorded durations, so review it after a full `--record`. */
 const CI_BUDGET_CORE_SECONDS = 2070;
