@@ -113,12 +113,12 @@ function findProblem(host) {
   );
 }
 
-/** The flags that make an early Node 24 behave like later versions. */
+/** The flags that make an older Node behave like the pinned one. */
 function listCompatibilityFlags(host) {
   var flags = [];
-  // These versions print a warning whenever they run TypeScript.
-  if (/^v24\.[0-2]\./.test(host.version)) flags.push('--disable-warning=ExperimentalWarning');
-  // These versions ignore the variable.
+  // Warnings about TypeScript and node:sqlite would be the only log lines that are not JSON.
+  if (/^v2[45]\./.test(host.version)) flags.push('--disable-warning=ExperimentalWarning');
+  // Node reads the variable since 24.6.
   if (/^v24\.[0-5]\./.test(host.version) && host.env.NODE_USE_SYSTEM_CA === '1') flags.push('--use-system-ca');
   return flags;
 }
