@@ -77,30 +77,34 @@ export function childWrites(
 }
 
 /**
- * @returns the object as the API server stored it; null after a deletion
+ * @returns the object as the API server stored it, and whether the write created it; null after a deletion
  * @throws NameTaken, KubeError; `Conflict` if the object changed since it was read
  */
-export async function writeChild(write: ChildWrite, api: KubeApi, fence: Fence): Promise<Stored<KubeObject> | null> {
+export async function writeChild(
+  write: ChildWrite,
+  api: KubeApi,
+  fence: Fence,
+): Promise<{ readonly stored: Stored<KubeObject>; readonly isNew: boolean } | null> {
   const { kind, object, live } = write;
   const { name, namespace = '' } = object.metadata;
   if (write.verb === 'Delete') {
     await api.delete(kind, { namespace, name }, { ...requireUnchanged(live!.metadata), ...fence.options });
     return null;
   }
-  if (kind.kind === jobKind.kind) return createJob(object as Job, api, fence);
+  if (kind.kind === jobKind.kind) return { stored: await createJob(object as Job, api, fence), isNew: true };
   // Except for a StatefulSet, `live` comes from a cache, and another object may have replaced it.
   const present = isSized(kind) && live !== null ? live : await api.get(kind, { namespace, name });
   if (present !== null && !isOurs(present.metadata, object.metadata))
     throw new NameTaken(kind.kind, present.metadata, object.metadata);
   // A StatefulSet is applied with the replica count that was read, so the write must fail if the object has changed.
   // Otherwise a delayed apply request could undo scaling, or reset an existing cluster to its initial size.
-  if (isSized(kind) && live === null) return api.create(kind, object, fence.options);
+  if (isSized(kind) && live === null) return { stored: await api.create(kind, object, fence.options), isNew: true };
   const asRead =
     isSized(kind) && live !== null
       ? requireUnchanged((await upgradeManagedFields(kind, live, api, fence)).metadata)
       : requireSameObject(present);
   const applied = await api.apply(kind, object, { ...asRead, ...fence.options });
-  return undoAdditions(kind, object, applied, api, fence);
+  return { stored: await undoAdditions(kind, object, applied, api, fence), isNew: present === null };
 }
 
 /** Replaces the owner reference with annotations; see resources/deletion-protection.ts. @throws KubeError */

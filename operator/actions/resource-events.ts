@@ -10,13 +10,19 @@ import type { RaftClusterStatus } from '../api/types.ts';
 import type { ActionEvent } from '../decide/types.ts';
 import { endpointSliceKind } from '../kube/kinds.ts';
 import type { ChildWrite } from './children.ts';
-import { objectOf, type ResourceWrite, type RoleLabel, type SecretIssue } from './resource-writes.ts';
+import {
+  type CompletedWrite,
+  objectOf,
+  type ResourceWrite,
+  type RoleLabel,
+  type SecretIssue,
+} from './resource-writes.ts';
 
 /** The events for completed writes, in write order. */
-export function writeEvents(done: readonly ResourceWrite[]): readonly ActionEvent[] {
+export function writeEvents(done: readonly CompletedWrite[]): readonly ActionEvent[] {
   const byVerb = Map.groupBy(done, (write) => write.verb);
   return [...byVerb].flatMap(([of, writes]) => {
-    const build = eventBuilders[of] as (writes: readonly ResourceWrite[]) => ActionEvent | null;
+    const build = eventBuilders[of] as (writes: readonly CompletedWrite[]) => ActionEvent | null;
     return build(writes) ?? [];
   });
 }
@@ -64,16 +70,20 @@ export function stalledEvent(before: RaftClusterStatus, after: RaftClusterStatus
   return { type: 'Warning', reason: is.reason, message: is.message };
 }
 
-type WriteOf<Verb extends ResourceWrite['verb']> = Verb extends ChildWrite['verb']
+type WriteOf<Verb extends CompletedWrite['verb']> = Verb extends ChildWrite['verb']
   ? ChildWrite
-  : Extract<ResourceWrite, { verb: Verb }>;
+  : Extract<CompletedWrite, { verb: Verb }>;
 
 /** An event builder for each kind of write. A missing one does not compile. */
 const eventBuilders: {
-  readonly [Verb in ResourceWrite['verb']]: (writes: readonly WriteOf<Verb>[]) => ActionEvent | null;
+  readonly [Verb in CompletedWrite['verb']]: (writes: readonly WriteOf<Verb>[]) => ActionEvent | null;
 } = {
   Issue: (writes) => normal('SecretsIssued', `Issued ${listed(writes.flatMap(secretsOf))}`),
   Create: (writes) => normal('ObjectsCreated', `Created ${listed(writes.map(nameOf))}`),
+  Reuse: (writes) => {
+    const objects = writes.flatMap(({ kind, names }) => names.map((name) => `${kind} ${name}`));
+    return normal('ObjectsChanged', `Kept and reconciled the existing ${listed(objects)}`);
+  },
   // Omit updates to the leader Service: elections cause them, and the LeaderChanged event already reports elections.
   Change: (writes) => {
     const reportable = writes.filter(({ kind }) => kind.kind !== endpointSliceKind.kind);

@@ -19,6 +19,11 @@ import { type DueSecrets, type Environment, writeSecrets } from './secrets.ts';
 
 export type ResourceWrite = ChildWrite | SecretIssue | RoleLabel | Detachment | MetadataUpdate;
 
+/** What a write turned out to do. A `Create` or an `Issue` can find that its object already exists. */
+export type CompletedWrite =
+  | ResourceWrite
+  | { readonly verb: 'Reuse'; readonly kind: string; readonly names: readonly string[] };
+
 /** Applies `spec.commonMetadata` to an existing object. */
 export type MetadataUpdate = { readonly verb: 'Annotate'; readonly patch: MetadataPatch } & OwnedChild;
 
@@ -44,21 +49,23 @@ export function roleLabels({ slots }: Observed, desired: Pick<DesiredState, 'rol
 }
 
 /**
- * @returns the written child object; null for a deletion or another kind of write
+ * @returns what the write did, and the child object that it stored, if any
  * @throws KubeError, NameTaken
  */
 export async function applyResourceWrite(
   write: ResourceWrite,
   cluster: RaftCluster,
   { api, fence, around }: { readonly api: KubeApi; readonly fence: Fence; readonly around: Environment },
-): Promise<KeptChild | null> {
+): Promise<{ readonly completed: CompletedWrite; readonly kept?: KeptChild }> {
   switch (write.verb) {
-    case 'Issue':
-      await writeSecrets(cluster, write.group, around, api, fence);
-      return null;
+    case 'Issue': {
+      const names = await writeSecrets(cluster, write.group, around, api, fence);
+      if (names.length > 0) return { completed: { ...write, names } };
+      return { completed: { verb: 'Reuse', kind: secretKind.kind, names: write.names } };
+    }
     case 'Detach':
       await detachChild(cluster, write, api, fence);
-      return null;
+      return { completed: write };
     case 'Annotate': {
       const { name, namespace = '', uid, resourceVersion } = write.object.metadata;
       await api.patch(
@@ -67,21 +74,24 @@ export async function applyResourceWrite(
         { metadata: write.patch },
         { uid, resourceVersion, ...fence.options },
       );
-      return null;
+      return { completed: write };
     }
     case 'Label': {
       const { name, uid, resourceVersion } = write.pod;
       const patch = { metadata: { labels: { [labels.role]: write.role } } };
       const pod = { namespace: cluster.metadata.namespace, name };
       await api.patch(podKind, pod, patch, { uid, resourceVersion, ...fence.options });
-      return null;
+      return { completed: write };
     }
     case 'Create':
     case 'Change':
     case 'PutBack':
     case 'Delete': {
-      const stored = await writeChild(write, api, fence);
-      return stored === null ? null : { write, stored };
+      const result = await writeChild(write, api, fence);
+      if (result === null) return { completed: write };
+      const kept = { write, stored: result.stored };
+      if (write.verb !== 'Create' || result.isNew) return { completed: write, kept };
+      return { completed: { verb: 'Reuse', kind: write.kind.kind, names: [write.object.metadata.name] }, kept };
     }
   }
 }

@@ -133,6 +133,7 @@ async function readSecrets(
  * Writes the due Secrets of a group. It rereads them first, because a stale cache could cause a token to be generated
  * twice.
  *
+ * @returns the names of the Secrets that got new data
  * @throws KubeError, NameTaken
  */
 export async function writeSecrets(
@@ -141,7 +142,7 @@ export async function writeSecrets(
   around: Environment,
   api: KubeApi,
   fence: Fence,
-): Promise<void> {
+): Promise<readonly string[]> {
   const { name, namespace } = cluster.metadata;
   const present = await readSecrets(namespace, namesOf(cluster, group), api);
   const read: ReadSecret = (secret) => present.get(secret) ?? null;
@@ -168,42 +169,44 @@ export async function writeSecrets(
     present.set(secret.metadata.name, secret);
   }
   const writable = own.map(({ metadata }) => present.get(metadata.name)!);
-  await writeContents(cluster, group, { read, writable }, around, api, fence);
+  const issued = await writeContents(cluster, group, read, around, api, fence);
+  // Apply `spec.secretTemplate` in a separate write, so that an invalid label never blocks a renewal.
+  if (issued.length === 0) await applyTemplate(cluster, writable, api, fence);
   if (refusal !== undefined) throw refusal;
+  return issued;
 }
 
-/** Generates or renews the data of a group. If that is current, applies `spec.secretTemplate`. */
+/** Generates or renews the data of a group. @returns the names of the written Secrets */
 async function writeContents(
   cluster: RaftCluster,
   group: SecretGroup,
-  { read, writable }: { readonly read: ReadSecret; readonly writable: readonly Stored<Secret>[] },
+  read: ReadSecret,
   around: Environment,
   api: KubeApi,
   fence: Fence,
-): Promise<void> {
+): Promise<readonly string[]> {
   const { name } = cluster.metadata;
   if (group === 'token') {
-    if (read(adminTokenSecret(name)) !== null) return applyTemplate(cluster, writable, api, fence);
+    if (read(adminTokenSecret(name)) !== null) return [];
     const token = randomBytes(TOKEN_BYTES).toString('hex');
     await api.create(
       secretKind,
       withCommonMetadata(cluster, detachedIfProtected(cluster, adminTokenSecretOf(cluster, token))),
       fence.options,
     );
-    return;
+    return [adminTokenSecret(name)];
   }
   const { ca, certificate, isCaChanged, isCertificateChanged } = await freshCertificates(
     requestOf(cluster, group, around),
     currentOf(cluster, group, read),
   );
-  // Apply `spec.secretTemplate` in a separate write, so that an invalid label never blocks a renewal.
-  if (!isCaChanged && !isCertificateChanged) return applyTemplate(cluster, writable, api, fence);
   // Write the CA first. Otherwise a crash between the two writes would lose the CA of a certificate that is in use, and
   // the certificate could not be renewed.
   if (isCaChanged) await write(cluster, caSecret(name, group), 'Opaque', ca, read, api, fence);
   if (isCertificateChanged) {
     await write(cluster, tlsSecret(name, group), 'kubernetes.io/tls', certificate, read, api, fence);
   }
+  return [...(isCaChanged ? [caSecret(name, group)] : []), ...(isCertificateChanged ? [tlsSecret(name, group)] : [])];
 }
 
 /** The existing Secrets of a group that the operator may write, and those that it can neither write nor use. */

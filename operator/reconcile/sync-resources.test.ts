@@ -6,8 +6,9 @@ import type { ResourceWrite } from '../actions/resource-writes.ts';
 import { MemoryApi } from '../actions/testing/memory-api.ts';
 import type { ActionEvent } from '../decide/types.ts';
 import { KubeError } from '../kube/errors.ts';
-import { podDisruptionBudgetKind, serviceKind } from '../kube/kinds.ts';
+import { podDisruptionBudgetKind, secretKind, serviceKind } from '../kube/kinds.ts';
 import type { Kind, KubeErrorCode, KubeObject, Stored } from '../kube/types.ts';
+import { childMeta } from '../resources/child-meta.ts';
 import { clusterOf } from '../status/testing/healthy.ts';
 import { createLog } from '../telemetry/logging.ts';
 import { createOperatorMetrics } from '../telemetry/metrics.ts';
@@ -112,4 +113,30 @@ test('a webhook mutation is reported as such, not as a reverted change', async (
         'An admission webhook or policy modified these objects, and the operator keeps the changes: PodDisruptionBudget db (spec.minAvailable).',
     },
   ]);
+});
+
+test('an adopted object is not reported as issued or created', async () => {
+  const { api, reported, run } = setUp();
+  api.code = null;
+  const service = { kind: serviceKind, object: { metadata: childMeta(clusterOf(), 'db') } };
+  const writes: readonly ResourceWrite[] = [
+    { verb: 'Issue', group: 'peer', names: ['db-peer-ca', 'db-peer-tls'] },
+    ...childWrites([service], [], () => null),
+  ];
+  await run(writes);
+  const orphaned = { metadata: { ownerReferences: null } };
+  await api.patch(secretKind, { namespace: 'apps', name: 'db-peer-ca' }, orphaned);
+  await api.patch(serviceKind, { namespace: 'apps', name: 'db' }, orphaned);
+  await run(writes);
+  await api.delete(secretKind, { namespace: 'apps', name: 'db-peer-tls' });
+  await run(writes.slice(0, 1));
+  assert.deepEqual(
+    reported.map(({ message }) => message),
+    [
+      'Issued Secret db-peer-ca and Secret db-peer-tls.',
+      'Created Service db.',
+      'Kept and reconciled the existing Secret db-peer-ca, Secret db-peer-tls and Service db.',
+      'Issued Secret db-peer-tls.',
+    ],
+  );
 });

@@ -7,7 +7,13 @@ import type { Clock } from '../../node/runtime/clock.ts';
 import { type ChildWrite, hadNoEffect, mutatedFields } from '../actions/children.ts';
 import type { Fence } from '../actions/fence.ts';
 import { mutatedEvent, refusedWriteEvent, writeEvents } from '../actions/resource-events.ts';
-import { applyResourceWrite, objectOf, type ResourceWrite, refusalOf } from '../actions/resource-writes.ts';
+import {
+  applyResourceWrite,
+  type CompletedWrite,
+  objectOf,
+  type ResourceWrite,
+  refusalOf,
+} from '../actions/resource-writes.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { ActionEvent } from '../decide/types.ts';
@@ -38,7 +44,7 @@ export async function syncResources(
   writes: readonly ResourceWrite[],
   { api, clock, clusterDomain, metrics, memory: { refusals, mutations }, fence, log, emit }: SyncParts,
 ): Promise<'Allowed' | 'Refused' | null> {
-  const done: ResourceWrite[] = [];
+  const done: CompletedWrite[] = [];
   const altered: ChildWrite[] = [];
   let [isRefused, isAllowed] = [false, false];
   // After a write times out, defer the rest to the next reconciliation. They could be equally slow, and the action
@@ -57,13 +63,13 @@ export async function syncResources(
       log.write('info', 'write_child', { verb, kind, name });
       metrics.childWrites.inc({ verb, kind });
       try {
-        const kept = await applyResourceWrite(one, cluster, {
+        const { completed, kept } = await applyResourceWrite(one, cluster, {
           api,
           fence,
           around: { nowMs: clock.wallMs(), clusterDomain },
         });
-        if (kept === null || !hadNoEffect(kept)) done.push(one);
-        if (kept !== null && mutations.note(kept)) altered.push({ ...kept.write, fields: mutatedFields(kept) });
+        if (kept === undefined || !hadNoEffect(kept)) done.push(completed);
+        if (kept !== undefined && mutations.note(kept)) altered.push({ ...kept.write, fields: mutatedFields(kept) });
       } catch (error) {
         const refused = refusalOf(one, error);
         if (refused === null) throw error;
