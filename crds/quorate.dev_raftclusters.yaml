@@ -1071,7 +1071,7 @@ spec:
                       minimum: 10
                       maximum: 86400
                     deadNodeAfterSeconds:
-                      description: Seconds that a node must be not ready, and its member out of contact with the leader, before the operator replaces the member, deletes its volume and force-deletes its pod. By default, the operator waits for the node.
+                      description: Seconds that a node must be not ready, and its member out of contact with the leader, before the operator replaces the member, deletes its volume and force-deletes its pod. A local or zonal disk also needs a spare node and volume. By default, the operator waits for the node.
                       type: integer
                       format: int32
                       minimum: 60

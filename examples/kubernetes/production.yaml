@@ -24,7 +24,8 @@ spec:
     limits:
       memory: 1Gi # No CPU limit: a throttled leader misses heartbeats.
   scheduling:
-    # Each member needs its own node, or its pod stays pending.
+    # Each member needs its own node with the label topology.kubernetes.io/zone, or its pod stays pending.
+    # If your nodes have no zones, add topologySpreadConstraints: []
     defaults: Required
   config:
     autoCompactionRetentionMinutes: 1440
@@ -42,4 +43,5 @@ spec:
     # Longer than a node reboot, because a replacement copies all data.
     notReadyAfterSeconds: 600
     # Also replace a member whose node stays dead. This deletes its volume, and force-deletes its pod.
+    # It needs a spare node in the member's zone, and a volume for that node.
     deadNodeAfterSeconds: 1800

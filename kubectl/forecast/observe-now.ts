@@ -4,7 +4,7 @@ import { NEWEST_FORMAT } from '../../node/formats/data-formats.ts';
 import { VERSION } from '../../node/process/version.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
-import { type Node, nodeKind, persistentVolumeKind, storageClassKind } from '../../operator/kube/kinds.ts';
+import { nodeKind, persistentVolumeKind, storageClassKind } from '../../operator/kube/kinds.ts';
 import type { Kind, KubeObject, Stored } from '../../operator/kube/types.ts';
 import type { Members } from '../../operator/members/types.ts';
 import { type RaftClusterObject, readCluster } from '../../operator/observe/cluster-kind.ts';
@@ -105,11 +105,11 @@ function sourceOf({ api, namespace }: Kubernetes, wanted: Stored<RaftClusterObje
       throw error;
     }
   };
-  const nodes = async (): Promise<readonly Stored<Node>[]> => {
+  const listAll = async <T extends KubeObject>(kind: Kind<T>): Promise<readonly Stored<T>[] | null> => {
     try {
-      return (await api.list(nodeKind, {})).items;
+      return (await api.list(kind, {})).items;
     } catch (error) {
-      if (isKubeError(error, 'Forbidden')) return [];
+      if (isKubeError(error, 'Forbidden')) return null;
       throw error;
     }
   };
@@ -117,7 +117,9 @@ function sourceOf({ api, namespace }: Kubernetes, wanted: Stored<RaftClusterObje
     ...ownObjects(api),
     cluster: async () => wanted,
     clusters,
-    nodes,
+    nodes: async () => (await listAll(nodeKind)) ?? [],
+    persistentVolumes: async () => (await listAll(persistentVolumeKind)) ?? [],
+    storageClasses: async () => (await listAll(storageClassKind)) ?? 'NotKnown',
     storageClass: (name) => ofNoNamespace(storageClassKind, name),
     persistentVolume: (name) => ofNoNamespace(persistentVolumeKind, name),
   };

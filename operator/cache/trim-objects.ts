@@ -50,13 +50,18 @@ export const trimNode: Trim<Node> = ({ apiVersion, kind, metadata, spec, status 
   },
 });
 
-/** Keeps only the disk location of a PersistentVolume. */
-export const trimPersistentVolume: Trim<PersistentVolume> = ({ apiVersion, kind, metadata, spec }) => ({
-  apiVersion,
-  kind,
-  metadata: { name: metadata.name, uid: metadata.uid, resourceVersion: metadata.resourceVersion },
-  spec: definedOf({ nodeAffinity: spec?.nodeAffinity }),
-});
+/** Keeps the disk's location and, while the volume is Available, the fields by which a claim selects it. */
+export const trimPersistentVolume: Trim<PersistentVolume> = ({ apiVersion, kind, metadata, spec = {}, status }) => {
+  const { name, uid, resourceVersion, deletionTimestamp } = metadata;
+  const { nodeAffinity, storageClassName, capacity, accessModes, volumeMode, claimRef } = spec;
+  const identity = { apiVersion, kind, metadata: { name, uid, resourceVersion, ...definedOf({ deletionTimestamp }) } };
+  if (status?.phase !== 'Available') return { ...identity, spec: definedOf({ nodeAffinity }) };
+  return {
+    ...identity,
+    spec: definedOf({ nodeAffinity, storageClassName, capacity, accessModes, volumeMode, claimRef }),
+    status: { phase: status.phase },
+  };
+};
 
 export const trimPod: Trim<Pod> = ({ apiVersion, kind, metadata, spec, status }) => ({
   apiVersion,

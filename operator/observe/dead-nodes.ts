@@ -1,10 +1,11 @@
-/** Checks what a pod needs to leave a dead node: another node, and the permission to delete its claim. */
+/** Checks what a pod needs to leave a dead node: a place for its successor, and the permission to delete its claim. */
 import { stableMessage } from '../api/stable-message.ts';
 import { isKubeError } from '../kube/errors.ts';
 import { persistentVolumeClaimKind } from '../kube/kinds.ts';
 import type { KubeApi, ObjectName } from '../kube/types.ts';
+import { findHomeNode } from './slots.ts';
 import type { Source } from './source.ts';
-import { findRelocatable } from './spare-nodes.ts';
+import { findSuccessorNeed } from './successor.ts';
 import type { Observed } from './types.ts';
 
 /** Returns the API server's objection to deleting a claim; null if it has none. */
@@ -22,17 +23,25 @@ export async function dryRunClaimDeletion(api: Pick<KubeApi, 'delete'>, claim: O
 
 export async function observeDeadNodes(
   { cluster, slots, nowMs }: Pick<Observed, 'cluster' | 'slots' | 'nowMs'>,
-  source: Pick<Source, 'nodes'>,
+  source: Pick<Source, 'nodes' | 'persistentVolumes' | 'storageClasses' | 'clusters'>,
   checkDeletion: CheckClaimDeletion | undefined,
-): Promise<Pick<Observed, 'relocatable' | 'claimDeletions'>> {
+): Promise<Pick<Observed, 'successors' | 'claimDeletions'>> {
   const { spec, metadata } = cluster;
-  if (spec.healing.deadNodeAfterSeconds === undefined) return {};
-  const relocatable = findRelocatable(cluster, slots, await source.nodes());
-  if (checkDeletion === undefined) return { relocatable };
+  const affected = slots.filter((slot) => findHomeNode(slot)?.isReady === false);
+  if (spec.healing.deadNodeAfterSeconds === undefined || affected.length === 0) return {};
+  const [nodes, volumes, classes, clusters] = await Promise.all([
+    source.nodes(),
+    source.persistentVolumes(),
+    source.storageClasses(),
+    source.clusters(),
+  ]);
+  const inventory = { cluster, slots, nodes, volumes, classes, clusters };
+  const successors = affected.map((slot) => ({ name: slot.name, lacks: findSuccessorNeed(slot, inventory) }));
+  if (checkDeletion === undefined) return { successors };
   const deadBeforeMs = nowMs - spec.healing.deadNodeAfterSeconds * 1000;
-  const checks = slots
-    .filter(({ pod, report }) => (pod?.node?.unreadySinceMs ?? nowMs) <= deadBeforeMs && report?.kind !== 'Answered')
+  const checks = affected
+    .filter((slot) => (findHomeNode(slot)?.unreadySinceMs ?? nowMs) <= deadBeforeMs && slot.report?.kind !== 'Answered')
     .flatMap(({ volume }) => (volume?.ownerUid === metadata.uid && !volume.isTerminating ? volume.name : []))
     .map(async (name) => ({ name, refusal: await checkDeletion({ namespace: metadata.namespace, name }) }));
-  return { relocatable, claimDeletions: await Promise.all(checks) };
+  return { successors, claimDeletions: await Promise.all(checks) };
 }

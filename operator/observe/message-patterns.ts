@@ -10,6 +10,7 @@ const patterns = {
   HostPortTaken: /free ports/,
   AntiAffinity: /anti-affinity/,
   TopologySpread: /topology spread/,
+  MissingLabel: /missing required label/,
   NodeSelector: /Pod's node affinity/,
   Cordoned: /were unschedulable/,
   UnboundClaim: /PersistentVolumeClaim|persistent volumes to bind/,

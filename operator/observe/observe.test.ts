@@ -147,10 +147,12 @@ test('the node of a local disk is checked for an unschedulable pod', async () =>
   };
   const inNode = (isNodeGone: boolean) => ({ kind: 'InNode', node: 'n1', isNodeGone });
   assert.deepEqual(await diskOf({ pods: [homeless] }), inNode(true));
-  assert.deepEqual(await diskOf({ pods: [homeless], nodesWith: [{ metadata: meta('n1') }] }), inNode(false));
+  const host = { name: 'n1', zone: undefined, exists: true, isReady: false, isOutOfService: false, isCordoned: false };
+  const onHost = { ...inNode(false), host };
+  assert.deepEqual(await diskOf({ pods: [homeless], nodesWith: [{ metadata: meta('n1') }] }), onHost);
   assert.deepEqual(await diskOf({ pods: [homeless], nodesWith: 'NotKnown' }), inNode(false));
   const nodes = [{ metadata: meta('n1', { labels: { [expression.key]: 'n1' } }) }];
-  assert.deepEqual(await diskOf({ pods: [homeless], nodes, nodesWith: nodes }), { ...inNode(false), isStranded: true });
+  assert.deepEqual(await diskOf({ pods: [homeless], nodes, nodesWith: nodes }), { ...onHost, isStranded: true });
   assert.deepEqual(await diskOf({ pods: [pod(0)], node: nodes[0] }), inNode(false));
   const other = { metadata: meta('n2', { labels: { [expression.key]: 'n2' } }) };
   assert.deepEqual(await diskOf({ pods: [pod(0)], node: other }), { ...inNode(false), isPodElsewhere: true });

@@ -18,6 +18,7 @@ import { findDiskAffinity, isStranded, type NodeLabel, nodeOfDisk } from './disk
 import { comparisonOf } from './hash-check.ts';
 import { type FindTakenSecrets, importBlockers } from './import-blockers.ts';
 import { splitWords } from './message-patterns.ts';
+import { addMissingLabels } from './missing-labels.ts';
 import { originOf } from './origin.ts';
 import { rollingElsewhere } from './other-rollouts.ts';
 import { isDetachedFrom, orphansDetachedObjects } from './ownership.ts';
@@ -35,6 +36,7 @@ import type {
   CriticalNode,
   Disk,
   MonitoringContext,
+  NodeView,
   Observed,
   PodView,
   PodWarning,
@@ -92,7 +94,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
   const nodeOf = once((node) => source.node(node));
   const classOf = once((storageClass) => source.storageClass(storageClass));
   const [podViews, volumeViews] = await Promise.all([
-    viewPods(pods, nodeOf),
+    viewPods(pods, cluster, { ...source, node: nodeOf }),
     viewVolumes([...claims, ...unlabelled], cluster, classOf, (claim) =>
       diskOf(claim, pods, { ...source, node: nodeOf }),
     ),
@@ -189,10 +191,14 @@ async function viewRestorer(
   return warning === undefined ? view : { kind: 'Failed', problem: warning.message };
 }
 
-async function viewPods(pods: readonly Stored<Pod>[], nodeOf: Source['node']): Promise<ReadonlyMap<string, PodView>> {
+async function viewPods(
+  pods: readonly Stored<Pod>[],
+  { spec }: RaftCluster,
+  source: Source,
+): Promise<ReadonlyMap<string, PodView>> {
   const views = pods.map(async (pod) => {
     const node = pod.spec?.nodeName;
-    return podView(pod, node === undefined ? 'NotKnown' : await nodeOf(node));
+    return addMissingLabels(podView(pod, node === undefined ? 'NotKnown' : await source.node(node)), spec, source);
   });
   return new Map((await Promise.all(views)).map((view) => [view.name, view]));
 }
@@ -280,15 +286,24 @@ async function diskOf(
     ...(isWaitedFor && isStranded(disk, await source.nodes()) && ({ isStranded: true } as const)),
   };
   if (label === null) return { kind: 'OnNetwork', ...reach };
-  const isNodeGone = isWaitedFor && (await areGone(label, source));
+  const hosts = node === undefined ? await viewNodesWith(label, source) : null;
+  const isNodeGone = isWaitedFor && hosts?.every(({ isOutOfService }) => isOutOfService) === true;
   // A CSI driver labels its node only once it has registered, so a missing label proves nothing.
   const isPodElsewhere = typeof node === 'object' && (node.metadata.labels?.[label.key] ?? label.value) !== label.value;
-  return { kind: 'InNode', node: label.value, isNodeGone, ...(isPodElsewhere && { isPodElsewhere }), ...reach };
+  return {
+    kind: 'InNode',
+    node: label.value,
+    isNodeGone,
+    ...(hosts?.length === 1 && { host: hosts[0]! }),
+    ...(isPodElsewhere && { isPodElsewhere }),
+    ...reach,
+  };
 }
 
-async function areGone(label: NodeLabel, source: Source): Promise<boolean> {
+/** Null if the operator may not read nodes. */
+async function viewNodesWith(label: NodeLabel, source: Source): Promise<readonly NodeView[] | null> {
   const nodes = await source.nodesWith(label);
-  return nodes !== 'NotKnown' && nodes.every((node) => nodeView(node.metadata.name, node).isOutOfService);
+  return nodes === 'NotKnown' ? null : nodes.map((node) => nodeView(node.metadata.name, node));
 }
 
 async function viewSet(

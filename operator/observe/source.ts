@@ -52,6 +52,8 @@ export interface Source {
   nodesWith(label: NodeLabel): Promise<readonly Stored<Node>[] | 'NotKnown'>;
   persistentVolume(name: string): Promise<Found<PersistentVolume>>;
   storageClass(name: string): Promise<Found<StorageClass>>;
+  persistentVolumes(): Promise<readonly Stored<PersistentVolume>[]>;
+  storageClasses(): Promise<readonly Stored<StorageClass>[] | 'NotKnown'>;
   namespace(name: string): Promise<Found<Namespace>>;
 }
 
@@ -89,6 +91,8 @@ export function cacheSource(caches: Caches): Source {
       caches.nodes?.list().filter(({ metadata }) => metadata.labels?.[key] === value) ?? 'NotKnown',
     persistentVolume: async (name) => found(caches.persistentVolumes, name),
     storageClass: async (name) => found(caches.storageClasses, name),
+    persistentVolumes: async () => caches.persistentVolumes?.list() ?? [],
+    storageClasses: async () => caches.storageClasses?.list() ?? 'NotKnown',
     namespace: async (name) => found(caches.namespaces, name),
   };
 }
@@ -97,8 +101,8 @@ export function cacheSource(caches: Caches): Source {
  * Reads everything that decisions depend on directly from the API server. The rest comes from the caches:
  *
  * - Storage classes and disk locations do not change.
- * - Other clusters only determine the upgrade order, and `clustersOf` rereads them for that decision.
- * - The node list only determines where a voter could move.
+ * - Other clusters determine the upgrade order, and `clustersOf` rereads them for that decision.
+ * - The lists of nodes, volumes and clusters predict where a member could move. A fresh list would reserve nothing either.
  */
 export function freshSource(
   api: KubeApi,
@@ -110,11 +114,15 @@ export function freshSource(
     nodes: async () => caches.nodes?.list() ?? [],
     persistentVolume: async (name) => found(caches.persistentVolumes, name),
     storageClass: async (name) => found(caches.storageClasses, name),
+    persistentVolumes: async () => caches.persistentVolumes?.list() ?? [],
+    storageClasses: async () => caches.storageClasses?.list() ?? 'NotKnown',
   };
 }
 
 /** Reads the objects of a single RaftCluster directly from the API server. */
-export function ownObjects(api: KubeApi): Omit<Source, 'clusters' | 'nodes' | 'persistentVolume' | 'storageClass'> {
+export function ownObjects(
+  api: KubeApi,
+): Omit<Source, 'clusters' | 'nodes' | 'persistentVolume' | 'persistentVolumes' | 'storageClass' | 'storageClasses'> {
   const listed = async <T extends KubeObject>(kind: Kind<T>, { namespace, name }: ObjectName) =>
     (await api.list(kind, { namespace, labelSelector: `${labels.cluster}=${name}` })).items;
   const allowed = async <T>(reading: Promise<T>): Promise<T | 'NotKnown'> => {

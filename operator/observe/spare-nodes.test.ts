@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../api/types.ts';
 import { clusterOf, ledSlots, podOf } from '../status/testing/healthy.ts';
-import { findRelocatable } from './spare-nodes.ts';
+import { listSpareNodes } from './spare-nodes.ts';
 import { createNode } from './testing/nodes.ts';
 
 const slots = ledSlots([2, { pod: podOf(2, { node: { ...podOf(2).node!, isReady: false } }) }]);
@@ -15,7 +15,7 @@ const [inOwnZone, inOtherZone] = [createNode('spare', 'zone-2'), createNode('spa
 const labelSelector = { matchLabels: { 'quorate.dev/cluster': 'db' } };
 
 function canMove(scheduling: RaftClusterSpecInput['scheduling'], ...spare: typeof inUse): boolean {
-  return findRelocatable(clusterOf({ scheduling }), slots, [...inUse, ...spare]).includes('db-2');
+  return listSpareNodes(clusterOf({ scheduling }), slots[2]!, slots, [...inUse, ...spare]).length > 0;
 }
 
 test('a replacement may share a node, unless anti-affinity is required', () => {

@@ -4,13 +4,14 @@
  */
 import * as z from 'zod';
 import { labels, operatorName } from '../api/names.ts';
-import type { RaftCluster } from '../api/types.ts';
+import type { RaftCluster, RaftClusterSpec } from '../api/types.ts';
 import type { Node, PodSpec } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
 import { expressionSchema, isSuitable } from './node-constraints.ts';
+import { findHomeNode } from './slots.ts';
 import type { Slot } from './types.ts';
 
-const ZONE = 'topology.kubernetes.io/zone';
+export const ZONE = 'topology.kubernetes.io/zone';
 const HOSTNAME = 'kubernetes.io/hostname';
 
 type Requirements = {
@@ -20,26 +21,32 @@ type Requirements = {
   readonly topologyKeys: readonly string[];
 };
 
-/** The names of the pods on unready nodes that another node could run with a new volume. */
-export function findRelocatable(
+type Spread = { readonly topologyKey: string; readonly maxSkew: number };
+
+/** The nodes on which `spec.scheduling` allows the slot's pod, once it has left its node. */
+export function listSpareNodes(
   cluster: RaftCluster,
+  slot: Slot,
   slots: readonly Slot[],
   nodes: readonly Stored<Node>[],
-): readonly string[] {
+): readonly Stored<Node>[] {
   const requirements = readRequirements(cluster);
   if (requirements === null) return [];
   const { avoids, topologyKeys } = requirements;
-  const hasSpareNode = ({ set, pod }: Slot): boolean => {
-    const home = nodes.find(({ metadata }) => metadata.name === pod?.node?.name)?.metadata.labels ?? {};
-    const avoided = slots.filter((other) => avoids === 'All' || (avoids === 'OwnSet' && other.set === set));
-    return nodes.some(
-      (node) =>
-        topologyKeys.every((key) => home[key] !== undefined && node.metadata.labels?.[key] === home[key]) &&
-        !avoided.some((other) => other.pod?.node?.name === node.metadata.name) &&
-        isSuitable(node, cluster.spec.scheduling),
-    );
-  };
-  return slots.filter((slot) => slot.pod?.node?.isReady === false && hasSpareNode(slot)).map(({ name }) => name);
+  const home = nodes.find(({ metadata }) => metadata.name === findHomeNode(slot)?.name)?.metadata.labels ?? {};
+  const avoided = slots.filter(({ set }) => avoids === 'All' || (avoids === 'OwnSet' && set === slot.set));
+  return nodes.filter(
+    (node) =>
+      topologyKeys.every((key) => home[key] !== undefined && node.metadata.labels?.[key] === home[key]) &&
+      ![slot, ...avoided].some((other) => findHomeNode(other)?.name === node.metadata.name) &&
+      isSuitable(node, cluster.spec.scheduling),
+  );
+}
+
+export function listRequiredSpreads(scheduling: RaftClusterSpec['scheduling']): readonly Spread[] {
+  const given = scheduling.topologySpreadConstraints as PodSpec['topologySpreadConstraints'];
+  if (given !== undefined) return given.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule');
+  return scheduling.defaults === 'Required' ? [{ topologyKey: ZONE, maxSkew: 1 }] : [];
 }
 
 /** Strict, because the other fields of a term can extend it to other namespaces. The CRD validates none of this. */
@@ -64,11 +71,8 @@ function readRequirements({ metadata, spec: { scheduling } }: RaftCluster): Requ
   const affinity = affinitySchema.safeParse(scheduling.affinity ?? {}).data;
   const terms = affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   if (affinity === undefined || !terms.every((term) => selectsOnlyMembers(term, metadata.name))) return null;
-  const spread = scheduling.topologySpreadConstraints as PodSpec['topologySpreadConstraints'];
   const isRequired = scheduling.defaults === 'Required';
-  const strict =
-    spread?.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule') ??
-    (isRequired ? [{ topologyKey: ZONE, maxSkew: 1 }] : []);
+  const strict = listRequiredSpreads(scheduling);
   const topologyKeys = [...terms, ...strict].map(({ topologyKey }) => topologyKey).filter((key) => key !== HOSTNAME);
   if (terms.length > 0) return { avoids: 'All', topologyKeys };
   const needsOwnNode =

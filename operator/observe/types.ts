@@ -53,8 +53,8 @@ export type Observed = {
    * failure.
    */
   readonly criticalNode: CriticalNode | null;
-  /** The members on unready nodes whose replacement could run elsewhere. Only with `healing.deadNodeAfterSeconds`. */
-  readonly relocatable?: readonly string[] | undefined;
+  /** What the successors of the members on unready nodes would lack. Only with `healing.deadNodeAfterSeconds`. */
+  readonly successors?: readonly { readonly name: string; readonly lacks: SuccessorNeed | null }[];
   /** The dry runs of deleting the claims on dead nodes. `refusal` is null if the API server accepts the deletion. */
   readonly claimDeletions?: readonly { readonly name: string; readonly refusal: string | null }[];
   readonly quorumZone?: QuorumZone | undefined;
@@ -75,6 +75,16 @@ export type Observed = {
    */
   readonly rollingElsewhere: string | null;
 } & MonitoringContext;
+
+/** See successor.ts. */
+export type SuccessorNeed =
+  | 'AllowedNode'
+  | 'StorageInformation'
+  | 'NodeWithoutVoter'
+  | 'ZoneWithoutQuorum'
+  | 'Volume'
+  | 'DelayedBinding'
+  | 'UncontestedVolume';
 
 /** What the annotation `quorate.dev/bootstrapped` says about a RaftCluster. */
 export type Origin =
@@ -248,6 +258,8 @@ export type SchedulingCause =
 export type Unschedulable = {
   /** Each applies to at least one node. Empty if the cause is unknown. */
   readonly causes: readonly SchedulingCause[];
+  /** The topology keys of the required spreads that some nodes lack as labels. */
+  readonly missingLabels?: readonly string[];
   readonly message: string;
 };
 
@@ -370,6 +382,8 @@ export type Disk =
       readonly node: string;
       /** Whether the disk's node is missing or out of service. Reported only while the volume's pod is unscheduled. */
       readonly isNodeGone: boolean;
+      /** The disk's node. Reported only while the volume has no scheduled pod. */
+      readonly host?: NodeView;
       /** The volume's pod is bound to another node. */
       readonly isPodElsewhere?: true;
       readonly isStranded?: true;

@@ -14,9 +14,11 @@ import {
   memberStatus,
   podUids,
   startTraffic,
+  untilCluster,
   useNamespace,
 } from './raft-cluster.ts';
 import { report } from './report.ts';
+import { createStaticClass, createStaticVolume } from './static-volumes.ts';
 
 test('the leader on a cut-off node is replaced, and the return of the node disturbs no member or client', async (t) => {
   const cluster = await useNamespace(t);
@@ -47,5 +49,40 @@ test('the leader on a cut-off node is replaced, and the return of the node distu
   assert.deepEqual(await application.failures(), failures);
   assert.deepEqual(await podUids(cluster), pods);
   assert.equal((await memberStatus(cluster, pod)).term, successor.term);
+  await traffic.verify();
+});
+
+test('with static local volumes, only a member whose successor has a place and a volume is replaced', async (t) => {
+  const cluster = await useNamespace(t);
+  const { kubectl } = cluster;
+  const workers = await kubectl.list('nodes', '!node-role.kubernetes.io/control-plane');
+  const nodes = workers.map(({ metadata }) => metadata.name);
+  const [survivor, dead] = [nodes[0]!, nodes[2]!];
+  const storageClassName = await createStaticClass(t, kubectl);
+  for (const [ordinal, node] of nodes.entries()) await createStaticVolume(t, kubectl, node, `db-${ordinal}`);
+  await createStaticVolume(t, kubectl, dead, 'db-read-0');
+  await createCluster(cluster, {
+    replicas: 3,
+    readReplicas: 1,
+    storage: { storageClassName },
+    healing: { deadNodeAfterSeconds: 60 },
+  });
+  const voter = await memberStatus(cluster, 'db-2');
+  const untilPlanSays = (text: RegExp) =>
+    untilCluster(cluster, `the plan to say ${text}`, ({ status }) => text.test(status.plan.blockers.join('\n')));
+  await moveDnsOff(t, cluster, dead);
+  const traffic = await startTraffic(cluster, { node: survivor });
+
+  const reconnect = await breakNode(t, 'cut', dead);
+  await untilPlanSays(/db-2.* needs another node without a voter/);
+  await kubectl.run(['delete', 'pod', 'db-read-0', '--force', '--grace-period=0']);
+  await untilPlanSays(/db-read-0 cannot be scheduled.* Available PersistentVolume/);
+  // The voter would get this volume first, if it were allowed to share a node.
+  await expectReplacement(cluster, 'db-read-0', () => createStaticVolume(t, kubectl, survivor));
+
+  await reconnect();
+  await isSettled(cluster);
+  assert.equal(await nodeOf(cluster, 'db-read-0'), survivor);
+  assert.equal((await memberStatus(cluster, 'db-2')).member_id, voter.member_id);
   await traffic.verify();
 });

@@ -35,7 +35,7 @@ export const healing = z.object({
     .max(86_400)
     .optional()
     .describe(
-      'Seconds that a node must be not ready, and its member out of contact with the leader, before the operator replaces the member, deletes its volume and force-deletes its pod. By default, the operator waits for the node.',
+      'Seconds that a node must be not ready, and its member out of contact with the leader, before the operator replaces the member, deletes its volume and force-deletes its pod. A local or zonal disk also needs a spare node and volume. By default, the operator waits for the node.',
     ),
   maxReplacementsPerHour: z
     .int()

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../../client/api/status.ts';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
-import type { NodeView, Observed, PodView, Slot } from '../../observe/types.ts';
+import type { NodeView, Observed, PodView, Slot, SuccessorNeed } from '../../observe/types.ts';
 import {
   configurationOf,
   ledSlots,
@@ -23,6 +23,7 @@ type Situation = {
   readonly node?: Partial<NodeView>;
   readonly pod?: Partial<PodView>;
   readonly slot?: Partial<Slot>;
+  readonly follower?: Partial<PodView>;
   readonly leader?: Partial<ApiStatus>;
   readonly tenureSeconds?: number;
   readonly status?: RaftClusterStatus;
@@ -31,6 +32,7 @@ type Situation = {
 
 const ago = (seconds: number): string => isoTime(startMs - seconds * 1000);
 const dryRun = (refusal: string | null) => ({ claimDeletions: [{ name: 'data-db-2', refusal }] });
+const lacking = (lacks: SuccessorNeed | null) => ({ successors: [{ name: 'db-2', lacks }] });
 const lastContact = (ms: number | null) => ({ peers: [peerOf(2), { ...peerOf(3), last_contact_ms: ms }] });
 
 /** By default, the evidence for replacing db-2 has just become complete. */
@@ -38,21 +40,38 @@ function observe({ healing = { deadNodeAfterSeconds: 900 }, storage = {}, tenure
   const node = { ...podOf(2).node!, isReady: false, unreadySinceMs: startMs - 900_000, ...change.node };
   const pod = podOf(2, { isReady: false, createdMs: 0, deletionDueMs: 0, node, ...change.pod });
   const status = reportedStatusOf(0, { last_index: 9, ...lastContact(900_000), ...change.leader });
-  const slots = ledSlots([0, { report: { kind: 'Answered', status } }], [2, { pod, report: null, ...change.slot }]);
+  const slots = ledSlots(
+    [0, { pod: podOf(0, { createdMs: 0 }), report: { kind: 'Answered', status } }],
+    [1, { pod: podOf(1, { createdMs: startMs - 900_000, ...change.follower }) }],
+    [2, { pod, report: null, ...change.slot }],
+  );
   const noContact = { term: 3, since: ago(tenureSeconds) };
   const members = [{ name: 'db-2', role: 'Follower' as const, ready: false, lostSince: ago(900), noContact }];
   return viewOf(
     settledOf(
       { healing, storage },
       { members, ...change.status },
-      { slots, relocatable: ['db-2'], ...dryRun(null), ...change.observed },
+      { slots, ...lacking(null), ...dryRun(null), ...change.observed },
     ),
   );
+}
+
+/** The pod is gone, and its successor waits for the node of the local disk. */
+function strand(change: Partial<NodeView> = {}): Situation {
+  const host = { ...podOf(2).node!, isReady: false, unreadySinceMs: startMs - 900_000, ...change };
+  const disk = { kind: 'InNode', node: host.name, host, isNodeGone: false, isStranded: true } as const;
+  const unschedulable = { causes: [], message: 'no node' };
+  return {
+    pod: { node: null, phase: 'Pending', createdMs: startMs, deletionDueMs: null, unschedulable },
+    slot: { volume: volumeOf(2, { disk }) },
+  };
 }
 
 test('a member on a dead node is replaced after its own delay', () => {
   for (const situation of [
     {},
+    strand(),
+    { node: { isCordoned: true } },
     { leader: lastContact(null) },
     { healing: { deadNodeAfterSeconds: 900, notReadyAfterSeconds: 9000 } },
   ])
@@ -78,7 +97,15 @@ const kept: Readonly<Record<string, readonly [Situation, RegExp]>> = {
   'a policy protects its claim': [{ observed: dryRun('denied') }, /may delete \(denied\)/],
   'the deletion of its claim is untested': [{ observed: { claimDeletions: [] } }, /may delete/],
   'its pod is younger than the delay': [{ pod: { createdMs: startMs - 899_000 } }, /has not elapsed/],
-  'no other node suits it': [{ observed: { relocatable: [] } }, /needs another ready node/],
+  'no other node suits it': [{ observed: lacking('AllowedNode') }, /needs another ready node/],
+  'its successor is unchecked': [{ observed: { successors: [] } }, /needs another ready node/],
+  'the quorum returned within the delay': [{ follower: { advancedMs: startMs - 899_000 } }, /since the other voters/],
+  'the node was drained': [strand({ isCordoned: true }), /uncordon node node-2/],
+  'the node of its disk was ready within the delay': [strand({ unreadySinceMs: startMs - 899_000 }), /not elapsed/],
+  'its pod is gone, and its disk is zonal': [
+    { ...strand(), slot: { volume: volumeOf(2, { disk: { kind: 'OnNetwork', isStranded: true } }) } },
+    /cannot be scheduled/,
+  ],
   'the rate limit is reached': [
     { status: { replacements: [1, 2].map((n) => ({ name: 'db-1', at: ago(n) })) } },
     /in the last hour/,
@@ -92,6 +119,16 @@ for (const [why, [situation, blocker]] of Object.entries(kept)) {
     assert.match(plan.blockers.join(), blocker);
   });
 }
+
+test('from the start, the plan names the node and promises only a timer that can act', () => {
+  const early = { node: { unreadySinceMs: startMs }, pod: { deletionDueMs: null }, status: { members: [] } };
+  for (const [change, advice] of [
+    [{}, 'spec.healing.deadNodeAfterSeconds has not elapsed yet'],
+    [{ observed: lacking('NodeWithoutVoter') }, 'spec.healing.deadNodeAfterSeconds needs another node without a voter'],
+    [{ healing: {} }, 'to replace such members automatically, set spec.healing.deadNodeAfterSeconds'],
+  ] as const)
+    assert.equal(decide(observe({ ...early, ...change })).plan.reason, `node node-2 of db-2 is not ready; ${advice}`);
+});
 
 const recorded = { status: { replacing: { name: 'db-2', memberID: '3', incarnation: 'i2', since: ago(1) } } };
 const removed = { observed: { configuration: configurationOf(2) } };
@@ -134,7 +171,7 @@ test('a pod that has not joined loses its claim under the same conditions as a m
     { healing: { deadNodeAfterSeconds: 901 } },
     { healing: { deadNodeAfterSeconds: 900, mode: 'Disabled' } },
     { slot: { volume: { ...volume, ownerUid: null } } },
-    { observed: { ...removed.observed, relocatable: [] } },
+    { observed: { ...removed.observed, ...lacking('Volume') } },
   ] as const)
     assert.equal(findAction(change), undefined);
 });

@@ -1,10 +1,12 @@
 /** Words the verdicts of replacement.ts. If a member keeps its volume, the verdict tells the user why, and what to do. */
 
 import { labels } from '../../api/names.ts';
+import { findHomeNode } from '../../observe/slots.ts';
 import type { Cause } from '../view/causes.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { certificateAdvice, isIsolated, isolationAdvice } from '../view/connectivity.ts';
-import { isKeptFromRunning } from '../view/diagnosis.ts';
+import type { Diagnosis } from '../view/diagnosis.ts';
+import { lostTimeoutMs } from '../view/lost-members.ts';
 import {
   eventsOfSet,
   fileRestoreBlocker,
@@ -63,19 +65,23 @@ export function explainRunning(view: ClusterView, instance: Instance, cause: Cau
   }
 }
 
-export function explainGracePeriod(view: ClusterView, instance: Instance): Kept {
+export function explainGracePeriod(view: ClusterView, instance: Instance, { cause, replacement }: Diagnosis): Kept {
+  const node = findHomeNode(instance);
+  if (cause === 'DiskStranded') return explainStranded(view, instance);
+  if (cause === 'NodeLost' && node !== null)
+    return {
+      kind: 'Await',
+      why: `node ${node.name} of ${instance.name} is not ready; ${deadNodeBlocker(view, instance)}`,
+    };
   const why = whyUnresponsive({ ...instance, error: null });
-  const mayRecover = instance.pod?.unschedulable == null && !isKeptFromRunning(view, instance);
-  return {
-    kind: 'Await',
-    why: mayRecover ? `${why}; it has ${view.spec.healing.notReadyAfterSeconds} s to recover` : why,
-  };
+  const isTimed = replacement === 'AfterTimeout' && view.spec.healing.mode !== 'Disabled';
+  return { kind: 'Await', why: isTimed ? `${why}; it has ${lostTimeoutMs(view, instance) / 1000} s to recover` : why };
 }
 
 export function explainKeptVolume(view: ClusterView, instance: Instance, cause: Cause): Kept {
   if (instance.pod === null) return explainMissingPod(view, instance);
   const { node } = instance.pod;
-  if (node === null) return explainUnscheduled(instance);
+  if (node === null) return cause === 'DiskStranded' ? explainStranded(view, instance) : explainUnscheduled(instance);
   const unavailable = describeUnavailability(view);
   switch (cause) {
     case 'NodeLost':
@@ -98,6 +104,13 @@ function explainMissingPod(view: ClusterView, { name, volume, warning }: Instanc
   if (volume?.isLabelled !== false) return { kind: 'Leave', why };
   const label = `${labels.cluster}: ${view.cluster.metadata.name}`;
   return { kind: 'Leave', why: `${why}; restore the label ${label} on its PersistentVolumeClaim ${volume.name}` };
+}
+
+function explainStranded(view: ClusterView, instance: Instance): Kept {
+  const node = findHomeNode(instance);
+  if (node === null) return explainUnscheduled(instance);
+  const why = `pod ${instance.name} cannot be scheduled, because its disk is local to node ${node.name}, which is not ready`;
+  return { kind: 'Await', why: `${why}: ${nodeFencingAdvice(node)}; ${deadNodeBlocker(view, instance)}` };
 }
 
 function explainUnscheduled(instance: Instance): Kept {

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { ApiMember } from '../../../client/api/membership.ts';
+import { findHomeNode } from '../../observe/slots.ts';
 import { importState } from '../lifecycle/import-etcd.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { isHeardByLeader } from '../view/connectivity.ts';
@@ -33,10 +34,10 @@ export function assess(view: ClusterView, instance: Instance, member: ApiMember)
   if (diagnosis.replacement === 'OnDeadNode' && deadNodeBlocker(view, instance) === null)
     return {
       kind: 'Replace',
-      why: `its node ${instance.pod?.node?.name} is dead, and the leader has no contact with it`,
+      why: `its node ${findHomeNode(instance)?.name} is dead, and the leader has no contact with it`,
     };
   const isDue = (lostForMs(view, instance.name) ?? 0) >= view.spec.healing.notReadyAfterSeconds * 1000;
-  return isDue ? assessAfterTimeout(view, instance, diagnosis) : explainGracePeriod(view, instance);
+  return isDue ? assessAfterTimeout(view, instance, diagnosis) : explainGracePeriod(view, instance, diagnosis);
 }
 
 function assessAfterTimeout(view: ClusterView, instance: Instance, { cause, replacement }: Diagnosis): Verdict {

@@ -189,8 +189,9 @@ export const causes = {
     start: null,
   },
   DiskStranded: {
-    description: 'No ready node can attach the disk, as in a zone outage.',
-    replacement: 'Never',
+    description:
+      'No ready node can attach the disk, as in a zone outage. Only a local disk on an uncordoned node is replaced.',
+    replacement: 'OnDeadNode',
     recovery: 'UnlessTemplate',
     start: 'Error',
   },

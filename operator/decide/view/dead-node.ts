@@ -3,23 +3,37 @@
  * either, so the leader must confirm the loss. Missing information never counts.
  */
 import type { MemberStatus } from '../../api/types.ts';
-import { type ClusterView, type Instance, isoTime, reportOfLeader } from './cluster-view.ts';
+import { findHomeNode } from '../../observe/slots.ts';
+import { type ClusterView, type Instance, isoTime, quorumOf, reportOfLeader } from './cluster-view.ts';
 import { isHeardByLeader } from './connectivity.ts';
+import { runnableSinceMs } from './lost-members.ts';
 
 /** Followers rarely talk to each other, so a new leader's lack of contact says nothing at first. */
 const MIN_TENURE_MS = 60_000;
 
-/** Whether the pod has spent the whole delay on a node that is not ready. Always false without the field. */
-export function isOnDeadNode(view: ClusterView, { pod }: Instance): boolean {
-  if (pod?.node?.unreadySinceMs === undefined) return false;
-  // A pod that tolerates every taint can be scheduled on the same dead node again.
-  return exceedsDelay(view, view.nowMs - Math.max(pod.node.unreadySinceMs, pod.createdMs));
+/** Whether the pod or its local disk has spent the whole delay on a node that is not ready. False without the field. */
+export function isOnDeadNode(view: ClusterView, instance: Instance): boolean {
+  const { pod, member } = instance;
+  const unreadySinceMs = findHomeNode(instance)?.unreadySinceMs;
+  if (pod === null || unreadySinceMs === undefined) return false;
+  // A new pod can land on a node that is already dead, if it tolerates every taint. A member's disk was there before.
+  const arrivedMs = pod.node === null && member !== null ? 0 : pod.createdMs;
+  return exceedsDelay(view, view.nowMs - Math.max(unreadySinceMs, arrivedMs));
+}
+
+/** Nodes return one by one from a wider outage, so the delay counts only while the other voters can form a quorum. */
+export function hadQuorumDuringDelay(view: ClusterView, { name }: Instance): boolean {
+  const runnable = view.instances
+    .filter((other) => other.name !== name && other.member?.role === 'Voter' && other.isHealthy)
+    .filter(({ pod }) => pod !== null && exceedsDelay(view, view.nowMs - runnableSinceMs(pod)));
+  return runnable.length >= quorumOf(view.voters.length);
 }
 
 /** `status.members[].noContact`. Members do not report when they were elected, so the operator times each term. */
 export function trackNoContact(view: ClusterView, instance: Instance): MemberStatus['noContact'] {
-  const { name, pod, member } = instance;
-  if (view.spec.healing.deadNodeAfterSeconds === undefined || pod?.node?.isReady !== false) return undefined;
+  const { name, member } = instance;
+  if (view.spec.healing.deadNodeAfterSeconds === undefined || findHomeNode(instance)?.isReady !== false)
+    return undefined;
   const term = reportOfLeader(view.leader)?.term;
   if (term === undefined || member === null) return undefined;
   if (findSilenceMs(view, instance) === undefined || isHeardByLeader(view, member)) return undefined;

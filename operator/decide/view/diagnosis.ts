@@ -146,7 +146,7 @@ function isVolumeUntried(view: ClusterView, instance: Instance, { node, phase, s
 }
 
 /** Whether something other than its volume keeps the member from running: an image, a Secret, memory or a container. */
-export function isKeptFromRunning({ nowMs }: ClusterView, instance: Instance): boolean {
+function isKeptFromRunning({ nowMs }: ClusterView, instance: Instance): boolean {
   const { pod } = instance;
   if (pod === null) return false;
   return (

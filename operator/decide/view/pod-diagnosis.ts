@@ -101,7 +101,9 @@ const schedulingCauses: Readonly<Record<SchedulingCause, { readonly isCapacity: 
   UnboundClaim: { isCapacity: false, field: 'spec.storage' },
 };
 
-function suggestFields({ causes }: Unschedulable): string {
+function suggestFields({ causes, missingLabels = [] }: Unschedulable): string {
+  if (missingLabels.length > 0)
+    return ` (spec.scheduling requires the nodes to be labeled with ${listed(missingLabels)})`;
   const fields = new Set(causes.flatMap((cause) => schedulingCauses[cause].field ?? []));
   return fields.size === 0 ? '' : ` (check ${listed([...fields])})`;
 }

@@ -2,6 +2,7 @@
  * Frees the ordinal of a pod that has no member and is on a dead node, which would keep the pod and its claim forever.
  * The claim is deleted first, so that no other pod can mount a disk that the old process may still use.
  */
+import { findHomeNode } from '../../observe/slots.ts';
 import { deadNodeBlocker, mayForceDelete } from '../gate/dead-node.ts';
 import { action, consequence, firstOf, type Outcome, type Rule, skip } from '../rule.ts';
 import { type ConfiguredView, type Instance, ref } from '../view/cluster-view.ts';
@@ -32,11 +33,12 @@ function release(view: ConfiguredView, instance: Instance): Outcome {
 
 /** Deletes a claim that never held a member's data, or that a scale-down would delete once the pod is gone. */
 function deleteClaim(view: ConfiguredView, instance: Instance): Outcome {
-  if (view.spec.healing.mode === 'Disabled') return skip;
+  const node = findHomeNode(instance);
+  if (node === null || view.spec.healing.mode === 'Disabled') return skip;
   const outcome = instance.isWanted ? deleteEmptyClaim(view, instance) : planDisposal(view, instance);
   if (outcome.kind !== 'Action' || outcome.action.kind === 'ReleaseVolume') return skip;
   const blocker = deadNodeBlocker(view, instance);
-  return blocker === null ? outcome : consequence(`pod ${instance.name} is on a node that is not ready: ${blocker}`);
+  return blocker === null ? outcome : consequence(`node ${node.name} of ${instance.name} is not ready; ${blocker}`);
 }
 
 function deleteEmptyClaim({ spec, cluster, configuration }: ConfiguredView, { volume }: Instance): Outcome {

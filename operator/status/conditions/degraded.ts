@@ -3,7 +3,9 @@
 import { isLeaving } from '../../api/deletion.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import type { MemberStatus } from '../../api/types.ts';
+import type { Instance } from '../../decide/view/cluster-view.ts';
 import { endangeredData } from '../../decide/view/last-copy.ts';
+import { whyUnresponsive } from '../../decide/view/pod-diagnosis.ts';
 import type { Facts } from '../facts.ts';
 import { available } from './available.ts';
 import { blockedWork } from './blocked-work.ts';
@@ -18,6 +20,9 @@ import { storageReady } from './storage-ready.ts';
 
 /** A restarting member is unavailable for a few seconds, which must not raise an alert. */
 const BROKEN_AFTER_MS = 60_000;
+
+/** `status.replacements` keeps old entries. A pod that is created this much later belongs to a scale-out. */
+const SUCCESSOR_WITHIN_MS = 3_600_000;
 
 /** How long an OOM kill counts as degradation. MemorySufficient reports it for longer. */
 const RECENT_OOM_MS = 3_600_000;
@@ -51,6 +56,7 @@ function lesserProblem(facts: Facts): Finding {
   if (killed !== null) return yes(killed.reason, killed.message);
   return (
     becauseOf(progressing(facts), ['DeadlineExceeded']) ??
+    pendingSuccessor(facts) ??
     missingKinds(facts) ??
     no('AsExpected', 'No problems detected.')
   );
@@ -87,6 +93,24 @@ function brokenMembers({ members, observed }: Facts): Finding | null {
     `${listed(broken.map(({ name, reason }) => `${name} (${reason ?? 'Lost'})`))} ${verb(broken, 'is', 'are')} ` +
       'not participating.',
   );
+}
+
+/** A removed member is no longer broken, but the redundancy is lost until its successor runs. */
+function pendingSuccessor({ view, previous: { replacements = [] } }: Facts): Finding | null {
+  const isStuck = ({ name, pod, volume, member, isWanted }: Instance): boolean => {
+    const replacement = replacements.findLast((one) => one.name === name);
+    if (replacement === undefined || !isWanted || member !== null || pod === null) return false;
+    const replacedMs = Date.parse(replacement.at);
+    return (
+      (pod.unschedulable !== null || volume?.phase === 'Pending') &&
+      pod.createdMs - replacedMs < SUCCESSOR_WITHIN_MS &&
+      view.nowMs - Math.max(pod.createdMs, replacedMs) >= BROKEN_AFTER_MS
+    );
+  };
+  const stuck = view.configuration === null ? undefined : view.instances.find(isStuck);
+  if (stuck === undefined) return null;
+  const why = stuck.pod?.unschedulable === null ? `claim ${stuck.volume?.name} is not bound` : whyUnresponsive(stuck);
+  return yes('ReplacementPending', wholeSentence(`the replacement of ${stuck.name} cannot start: ${why}`));
 }
 
 function isBroken({ lostSince, reason = '' }: MemberStatus, nowMs: number): boolean {

@@ -8,6 +8,7 @@ import { instanceNamed, viewOf } from '../../../operator/decide/view/cluster-vie
 import type { Observed, Slot } from '../../../operator/observe/types.ts';
 import { Reconciler } from '../../../operator/reconcile/reconciler.ts';
 import { type AdminStage, LONG_MS, readyReason } from './administrator/stage.ts';
+import { diskKinds, type Infrastructure, oneNodePerZone } from './infrastructure.ts';
 import { nodeOf, type Partition } from './nodes.ts';
 import { findClaim, memberPods } from './pods.ts';
 import { createStage } from './run.ts';
@@ -19,19 +20,26 @@ type Scenario = {
   readonly name?: string;
   readonly fault?: Partition | 'Silent';
   readonly spec?: RaftClusterSpecInput;
+  readonly infrastructure?: Partial<Infrastructure>;
+  /** As after a graceful shutdown of the node. */
+  readonly isPodDeleted?: boolean;
   /** Runs on the healthy cluster. */
   readonly prepare?: (stage: AdminStage) => void | Promise<void>;
 };
 
 /** Returns before the delay has elapsed. */
-async function cutOff({ name = LEADER, fault = 'Partitioned', spec, prepare }: Scenario, operator: Decide = decide) {
-  const stage = createStage((parts) => new Reconciler({ ...parts, decide: operator }));
+async function cutOff(scenario: Scenario, operator: Decide = decide) {
+  const { name = LEADER, fault = 'Partitioned', spec, prepare } = scenario;
+  const infrastructure = { ...oneNodePerZone, disks: 'Anywhere', ...scenario.infrastructure } as const;
+  const stage = createStage((parts) => new Reconciler({ ...parts, decide: operator }), infrastructure);
   stage.editSpec({ replicas: 3, healing: { deadNodeAfterSeconds: 600 }, ...spec });
   await stage.settle();
   await prepare?.(stage);
   const node = nodeOf(stage.store.get('Pod', NAMESPACE, name)!);
   const { uid } = findClaim(stage.store, name)!.metadata;
+  stage.nodes.stopCreatingVolumes((nodes) => nodes.at(-1)!);
   stage.nodes.break(node, fault);
+  if (scenario.isPodDeleted) stage.store.delete('Pod', NAMESPACE, name);
   await stage.settleUnattended();
   return { stage, node, keepsClaim: () => findClaim(stage.store, name)?.metadata.uid === uid };
 }
@@ -46,6 +54,80 @@ test('a voter and a read replica leave a node that never returns', async () => {
   const cut = await cutOff({ name: `${NAME}-read-0`, fault: 'Silent', spec: { readReplicas: 1 } });
   await mustHealWithoutNode(cut);
   assert.equal(cut.stage.cluster.status().replacements?.length, 2);
+});
+
+const withSpare = { nodeCount: 4, hasSpareVolume: true };
+
+for (const disks of diskKinds) {
+  test(`a voter with a disk of the kind ${disks} moves to a spare node`, async () => {
+    const cut = await cutOff({ infrastructure: { ...withSpare, disks } });
+    assert.match(cut.stage.cluster.status().plan!.reason, /node node-0 .* has not elapsed/);
+    await mustHealWithoutNode(cut);
+  });
+}
+
+const shutdown = { fault: 'Silent', isPodDeleted: true } as const;
+
+for (const disks of ['Local', 'Static'] as const) {
+  test(`a voter with a disk of the kind ${disks} leaves a node that has shut down gracefully`, async () => {
+    await mustHealWithoutNode(await cutOff({ ...shutdown, infrastructure: { ...withSpare, disks } }));
+  });
+}
+
+test('a drained node keeps its member until it is uncordoned', async () => {
+  const cut = await cutOff({ ...shutdown, infrastructure: { ...withSpare, disks: 'Local' } });
+  const { nodes, cluster, settleUnattended } = cut.stage;
+  nodes.cordoned.add(cut.node);
+  await settleUnattended(LONG_MS);
+  assert.match(cluster.status().plan!.reason, /uncordon node node-0/);
+  nodes.cordoned.clear();
+  await mustHealWithoutNode(cut);
+});
+
+test('a voter and a read replica do not count on the same spare volume', async () => {
+  const prepare = async ({ nodes, editSpec, settle }: AdminStage): Promise<void> => {
+    nodes.break('node-3', 'Full');
+    editSpec({ readReplicas: 1 });
+    await settle();
+    nodes.repairAll();
+  };
+  const { stage } = await cutOff({ prepare, infrastructure: { ...withSpare, disks: 'Static' } });
+  await stage.settleUnattended(LONG_MS);
+  const { replacements, plan } = stage.cluster.status();
+  assert.deepEqual(
+    replacements?.map(({ name }) => name),
+    [LEADER],
+  );
+  assert.match(plan!.blockers.join(), /read-0 is not replaced.* Available PersistentVolume/);
+});
+
+test('after an outage that includes the operator, the last node gets the whole delay', async () => {
+  const cut = await cutOff({ fault: 'Silent' });
+  const { stage } = cut;
+  stage.nodes.break('node-1', 'Silent');
+  stage.stepWorld();
+  stage.skipTime(LONG_MS);
+  stage.nodes.repair('node-1');
+  stage.restartOperator();
+  await stage.settleUnattended();
+  await stage.settleUnattended(120_000);
+  assert.ok(cut.keepsClaim());
+  await mustHealWithoutNode(cut);
+});
+
+test('a successor that cannot be scheduled degrades the cluster, but does not stall it', async () => {
+  const cut = await cutOff({ infrastructure: { ...withSpare, disks: 'Static' } });
+  const { nodes, cluster, settleUnattended } = cut.stage;
+  const findReasons = () =>
+    ['Ready', 'Degraded', 'Stalled'].map(
+      (type) => cluster.status().conditions?.find((one) => one.type === type)?.reason,
+    );
+  nodes.break('node-3', 'Full');
+  await settleUnattended(LONG_MS);
+  assert.deepEqual(findReasons(), ['ScalingOut', 'ReplacementPending', 'NotStalled']);
+  nodes.repair('node-3');
+  await settleUnattended();
+  assert.deepEqual(findReasons(), ['Healthy', 'AsExpected', 'NotStalled']);
 });
 
 test('a pod that has not joined yet leaves a dead node', async () => {
@@ -135,9 +217,14 @@ function assumeNoContact({ cluster, slots }: Observed): Partial<Observed> {
   };
 }
 
+const assumeSuccessor = (): Partial<Observed> => ({ successors: [{ name: FOLLOWER, lacks: null }] });
+
 const kept: readonly (readonly [why: string, Scenario, bug: (observed: Observed) => Partial<Observed>])[] = [
   ['its node has only lost the API server', { fault: 'ApiServerLost' }, assumeNoContact],
-  ['no node is spare', { spec: { scheduling: { defaults: 'Required' } } }, () => ({ relocatable: [FOLLOWER] })],
+  ['no node is spare', { spec: { scheduling: { defaults: 'Required' } } }, assumeSuccessor],
+  ['every other node has a voter', { infrastructure: { disks: 'Local', zoneCount: 0 } }, assumeSuccessor],
+  ['one zone would get a quorum', { infrastructure: { disks: 'Zonal', nodeCount: 4 } }, assumeSuccessor],
+  ['no static volume is spare', { infrastructure: { disks: 'Static', nodeCount: 4, zoneCount: 1 } }, assumeSuccessor],
   ['a policy protects its claim', { prepare: ({ policies }) => policies.deny('claim deletions') }, () => deletable],
 ];
 

@@ -10,7 +10,8 @@ export const LARGEST = '8Gi';
 export const storageClass = {
   apiVersion: 'storage.k8s.io/v1',
   kind: 'StorageClass',
-  metadata: { name: 'standard' },
+  metadata: { name: 'standard', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
+  volumeBindingMode: 'WaitForFirstConsumer',
   allowVolumeExpansion: true,
 };
 

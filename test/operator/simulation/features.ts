@@ -1,5 +1,6 @@
 /** Selects the features of a run independently of each other, so that every combination occurs. */
 import { createHash } from 'node:crypto';
+import { diskKinds, type Infrastructure } from './infrastructure.ts';
 
 const WORDINGS = ['1.30', '1.37', 'Unknown'] as const;
 
@@ -9,8 +10,18 @@ export function drawFeatures(seed: number) {
     createHash('sha256').update(`${name} ${seed}`).digest().readUInt32BE() / 2 ** 32;
   const draw = (name: string, probability: number): boolean => roll(name) < probability;
   const hasMutatingWebhook = draw('webhook', 1 / 5);
+  const pick = <T>(name: string, items: readonly T[]): T => items[Math.floor(roll(name) * items.length)]!;
+  const disks = pick('disks', diskKinds);
+  const infrastructure: Infrastructure = {
+    nodeCount: pick('nodes', [3, 4, 5]),
+    zoneCount: pick('zones', disks === 'Zonal' ? ([1, 3] as const) : ([0, 1, 3] as const)),
+    disks,
+    hasSpareVolume: draw('spare volume', 1 / 2),
+  };
   return {
-    wording: WORDINGS[Math.floor(roll('wording') * WORDINGS.length)]!,
+    /** For the clusters that lose a node with `deadNodeAfterSeconds`. The others start with one node per zone. */
+    infrastructure,
+    wording: pick('wording', WORDINGS),
     hasMutatingWebhook,
     /** Mounts also fail briefly for disks that stay on their node. */
     hasMountErrors: draw('mount errors', 1 / 4),

@@ -4,7 +4,9 @@ import { labels } from '../../../operator/api/names.ts';
 import { TOO_MANY_CPUS } from '../../../operator/decide/testing/world.ts';
 import { Autoscaler } from './autoscaler.ts';
 import type { DiskDelays } from './disk-delays.ts';
+import { hostname, type Infrastructure, zone } from './infrastructure.ts';
 import type { Fields, Live, ObjectStore } from './object-store.ts';
+import { PersistentVolumes } from './persistent-volumes.ts';
 import { findClaim, isMemberPod, memberPods, podSpec } from './pods.ts';
 import type { PodEvent } from './warning-events.ts';
 import { type Wording, wordings } from './wording.ts';
@@ -19,9 +21,6 @@ const LATE_POOL_MS = 720_000;
 export const NEW_POOL = { generation: 'new' };
 /** How long a Node object must be missing before its pods are deleted, as in Kubernetes. */
 export const QUARANTINE_MS = 40_000;
-
-/** Where a disk can be attached: on its own node, in its zone, or anywhere. */
-export type DiskKind = 'Local' | 'Zonal' | 'Anywhere';
 
 /** How long a pod tolerates an unreachable node, as in Kubernetes. */
 const EVICTION_MS = 300_000;
@@ -43,27 +42,29 @@ const CONTROL_PLANE = 'control-plane';
 const controlPlaneTaint = { key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' };
 
 const outOfService = 'node.kubernetes.io/out-of-service';
-const hostname = 'kubernetes.io/hostname';
-const zone = 'topology.kubernetes.io/zone';
 
 export class Nodes {
   wording: Wording = wordings['1.37'];
   readonly diskDelays: DiskDelays;
+  readonly infrastructure: Infrastructure;
+  readonly volumes: PersistentVolumes;
+  readonly cordoned = new Set<string>();
   readonly #store: ObjectStore;
   readonly #autoscaler: Autoscaler;
-  readonly #disks: DiskKind;
   readonly #nowMs: () => number;
   readonly #faults = new Map<string, { readonly fault: Fault; readonly sinceMs: number }>();
-  readonly #names = Array.from({ length: ZONES }, (_, index) => `node-${index}`);
+  readonly #names: string[];
   /** The node that last attached each disk. */
   readonly #attachments = new Map<string, string>();
   readonly #peersLostSinceMs = new Map<string, number>();
   #latePoolDueMs = Number.POSITIVE_INFINITY;
 
-  constructor(store: ObjectStore, disks: DiskKind, diskDelays: DiskDelays, nowMs: () => number) {
+  constructor(store: ObjectStore, infrastructure: Infrastructure, diskDelays: DiskDelays, nowMs: () => number) {
     this.#store = store;
     this.#autoscaler = new Autoscaler(store);
-    this.#disks = disks;
+    this.infrastructure = infrastructure;
+    this.volumes = new PersistentVolumes(store, infrastructure.disks);
+    this.#names = Array.from({ length: infrastructure.nodeCount }, (_, index) => `node-${index}`);
     this.#nowMs = nowMs;
     this.diskDelays = diskDelays;
     store.create({
@@ -76,12 +77,31 @@ export class Nodes {
     this.step();
   }
 
+  get names(): readonly string[] {
+    return this.#names;
+  }
+
   get areDisksLocal(): boolean {
-    return this.#disks === 'Local';
+    return this.infrastructure.disks === 'Local' || this.infrastructure.disks === 'Static';
   }
 
   get areDisksMovable(): boolean {
-    return this.#disks === 'Anywhere';
+    return this.infrastructure.disks === 'Anywhere';
+  }
+
+  /** Nodes without a zone label count as one zone. */
+  zoneOf(node: string): string {
+    return `zone-${nodeIndex(node) % Math.max(1, this.infrastructure.zoneCount)}`;
+  }
+
+  /** From now on, a claim gets no static volume except the spare, which is most often on an empty node. */
+  stopCreatingVolumes(pick: (nodes: readonly string[]) => string): void {
+    const { disks, hasSpareVolume } = this.infrastructure;
+    this.volumes.isAttended = false;
+    if (disks === 'Static' && hasSpareVolume)
+      this.volumes.addSpare(
+        pick([pick(this.#names), ...this.#names.filter((node) => this.#podsOn(node).length === 0)]),
+      );
   }
 
   break(node: string, fault: Fault): void {
@@ -110,7 +130,7 @@ export class Nodes {
 
   /** Adds a node to each zone that has fewer running ones. @returns whether there was such a zone */
   #growZones(runningNodes: number): boolean {
-    const zones = [...Map.groupBy(this.#names, zoneName).values()];
+    const zones = [...Map.groupBy(this.#names, (node) => this.zoneOf(node)).values()];
     const small = zones.filter((all) => all.filter((node) => this.isUp(node)).length < runningNodes);
     for (const all of small) this.#names.push(`node-${nodeIndex(all.at(-1)!) + ZONES}`);
     return small.length > 0;
@@ -188,14 +208,11 @@ export class Nodes {
     return sinceMs === undefined ? null : this.#nowMs() - sinceMs;
   }
 
-  /** Whether the pod's placement rules allow another working node, however full. */
-  hasSpareFor(pod: Live): boolean {
-    const keepsZone = podSpec(pod).topologySpreadConstraints?.some(
-      (rule) => rule.whenUnsatisfiable === 'DoNotSchedule',
-    );
+  /** The working nodes, however full, on which the placement rules allow a pod that leaves `home`. */
+  listSpares(pod: Live, home: string): readonly string[] {
     return this.#names
-      .filter((node) => node !== nodeOf(pod) && (!keepsZone || zoneName(node) === zoneName(nodeOf(pod))))
-      .some((node) => this.isUp(node) && this.#podRefusal(node, pod) === null);
+      .filter((node) => node !== home && (!needsZoneSpread(pod) || this.zoneOf(node) === this.zoneOf(home)))
+      .filter((node) => this.isUp(node) && this.#podRefusal(node, pod) === null);
   }
 
   /**
@@ -203,7 +220,7 @@ export class Nodes {
    * disk.
    */
   missingForMs(claim: Live): number | null {
-    const node = this.#disks === 'Local' ? this.#nodeWithDisk(claim) : null;
+    const node = this.areDisksLocal ? this.volumes.findHome(claim) : null;
     const broken = node === null ? undefined : this.#faults.get(node);
     if (broken === undefined || !(lacksNodeObject(broken.fault) || broken.fault === 'OutOfService')) return null;
     return this.#nowMs() - broken.sinceMs;
@@ -211,9 +228,17 @@ export class Nodes {
 
   /** How long the node has been not ready, as of the last step; null if it is ready. */
   unreadyForMs(node: string): number | null {
+    return this.#readinessForMs(node, 'Unknown');
+  }
+
+  readyForMs(node: string): number | null {
+    return this.#readinessForMs(node, 'True');
+  }
+
+  #readinessForMs(node: string, readiness: 'True' | 'Unknown'): number | null {
     const status = this.#store.get('Node', '', node)?.['status'] as { conditions: Fields[] } | undefined;
     const ready = status?.conditions[0];
-    return ready?.['status'] === 'Unknown' ? this.#nowMs() - Date.parse(ready['lastTransitionTime'] as string) : null;
+    return ready?.['status'] === readiness ? this.#nowMs() - Date.parse(ready['lastTransitionTime'] as string) : null;
   }
 
   step(): void {
@@ -237,14 +262,29 @@ export class Nodes {
       .get(null)
       ?.sort(
         (a, b) =>
-          this.#podsOn(a).length - this.#podsOn(b).length || this.#distance(a, ordinal) - this.#distance(b, ordinal),
+          this.#zoneLoad(a, pod) - this.#zoneLoad(b, pod) ||
+          this.#podsOn(a).length - this.#podsOn(b).length ||
+          this.#distance(a, ordinal) - this.#distance(b, ordinal),
       )[0];
     if (node === undefined) {
       const reasons = [...refusals].map(([reason, { length }]) => `${length} ${reason}`);
       return this.#refuse(pod, `0/${hosts.length} nodes are available: ${reasons.sort().join(', ')}.`);
     }
     this.#store.patch('Pod', namespace, name, { spec: { nodeName: node } });
-    if (claim !== null && this.#diskOf(claim) === null) this.#makeDisk(claim, node);
+    if (claim !== null && this.volumes.findHome(claim) === null) this.volumes.bind(claim, node);
+  }
+
+  /** The pods of the same StatefulSet in the node's zone. Only a required spread counts them. */
+  #zoneLoad(node: string, pod: Live): number {
+    if (!needsZoneSpread(pod)) return 0;
+    const inZone = this.#names.filter((other) => this.zoneOf(other) === this.zoneOf(node));
+    return inZone.flatMap((other) => this.#siblingsOn(other, pod)).length;
+  }
+
+  #siblingsOn(node: string, pod: Live): Live[] {
+    return this.#podsOn(node).filter(
+      ({ metadata }) => metadata.labels?.[labels.set] === pod.metadata.labels?.[labels.set],
+    );
   }
 
   /** Why the node accepts no pod with this claim, in the scheduler's words. */
@@ -253,23 +293,24 @@ export class Nodes {
     if (fault === 'Full') return this.wording.memory;
     if (fault !== null && fault !== 'NoDriver')
       return this.wording.taint(isUnreachable(fault) ? 'node.kubernetes.io/unreachable' : outOfService);
+    if (claim !== null && !this.volumes.canProvide(node) && this.volumes.findHome(claim) === null)
+      return this.wording.noVolume;
     return this.#isNear(node, claim) ? null : this.wording.diskLocation;
   }
 
   #isNear(node: string, claim: Live | null): boolean {
-    const home = claim === null || this.areDisksMovable ? null : this.#nodeWithDisk(claim);
-    return home === null || (this.#disks === 'Local' ? home === node : zoneName(home) === zoneName(node));
+    const home = claim === null || this.areDisksMovable ? null : this.volumes.findHome(claim);
+    return home === null || (this.areDisksLocal ? home === node : this.zoneOf(home) === this.zoneOf(node));
   }
 
   /** Why the pod's own spec keeps it off the node. */
   #podRefusal(node: string, pod: Live): string | null {
     if (node === CONTROL_PLANE) return this.wording.taint(controlPlaneTaint.key);
-    if (podSpec(pod).nodeSelector?.['generation'] === NEW_POOL.generation && !isNew(node)) return this.wording.selector;
+    if (podSpec(pod).nodeSelector?.['generation'] === NEW_POOL.generation && !this.#isNew(node))
+      return this.wording.selector;
     if (isTooLarge(pod)) return this.wording.cpu;
     if (wantsLatePool(pod) && this.#nowMs() < this.#latePoolDueMs) return this.wording.selector;
-    const siblings = this.#podsOn(node).filter(
-      ({ metadata }) => metadata.labels?.[labels.set] === pod.metadata.labels?.[labels.set],
-    );
+    const siblings = this.#siblingsOn(node, pod);
     if (siblings.length > 0 && needsOwnNode(pod)) return this.wording.ownAntiAffinity;
     return siblings.some(needsOwnNode) ? this.wording.otherAntiAffinity : null;
   }
@@ -302,7 +343,12 @@ export class Nodes {
     if (this.#store.get('Node', '', name) === null) {
       const metadata = {
         name,
-        labels: { [hostname]: name, [zone]: zoneName(name), ...LATE_POOL, ...(isNew(name) && NEW_POOL) },
+        labels: {
+          [hostname]: name,
+          ...(this.infrastructure.zoneCount > 0 && { [zone]: this.zoneOf(name) }),
+          ...LATE_POOL,
+          ...(this.#isNew(name) && NEW_POOL),
+        },
       };
       this.#store.create({ apiVersion: 'v1', kind: 'Node', metadata, spec: {}, status: {} });
     }
@@ -313,7 +359,7 @@ export class Nodes {
     const lastTransitionTime =
       before?.['status'] === status ? before['lastTransitionTime'] : new Date(this.#nowMs()).toISOString();
     this.#store.patch('Node', '', name, {
-      spec: { taints: isTainted ? [taint] : null },
+      spec: { taints: isTainted ? [taint] : null, unschedulable: this.cordoned.has(name) || null },
       status: { conditions: [{ type: 'Ready', status, lastTransitionTime }] },
     });
   }
@@ -332,31 +378,8 @@ export class Nodes {
     else if (fault === 'OutOfService') this.#store.delete('Pod', namespace, name);
   }
 
-  #diskOf(claim: Live): Live | null {
-    const { volumeName = '' } = claim['spec'] as { volumeName?: string };
-    return this.#store.get('PersistentVolume', '', volumeName);
-  }
-
-  #nodeWithDisk(claim: Live): string | null {
-    return this.#diskOf(claim)?.metadata.annotations?.['node'] ?? null;
-  }
-
-  #makeDisk(claim: Live, node: string): void {
-    const name = `pv-${claim.metadata.uid}`;
-    const expression =
-      this.#disks === 'Local'
-        ? { key: hostname, operator: 'In', values: [node] }
-        : { key: zone, operator: 'In', values: [zoneName(node)] };
-    const required = { nodeSelectorTerms: [{ matchExpressions: [expression] }] };
-    const spec: Fields = this.#disks === 'Anywhere' ? {} : { nodeAffinity: { required } };
-    this.#store.create({
-      apiVersion: 'v1',
-      kind: 'PersistentVolume',
-      metadata: { name, annotations: { node } },
-      spec,
-    });
-    const { namespace = '', name: claimed } = claim.metadata;
-    this.#store.patch('PersistentVolumeClaim', namespace, claimed, { spec: { volumeName: name } });
+  #isNew(node: string): boolean {
+    return nodeIndex(node) >= this.infrastructure.nodeCount;
   }
 }
 
@@ -371,6 +394,10 @@ export function isTooLarge(pod: Fields): boolean {
 
 function needsOwnNode(pod: Fields): boolean {
   return podSpec(pod).affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution !== undefined;
+}
+
+function needsZoneSpread(pod: Fields): boolean {
+  return podSpec(pod).topologySpreadConstraints?.some((rule) => rule.whenUnsatisfiable === 'DoNotSchedule') ?? false;
 }
 
 export function wantsLatePool(pod: Fields): boolean {
@@ -389,14 +416,6 @@ function lacksNodeObject(fault: Fault | null): boolean {
   return fault === 'Missing' || fault === 'Deleted';
 }
 
-function isNew(node: string): boolean {
-  return nodeIndex(node) >= ZONES;
-}
-
 function nodeIndex(node: string): number {
   return Number(node.slice('node-'.length));
-}
-
-function zoneName(node: string): string {
-  return `zone-${nodeIndex(node) % ZONES}`;
 }

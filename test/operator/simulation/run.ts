@@ -18,6 +18,7 @@ import { podTemplate, templateHash } from '../../../operator/resources/pod-templ
 import { statusOf as realStatusOf } from '../../../operator/status/status-of.ts';
 import type { Log } from '../../../operator/telemetry/logging.ts';
 import { createOperatorMetrics } from '../../../operator/telemetry/metrics.ts';
+import { prepareForNodeLoss } from './administrator/node-loss.ts';
 import type { AdminStage } from './administrator/stage.ts';
 import { type TaskName, taskNames, tasks } from './administrator/tasks.ts';
 import { Consequences } from './consequences.ts';
@@ -38,6 +39,7 @@ import {
 import { EventAudit } from './event-audit.ts';
 import { drawFeatures } from './features.ts';
 import { BROKEN } from './images.ts';
+import { type Infrastructure, oneNodePerZone } from './infrastructure.ts';
 import { InvariantChecker } from './invariant-checker.ts';
 import { withHandshakes } from './member-tls.ts';
 import { ModelMembers } from './model-members.ts';
@@ -113,8 +115,11 @@ export async function simulate(
   }: Options = {},
 ): Promise<string> {
   const features = drawFeatures(seed);
+  const { infrastructure } = features;
+  const options = { decide, statusOf, mutated, trace };
   try {
-    const run = new Run(seed, { decide, statusOf, mutated, trace });
+    if (task === 'loseNodes') return await simulateNodeLoss(seed, { ...options, infrastructure });
+    const run = new Run(seed, options);
     if (task === 'endureLastingFaults') prepareForLastingFaults(run.stage());
     if (task !== undefined) return await run.administer(task);
     if (features.hasSecondOperator) run.installSecond();
@@ -133,25 +138,41 @@ export async function simulate(
       await run.administer(features.combinesDisruptions ? 'combineDisruptions' : undefined);
     if (decide === realDecide && features.hasLastingFaults) {
       trace.push('a new cluster starts');
-      const next = new Run(seed, { decide, statusOf, mutated, trace });
+      const next = new Run(seed, options);
       prepareForLastingFaults(next.stage());
       await next.administer('endureLastingFaults');
     }
     if (decide === realDecide && features.hasPartition) {
       trace.push('a new cluster starts');
-      await new Run(seed, { decide, statusOf, mutated, trace }).administer('cutOffNode');
+      await new Run(seed, { ...options, infrastructure }).administer('cutOffNode');
     }
+    if (decide === realDecide) await simulateNodeLoss(seed, { ...options, infrastructure });
     return end;
   } catch (error) {
     throw new SimulationFailure(seed, trace, error);
   }
 }
 
-/** A RaftCluster that the operator has not seen yet, for scripted tests. Nothing in its world is random. */
-export function createStage(createReconciler?: CreateReconciler): AdminStage {
-  const mutated: Admission['mutated'] = (_, written) => written;
-  return new Run(null, { decide: realDecide, statusOf: realStatusOf, mutated, trace: [] }, createReconciler).stage();
+function simulateNodeLoss(seed: number, options: RunOptions): Promise<string> {
+  options.trace.push(`a new cluster starts on ${JSON.stringify(options.infrastructure)}`);
+  const run = new Run(seed, options);
+  prepareForNodeLoss(run.stage());
+  return run.administer('loseNodes');
 }
+
+/** A RaftCluster that the operator has not seen yet, for scripted tests. Nothing in its world is random. */
+export function createStage(createReconciler?: CreateReconciler, infrastructure?: Infrastructure): AdminStage {
+  const mutated: Admission['mutated'] = (_, written) => written;
+  return new Run(
+    null,
+    { decide: realDecide, statusOf: realStatusOf, mutated, trace: [], infrastructure },
+    createReconciler,
+  ).stage();
+}
+
+type RunOptions = Required<Omit<Options, 'withPolicies' | 'task'>> & {
+  readonly infrastructure?: Infrastructure | undefined;
+};
 
 type CreateReconciler = (parts: ReconcilerParts) => Pick<Reconciler, 'reconcile'>;
 
@@ -207,7 +228,7 @@ class Run {
   /** @param seed null for a world without randomness */
   constructor(
     seed: number | null,
-    { decide, statusOf, mutated, trace }: Required<Omit<Options, 'withPolicies' | 'task'>>,
+    { decide, statusOf, mutated, trace, infrastructure }: RunOptions,
     createReconciler: CreateReconciler = (parts) => new Reconciler(parts),
   ) {
     this.#createReconciler = createReconciler;
@@ -220,7 +241,7 @@ class Run {
     if (seed !== null && drawFeatures(seed).hasMountErrors) diskDelays.mountErrorRates.stayed = 0.3;
     this.#nodes = new Nodes(
       this.#store,
-      this.#pick(['Local', 'Zonal', 'Anywhere']),
+      infrastructure ?? { ...oneNodePerZone, disks: this.#pick(['Local', 'Zonal', 'Anywhere']) },
       diskDelays,
       () => START_MS + this.#nowMs,
     );
@@ -233,7 +254,6 @@ class Run {
     const nowIso = () => new Date(START_MS + this.#nowMs).toISOString();
     const growth = new DiskGrowth(this.#store, this.#random() < 0.3, nowIso);
     this.#controllers = new Controllers(world, growth, nowIso);
-    this.#store.create(storageClass);
     this.#store.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } });
     const replicas = this.#pick([1, 2, 3, 3, 5]);
     const bootstrap = { restore: { url: 'https://backups/snapshot' } };

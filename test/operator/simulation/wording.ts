@@ -7,6 +7,7 @@ const v130 = {
   ownAntiAffinity: "node(s) didn't match pod anti-affinity rules",
   otherAntiAffinity: "node(s) didn't satisfy existing pods anti-affinity rules",
   diskLocation: 'node(s) had volume node affinity conflict',
+  noVolume: "node(s) didn't find available persistent volumes to bind",
   taint: (key: string) => `node(s) had untolerated taint {${key}: }`,
   detaching: (disk: string) =>
     `Multi-Attach error for volume "${disk}" Volume is already exclusively attached to one node and can't be attached to another`,
@@ -30,6 +31,7 @@ export const wordings = {
     ownAntiAffinity: 'with a pod that this one avoids',
     otherAntiAffinity: 'with a pod that avoids this one',
     diskLocation: 'too far from the storage',
+    noVolume: 'without free storage',
     taint: () => 'reserved',
     detaching: (disk) => `Cannot mount ${disk}: another machine has it`,
   },

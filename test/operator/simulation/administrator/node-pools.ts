@@ -43,6 +43,7 @@ export async function cutOffNode(stage: AdminStage): Promise<void> {
     nodes.break(node, fault);
     return proceed(steps);
   };
+  nodes.stopCreatingVolumes(pick);
   editSpec({ healing: { deadNodeAfterSeconds: 60 } });
   if (pick([true, false, false, false, false, false])) policies.deny('claim deletions');
   await endure(pick(['Partitioned', 'Partitioned', 'Partitioned', 'ApiServerLost']), 20);

@@ -5,6 +5,7 @@ import { deleteInForeground, reuseClaimName } from './deletions.ts';
 import { damageMajority, rollBackOneDisk } from './disks.ts';
 import { abandonBadEdit, combineDisruptions } from './disruptions.ts';
 import { holdPods } from './held-pods.ts';
+import { loseNodes } from './node-loss.ts';
 import { changeNodePool, cutOffNode, fillNodes } from './node-pools.ts';
 import { cloneCluster, restoreNamespace, restoreVolumesLate } from './restores.ts';
 import { requireAuthentication, rollOperatorBack } from './settings.ts';
@@ -29,7 +30,8 @@ export const taskNames = [
   'cutOffNode',
 ] as const;
 
-export type TaskName = (typeof taskNames)[number];
+/** `loseNodes` needs a cluster of its own. */
+export type TaskName = (typeof taskNames)[number] | 'loseNodes';
 
 export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<void>>> = {
   restoreNamespace,
@@ -48,4 +50,5 @@ export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<voi
   fillNodes,
   holdPods,
   cutOffNode,
+  loseNodes,
 };

@@ -1,0 +1,132 @@
+/**
+ * Decides whether a member on a dead node can have a successor. Its removal is irreversible, and so is the placement of
+ * a disk that cannot move. Such a disk therefore needs a volume on an equally safe node. Missing information means no.
+ */
+import * as z from 'zod';
+import { volumeName } from '../api/names.ts';
+import { quantityValue } from '../api/quantity.ts';
+import type { RaftCluster } from '../api/types.ts';
+import type { Node, PersistentVolume } from '../kube/kinds.ts';
+import type { Stored } from '../kube/types.ts';
+import type { RaftClusterObject } from './cluster-kind.ts';
+import { nodeOfDisk } from './disk.ts';
+import { selects } from './node-constraints.ts';
+import { findHomeNode } from './slots.ts';
+import { listSpareNodes, ZONE } from './spare-nodes.ts';
+import { countSpareVolumes, findDefaultClass, type Storage } from './spare-volumes.ts';
+import type { Slot, SuccessorNeed } from './types.ts';
+
+export type Inventory = {
+  readonly cluster: RaftCluster;
+  readonly slots: readonly Slot[];
+  readonly nodes: readonly Stored<Node>[];
+  readonly volumes: Storage['volumes'];
+  readonly classes: Storage['classes'] | 'NotKnown';
+  /** All RaftClusters, which compete for static volumes. */
+  readonly clusters: readonly Stored<RaftClusterObject>[];
+};
+
+const storageSchema = z.object({ storage: z.object({ storageClassName: z.string() }) });
+
+/** The first thing that the slot's successor would lack; null if it lacks nothing. */
+export function findSuccessorNeed(slot: Slot, inventory: Inventory): SuccessorNeed | null {
+  const allowed = listSpareNodes(inventory.cluster, slot, inventory.slots, inventory.nodes);
+  if (allowed.length === 0) return 'AllowedNode';
+  const disk = findDisk(slot, inventory);
+  if (disk === undefined) return 'StorageInformation';
+  if (disk.spec?.nodeAffinity?.required === undefined) return null;
+  if (slot.set === 'Readers') return findVolumeNeed(slot, disk, allowed, inventory);
+
+  const voters = inventory.slots.filter((other) => other !== slot && other.set === 'Voters');
+  const taken = voters.map((voter) => findHomeNode(voter)?.name);
+  const free = allowed.filter(({ metadata }) => !taken.includes(metadata.name));
+  // The successor of an earlier replacement may not have taken its node yet.
+  const unplaced = voters.filter((voter) => awaitsVolume(voter, inventory.cluster)).length;
+  if (free.length <= unplaced) return 'NodeWithoutVoter';
+  const safe = keepSafeZones(free, slot, inventory);
+  return safe.length <= unplaced ? 'ZoneWithoutQuorum' : findVolumeNeed(slot, disk, safe, inventory);
+}
+
+/** Drops the nodes on which this voter would give a zone a quorum that it does not have now. */
+function keepSafeZones(nodes: Inventory['nodes'], slot: Slot, inventory: Inventory): Inventory['nodes'] {
+  const { cluster, slots } = inventory;
+  const voters = slots.filter((one) => one.set === 'Voters' && isInSpec(one, cluster));
+  const zones = voters.filter((voter) => voter !== slot).map((voter) => findZone(voter, inventory));
+  const countIn = (zone: string | undefined): number => zones.filter((other) => other === zone).length;
+  const isQuorum = (count: number): boolean => 2 * count > voters.length;
+  return nodes.filter(({ metadata }) => {
+    const zone = metadata.labels?.[ZONE];
+    if (zone === findHomeNode(slot)?.zone) return true;
+    // A voter in an unknown zone may be in this one.
+    return zone !== undefined && (isQuorum(countIn(zone)) || !isQuorum(countIn(zone) + countIn(undefined) + 1));
+  });
+}
+
+function findZone(slot: Slot, inventory: Inventory): string | undefined {
+  if (awaitsVolume(slot, inventory.cluster)) return undefined;
+  const home = findHomeNode(slot);
+  if (home !== null) return home.zone;
+  const required = findDisk(slot, inventory)?.spec?.nodeAffinity?.required;
+  const near = inventory.nodes.filter(({ metadata }) => selects(required, metadata.labels ?? {}));
+  const [zone, ...others] = new Set(near.map(({ metadata }) => metadata.labels?.[ZONE]));
+  return others.length === 0 ? zone : undefined;
+}
+
+function findVolumeNeed(
+  slot: Slot,
+  disk: PersistentVolume,
+  nodes: Inventory['nodes'],
+  { cluster, clusters, slots, classes, volumes }: Inventory,
+): SuccessorNeed | null {
+  if (classes === 'NotKnown') return 'StorageInformation';
+  const defaultClass = findDefaultClass(classes);
+  const { storageClassName: className = defaultClass, size } = cluster.spec.storage;
+  const requestedBytes = Math.max(quantityValue(size) ?? 0, slot.volume?.requestedBytes ?? 0);
+  const claim = { namespace: cluster.metadata.namespace, name: volumeName(slot.name), className, requestedBytes };
+  // The driver of a local disk labels the nodes on which it runs.
+  const driverLabel = nodeOfDisk(disk)?.key;
+  const withDriver = nodes.filter(
+    ({ metadata: { labels = {} } }) => driverLabel === undefined || driverLabel in labels,
+  );
+  // The volumes come from a cache, which may be older than the claims.
+  const unused = volumes.filter(({ metadata }) => !slots.some(({ volume }) => volume?.diskName === metadata.name));
+  const spares = countSpareVolumes(claim, withDriver, { classes, volumes: unused });
+  if (spares === 'Misplaced') return 'DelayedBinding';
+  if (spares === 0) return 'Volume';
+  const rivals = [
+    ...slots.filter((other) => other !== slot && awaitsVolume(other, cluster)),
+    ...clusters
+      .filter(
+        ({ spec }) => (storageSchema.safeParse(spec).data?.storage.storageClassName ?? defaultClass) === className,
+      )
+      .flatMap((other) => listRivals(other, cluster)),
+  ];
+  return spares > rivals.length ? null : 'UncontestedVolume';
+}
+
+/**
+ * The members of another cluster that get a spare volume first. The timers of all clusters on a dead node expire
+ * together, so the lower UID takes precedence until a replacement has begun.
+ */
+function listRivals({ metadata, status }: Stored<RaftClusterObject>, own: RaftCluster): readonly string[] {
+  if (metadata.uid === own.metadata.uid) return [];
+  const { members = [], replacing, replacements = [] } = status ?? {};
+  const waiting = members.filter(({ name, role, node, noContact }) =>
+    noContact === undefined
+      ? role === 'None' && node === undefined && replacements.some((one) => one.name === name)
+      : metadata.uid < own.metadata.uid,
+  );
+  return [...new Set([...waiting, replacing].flatMap((member) => member?.name ?? []))];
+}
+
+function findDisk({ volume }: Slot, { volumes }: Inventory): PersistentVolume | undefined {
+  return volumes.find(({ metadata }) => metadata.name === volume?.diskName);
+}
+
+function awaitsVolume(slot: Slot, cluster: RaftCluster): boolean {
+  return isInSpec(slot, cluster) && (slot.volume?.diskName === undefined || slot.volume.isTerminating);
+}
+
+function isInSpec({ set, ordinal }: Slot, { spec }: RaftCluster): boolean {
+  return ordinal < (set === 'Voters' ? spec.replicas : spec.readReplicas);
+}
