@@ -44,9 +44,9 @@ async function start(t: TestContext, hasEtcdFlags: boolean) {
   const metrics = { observeRequest: () => {}, exposition: async () => ({ contentType: '', text: '' }) };
   healthPort.watch({ member, metrics });
   // The probes' reads succeed, so that only the fault can fail them.
-  const readable = { ...member, range: async () => ({}) as never };
+  member.range = async () => ({}) as never;
   const etcdProbes = await startHttpServer({
-    api: { listener: (request, response) => void serveProbe(readable, 0, request, response), endStreams: () => {} },
+    api: { listener: (request, response) => void serveProbe(member, 0, request, response), endStreams: () => {} },
     listen,
     tls: null,
   });
