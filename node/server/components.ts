@@ -19,7 +19,7 @@ import { LogWriter, type LogWriterEvents } from './disk/log-writer.ts';
 import { Scrubber } from './disk/scrubber.ts';
 import { SpaceGuard } from './disk/space-guard.ts';
 import { ForkGuard } from './forks/fork-guard.ts';
-import { describeHungWrite } from './health/faults.ts';
+import { describeHungWrite } from './health/hung-write.ts';
 import { Handover } from './leader/handover.ts';
 import { Leadership } from './leader/leadership.ts';
 import type { Observer } from './observer.ts';
@@ -212,7 +212,7 @@ function consensusParts(
     peers,
     clock,
     electionTimeoutMs,
-    isStorageStalled: () => describeHungWrite({ log, state }) !== null,
+    isStorageStalled: () => describeHungWrite(log, state) !== null,
     isApplying: () => state.batchAgeMs > 0,
     appliedIndex: () => state.appliedIndex,
   });

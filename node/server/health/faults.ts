@@ -3,6 +3,7 @@ import { isIncomplete } from '../../store/replication/state.ts';
 import { DIRECTORY_DELETED } from '../disk/space-guard.ts';
 import type { Phase } from '../phase.ts';
 import type { Replica } from '../replica.ts';
+import { describeHungWrite } from './hung-write.ts';
 import type { Fault } from './policy.ts';
 
 export const DRAINING: Fault = { kind: 'Draining', message: 'this member is shutting down' };
@@ -11,7 +12,6 @@ const REMOVED: Fault = { kind: 'Removed', message: 'it was removed from its clus
 const JOINING = 'waiting for its first snapshot, or for log entries that it had acknowledged';
 const CATCHING_UP = 'catching up on the entries that were committed before it started';
 const NO_PROGRESS = "it is not applying its leader's entries, for example because it is waiting for a snapshot";
-const ENGINE_STALLED = 'RocksDB has stalled writes: nothing was applied for several election timeouts';
 const KEYS_DIFFER = 'its keys differ from those of a quorum (alarm CORRUPT)';
 const INCOMPLETE_COPY = 'the standby has no complete copy of its source';
 
@@ -33,13 +33,6 @@ export function listFaults(phase: Phase): Fault[] {
   return faults;
 }
 
-/** Null while the storage completes its writes. */
-export function describeHungWrite({ log, state }: Pick<Replica, 'log' | 'state'>): string | null {
-  const { stalledMs } = log.stall;
-  if (stalledMs !== null) return `the disk has stalled: a write to the Raft log has not completed for ${stalledMs} ms`;
-  return state.isStalled ? ENGINE_STALLED : null;
-}
-
 function findProgressFault({ progress, leader }: Replica): Fault | null {
   const { outage } = progress;
   if (outage === null) return progress.lacksProgress ? { kind: 'Reconnected', message: NO_PROGRESS } : null;
@@ -57,9 +50,8 @@ function findProgressFault({ progress, leader }: Replica): Fault | null {
   return { kind: outage, message, refusal: `this member ${why}, so its data may be stale: use another member` };
 }
 
-function addDiskFaults(faults: Fault[], replica: Replica): void {
-  const { space } = replica;
-  const hungWrite = describeHungWrite(replica);
+function addDiskFaults(faults: Fault[], { log, state, space }: Replica): void {
+  const hungWrite = describeHungWrite(log, state);
   if (hungWrite !== null) faults.push({ kind: 'WriteHung', message: hungWrite });
   if (space.isDirectoryDeleted) faults.push({ kind: 'DirectoryDeleted', message: DIRECTORY_DELETED });
   if (space.isGrowthRefused) faults.push({ kind: 'DiskAlarm', message: 'ALARM NOSPACE' });
