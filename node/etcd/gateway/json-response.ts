@@ -20,7 +20,7 @@ export function messageToJson(typeName: string, chunks: readonly Buffer[]): stri
 
 /** Returns a function that converts the chunks of a message in order. The JSON lacks only its opening brace. */
 export function chunkConverter(typeName: string, messageBytes: number): (chunk: Buffer) => string {
-  const converter = new JsonConverter(protoRoot().lookupType(typeName), messageBytes);
+  const converter = new JsonConverter(typeNamed(typeName), messageBytes);
   return (chunk) => {
     const reader = protobuf.Reader.create(chunk);
     let text = '';
@@ -33,7 +33,7 @@ export function chunkConverter(typeName: string, messageBytes: number): (chunk: 
 export async function responseToJson(typeName: string, chunks: Buffer[], pacer: Pacer): Promise<Buffer[]> {
   const messageBytes = totalBytes(chunks);
   if (messageBytes <= LARGE_RESPONSE_BYTES) return [Buffer.from(messageToJson(typeName, chunks))];
-  const converter = new JsonConverter(protoRoot().lookupType(typeName), messageBytes);
+  const converter = new JsonConverter(typeNamed(typeName), messageBytes);
   const json = [Buffer.from('{')];
   let addedBytes = 0;
   let sliceBytes = SLICE_BYTES;
@@ -54,6 +54,14 @@ export async function responseToJson(typeName: string, chunks: Buffer[], pacer: 
   }
   pacer.endTurn();
   return json;
+}
+
+const typesByName = new Map<string, protobuf.Type>();
+
+/** protobufjs parses the name in every lookup. */
+function typeNamed(name: string): protobuf.Type {
+  if (!typesByName.has(name)) typesByName.set(name, protoRoot().lookupType(name));
+  return typesByName.get(name)!;
 }
 
 type OpenMessage = { readonly type: protobuf.Type; readonly endOffset: number; lastField: protobuf.Field | null };
@@ -89,8 +97,25 @@ class JsonConverter {
 
 function separator(previous: protobuf.Field | null, field: protobuf.Field): string {
   if (previous === field) return ',';
-  const name = `"${field.name}":${field.repeated ? '[' : ''}`;
-  return previous === null ? name : `${previous.repeated ? ']' : ''},${name}`;
+  const { first, afterValue, afterList } = prefixesOf(field);
+  if (previous === null) return first;
+  return previous.repeated ? afterList : afterValue;
+}
+
+/** The text before a field's value, by what precedes the field. */
+type Prefixes = { readonly first: string; readonly afterValue: string; readonly afterList: string };
+
+const prefixesByField = new Map<protobuf.Field, Prefixes>();
+
+function prefixesOf(field: protobuf.Field): Prefixes {
+  let prefixes = prefixesByField.get(field);
+  if (prefixes === undefined) {
+    // Unlike concatenation, `join` returns a flat string, which is cheaper to copy into every document.
+    const after = (text: string): string => [text, `"${field.name}":`, field.repeated ? '[' : ''].join('');
+    prefixes = { first: after(''), afterValue: after(','), afterList: after('],') };
+    prefixesByField.set(field, prefixes);
+  }
+  return prefixes;
 }
 
 function scalarToJson({ type, resolvedType, name }: protobuf.Field, reader: protobuf.Reader): string {
@@ -99,8 +124,11 @@ function scalarToJson({ type, resolvedType, name }: protobuf.Field, reader: prot
     return JSON.stringify(resolvedType.valuesById[number] ?? number);
   }
   switch (type) {
-    case 'bytes':
-      return `"${(reader.bytes() as Buffer).toString('base64')}"`;
+    case 'bytes': {
+      const length = reader.uint32();
+      reader.skip(length);
+      return `"${(reader.buf as Buffer).toString('base64', reader.pos - length, reader.pos)}"`;
+    }
     case 'int64':
     case 'uint64': {
       const { high, low } = reader[type]();
