@@ -35,7 +35,7 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
     onCall?.(path, codeName(code), seconds);
     meter?.ended(path, code, seconds);
   };
-  const leader = new LeaderMonitor(member, limits.electionTimeoutMs);
+  const leader = new LeaderMonitor(member, limits.electionTimeoutMs, options.started);
   const before = (call: Call, kind: Method['kind'], mayWait = kind !== 'Unary'): void => {
     if (kind === 'Bidi' || kind === 'Pipelined') member.admission.clients.admitStream(call.request.client);
     if (kind !== 'Unary') trackIfMovable(call, mover);

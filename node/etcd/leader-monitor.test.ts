@@ -37,6 +37,19 @@ test('quorate etcd rejects the watch, as etcd does', async (t) => {
   assert.equal((await watch.ended).message, NO_LEADER);
 });
 
+test('a starting member holds the watch, and monitors it after the start', async (t) => {
+  const reconfiguration = { strictReconfigCheck: true, maxLearners: 1, connectedMs: () => null };
+  const { promise: started, resolve: start } = Promise.withResolvers<void>();
+  const options = { reconfiguration, started, electionTimeoutMs: 20, requestTimeoutMs: 3_600_000 };
+  const { member, watch, call } = await watchDuringElection(t, options);
+  // This call follows the watch on its connection, and is not held.
+  await assert.rejects(call('KV/Unknown', 'PutRequest', {}), /unknown method/);
+  start();
+  assert.equal((await watch.next())['created'], true);
+  member.isLeaderLost = true;
+  assert.equal((await watch.ended).message, NO_LEADER);
+});
+
 /** The member reports no leader the first `leaderlessCount` times that it is asked. */
 async function putDuringElection(t: TestContext, electionTimeoutMs: number, leaderlessCount: number, isOutage = false) {
   const { member, client } = await startTestEtcd(t, { electionTimeoutMs });

@@ -27,14 +27,21 @@ export class LeaderMonitor {
   #timer: NodeJS.Timeout | null = null;
   /** Shared by all calls that wait for a leader. */
   #election: Promise<void> | null = null;
+  #isStarting: boolean;
 
-  constructor(member: MemberInfo, electionTimeoutMs: number) {
+  /** @param started until it resolves, `holdCalls` makes all calls wait, so none is rejected here */
+  constructor(member: MemberInfo, electionTimeoutMs: number, started?: Promise<void>) {
+    this.#isStarting = started !== undefined;
+    void started?.then(() => {
+      this.#isStarting = false;
+    });
     this.#member = member;
     this.#electionTimeoutMs = electionTimeoutMs;
   }
 
   /** @throws GrpcError, RequestError when there is no leader */
   assertLeader(call: Call, { toleratesElection }: { readonly toleratesElection: boolean }): void {
+    if (this.#isStarting) return;
     if ((this.#isElecting() && !toleratesElection) || this.#refuses(trafficOf(call))) throw etcdError('noLeader');
   }
 
@@ -84,6 +91,7 @@ export class LeaderMonitor {
   }
 
   #endRefusedStreams(): void {
+    if (this.#isStarting) return;
     const faults = this.#member.faults();
     for (const traffic of ['KeepAlives', 'Calls'] as const) {
       const fault = findRefusal(faults, traffic);

@@ -40,7 +40,7 @@ export type TestEtcd = TestApi & {
 
 export async function startTestEtcd(
   t: TestContext,
-  limits: Partial<EtcdLimits & EtcdPolicies & Http2Limits & Pick<EtcdOptions, 'reconfiguration'>> = {},
+  limits: Partial<EtcdLimits & EtcdPolicies & Http2Limits & Pick<EtcdOptions, 'reconfiguration' | 'started'>> = {},
   options: TestApiOptions = {},
   meter?: EtcdOptions['meter'],
 ): Promise<TestEtcd> {
@@ -62,6 +62,7 @@ export async function startTestEtcd(
           limits: { ...testLimits, ...limits },
           policies: { ...testPolicies, ...limits },
           ...(limits.reconfiguration && { reconfiguration: limits.reconfiguration }),
+          started: limits.started,
           version: '3.7.4',
           peerScheme: 'http',
           etcdSnapshotOf,
