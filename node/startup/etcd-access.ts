@@ -54,7 +54,7 @@ export function etcdRules({ origins, hosts }: EtcdAccess, member: Member, timeou
  * Only etcd's paths get CORS headers. Quorate's own API gets none, because it accepts client certificates, which a
  * browser would send automatically for a page of any origin.
  */
-const ETCD_PATHS = /^\/(?:v3|v3beta|version|metrics|health|livez|readyz)(?:[/?]|$)/;
+const ETCD_PATHS = /^\/+(?:v3|v3beta|version|metrics|health|livez|readyz)(?:[/?]|$)/;
 
 /**
  * Disabled routes, and the etcd flags that replace them. The routes work on a member without a cluster, which has no

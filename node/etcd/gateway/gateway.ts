@@ -53,6 +53,10 @@ const MAX_JOINED_BYTES = 4 << 20;
  */
 const MONITORING_URL = /^\/(?:health|metrics|version|(?:livez|readyz)(?:\/\w+)?)(?:\?|$)/;
 
+const METADATA_PREFIX = 'grpc-metadata-';
+/** The headers that are metadata without that prefix too. */
+const PLAIN_METADATA = ['authorization', 'token', 'client-api-version'];
+
 const JSON_HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' };
 /** Maps gRPC codes to HTTP statuses as grpc-gateway does. */
 const HTTP_STATUSES: Readonly<Record<Code, number>> = {
@@ -99,8 +103,14 @@ export class Gateway {
       send(response, status, body);
       return true;
     }
-    const name = /^\/v3(?:beta)?\/(.*)$/.exec(path)?.[1];
+    const name = /^\/+v3(?:beta)?\/(.*)$/.exec(path)?.[1];
     if (name === undefined) return false;
+    if (path.includes('//')) {
+      // Clients send this if their endpoint ends with a slash.
+      const location = path.replace(/\/+/g, '/') + request.url!.slice(path.length);
+      response.writeHead(307, { location, 'content-length': 0 }).end();
+      return true;
+    }
     if (this.#options.etcd.mover.isMoving) response.setHeader('Connection', 'close');
     this.#respond(name, request, response).catch((error: unknown) => {
       this.#options.log(error, path);
@@ -111,7 +121,7 @@ export class Gateway {
 
   /** Ends watches and other streams at shutdown. */
   endStreams(): void {
-    for (const output of this.#open) output.end(streamErrorDocument(etcdError('stopped')));
+    for (const output of this.#open) output.end(JSON.stringify(streamErrorBody(etcdError('stopped'))));
     this.#open.clear();
   }
 
@@ -166,8 +176,8 @@ export class Gateway {
         method.kind === 'ServerStream'
           ? only(await messages.readFirst(request, response, maxBytes))
           : messages.parseEach([await messages.readBody(request, response, maxBytes)], call.signal);
-      before(call, method.kind);
       output = new LineOutput(response, call.request);
+      before(call, method.kind);
       await this.#runStream(method, route, requests, call, output);
     } catch (error) {
       if (response.destroyed) {
@@ -176,8 +186,10 @@ export class Gateway {
       }
       const refusal = errorOf(error, call, log);
       code = refusal.code;
-      if (output?.hasStarted) output.end(streamErrorDocument(refusal));
-      else if (!response.headersSent) send(response, HTTP_STATUSES[refusal.code], errorBody(refusal));
+      // etcd uses a stream's form even before the first result. Clients of `quorate node` may read `error` as text.
+      const body = { ...errorBody(refusal), ...(output !== null && etcd.hasEtcdFlags && streamErrorBody(refusal)) };
+      if (output?.hasStarted) output.end(JSON.stringify(streamErrorBody(refusal)));
+      else if (!response.headersSent) send(response, HTTP_STATUSES[refusal.code], body);
       // Only a broken connection can signal that a single document is incomplete.
       else response.destroy();
     } finally {
@@ -212,7 +224,7 @@ export class Gateway {
     call.request.responseBytes = totalBytes(body);
     // The response takes over the request's memory.
     call.request.end(codeName(Code.Ok));
-    response.writeHead(200, JSON_HEADERS);
+    response.writeHead(200, { ...JSON_HEADERS, 'content-length': call.request.responseBytes });
     void output.end(body);
   }
 
@@ -257,12 +269,18 @@ async function firstOf(messages: AsyncIterable<Buffer>): Promise<Buffer | null> 
   return null;
 }
 
-/** Maps the `Authorization` token (with or without `Bearer`) and `hasleader` to metadata, as etcd's gateway does. */
+/** As in etcd, the header `Grpc-Metadata-NAME` is the metadata `NAME`. A token in `Authorization` takes precedence. */
 function metadataOf(headers: IncomingHttpHeaders): Metadata {
+  const metadata = Object.fromEntries(
+    Object.keys(headers)
+      .filter((name) => name.startsWith(METADATA_PREFIX))
+      .map((name) => [name.slice(METADATA_PREFIX.length), headers[name]]),
+  );
+  for (const name of PLAIN_METADATA) metadata[name] = headers[name] ?? metadata[name];
   // A browser cannot set headers on a WebSocket, so it offers the subprotocols `Bearer` and its token.
   const offered = headers['sec-websocket-protocol']?.match(/^Bearer, *(\S+)$/)?.[1];
-  const token = headers.authorization?.replace(/^Bearer +/i, '') ?? headers['token'] ?? offered;
-  return { ...headers, token, hasleader: headers['grpc-metadata-hasleader'] };
+  metadata['token'] = headers.authorization?.replace(/^Bearer +/i, '') ?? metadata['token'] ?? offered;
+  return metadata;
 }
 
 function fail(response: ServerResponse, status: number, code: Code, message: string): void {
@@ -271,8 +289,10 @@ function fail(response: ServerResponse, status: number, code: Code, message: str
 
 function send(response: ServerResponse, status: number, body: object): void {
   if (response.destroyed) return;
-  response.writeHead(status, JSON_HEADERS);
-  response.end(JSON.stringify(body));
+  const text = JSON.stringify(body);
+  // HTTP requires a challenge with this status, and some clients fail without one.
+  if (status === 401) response.setHeader('www-authenticate', 'Bearer');
+  response.writeHead(status, { ...JSON_HEADERS, 'content-length': Buffer.byteLength(text) }).end(text);
 }
 
 /**
@@ -284,8 +304,8 @@ function errorBody({ code, message }: GrpcError): object {
 }
 
 /** The last document of a failed stream. Like `errorBody`, it has the fields of both etcd 3.5 and 3.6. */
-function streamErrorDocument({ code, message }: GrpcError): string {
+function streamErrorBody({ code, message }: GrpcError): object {
   const status = HTTP_STATUSES[code];
   const former = { grpc_code: code, http_code: status, http_status: STATUS_CODES[status] ?? '' };
-  return JSON.stringify({ error: { code, message, details: [], ...former } });
+  return { error: { code, message, details: [], ...former } };
 }

@@ -90,9 +90,14 @@ function toLong(integer: bigint): protobuf.Long {
 }
 
 function bytesOf(value: unknown, at: string): Buffer {
-  const bytes = typeof value === 'string' ? bytesOfBase64(value) : null;
+  const bytes = typeof value === 'string' ? (bytesOfBase64(value) ?? bytesOfWrappedBase64(value)) : null;
   if (bytes === null) throw invalid(`${at} must be base64`);
   return bytes;
+}
+
+/** The `base64` command and MIME encoders wrap their lines. Node's decoder skips the line breaks. */
+function bytesOfWrappedBase64(text: string): Buffer | null {
+  return /^[\w+/\r\n-]*(?:=[\r\n]*){0,2}$/.test(text) ? Buffer.from(text, 'base64') : null;
 }
 
 function integerOf(value: unknown, at: string, type: string): bigint {
