@@ -13,7 +13,7 @@ export type BasicFetch = (url: string, init: RequestInit) => Promise<BasicRespon
 
 const REDIRECT_STATUSES: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
-/** Requests do not ask for compression, but a service mesh may still apply it. */
+/** Requests decline compression, but a service mesh may still apply it. */
 const DECOMPRESSORS = new Map<string | undefined, () => Transform>([
   ['gzip', createUnzip],
   ['x-gzip', createUnzip],
@@ -44,6 +44,7 @@ function sendRequest(dispatcher: Dispatcher, url: string, init: RequestInit): Pr
   const { origin, pathname, search } = new URL(url);
   const headers = new Headers(init.headers);
   headers.set('cache-control', 'no-cache');
+  headers.set('accept-encoding', 'identity'); // without this header, a proxy may choose any encoding
   const options = { origin, path: pathname + search, method, headers, body, signal } as Dispatcher.RequestOptions;
   const { promise, resolve, reject } = Promise.withResolvers<Dispatcher.ResponseData>();
   // undici reports an abort only after it has connected, or failed to.

@@ -114,6 +114,11 @@ function testRequests(fetch: BasicFetch): void {
   });
 }
 
+test('a request asks for an uncompressed response', async (t) => {
+  const url = await serve(t, (request, response) => response.end(request.headers['accept-encoding']));
+  assert.equal(await read(podFetch(basicFetch(agent)), url), 'identity');
+});
+
 test('an abort does not wait for the connection', async () => {
   const caller = new AbortController();
   const neverConnects = new Agent({ connect: () => caller.abort(new Error('canceled')) });
