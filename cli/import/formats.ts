@@ -28,6 +28,7 @@ type TextReader = () => AsyncIterable<string>;
 const MAX_DOCUMENT_MIB = 4;
 const HEAD_CHARACTERS = 64 * 1024;
 const ENV_FILE_NAME = /\.env$/i;
+const PROPERTIES_FILE_NAME = /\.properties$/i;
 
 /** @throws {UserError} if the format is unknown, or a settings file has a mistake */
 export async function openEntries(
@@ -41,9 +42,12 @@ export async function openEntries(
     if (warnings.length < MAX_PROBLEMS) warnings.push(message);
   };
   const readText = () => decodeText(readChunks(), name);
-  const format = chosen ?? (await detectFormat(readText, input, collect));
+  // The comments of a .properties file can have any encoding.
+  const readLossyText = () => decodeText(readChunks(), name, 'Replace');
+  const format =
+    chosen ?? (await detectFormat(PROPERTIES_FILE_NAME.test(name) ? readLossyText : readText, input, collect));
   if (format === 'entries') return (warn = () => {}) => readEntries(readRecords(readText(), name), name, warn);
-  const text = await readStart(readText, MAX_DOCUMENT_MIB * 2 ** 20);
+  const text = await readStart(format === 'properties' ? readLossyText : readText, MAX_DOCUMENT_MIB * 2 ** 20);
   if (Buffer.byteLength(text) > MAX_DOCUMENT_MIB * 2 ** 20) {
     throw new UserError(
       `${name} exceeds ${MAX_DOCUMENT_MIB} MiB, the limit for an object, a .env file or a .properties file: split it, or convert it to {"key":"KEY","value":"VALUE"} lines`,
@@ -53,7 +57,7 @@ export async function openEntries(
   const isCertainlyEnv = chosen === 'env' || ENV_FILE_NAME.test(name);
   let entries: Entry[];
   if (format === 'env') entries = parseEnvFile(text, name, isCertainlyEnv ? undefined : collect);
-  else if (format === 'properties') entries = parsePropertiesFile(text, name, collect);
+  else if (format === 'properties') entries = parsePropertiesFile(text, name, collect, await hasInvalidBytes(readText));
   else entries = parseObjectFile(text, name);
   if (entries.length === 0) throw new UserError(`${name} has no keys; ${FORMAT_ADVICE}`);
   return (warn) => {
@@ -80,7 +84,7 @@ async function detectFormat(readText: TextReader, input: Input, warn: Warn): Pro
   }
   if (isNamedYaml) return 'yaml';
   if (ENV_FILE_NAME.test(name)) return 'env';
-  if (/\.properties$/i.test(name)) return 'properties';
+  if (PROPERTIES_FILE_NAME.test(name)) return 'properties';
   // These formats can look like a .env file or YAML, but quote and escape differently.
   if (!/\.(?:toml|ini|[ct]sv)$/i.test(name)) {
     const firstLine = /^[ \t]*([^#\s].*)/m.exec(head)?.[1] ?? '';
@@ -119,6 +123,16 @@ async function readStart(readText: TextReader, characters: number): Promise<stri
     if (text.length > characters) break;
   }
   return text;
+}
+
+async function hasInvalidBytes(readText: TextReader): Promise<boolean> {
+  try {
+    await readStart(readText, Number.POSITIVE_INFINITY);
+    return false;
+  } catch (error) {
+    if (error instanceof UserError) return true;
+    throw error;
+  }
 }
 
 async function assertOneDocument(readText: TextReader, name: string): Promise<void> {

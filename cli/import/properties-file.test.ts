@@ -44,6 +44,23 @@ test('a mistake is rejected with its line', async () => {
   assert.deepEqual(await read('#---\na=1\n#------\nb=2\n#---\n', named), ['a=1', 'b=2']);
 });
 
+test('a name can repeat with the same value', async () => {
+  assert.deepEqual(await read('a=ü\nb=2\na : \\u00fc', named), ['a=ü', 'b=2']);
+  await assert.rejects(read('Shop:A=1\nShop:B=1', named), /line 2: 'Shop' is already set on line 1, to a different/);
+});
+
+test('only comments can have another encoding', async () => {
+  const bytes = (text: string) => Buffer.from(text, 'latin1');
+  // The second comment is Shift JIS, and its last byte is a backslash in ASCII.
+  const commented = bytes('# donn\xe9es\r\na=\xc3\xbc\r\n ! \x95\x5c\r\nb=\\ufffd\r\n# caf\xe9');
+  for (const options of [named, { format: 'properties' }] as const)
+    assert.deepEqual(await read(commented, options), ['a=ü', 'b=\ufffd']);
+  for (const pair of ['a=caf\xe9', 'caf\xe9=1', 'a=1\\\n# caf\xe9\n'])
+    await assert.rejects(read(bytes(`# \xe9\n${pair}`), named), /line 2: the text is not valid UTF-8/);
+  await assert.rejects(read(bytes('{"a":"\xe9"}'), named), /not valid UTF-8/);
+  assert.deepEqual(await read('a=\ufffd', named), ['a=\ufffd']);
+});
+
 test('valid text with a surprising result causes a warning', async () => {
   for (const [text, entry, warning] of [
     ['a=C:\\data', 'a=C:data', /loses a backslash/],

@@ -12,8 +12,11 @@ const VALID_ESCAPE = /\\(?:u[\da-fA-F]{4}|[tnrf\\:=#!"' \n])/g;
 /** A deliberate continuation is usually indented, or follows a list separator. */
 const JOINED_SETTING = /[^\s,;&?]\\\n[\w.-]+ *=/;
 
-/** @throws {UserError} with the line of each mistake */
-export function parsePropertiesFile(text: string, name: string, warn: Warn): Entry[] {
+/**
+ * @param hasInvalidBytes whether U+FFFD in the text stands for bytes that are not UTF-8
+ * @throws {UserError} with the line of each mistake
+ */
+export function parsePropertiesFile(text: string, name: string, warn: Warn, hasInvalidBytes = false): Entry[] {
   const entries = new Map<string, Entry>();
   const problems = new Problems();
   let [line, offset] = [1, 0];
@@ -29,6 +32,8 @@ export function parsePropertiesFile(text: string, name: string, warn: Warn): Ent
     // The value may be a secret, so the messages omit it.
     const subject = `${name}, ${position}: '${printable(node.key)}'`;
     const typedText = text.slice(offset, node.range.at(-1));
+    if (hasInvalidBytes && typedText.includes('\ufffd'))
+      problems.abort(new UserError(`${name}, ${position}: the text is not valid UTF-8: save it as UTF-8`));
     const bareText = typedText.replace(VALID_ESCAPE, '_');
     const mistake = findMistake(node, bareText, entries.get(node.key));
     if (mistake !== null) problems.add(`${subject} ${mistake}`);
@@ -46,7 +51,8 @@ function findMistake({ key, value }: Pair, bareText: string, earlier: Entry | un
   if (/[\u00a0\u200b\ufeff]/.test(key)) return 'has a no-break space or an invisible character: retype the name';
   if (bareText.includes('\\u')) return 'has \\u without four hexadecimal digits: write a literal backslash as \\\\';
   if (!key.isWellFormed() || !value.isWellFormed()) return 'has an unpaired surrogate: correct its \\u escapes';
-  return earlier === undefined ? null : `is already set on ${earlier.position}: remove one of them`;
+  if (earlier === undefined || Buffer.from(value).equals(earlier.value)) return null;
+  return `is already set on ${earlier.position}, to a different value: remove one of them`;
 }
 
 function findSurprise({ value }: Pair, typedText: string, bareText: string, separator: string): string | null {

@@ -1,15 +1,25 @@
 /** Decodes the input as editors and shells save it: UTF-8 or UTF-16, with any line endings. */
 import { UserError } from '../../node/text/user-error.ts';
 
+type InvalidUtf8 = 'Reject' | 'Replace';
+
 const COMPRESSION_MAGIC = { gzip: '1f8b', zip: '504b0304', zstd: '28b52ffd', xz: 'fd377a58' };
 
-/** Yields text whose lines end with `\n`. @param name the name of the input, for error messages */
-export async function* decodeText(chunks: AsyncIterable<Buffer>, name: string): AsyncGenerator<string> {
+/**
+ * Yields text whose lines end with `\n`.
+ * @param name the name of the input, for error messages
+ * @param invalidUtf8 `Replace` yields U+FFFD for invalid bytes
+ */
+export async function* decodeText(
+  chunks: AsyncIterable<Buffer>,
+  name: string,
+  invalidUtf8: InvalidUtf8 = 'Reject',
+): AsyncGenerator<string> {
   let decoder: TextDecoder | undefined;
   let line = 1;
   let followsReturn = false;
   for await (const chunk of chunks) {
-    decoder ??= chooseDecoder(chunk, name);
+    decoder ??= chooseDecoder(chunk, name, invalidUtf8);
     let raw: string;
     try {
       raw = decoder.decode(chunk, { stream: true });
@@ -27,7 +37,8 @@ export async function* decodeText(chunks: AsyncIterable<Buffer>, name: string): 
     yield text;
   }
   try {
-    decoder?.decode();
+    const rest = decoder?.decode();
+    if (rest) yield rest;
   } catch {
     throw new UserError(`${name}, line ${line}: the last character is incomplete; the file is truncated or not UTF-8`);
   }
@@ -37,7 +48,7 @@ export function countNewlines(text: string): number {
   return text.split('\n').length - 1;
 }
 
-function chooseDecoder(head: Buffer, name: string): TextDecoder {
+function chooseDecoder(head: Buffer, name: string, invalidUtf8: InvalidUtf8): TextDecoder {
   const magic = head.toString('hex', 0, 4);
   const restoreAdvice = 'For a snapshot, use quorate snapshot restore';
   const [compression] = Object.entries(COMPRESSION_MAGIC).find(([, start]) => magic.startsWith(start)) ?? [];
@@ -50,5 +61,5 @@ function chooseDecoder(head: Buffer, name: string): TextDecoder {
       `${name} is not UTF-8 or UTF-16 text. ${restoreAdvice}. To store a file as one value, use quorate put KEY < FILE`,
     );
   }
-  return new TextDecoder(encoding, { fatal: true });
+  return new TextDecoder(encoding, { fatal: encoding !== 'utf-8' || invalidUtf8 === 'Reject' });
 }
