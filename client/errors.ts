@@ -88,6 +88,14 @@ export class ConnectionRefusedError extends QuorateError {
   }
 }
 
+/** A proxy or another web server responded with a page of its own, and with a status that means success. */
+export class WebPageError extends QuorateError {
+  constructor(url: string, status: number) {
+    const advice = "check that this is a member's client port, and that no proxy shows a login or maintenance page";
+    super('invalid_answer', `${url} returned a web page instead of a Quorate response; ${advice}`, { status });
+  }
+}
+
 /** Converts an error response to an error. `body` is its parsed JSON, of any shape, or null if it was not JSON. */
 export function errorFromResponse(status: number, body: unknown, url: string): QuorateError {
   if (isGatewayError(body)) return errorOfLogIn(status, body.message.replace(/^etcdserver: /, ''), url);

@@ -1,7 +1,7 @@
 /** Executes calls: tries one endpoint after another, for as long as `call-budget.ts` allows. */
 
 import { abortSignal, checkOptions, duration, type Kinds } from '../arguments.ts';
-import type { QuorateError } from '../errors.ts';
+import { type QuorateError, WebPageError } from '../errors.ts';
 import { readClocks } from '../instant.ts';
 import { waitMs } from '../wait.ts';
 import { AttemptTimer } from './attempt-timer.ts';
@@ -96,6 +96,7 @@ export class Caller {
   async #tryEndpoints<T>(request: Request, { budget, signal, onFailure }: RunningCall, read: Read<T>): Promise<T> {
     const tokenWaitMs = this.#options.credentials === null ? 0 : performance.now() - budget.startedAtMs;
     const failures = new FailureSummary(budget, tokenWaitMs);
+    const webPageEndpoints = new Set<number>();
     budget.resetAttempts();
     for (let at = this.#preferred; ; at = (at + 1) % this.endpoints.length) {
       signal?.throwIfAborted();
@@ -110,6 +111,9 @@ export class Caller {
 
       // The member may be hung. Start the next call at another member, so that it does not fail in the same way.
       if (result.certainty === 'Unknown') this.leave(endpoint);
+      if (result.error instanceof WebPageError) webPageEndpoints.add(at);
+      // A login page does not go away, so do not wait for the timeout.
+      if (webPageEndpoints.size === this.endpoints.length) throw result.error;
       failures.add(endpoint, result.error, limits);
       const step = budget.recordFailure(result, timer.report(), Math.random());
       if (step.kind === 'NotRetryable') throw result.error;

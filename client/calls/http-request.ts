@@ -20,6 +20,8 @@ export type Request = RequestTimeouts & {
   readonly isReadOnly?: boolean;
   /** Whether the member may wait for a leader and a quorum. If so, the request includes a timeout for that wait. */
   readonly mayWait?: boolean;
+  /** Whether the response is bytes or a stream. Unlike with JSON, no parser would notice a web page in its place. */
+  readonly hasRawResponse?: boolean;
   /** The options that the call accepts. Default: `callOptions`. */
   readonly takes?: Kinds;
 };

@@ -1,4 +1,5 @@
-/** Reads a whole response body, and calls `onData` as its parts arrive. */
+/** Reads response bodies. The readers call `onData` as the parts of a body arrive. */
+import { apiHeaders } from '../api/headers.ts';
 
 const utf8 = new TextDecoder();
 
@@ -21,6 +22,16 @@ export async function readBytes(response: Response, onData: () => void): Promise
 
 export async function readJson(response: Response, onData: () => void): Promise<unknown> {
   return hasWebStream(response) ? JSON.parse(utf8.decode(await readBytes(response, onData))) : response.json();
+}
+
+/** Neither sign is enough alone: a proxy may label a stored value as HTML, or remove headers that it does not know. */
+export function isWebPage({ headers }: Response): boolean {
+  return /^text\/html\b/i.test(headers.get('content-type') ?? '') && !headers.get(apiHeaders.version);
+}
+
+/** Frees the connection of a response that will not be read. */
+export function discardBody(response: Response): void {
+  void (hasWebStream(response) ? response.body!.cancel() : response.arrayBuffer()).catch(() => undefined);
 }
 
 /** A custom `fetch`, such as node-fetch, may return another kind of body. */

@@ -1,6 +1,6 @@
 /** Classifies failures, and computes the backoff between attempts. */
 
-import { AuthChangingError, QuorateError, type QuorateErrorCode } from '../errors.ts';
+import { AuthChangingError, QuorateError, type QuorateErrorCode, WebPageError } from '../errors.ts';
 import { describeConnectionFailure } from './connection-errors.ts';
 
 /**
@@ -43,7 +43,8 @@ export function failureOfResponse(error: QuorateError, retryAfter: string | null
       return { certainty: 'Unknown', isClusterWide: false, retryAfterMs, error };
     case 'invalid_answer': {
       // These come from a proxy or load balancer, which does not say whether the member received the request.
-      const isTransientError = error.status === 429 || (error.status >= 502 && error.status <= 504);
+      const isTransientError =
+        error instanceof WebPageError || error.status === 429 || (error.status >= 502 && error.status <= 504);
       return { certainty: isTransientError ? 'Unknown' : 'Final', isClusterWide: false, retryAfterMs, error };
     }
     default:

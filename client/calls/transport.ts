@@ -1,10 +1,11 @@
 /** Sends one request to one endpoint, and classifies its failure. It never retries. */
 import { type ApiUploads, UPLOAD_HEADER } from '../api/uploads.ts';
-import { errorFromResponse } from '../errors.ts';
+import { errorFromResponse, WebPageError } from '../errors.ts';
 import { AttemptTimer } from './attempt-timer.ts';
 import { type CacheOption, detectCacheOption } from './caching.ts';
 import { planProbe, type TimeoutOptions } from './call-budget.ts';
 import { encodeBody, encodeHeaders, encodeUrl, type Request } from './http-request.ts';
+import { discardBody, isWebPage } from './response-body.ts';
 import { type Failure, failureOfException, failureOfResponse } from './retry.ts';
 import { LARGE_BODY_BYTES, Uplink } from './uplink.ts';
 
@@ -67,6 +68,10 @@ export class Transport {
       this.hasConnected = true;
       // A stopping member sends this header while it still serves, so that clients can switch members without errors.
       const isLeaving = response.headers.get('connection') === 'close';
+      if (response.ok && request.hasRawResponse && isWebPage(response)) {
+        discardBody(response);
+        return { ...failureOfResponse(new WebPageError(endpoint, response.status), null), isLeaving };
+      }
       if (response.ok) return { value: await read(response, endpoint, () => timer.noteData()), isLeaving };
       const body: unknown = await response.json().catch(() => null);
       const error = errorFromResponse(response.status, body, endpoint);

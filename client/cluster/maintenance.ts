@@ -18,7 +18,14 @@ export async function compact(caller: Caller, revision: number, options: WriteOp
 export function openSnapshot(caller: Caller, options: SnapshotOptions): Promise<Snapshot> {
   const { consistency, format } = options;
   const query = new URLSearchParams({ ...(consistency && { consistency }), ...(format && { format }) });
-  const request: Request = { method: 'GET', path: '/v1/snapshot', query, isRepeatable: true, takes: snapshotOptions };
+  const request: Request = {
+    method: 'GET',
+    path: '/v1/snapshot',
+    query,
+    isRepeatable: true,
+    hasRawResponse: true,
+    takes: snapshotOptions,
+  };
   return caller.call(request, options, (response, endpoint) =>
     readSnapshot(response, () => caller.isAlive(endpoint), options.signal),
   );
@@ -27,7 +34,7 @@ export function openSnapshot(caller: Caller, options: SnapshotOptions): Promise<
 export async function openLog(caller: Caller, from: number, options: CallOptions): Promise<LogStream> {
   checkArgument('the index', from, wholeNumber);
   const query = new URLSearchParams({ from: String(from) });
-  const request: Request = { method: 'GET', path: '/v1/log', query, isRepeatable: true };
+  const request: Request = { method: 'GET', path: '/v1/log', query, isRepeatable: true, hasRawResponse: true };
   return caller.call(request, options, (response, endpoint) =>
     readLog(response, () => caller.isAlive(endpoint), options.signal),
   );

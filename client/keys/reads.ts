@@ -38,7 +38,7 @@ export async function get(caller: Caller, key: Bytes, options: GetOptions): Prom
   const { path, query } = keyPath(key);
   setReadOptions(query, options);
   try {
-    return await caller.call(readRequest(path, query), options, (response, _, onData) =>
+    return await caller.call({ ...readRequest(path, query), hasRawResponse: true }, options, (response, _, onData) =>
       readKeyValue(key, response, onData),
     );
   } catch (error) {

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
+import { createClient } from '../client.ts';
+import { eventStream, FakeMember, inTurn, type Responder } from '../testing/fake-member.ts';
+
+const HTML = '<html>Sign in</html>';
+
+function htmlWith(headers: Record<string, string>): Responder {
+  return (response) => response.writeHead(200, headers).end(HTML);
+}
+
+const webPage = htmlWith({ 'content-type': 'Text/HTML; charset=utf-8' });
+
+test('no call returns a web page as its result, or waits for the page to go away', async () => {
+  await using proxy = await FakeMember.start(webPage);
+  const client = createClient({ endpoints: [proxy.url] });
+  const calls = [
+    () => client.get('a'),
+    () => client.update('a', () => assert.fail('the page is not a value')),
+    () => client.snapshot(),
+    () => client.log(1),
+    () => client.watch({ key: 'a' }).start(),
+  ];
+  for (const call of calls) await assert.rejects(call, { code: 'invalid_answer', message: /returned a web page/ });
+  assert.equal(proxy.asked.length, calls.length);
+});
+
+test('a read fails over from a web page to a member, whose value may be HTML', async (t) => {
+  await using proxy = await FakeMember.start(webPage);
+  const api = await startTestApi(t);
+  await api.put('/v1/kv/a', '<html>Stored</html>', { 'content-type': 'text/html' });
+  assert.equal((await createClient({ endpoints: [proxy.url, api.url] }).get('a'))?.value, '<html>Stored</html>');
+});
+
+test("a proxy may change a value's type, or remove the member's headers", async () => {
+  for (const headers of [
+    { 'content-type': 'text/html', 'x-quorate-version': '1' },
+    { 'content-type': 'application/octet-stream' },
+    {},
+  ]) {
+    await using proxy = await FakeMember.start(htmlWith(headers));
+    assert.equal((await createClient({ endpoints: [proxy.url] }).get('a'))?.value, HTML);
+  }
+});
+
+test('a started watch outlasts a maintenance page', async () => {
+  const progressAt = (revision: number) => eventStream([['progress', { revision }]], 'end');
+  await using proxy = await FakeMember.start(inTurn(progressAt(5), webPage, webPage, progressAt(9)));
+  const batches = createClient({ endpoints: [proxy.url] })
+    .watch({ key: 'a', progress: true })
+    [Symbol.asyncIterator]();
+  assert.equal((await batches.next()).value?.revision, 9);
+  await batches.return();
+});
