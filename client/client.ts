@@ -307,7 +307,7 @@ export class Client {
   }
 
   /** @internal Returns the leader's contact with its peers. The member and the leader must run 0.7.0 or later. */
-  leaderView(options: CallOptions = {}): Promise<ApiLeaderView> {
+  leaderView?(options: CallOptions = {}): Promise<ApiLeaderView> {
     return membership.readLeaderView(this.#caller, options);
   }
 

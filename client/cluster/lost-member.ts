@@ -54,7 +54,7 @@ export async function findLeaderView(
 ): Promise<ApiLeaderView | ApiStatus | null> {
   if (asked.role === 'Leader') return asked;
   try {
-    return await cluster.leaderView({ signal, timeoutMs: FORWARDING_TIMEOUT_MS });
+    if (cluster.leaderView !== undefined) return await cluster.leaderView({ signal, timeoutMs: FORWARDING_TIMEOUT_MS });
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
   }
