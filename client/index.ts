@@ -33,7 +33,7 @@ export {
 } from './keys/transaction.ts';
 export type { Change } from './keys/update.ts';
 export type { HeldLease } from './leases/lease.ts';
-export { campaign } from './locks/election.ts';
+export { campaign, observeLeader } from './locks/election.ts';
 export { acquireLock, type Lock, type LockOptions, lockHolder, tryLock, withLock } from './locks/lock.ts';
 export type {
   ClientOptions,

@@ -1,12 +1,17 @@
 /** Leader election among client processes, built on the lock in `lock.ts`. */
+import { abortSignal, checkArgument, checkOptions, text } from '../arguments.ts';
 import type { Client } from '../client.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import type { FollowOptions } from '../watches/follow.ts';
 import { type Lock, type LockOptions, whileLocked } from './lock.ts';
+import { findHolder } from './lock-queue.ts';
 
 /**
  * Waits to be elected under `name`, runs `lead`, and then resigns. `lead` must stop when `lock.lost` is aborted. It
  * must also guard its writes with `lock.fence`, because another leader may start before the abort.
  *
  * By default, the wait outlasts any outage. `lead` runs once, so call `campaign` in a loop to remain a candidate.
+ * If `lead` rejects, as work does that `lock.lost` has aborted, `campaign` resigns and rejects with the same error.
  */
 export async function campaign<T>(
   client: Client,
@@ -15,4 +20,32 @@ export async function campaign<T>(
   options: LockOptions = {},
 ): Promise<T> {
   return whileLocked(client, name, ({ lock }) => lead(lock), options);
+}
+
+/**
+ * Yields the key of the current leader, or null if there is none. It yields again when the leader or its value changes,
+ * but not when other candidates join or leave. The key's `createRevision` is the leader's fencing token.
+ *
+ * Like `Client.follow`, it continues through failures once it has started.
+ */
+export async function* observeLeader(
+  client: Client,
+  name: string,
+  options: FollowOptions = {},
+): AsyncGenerator<KeyValue | null, void, void> {
+  checkArgument('the name of the election', name, text);
+  checkOptions(options, { signal: abortSignal });
+  let previous: KeyValue | null | undefined;
+  for await (const items of client.follow({ prefix: `${name}/`, signal: options.signal })) {
+    const leader = findHolder(name, items.values());
+    if (previous === undefined || !isSameLeader(previous, leader)) yield leader;
+    previous = leader;
+  }
+}
+
+function isSameLeader(a: KeyValue | null, b: KeyValue | null): boolean {
+  if (a === null || b === null) return a === b;
+  return (
+    a === b || (a.key === b.key && a.createRevision === b.createRevision && a.valueBytes.join() === b.valueBytes.join())
+  );
 }

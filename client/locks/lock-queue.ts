@@ -22,6 +22,15 @@ export async function readQueue(
   return entries.sort((a, b) => a.createRevision - b.createRevision);
 }
 
+/** Returns the entry that holds the lock, given all keys under its name. */
+export function findHolder(name: string, items: Iterable<KeyValue>): KeyValue | null {
+  let holder: KeyValue | null = null;
+  for (const item of items) {
+    if ((holder === null || item.createRevision < holder.createRevision) && isQueueEntry(name, item)) holder = item;
+  }
+  return holder;
+}
+
 /** This client's entry in the queue of the lock `name`. */
 export type Place = Entry & { readonly name: string };
 
