@@ -11,6 +11,8 @@ const ACCOUNT = 'account';
 
 /** Writes a value only if this client still holds the lock. Returns whether it was written. */
 async function writeUnderLock(client: Client, lock: Lock, value: string): Promise<boolean> {
+  // After an outage, the key of a lost lock can outlive `unlock` until its lease expires.
+  if (lock.lost.aborted) return false;
   const { succeeded } = await client.txn({
     if: [compare.createRevision(lock.key, '=', lock.fence)],
     then: [operation.put(ACCOUNT, value)],
