@@ -90,6 +90,6 @@ export async function readKeyValue(key: Bytes, response: Response, onData: () =>
  * Parses the revision in an ETag. Compressing proxies turn `"81"` into `W/"81"` or `"81-gzip"`. Returns NaN instead of
  * failing if a proxy removed the header, because the value is still useful.
  */
-function parseEtag(etag: string | null): number {
+export function parseEtag(etag: string | null): number {
   return Number(/^(?:W\/)?"(\d+)/.exec(etag ?? '')?.[1]);
 }

@@ -4,14 +4,17 @@
  * The URL names the open key.
  */
 import { previewOf } from './bytes-text.js';
+import { reportDeletion, reportLockRelease } from './delete-notice.js';
 import { byId, messageOf, setText } from './dom.js';
+import { enterEditorEntry, isAtEditorEntry, leaveEditorEntry, waitForTraversal } from './editor-entry.js';
 import { History } from './history.js';
 import { isJson, layOut, putTogether } from './json-layout.js';
-import { keyText } from './key-text.js';
+import { keyBytes, keyText } from './key-text.js';
 import { areReadsStale, deleteKey, Refusal, readKey, revokeLease, writeKey } from './keys-api.js';
 import { LeaseCountdown } from './lease-countdown.js';
-import { hashOf, openKeyOf, placeOf } from './location.js';
+import { openKeyOf } from './location.js';
 import { isLockKey } from './locks.js';
+import { renameKey } from './rename.js';
 import { bytes as sizeText } from './text.js';
 import { decode, visible } from './visible-text.js';
 
@@ -31,6 +34,9 @@ export class Editor {
   #note = byId('editor-note');
   #save = /** @type {HTMLButtonElement} */ (byId('editor-save'));
   #delete = byId('editor-delete');
+  #rename = byId('editor-rename');
+  #renameForm = byId('rename-form');
+  #newName = /** @type {HTMLInputElement} */ (byId('rename-key'));
   #close = byId('editor-close');
   #edit = byId('editor-edit');
   #download = /** @type {HTMLAnchorElement} */ (byId('editor-download'));
@@ -49,9 +55,7 @@ export class Editor {
   #lineEnding = '\n';
   #wasJson = false;
 
-  constructor(
-    /** @type {{ changed: () => void, deleted: (key: KeyName) => void, needsLogin: () => void }} */ listener,
-  ) {
+  constructor(/** @type {{ changed: () => void, needsLogin: () => void }} */ listener) {
     this.#listener = listener;
     for (const button of [this.#save, this.#delete, this.#close]) ignoreRepeats(button);
     addEventListener('beforeunload', (event) => {
@@ -62,6 +66,24 @@ export class Editor {
       const isBroken = this.#wasJson && !isJson(this.#value.value);
       if (!isBroken || isAskedTwice(this.#save, 'save invalid JSON')) void this.#carryOut(() => this.#write());
       else this.#showMessage('Not saved: the value is no longer valid JSON.', 'bad');
+    });
+    byId('editor-form').addEventListener('keydown', (event) => {
+      if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return;
+      event.preventDefault();
+      if (!event.repeat) this.#save.click();
+    });
+    this.#rename.addEventListener('click', () => {
+      this.#renameForm.hidden = !this.#renameForm.hidden;
+      this.#newName.value = decode(keyBytes(this.#openKey())) ?? '';
+      this.#newName.focus();
+    });
+    this.#renameForm.addEventListener('submit', (event) => {
+      event.preventDefault();
+      void this.#carryOut(() => this.#renameTo({ key: this.#newName.value }));
+    });
+    // A new key has the URL of its list, so Back causes no hashchange event.
+    addEventListener('popstate', () => {
+      if (this.#dialog.open && this.#item === null) this.followUrl();
     });
     this.#delete.addEventListener('click', () => {
       const lease = this.#lockLease();
@@ -80,7 +102,7 @@ export class Editor {
     });
     this.#dialog.addEventListener('close', () => {
       // A browser closes the dialog itself after a repeated Escape.
-      if (!this.#dialog.open && this.#item !== null) this.#dismiss();
+      if (!this.#dialog.open && isAtEditorEntry(this.#item)) this.#dismiss();
     });
     this.#value.addEventListener('input', () => {
       if (this.#conflict.hidden) this.#clearWarning();
@@ -97,31 +119,36 @@ export class Editor {
     byId('conflict-take').addEventListener('click', () => this.#show(this.#known));
   }
 
-  create(/** @type {string} */ prefix) {
-    this.#dismiss();
+  async create(/** @type {string} */ prefix) {
+    await waitForTraversal();
+    enterEditorEntry(null);
     this.#key.value = prefix;
     this.#show(null);
     this.#dialog.showModal();
     this.#key.focus();
   }
 
-  open(/** @type {KeyName} */ item) {
-    putInUrl(item);
+  async open(/** @type {KeyName} */ item) {
+    await waitForTraversal();
+    enterEditorEntry(item);
     this.followUrl();
   }
 
   /** Opens the key that the URL names, or closes the one that it no longer names. */
   followUrl() {
-    if (this.#dialog.open && isInUrl(this.#item)) return;
-    if (this.#dialog.open && this.#isTyped() && !confirm('Discard your unsaved changes?')) return putInUrl(this.#item);
+    if (this.#dialog.open && isAtEditorEntry(this.#item)) return;
+    if (this.#dialog.open && this.#isTyped() && !confirm('Discard your unsaved changes?'))
+      return enterEditorEntry(this.#item);
     this.#hide();
     const item = openKeyOf(location.hash);
-    if (item !== null) void this.#load(item);
+    if (item === null) return;
+    enterEditorEntry(item);
+    void this.#load(item);
   }
 
   async #load(/** @type {KeyName} */ item) {
     const [read] = await Promise.allSettled([readKey(item)]);
-    if (!isInUrl(item) || this.#dialog.open) return;
+    if (!isAtEditorEntry(item) || this.#dialog.open) return;
     // The dialog would cover the login form. The key list calls `followUrl` again after the login.
     if (read.status === 'rejected' && read.reason.code === 'unauthenticated') return this.#listener.needsLogin();
     this.#item = item;
@@ -160,6 +187,8 @@ export class Editor {
     setText(this.#title, this.#item === null ? 'New key' : keyText(this.#item));
     byId('editor-name').hidden = this.#item !== null;
     this.#delete.hidden = known === null;
+    this.#rename.hidden = known === null || this.#lockLease() !== null;
+    this.#renameForm.hidden = true;
     this.#conflict.hidden = true;
     this.#clearWarning();
     this.#history.of(this.#item, known);
@@ -191,17 +220,27 @@ export class Editor {
   async #remove() {
     const [item, key] = [this.#item, this.#openKey()];
     const lease = this.#lockLease();
-    if (lease !== null) await revokeLease(lease);
-    else if (this.#known !== null) await deleteKey(key, this.#known.revision);
+    if (this.#known === null) return;
+    const response = await (lease === null ? deleteKey(key, this.#known.revision) : revokeLease(lease));
     if (this.#item === item) this.#dismiss();
     this.#listener.changed();
-    if (lease === null) this.#listener.deleted(key);
+    if (response) reportDeletion({ target: key, ...response }, this.#listener.changed);
+    else reportLockRelease(key);
+  }
+
+  async #renameTo(/** @type {{ key: string }} */ target) {
+    if (this.#isTyped()) throw new Error('Not renamed: save or discard your changes first.');
+    if (this.#known === null) throw new Error('Not renamed: the key no longer exists.');
+    const item = this.#item;
+    await renameKey(this.#openKey(), this.#known, target);
+    if (this.#dialog.open && this.#item === item) await this.open(target);
+    this.#listener.changed();
   }
 
   /** The lease of a lock's key. etcd's clients watch only that lease, and would keep acting if just the key were gone. */
   #lockLease() {
     const lease = this.#known?.lease ?? null;
-    return isLockKey(this.#openKey().key, lease) ? lease : null;
+    return isLockKey(this.#openKey(), lease) ? lease : null;
   }
 
   async #putBack(/** @type {Value} */ old) {
@@ -268,7 +307,7 @@ export class Editor {
 
   #dismiss() {
     this.#hide();
-    putInUrl(null);
+    leaveEditorEntry();
   }
 
   #hide() {
@@ -288,14 +327,6 @@ export class Editor {
     setText(this.#note, text);
     this.#note.className = kind;
   }
-}
-
-function putInUrl(/** @type {KeyName | null} */ key) {
-  if (!isInUrl(key)) history.pushState(null, '', hashOf(placeOf(location.hash), key));
-}
-
-function isInUrl(/** @type {KeyName | null} */ key) {
-  return hashOf({}, key) === hashOf({}, openKeyOf(location.hash));
 }
 
 /** Keeps a double-click or a held Enter key from confirming the question that it has just raised. */

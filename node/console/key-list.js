@@ -1,4 +1,5 @@
 /** The key list, with directories, search, pagination and live updates. */
+import { reportDeletion } from './delete-notice.js';
 import { byId, messageOf, redraw, setText } from './dom.js';
 import { Editor } from './editor.js';
 import { drawGrants } from './grants.js';
@@ -27,12 +28,10 @@ export class KeyList {
   #first = byId('first-page');
   #next = byId('next-page');
   #grants = byId('grants');
-  #deleted = byId('deleted-key');
   #keyHistory = byId('key-history');
   #deleteFolder = byId('delete-folder');
   #editor = new Editor({
     changed: () => this.reload(),
-    deleted: (key) => this.#offerRestore(key),
     needsLogin: () => this.#logIn.ask(),
   });
   #logIn = new LogIn(() => this.reload());
@@ -55,6 +54,12 @@ export class KeyList {
       else location.hash = hash;
     });
     byId('new-key').addEventListener('click', () => this.#editor.create(this.#place.prefix));
+    this.#keyHistory.addEventListener('click', (event) => {
+      if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+      // Following the link would add a second history entry for this list.
+      event.preventDefault();
+      void this.#editor.open({ key: this.#place.prefix });
+    });
     this.#deleteFolder.addEventListener('click', () => {
       this.#removeFolder().catch((error) => alert(messageOf(error)));
     });
@@ -74,7 +79,6 @@ export class KeyList {
   reload() {
     this.#left.abort();
     this.#editor.followUrl();
-    this.#deleted.hidden = true;
     if (!isKeysTab()) return;
     this.#left = new AbortController();
     this.#place = placeOf(location.hash);
@@ -159,11 +163,6 @@ export class KeyList {
     });
   }
 
-  #offerRestore(/** @type {import('./key-text.js').KeyName} */ key) {
-    setText(this.#deleted, `restore ${keyText(key)} …`);
-    setLink(this.#deleted, hashOf(this.#place, key));
-  }
-
   async #removeFolder() {
     const { prefix } = this.#place;
     const { count: keyCount } = await readRange({ prefix, count_only: 'true' }, this.#left.signal);
@@ -172,10 +171,7 @@ export class KeyList {
       return;
     const { deleted, revision } = await deletePrefix(prefix);
     this.reload();
-    // Asking again instead would never delete a folder that keeps growing.
-    if (deleted <= keyCount) return;
-    const undo = `To restore them, use quorate rewind with revision ${revision - 1}.`;
-    alert(`Deleted ${keysText(deleted)}, not ${count(keyCount)}, because keys were added in the meantime. ${undo}`);
+    reportDeletion({ target: { prefix }, revision, deleted }, () => this.reload());
   }
 
   /** Removes everything that describes the previous page. */

@@ -59,6 +59,8 @@ export function drawKey(
         since,
       ),
     );
+  } else if (item.lease !== undefined) {
+    state.push(element('span', { class: 'expires', title: `Deleted when lease ${item.lease} ends` }, 'expires'));
   }
   const row = element(
     'tr',

@@ -12,10 +12,18 @@ export function keyText(/** @type {KeyName} */ { key, key_base64 }, folder = '')
   return exactName(fromBase64(key_base64 ?? '').subarray(encoder.encode(folder).length));
 }
 
+/** Only the field that names the key, because the API rejects unknown fields. @returns {{ key: string } | { key_base64: string }} */
+export function nameOf(/** @type {KeyName} */ { key, key_base64 = '' }) {
+  return key === undefined ? { key_base64 } : { key };
+}
+
+export function keyBytes(/** @type {KeyName} */ { key, key_base64 }) {
+  return key === undefined ? fromBase64(key_base64 ?? '') : encoder.encode(key);
+}
+
 /** The smallest key greater than the given key, as base64. */
-export function startAfterKey(/** @type {KeyName} */ { key, key_base64 }) {
-  const bytes = key === undefined ? fromBase64(key_base64 ?? '') : encoder.encode(key);
-  return toBase64(Uint8Array.of(...bytes, 0));
+export function startAfterKey(/** @type {KeyName} */ name) {
+  return toBase64(Uint8Array.of(...keyBytes(name), 0));
 }
 
 /** The smallest key greater than all keys in a directory, as base64. */

@@ -1,4 +1,6 @@
 /** The console's key-value API calls. Keys that cannot appear in a path are sent in the query, as base64. */
+import { parseEtag } from './etag.js';
+import { nameOf } from './key-text.js';
 import { logInAgain, userHeaders } from './user.js';
 
 /** @typedef {import('../../client/api/keys.ts').ApiKeyValue} KeyValue */
@@ -17,7 +19,10 @@ export function areReadsStale() {
 }
 
 /** @returns {Promise<import('../../client/api/keys.ts').ApiRangeResponse>} */
-export async function readRange(/** @type {Record<string, string>} */ query, /** @type {AbortSignal} */ signal) {
+export async function readRange(
+  /** @type {Record<string, string>} */ query,
+  /** @type {AbortSignal | null} */ signal = null,
+) {
   return (await call(`v1/kv?${given({ ...query, ...readParameters })}`, { signal })).json();
 }
 
@@ -28,16 +33,22 @@ export async function readRange(/** @type {Record<string, string>} */ query, /**
  */
 export async function readValues(/** @type {KeyValue[]} */ items, /** @type {AbortSignal} */ signal) {
   if (items.length === 0 || areReadsStale()) return items;
-  const gets = items.map(({ key, key_base64 }) => ({ get: key === undefined ? { key_base64 } : { key } }));
   try {
-    const response = await call('v1/txn', { method: 'POST', body: JSON.stringify({ then: gets }), signal });
-    /** @type {import('../../client/api/keys.ts').ApiTxnResponse} */
-    const { results } = await response.json();
+    const { results } = await transact({ then: items.map((item) => ({ get: nameOf(item) })) }, signal);
     return results.flatMap((result) => ('get' in result ? result.get.items : []));
   } catch (error) {
     if (error instanceof Refusal && error.code === 'too_large') return items;
     throw error;
   }
+}
+
+/**
+ * @param {import('../../client/api/keys.ts').ApiTxn} txn
+ * @param {AbortSignal | null} signal
+ * @returns {Promise<import('../../client/api/keys.ts').ApiTxnResponse>}
+ */
+export async function transact(txn, signal = null) {
+  return (await call('v1/txn', { method: 'POST', body: JSON.stringify(txn), signal })).json();
 }
 
 /** @returns {Promise<Value | null>} null if the key does not exist */
@@ -46,7 +57,7 @@ export async function readKey(/** @type {KeyName} */ item) {
     const response = await call(urlOf(item, readParameters), {});
     return {
       bytes: new Uint8Array(await response.arrayBuffer()),
-      revision: Number(response.headers.get('etag')?.replaceAll('"', '')),
+      revision: parseEtag(response.headers.get('etag')),
       version: Number(response.headers.get('x-quorate-version')),
       lease: response.headers.get('x-quorate-lease'),
     };
@@ -80,8 +91,9 @@ export async function writeKey(
   await call(urlOf(item, lease === null ? {} : { lease }), { method: 'PUT', headers, body: value });
 }
 
+/** @returns {Promise<import('../../client/api/keys.ts').ApiDeleteResponse>} */
 export async function deleteKey(/** @type {KeyName} */ item, /** @type {number} */ revision) {
-  await call(urlOf(item), { method: 'DELETE', headers: { 'if-match': `"${revision}"` } });
+  return (await call(urlOf(item), { method: 'DELETE', headers: { 'if-match': `"${revision}"` } })).json();
 }
 
 /** @returns {Promise<import('../../client/api/keys.ts').ApiDeleteResponse>} */
@@ -98,10 +110,9 @@ export async function revokeLease(/** @type {string} */ id) {
   await call(`v1/leases/${id}`, { method: 'DELETE' });
 }
 
-function urlOf(/** @type {KeyName} */ { key, key_base64 }, /** @type {Record<string, string>} */ more = {}) {
+function urlOf(/** @type {KeyName} */ item, /** @type {Record<string, string>} */ more = {}) {
   // Keep the key out of the path, where URL parsing collapses dot segments and some proxies collapse slashes.
-  const name = key === undefined ? { key_base64: key_base64 ?? '' } : { key };
-  return `v1/kv?${new URLSearchParams({ ...name, ...more })}`;
+  return `v1/kv?${new URLSearchParams({ ...nameOf(item), ...more })}`;
 }
 
 /** Builds a query without the empty parameters. */
@@ -123,10 +134,16 @@ export class Refusal extends Error {
 export async function call(/** @type {string} */ url, /** @type {RequestInit} */ init, mayLogIn = true) {
   const headers = { ...userHeaders(), .../** @type {Record<string, string>} */ (init.headers) };
   const response = await fetch(url, { cache: 'no-store', ...init, headers });
+  if (response.ok && isWebPage(response))
+    throw new Error("a proxy returned a web page instead of the member's response: reload to log in again");
   if (response.ok) return response;
   const error = (await response.json().catch(() => null))?.error ?? {};
   // A token can expire, and is invalidated when users change. In both cases the request had no effect.
   const isTokenVoid = error.code === 'unauthenticated' || error.code === 'auth_outdated';
   if (isTokenVoid && mayLogIn && (await logInAgain())) return call(url, init, false);
   throw new Refusal(error, response.status);
+}
+
+function isWebPage(/** @type {Response} */ { headers }) {
+  return /^text\/html\b/i.test(headers.get('content-type') ?? '') && !headers.has('x-quorate-version');
 }

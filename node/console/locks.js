@@ -1,4 +1,5 @@
 /** Derives a lock's holder and waiters from its keys. */
+import { keyText } from './key-text.js';
 
 /** @typedef {import('./keys-api.js').KeyValue} KeyValue */
 
@@ -9,11 +10,14 @@
  */
 export function lineOf(/** @type {string} */ folder, /** @type {KeyValue[]} */ items) {
   const places = items.filter(
-    (item) => isLockKey(item.key, item.lease) && item.key?.lastIndexOf('/') === folder.length - 1,
+    (item) => isLockKey(item, item.lease) && item.key?.lastIndexOf('/') === folder.length - 1,
   );
   return places.sort((a, b) => a.create_revision - b.create_revision);
 }
 
-export function isLockKey(/** @type {string | undefined} */ key, /** @type {string | null | undefined} */ lease) {
-  return !!lease && [lease, BigInt(lease).toString(16)].some((name) => key?.endsWith(`/${name}`));
+export function isLockKey(
+  /** @type {import('./key-text.js').KeyName} */ key,
+  /** @type {string | null | undefined} */ lease,
+) {
+  return !!lease && [lease, BigInt(lease).toString(16)].some((name) => keyText(key).endsWith(`/${name}`));
 }

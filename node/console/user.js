@@ -36,3 +36,7 @@ export async function logInAgain() {
 export function userHeaders() {
   return user === null ? {} : { authorization: `Bearer ${user.token}` };
 }
+
+export function userName() {
+  return user?.name ?? null;
+}

@@ -1,27 +1,10 @@
 /** Tests the keys tab of the web UI at /ui, and its edit dialog. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import test, { type TestContext } from 'node:test';
-import type { Page } from 'playwright-core';
-import { startTestApi, type TestApi } from '../../node/http-api/testing/start-test-api.ts';
+import test from 'node:test';
+import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
+import { noteOf, noticeOf, openKey, rowOf, rowTexts, startWith, storedUnder } from './keys-page.ts';
 import { inBrowser, openPage } from './open-page.ts';
-
-/** Starts a member with some keys, each under its path in the API. */
-async function startWith(t: TestContext, keys: Readonly<Record<string, string>>): Promise<TestApi> {
-  const api = await startTestApi(t);
-  for (const [key, value] of Object.entries(keys)) await api.put(`/v1/kv/${key}`, value);
-  return api;
-}
-
-const rowOf = (page: Page, text: string) => page.locator('#key-rows tr', { hasText: text });
-const noteOf = (page: Page, text: string) => page.locator('#keys-note', { hasText: text }).waitFor();
-const storedUnder = async ({ request }: TestApi, key: string) => (await request(`/v1/kv/${key}`)).text();
-const rowTexts = (page: Page) => page.locator('#key-rows tr').evaluateAll((rows) => rows.map((row) => row.textContent));
-
-async function openKey(page: Page, key: string): Promise<void> {
-  await rowOf(page, key).locator('.name').click();
-  await page.locator('#editor[open]').waitFor();
-}
 
 test('keys are the first tab, grouped by prefix, paginated, and rendered as text', inBrowser, async (t) => {
   const many = Array.from({ length: 60 }, (_, at) => [`app/eu/${String(at).padStart(2, '0')}`, `value ${at}`]);
@@ -309,11 +292,8 @@ test('a folder is deleted after a confirmation that counts all of its keys', inB
   const question = await ask();
   assert.match(question.message(), /^Delete 61 keys under app\/, including all subfolders\?/);
   await api.put('/v1/kv/app/late', 'x');
-  const { revision } = api.member.position();
-  const report = page.waitForEvent('dialog');
   await question.accept();
-  assert.match((await report).message(), new RegExp(`^Deleted 62 keys, not 61.*rewind.* revision ${revision}\\.$`));
-  await (await report).dismiss();
+  await noticeOf(page, 'Deleted 62 keys under app/.');
   await noteOf(page, '0 keys');
   await page.click('#folder-above');
   await noteOf(page, '2 keys');
@@ -337,6 +317,8 @@ test("deleting a lock's key revokes its lease, and other leased keys keep theirs
   await page.click('text=revoke the lease');
   await noteOf(page, '0 keys');
   assert.equal(await leaseStatus(), 404);
+  await noticeOf(page, 'Released the lock key job/ff');
+  assert.equal(await page.getByText('Undo').count(), 0);
 });
 
 test('saving invalid JSON over valid JSON needs a confirmation', inBrowser, async (t) => {
@@ -479,7 +461,8 @@ test('a deleted key shows its history, and can be restored', inBrowser, async (t
   await openKey(page, 'precious');
   await page.click('#editor-delete');
   await page.click('text=confirm delete');
-  await page.click('#deleted-key');
+  await noteOf(page, '0 keys');
+  await page.goto(`${api.url}/ui#key=a`);
   await page.locator('#history-rows li', { hasText: 'revision 3, deleted' }).waitFor();
   await restore();
   await page.locator('#editor-note', { hasText: 'restored the value of revision 2' }).waitFor();

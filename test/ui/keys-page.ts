@@ -1,0 +1,36 @@
+/** Drives the console's keys tab. */
+import type { TestContext } from 'node:test';
+import type { Locator, Page } from 'playwright-core';
+import { startTestApi, type TestApi } from '../../node/http-api/testing/start-test-api.ts';
+
+/** Starts a member with some keys, each under its path in the API. */
+export async function startWith(t: TestContext, keys: Readonly<Record<string, string>>): Promise<TestApi> {
+  const api = await startTestApi(t);
+  for (const [key, value] of Object.entries(keys)) await api.put(`/v1/kv/${key}`, value);
+  return api;
+}
+
+export const rowOf = (page: Page, hasText: string): Locator => page.locator('#key-rows tr', { hasText });
+export const noteOf = (page: Page, hasText: string): Promise<void> => page.locator('#keys-note', { hasText }).waitFor();
+export const noticeOf = (page: Page, hasText: string): Promise<void> => page.locator('#notices', { hasText }).waitFor();
+export const editorErrorOf = (page: Page, hasText: string): Promise<void> =>
+  page.locator('#editor-note.bad', { hasText }).waitFor();
+export const storedUnder = async ({ request }: TestApi, key: string): Promise<string> =>
+  (await request(`/v1/kv/${key}`)).text();
+export const rowTexts = (page: Page): Promise<string[]> => page.locator('#key-rows tr').allTextContents();
+
+export async function openKey(page: Page, key: string): Promise<void> {
+  await rowOf(page, key).locator('.name').click();
+  await page.locator('#editor[open]').waitFor();
+}
+
+export async function deleteOpenKey(page: Page): Promise<void> {
+  await page.click('#editor-delete');
+  await page.click('text=confirm delete');
+}
+
+export async function renameOpenKey(page: Page, name: string): Promise<void> {
+  if (await page.isHidden('#rename-form')) await page.click('#editor-rename');
+  await page.fill('#rename-key', name);
+  await page.press('#rename-key', 'Enter');
+}
