@@ -53,7 +53,7 @@ export class KeyList {
       if (hashOf(placeOf(location.hash)) === hash) this.reload();
       else location.hash = hash;
     });
-    byId('new-key').addEventListener('click', () => this.#editor.create(this.#place.prefix));
+    byId('new-key').addEventListener('click', () => void this.#editor.create(this.#place.prefix));
     this.#keyHistory.addEventListener('click', (event) => {
       if (event.ctrlKey || event.metaKey || event.shiftKey) return;
       // Following the link would add a second history entry for this list.
@@ -155,7 +155,7 @@ export class KeyList {
     const isFirst = this.#revisions.size === 0;
     return rows.map((row) => {
       if ('folder' in row) return drawFolder(row, parent);
-      const drawn = drawKey(row, parent, line, () => this.#editor.open(row));
+      const drawn = drawKey(row, parent, line, () => void this.#editor.open(row));
       const key = keyText(row);
       drawn.classList.toggle('is-changed', !isFirst && this.#revisions.get(key) !== row.mod_revision);
       this.#revisions.set(key, row.mod_revision);
@@ -187,7 +187,7 @@ export class KeyList {
     this.#clear(code === 'unauthenticated' ? 'authentication is enabled: log in' : message, 'bad');
     if (code === 'unauthenticated') this.#logIn.ask();
     if (code !== 'permission_denied') return;
-    const grants = await drawGrants((key) => this.#editor.open(key)).catch(() => null);
+    const grants = await drawGrants((key) => void this.#editor.open(key)).catch(() => null);
     if (signal.aborted) return;
     const lead = grants === null ? 'Enter a prefix that this user can read.' : 'This user can read:';
     this.#grants.replaceChildren(lead, ...(grants?.length === 0 ? ['nothing'] : (grants ?? [])));

@@ -27,7 +27,7 @@ type Example = {
   readonly heldRequest?: string;
   /** Waits for the step at which the fault occurs. Default: the held request. */
   prepare?(run: Run): Promise<unknown>;
-  verify(run: Run): Promise<unknown>;
+  verify(run: Run): Promise<void>;
 };
 
 const faults: Record<string, Fault> = {
@@ -36,8 +36,8 @@ const faults: Record<string, Fault> = {
     async inject(cluster, programs) {
       for (const { child } of programs) child.kill('SIGSTOP');
       await until('the leases to expire', async () => {
-        const items = await Array.fromAsync(cluster.client().range());
-        return items.every(({ lease }) => lease === null);
+        for await (const { lease } of cluster.client().range()) if (lease !== null) return false;
+        return true;
       });
       for (const { child } of programs) child.kill('SIGCONT');
     },
@@ -161,7 +161,7 @@ for (const [what, fault] of Object.entries(faults)) {
     const programs = runs.map(({ program }) => program);
     await fault.inject(cluster, programs);
     for (const { child } of programs) child.kill('SIGUSR2');
-    for (const run of runs) await t.test(run.name, async () => void (await run.example.verify(run)));
+    for (const run of runs) await t.test(run.name, () => run.example.verify(run));
   });
 }
 

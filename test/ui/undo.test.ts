@@ -11,8 +11,12 @@ import { deleteOpenKey, noteOf, noticeOf, openKey } from './keys-page.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
 const undoButton = (page: Page) => page.getByRole('button', { name: 'Undo' });
-const contentsOf = (client: Client) =>
-  Array.fromAsync(client.range(), ({ keyBytes, valueBytes, lease }) => ({ keyBytes, valueBytes, lease }));
+
+async function contentsOf(client: Client): Promise<object[]> {
+  const contents = [];
+  for await (const { keyBytes, valueBytes, lease } of client.range()) contents.push({ keyBytes, valueBytes, lease });
+  return contents;
+}
 
 async function start(...options: Parameters<typeof startTestApi>) {
   const api = await startTestApi(...options);
