@@ -222,6 +222,6 @@ function messageOf(text: string): Message {
 
 function fieldsOf(block: string): Headers {
   return Object.fromEntries(
-    [...block.matchAll(/^([\w-]+): *(.*)$/gm)].map(([, name, value]) => [name!.toLowerCase(), value]),
+    [...block.matchAll(/^([\w-]+): *(.*)$/gm)].map(([, name, value]) => [name!.toLowerCase(), value!]),
   );
 }
