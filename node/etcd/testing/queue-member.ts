@@ -39,7 +39,7 @@ export class QueueMember {
     this.#methods = allMethods(contextOf(this.member, testMover({ clock: this.#clock, cause: () => this.#cause })));
   }
 
-  call(rpc: QueueRpc, message: Message): Attempt {
+  call(rpc: QueueRpc, message: Message, timeoutMs: number | null = null): Attempt {
     const { admission } = this.member;
     const socket = new Socket();
     const stream = Object.assign(new EventEmitter(), { destroyed: false, socket });
@@ -56,7 +56,7 @@ export class QueueMember {
       close();
     };
     const { run } = this.#methods[PATHS[rpc]] as Method & { kind: 'Unary' };
-    const call = new Call(request, {}, stream, null, PATIENT.timeoutMs);
+    const call = new Call(request, {}, stream, timeoutMs, PATIENT.timeoutMs);
     run(frame(REQUESTS[rpc], message).subarray(FRAME_HEAD_BYTES), call).then(
       () => finish('Granted'),
       () => finish('Failed'),

@@ -16,7 +16,7 @@ import type { EtcdContext } from '../../context.ts';
 import { etcdError } from '../../errors.ts';
 import { type Call, untilAborted } from '../../grpc/call.ts';
 import { trackWaitingCall } from '../../movable-calls.ts';
-import { write } from '../write.ts';
+import { whileCallLasts, write } from '../write.ts';
 
 /**
  * TTL of the lease created for a caller that supplies none. Nothing renews it, so a waiting or abandoned entry expires
@@ -82,6 +82,12 @@ async function enqueue(
   if (lease < 0n) throw etcdError('leaseNotFound');
   const prefix = prefixOf(name);
   const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
+  // The write outlasts the client's deadline, because the cleanup needs its result.
+  const options = {
+    ...whileCallLasts(call),
+    timeoutMs: etcd.limits.requestTimeoutMs,
+    maxWaitMs: Number.POSITIVE_INFINITY,
+  };
   for (let present: KeyValue | null = null; ; ) {
     // The comparison keeps a late write from replacing a value that the client has proclaimed since.
     const put: Txn = {
@@ -90,7 +96,7 @@ async function enqueue(
       success: [{ kind: 'Put', key, value: value ?? present?.value ?? NOTHING, lease, returnPrevious: false }],
       failure: [rangeOf({ key, rangeEnd: null })],
     };
-    const result = await write(etcd, put, 'Txn', call);
+    const result = await write(etcd, put, 'Txn', call, options);
     if (!result.succeeded) {
       call.signal.throwIfAborted();
       present = presentOf(result);

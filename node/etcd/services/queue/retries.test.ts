@@ -40,6 +40,7 @@ function newQueue(rpc: QueueRpc) {
   const call = (member: QueueMember, lease: bigint, value = '') =>
     member.call(rpc, { name, lease, value: Buffer.from(value) });
   return {
+    name,
     entries,
     leases,
     call,
@@ -84,6 +85,25 @@ for (const rpc of ['Lock', 'Campaign'] as const) {
       assert.deepEqual(await entries(), before);
     });
   }
+
+  test(`${rpc}: a call whose deadline passes while its entry is written leaves the queue`, async () => {
+    const { name, call, leases } = newQueue(rpc);
+    const { machine } = faulty.member;
+    const grant: Command = { kind: 'LeaseGrant', id: 0n, ttlSeconds: 3600 };
+    const timeoutMs = 200;
+    await outcomeOf(call(healthy, 1n));
+    network.links.set(machine.id, 'Lagging');
+    const attempt = faulty.call(rpc, { name, lease: 2n }, timeoutMs);
+    await until('the entry to be committed', async () => (await leases()).includes(2n));
+    // This write fails once the member has noticed that the time has passed.
+    const other = machine.member.propose(grant, { timeoutMs, proposer: BY_MEMBER });
+    machine.aheadMs += timeoutMs;
+    await assert.rejects(other);
+    network.heal();
+    await propose(grant);
+    assert.equal(await outcomeOf(attempt), 'Failed');
+    assert.deepEqual(await leases(), [1n]);
+  });
 
   test(`${rpc}: a moved waiter keeps its position, and wins while its member is still cut off`, async () => {
     const { call, wait, release, leases } = newQueue(rpc);
