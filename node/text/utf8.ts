@@ -28,9 +28,16 @@ const BIG_ENDIAN_MARK = Buffer.from([0xfe, 0xff]);
  * @throws NotUtf8
  */
 export function documentText(bytes: Buffer, what: string): string {
-  return decoded(bytes, what)
-    .replace(/^\ufeff/, '')
-    .replace(/\r\n?/g, '\n');
+  return decodeDocument(bytes, what).replace(/\r\n?/g, '\n');
+}
+
+/**
+ * Like `documentText`, but keeps the line endings. Replacing millions of them would fill the heap.
+ *
+ * @throws NotUtf8
+ */
+export function decodeDocument(bytes: Buffer, what: string): string {
+  return decoded(bytes, what).replace(/^\ufeff/, '');
 }
 
 function decoded(bytes: Buffer, what: string): string {

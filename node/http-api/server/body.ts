@@ -10,7 +10,7 @@ import { parseWithinBudget, scanDocument } from '../../admission/json-cost.ts';
 import { Upload } from '../../admission/upload.ts';
 import { reserveBody } from '../../http2/port-sharing.ts';
 import { RequestError } from '../../runtime/request-error.ts';
-import { documentText, NotUtf8 } from '../../text/utf8.ts';
+import { decodeDocument, NotUtf8 } from '../../text/utf8.ts';
 import { ClientGone, invalid } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import { DRAINABLE_BYTES, sendContinue } from './unread-body.ts';
@@ -113,7 +113,7 @@ export async function readJson<T>(
   }
   await exchange.takeTurn();
   exchange.clientRequest.hold(JSON_COPIES * body.length);
-  const text = orInvalid(() => documentText(body, 'the request body'));
+  const text = orInvalid(() => decodeDocument(body, 'the request body'));
   const parse = (): T => decode(orInvalid(() => JSON.parse(text)));
   return { body, decoded: await parseWithinBudget(exchange.clientRequest, scanDocument(text), parse) };
 }

@@ -46,3 +46,9 @@ test('one body may create 15,000 watches', async () => {
   }
   assert.fail('the stream ended');
 });
+
+test('a body may have millions of line endings', async () => {
+  const body = `${' \r'.repeat(10_000_000)}{"kind":"Heartbeat","epoch":1}`;
+  const response = await fetch(`${cluster.urls[0]}/v1/replication`, { method: 'POST', body });
+  assert.match(await response.text(), /does not follow another cluster/);
+});
