@@ -140,13 +140,18 @@ export class ClientRequest implements Pacer {
     }
   }
 
+  /** Returns a promise if the client's input must wait for its turn. */
+  takeInputTurn(): Promise<void> | undefined {
+    return this.#owner.scheduler.turn(this.client);
+  }
+
   /** Waits for memory that only one synchronous step needs, and runs the step. @throws LimitError */
   async runWithMemory<T>(bytes: number, step: () => T): Promise<T> {
     if (this.outcome !== null) throw canceled();
     if (!this.#reservation().tryAdd(bytes)) {
       await this.#waitForMemory(bytes, MAX_STEP_WAIT_MS);
       // The budget resumes many waiters at once.
-      await this.#owner.scheduler.turn(this.client);
+      await this.takeInputTurn();
       if (this.outcome !== null) throw canceled();
     }
     try {

@@ -20,6 +20,8 @@ export type InputOwner = {
 };
 
 const FRAMES_PER_TURN = 64;
+/** A turn also ends once its requests hold this much, because a small frame can inflate to a large message. */
+const HELD_BYTES_PER_TURN = 1 << 20;
 /** Maximum output, such as ping acknowledgements, buffered for a client that does not read. */
 const MAX_BLOCKED_BYTES = 64 * 1024;
 /** Reading pauses for at most this long while the memory budget is spent. Further requests are then refused. */
@@ -73,9 +75,10 @@ export class PacedInput {
 
   readonly #processFrames = (): void => {
     this.#isDeferred = false;
+    const maxHeldBytes = this.#client.usage.memory + HELD_BYTES_PER_TURN;
     try {
       for (let count = 0; !this.#connection.isOver; count += 1) {
-        if (count === FRAMES_PER_TURN) return this.#defer('bulkInput');
+        if (count === FRAMES_PER_TURN || this.#client.usage.memory > maxHeldBytes) return this.#defer('bulkInput');
         const frame = this.#reader.next();
         if (frame === null) break;
         const heldBytes = this.#client.usage.memory;

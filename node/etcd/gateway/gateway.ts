@@ -158,7 +158,7 @@ export class Gateway {
       assertSameOrigin(request.headers);
       if (!this.#calls.allows(client, 0)) throw etcdError('tooManyRequests', 'gateway_calls');
       call.request.hold(requestOverheadBytes(request));
-      const messages = new RequestMessages(route.request, call.request, admission.scheduler);
+      const messages = new RequestMessages(route.request, call.request);
       const maxBytes = etcd.limits.maxRequestBytes * JSON_OVERHEAD;
       if (isWebSocket) {
         const { acceptWebSocket } = await import('./websocket.ts');
@@ -175,7 +175,7 @@ export class Gateway {
       const requests =
         method.kind === 'ServerStream'
           ? only(await messages.readFirst(request, response, maxBytes))
-          : messages.parseEach([await messages.readBody(request, response, maxBytes)], call.signal);
+          : messages.parseEach(only(await messages.readBody(request, response, maxBytes)), call.signal);
       output = new LineOutput(response, call.request);
       before(call, method.kind);
       await this.#runStream(method, route, requests, call, output);
@@ -245,6 +245,8 @@ export class Gateway {
     };
     if (method.kind === 'ServerStream') {
       const message = await firstOf(messages);
+      // The call keeps its message, which a WebSocket no longer charges.
+      call.request.hold(message?.length ?? 0);
       if (message !== null) await method.run(message, call, sendOne);
     } else if (method.kind === 'Pipelined') {
       const { client, budget } = call.request;

@@ -1,13 +1,14 @@
 /** Reads the requests of a gateway call, and converts each to protobuf only when the call's method needs it. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { BodyChunks } from '../../admission/body-chunks.ts';
 import { creditBody } from '../../admission/body-pace.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
 import { type JsonDocument, parseWithinBudget } from '../../admission/json-cost.ts';
-import type { Scheduler } from '../../admission/scheduler.ts';
 import { Upload } from '../../admission/upload.ts';
 import { reserveBody } from '../../http2/port-sharing.ts';
-import { documentText } from '../../text/utf8.ts';
+import { pullEach } from '../../runtime/async-iteration.ts';
+import { decodeDocument } from '../../text/utf8.ts';
 import { etcdError } from '../errors.ts';
 import { Code, GrpcError } from '../grpc/status.ts';
 import { parseDocument, splitDocuments } from './json-documents.ts';
@@ -19,12 +20,10 @@ const MESSAGES_PER_TURN = 64;
 export class RequestMessages {
   readonly #typeName: string;
   readonly #request: ClientRequest;
-  readonly #scheduler: Scheduler;
 
-  constructor(typeName: string, request: ClientRequest, scheduler: Scheduler) {
+  constructor(typeName: string, request: ClientRequest) {
     this.#typeName = typeName;
     this.#request = request;
-    this.#scheduler = scheduler;
   }
 
   async readBody(incoming: IncomingMessage, response: ServerResponse, maxBytes: number): Promise<Buffer> {
@@ -45,7 +44,7 @@ export class RequestMessages {
         creditBody(incoming, chunk.length);
         upload.advance(chunk.length);
         upload.resize(bytes);
-        if (!incoming.complete) await this.#takeTurn();
+        if (!incoming.complete) await this.#request.takeInputTurn();
       }
     } finally {
       upload.resize(0);
@@ -57,26 +56,34 @@ export class RequestMessages {
   /** The message of a call that takes only one. As in etcd, the rest of the body is ignored. */
   async readFirst(incoming: IncomingMessage, response: ServerResponse, maxBytes: number): Promise<Buffer> {
     const body = await this.readBody(incoming, response, maxBytes);
-    await this.#takeTurn();
+    await this.#request.takeInputTurn();
     const [document] = documentsOf(body);
     return document === undefined ? EMPTY_MESSAGE : this.#convert(document);
   }
 
   /** The messages in a body, or in the messages of a WebSocket. */
-  async *parseEach(
-    bodies: Iterable<Buffer> | AsyncIterable<Buffer>,
-    signal: AbortSignal,
-  ): AsyncGenerator<Buffer, void, undefined> {
-    for await (const body of bodies) {
-      await this.#takeTurn();
-      let count = 0;
-      for (const document of documentsOf(body)) {
-        yield this.#convert(document);
-        if (++count % MESSAGES_PER_TURN === 0) await this.#takeTurn();
+  parseEach(bodies: AsyncIterable<Buffer>, signal: AbortSignal): AsyncIterable<Buffer> {
+    const source = bodies[Symbol.asyncIterator]();
+    let documents: Iterator<JsonDocument> | null = null;
+    let count = 0;
+    const openNextBody = async (): Promise<Iterator<JsonDocument> | null> => {
+      const body = await source.next();
+      if (body.done) return null;
+      await this.#request.takeInputTurn();
+      return documentsOf(body.value);
+    };
+    const pull = async (): Promise<Buffer | null> => {
+      if (++count % MESSAGES_PER_TURN === 0) await this.#request.takeInputTurn();
+      for (;;) {
+        documents ??= await openNextBody();
         // A body can hold a million messages, which can outlast their call.
-        if (signal.aborted) return;
+        if (documents === null || signal.aborted) return null;
+        const document = documents.next();
+        if (!document.done) return this.#convert(document.value);
+        documents = null;
       }
-    }
+    };
+    return pullEach(pull, () => source.return?.());
   }
 
   #convert(document: JsonDocument): Buffer | Promise<Buffer> {
@@ -85,14 +92,10 @@ export class RequestMessages {
       return encodeJson(this.#typeName, json);
     });
   }
-
-  #takeTurn(): Promise<void> | undefined {
-    return this.#scheduler.turn(this.#request.client);
-  }
 }
 
-function documentsOf(body: Buffer): Iterable<JsonDocument> {
-  return splitDocuments(orInvalidArgument(() => documentText(body, 'the request body')));
+function documentsOf(body: Buffer): IterableIterator<JsonDocument> {
+  return splitDocuments(orInvalidArgument(() => decodeDocument(body, 'the request body')));
 }
 
 function orInvalidArgument<T>(parse: () => T): T {

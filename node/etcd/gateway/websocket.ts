@@ -1,9 +1,11 @@
 /** Carries a streaming call of the JSON gateway over a WebSocket. Import it on first use, because it loads `ws`. */
+
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { Scheduler } from '../../admission/scheduler.ts';
 import { Transfer } from '../../admission/transfer.ts';
+import { pullEach } from '../../runtime/async-iteration.ts';
 import { etcdError } from '../errors.ts';
 import type { Call } from '../grpc/call.ts';
 import { Code, GrpcError } from '../grpc/status.ts';
@@ -109,24 +111,28 @@ class WebSocketStream implements StreamOutput, AsyncIterable<Buffer> {
     this.#webSocket.close(NORMAL_CLOSURE);
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<Buffer, void, undefined> {
-    try {
-      while (this.#isReading) {
-        const message = this.#queue.shift();
-        if (message === undefined) {
-          this.#input.resume();
-          await new Promise<void>((resolve) => {
-            this.#wake = resolve;
-          });
-        } else {
-          this.#queuedBytes -= message.length + BUFFER_OVERHEAD_BYTES;
-          yield message;
-          this.#chargeUnread();
-        }
+  [Symbol.asyncIterator](): AsyncIterator<Buffer> {
+    return pullEach(
+      () => this.#pull(),
+      () => this.#stopReading(),
+    );
+  }
+
+  /** A message stays charged until the consumer pulls the next one. */
+  async #pull(): Promise<Buffer | null> {
+    this.#chargeUnread();
+    while (this.#isReading) {
+      const message = this.#queue.shift();
+      if (message !== undefined) {
+        this.#queuedBytes -= message.length + BUFFER_OVERHEAD_BYTES;
+        return message;
       }
-    } finally {
-      this.#stopReading();
+      this.#input.resume();
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
     }
+    return null;
   }
 
   #receive(message: Buffer): void {

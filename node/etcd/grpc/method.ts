@@ -5,7 +5,9 @@
  *
  * The server never sees message types: a `Method` takes and returns bytes.
  */
+
 import type { Chunk } from '../../admission/chunk.ts';
+import { mapEach } from '../../runtime/async-iteration.ts';
 import { ProtoWriter } from '../proto/writer.ts';
 import type { Call } from './call.ts';
 import { Code, GrpcError } from './status.ts';
@@ -96,12 +98,12 @@ export function bidi<Request, Response>(
   return {
     kind: 'Bidi',
     run: (messages, call, send) =>
-      handle(decodedEach(decode, messages), call, (response, more) => send(frameOf(encode, response, more), more)),
+      handle(
+        mapEach(messages, (message) => decoded(decode, message)),
+        call,
+        (response, more) => send(frameOf(encode, response, more), more),
+      ),
   };
-}
-
-async function* decodedEach<T>(decode: Decode<T>, messages: AsyncIterable<Buffer>): AsyncGenerator<T, void, undefined> {
-  for await (const message of messages) yield decoded(decode, message);
 }
 
 /** @throws GrpcError if the message is malformed */

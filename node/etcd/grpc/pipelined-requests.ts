@@ -19,6 +19,8 @@ export type PipelinedRequestHandler = {
 const MAX_RUNNING = 128;
 /** A connection with many calls gets fewer concurrent messages for each. */
 const MAX_RUNNING_PER_CLIENT = 4096;
+/** The limits above bound the memory of messages up to this size. A keep-alive has at most 11 bytes. */
+const SMALL_MESSAGE_BYTES = 256;
 
 export class PipelinedRequests implements Receiver {
   readonly #stream: Stream;
@@ -28,6 +30,7 @@ export class PipelinedRequests implements Receiver {
   readonly #handler: PipelinedRequestHandler;
   #reader: MessageReader | null = null;
   #running = 0;
+  #hasLargeMessage = false;
   /** Whether the client has sent its last message. */
   #isEnded = false;
   #isTerminated = false;
@@ -70,6 +73,7 @@ export class PipelinedRequests implements Receiver {
   }
 
   get #hasCapacity(): boolean {
+    if (this.#hasLargeMessage) return false;
     return this.#running < Math.min(MAX_RUNNING, MAX_RUNNING_PER_CLIENT / this.#call.request.client.requestCount);
   }
 
@@ -91,7 +95,20 @@ export class PipelinedRequests implements Receiver {
   #respond(message: Buffer): void {
     this.#running += 1;
     this.#call.request.requestBytes += message.length;
-    this.#run(message, this.#call).then(this.#succeeded, this.#failed);
+    if (message.length > SMALL_MESSAGE_BYTES) this.#respondToLarge(message).catch(this.#failed);
+    else this.#run(message, this.#call).then(this.#succeeded, this.#failed);
+  }
+
+  /** Holds back the next message, because one compressed frame can contain several of the maximum size. */
+  async #respondToLarge(message: Buffer): Promise<void> {
+    const { request } = this.#call;
+    this.#hasLargeMessage = true;
+    request.hold(message.length);
+    const frame = await this.#run(message, this.#call);
+    await request.takeInputTurn();
+    request.hold(-message.length);
+    this.#hasLargeMessage = false;
+    this.#succeeded(frame);
   }
 
   readonly #succeeded = (frame: Buffer): void => {

@@ -2,8 +2,10 @@
  * Receives the messages of a bidirectional call. They stay in the reader's buffer, which counts toward the memory budget,
  * until the handler pulls them. Supports one consumer, which may stop at any point.
  */
+
 import { setImmediate } from 'node:timers/promises';
 import type { Receiver, Stream } from '../../http2/stream.ts';
+import { pullEach } from '../../runtime/async-iteration.ts';
 import type { Call } from './call.ts';
 import type { MessageReader } from './message-reader.ts';
 
@@ -25,6 +27,9 @@ export class StreamingRequests implements Receiver, AsyncIterable<Buffer> {
   readonly #call: Call;
   readonly #handler: StreamingRequestHandler;
   readonly #reader: MessageReader;
+  #takenCount = 0;
+  /** The size of the message that the handler has, if the reader's buffer holds only its compressed form. */
+  #inflatedBytes = 0;
   #isEnded = false;
   #failure: Error | null = null;
   #wake: (() => void) | null = null;
@@ -60,18 +65,33 @@ export class StreamingRequests implements Receiver, AsyncIterable<Buffer> {
     this.#handler.closed(this.#call);
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<Buffer, void, undefined> {
-    for (let taken = 0; ; ) {
+  [Symbol.asyncIterator](): AsyncIterator<Buffer> {
+    return pullEach(() => this.#pull());
+  }
+
+  async #pull(): Promise<Buffer | null> {
+    const { request, encoding } = this.#call;
+    request.hold(-this.#inflatedBytes);
+    this.#inflatedBytes = 0;
+    if (this.#takenCount > 0 && this.#takenCount % MESSAGES_PER_TURN === 0) await setImmediate();
+    for (;;) {
+      // Two kilobytes can inflate to a message of the maximum size. Without a wait, the turn must be used at once.
+      const turn = encoding === 'gzip' ? request.takeInputTurn() : undefined;
+      if (turn !== undefined) await turn;
       const message = this.#reader.next();
       if (message !== null) {
-        this.#call.request.requestBytes += message.length;
-        // A copy, because a watch keeps its key, which would keep the reader's whole buffer.
-        yield Buffer.from(message);
-        if (++taken % MESSAGES_PER_TURN === 0) await setImmediate();
-        continue;
+        this.#takenCount += 1;
+        request.requestBytes += message.length;
+        if (encoding === 'gzip') this.#inflatedBytes = message.length;
+        request.hold(this.#inflatedBytes);
+        // A copy, because the reader may replace its buffer, which a view would keep.
+        return Buffer.from(message);
       }
       if (this.#failure !== null) throw this.#failure;
-      if (this.#isEnded) return this.#reader.release();
+      if (this.#isEnded) {
+        this.#reader.release();
+        return null;
+      }
       this.#reader.charge();
       this.#stream.resume();
       await new Promise<void>((resolve) => {

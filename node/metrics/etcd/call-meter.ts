@@ -3,6 +3,7 @@
 import type { Chunk } from '../../admission/chunk.ts';
 import type { CallMeter, Method, Methods, Send } from '../../etcd/grpc/method.ts';
 import { Code, codeName } from '../../etcd/grpc/status.ts';
+import { mapEach } from '../../runtime/async-iteration.ts';
 import type { CountSeries } from '../fast-counter.ts';
 import type { TimingSeries } from '../fast-histogram.ts';
 import { series } from '../series-cache.ts';
@@ -115,8 +116,8 @@ export class EtcdCallMeter implements CallMeter {
     return message;
   }
 
-  async *#countEach(messages: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, undefined> {
-    for await (const message of messages) yield this.#countReceived(message);
+  #countEach(messages: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+    return mapEach(messages, (message) => this.#countReceived(message));
   }
 
   readonly #countSent = (frame: Buffer): Buffer => {

@@ -1,6 +1,8 @@
 /** One `Watch` call, which multiplexes many store watches on one stream. */
+
 import { LimitError } from '../../../admission/limit-error.ts';
 import type { WatchAccount } from '../../../admission/watch-account.ts';
+import { takeWhile } from '../../../runtime/async-iteration.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import { RequestError } from '../../../runtime/request-error.ts';
 import { type AuthorizedMember, isRefusal } from '../../../server/auth/authorized-member.ts';
@@ -101,13 +103,14 @@ export class WatchStream {
     return this.#watching.size > 0 || (this.#hasCancelRequest && this.#call.isGrpc && this.#etcd.hasEtcdFlags);
   }
 
-  async #take(requests: AsyncIterable<WatchRequest>): Promise<void> {
-    for await (const request of requests) {
-      if (this.#isOver) return;
+  #take(requests: AsyncIterable<WatchRequest>): Promise<void> {
+    return takeWhile(requests, async (request) => {
+      if (this.#isOver) return false;
       if (request?.kind === 'Create') await this.#create(request);
       else if (request?.kind === 'Cancel') await this.#cancel(request.watchId);
       else if (request?.kind === 'Progress') this.#askProgress();
-    }
+      return true;
+    });
   }
 
   async #create(request: WatchCreateRequest): Promise<void> {
