@@ -48,13 +48,25 @@ function measureLiveBytes(): number {
 for (const [stream, ask] of Object.entries<(etcd: TestEtcd) => Promise<unknown>>({
   'gRPC watch': (etcd) => sendCompressed(etcd, 'Watch/Watch', CREATE).next(),
   'WebSocket watch': (etcd) => askOverWebSocket(etcd, 'watch', { create_request: { key: btoa('k') } }),
+  'stream with a canceled watch': async ({ client }) => {
+    const stream = client.open('/etcdserverpb.Watch/Watch', [
+      'etcdserverpb.WatchRequest',
+      'etcdserverpb.WatchResponse',
+    ]);
+    for (const request of [{ create_request: { key: Buffer.alloc(MESSAGE_BYTES) } }, { cancel_request: {} }]) {
+      stream.send(request);
+      await stream.next();
+    }
+  },
   'WebSocket keep-alive': (etcd) => askOverWebSocket(etcd, 'lease/keepalive', { ID: 7 }),
 })) {
-  test(`an idle ${stream} does not keep its last message`, async (t) => {
+  test(`an idle ${stream} does not keep its messages`, async (t) => {
     const etcd = await startTestEtcd(t, ...LIMITS);
     await ask(etcd);
     const bytesBefore = measureLiveBytes();
     for (let n = 0; n < COUNT; n += 1) await ask(etcd);
+    // The test member records the arguments of its calls.
+    etcd.member.calls.length = 0;
     const keptBytes = measureLiveBytes() - bytesBefore;
     assert.ok(keptBytes < (COUNT * MESSAGE_BYTES) / 2, `${keptBytes} bytes`);
     assert.ok(etcd.member.admission.memory.usedBytes < MESSAGE_BYTES);

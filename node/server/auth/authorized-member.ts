@@ -24,6 +24,9 @@ import { HANDLER_NEEDS, OPERATIONS, type Rule } from './operations.ts';
 import { describeAttachedKey, describeKeys, permissionDenied, rootRequired } from './permission-errors.ts';
 import type { Tokens } from './user-tokens.ts';
 
+/** Diagnostics show only the start of a key. */
+const MAX_RECORDED_KEY_BYTES = 1024;
+
 /** The caller's credentials. Both the token and the certificate are optional. */
 export type Credentials = {
   readonly token: () => string | undefined;
@@ -315,7 +318,7 @@ class Caller {
   }
 
   #recordRange(range: Keys | null): void {
-    this.#request.range ??= range;
+    this.#request.range ??= range && truncateRange(range);
     if (!this.#member.auth().isEnabled) this.#recordUser(this.#credentials.certificateName());
   }
 
@@ -376,4 +379,13 @@ function authRequired(): RequestError {
 
 function unauthenticated(message: string): RequestError {
   return new RequestError('unauthenticated', message);
+}
+
+/** A stream outlives its refused and canceled watches, whose keys are no longer charged. */
+function truncateRange({ key, rangeEnd }: Keys): Keys {
+  return { key: truncateKey(key), rangeEnd: rangeEnd && truncateKey(rangeEnd) };
+}
+
+function truncateKey(key: Buffer): Buffer {
+  return key.length > MAX_RECORDED_KEY_BYTES ? Buffer.alloc(MAX_RECORDED_KEY_BYTES, key) : key;
 }
