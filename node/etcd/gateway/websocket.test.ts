@@ -8,6 +8,8 @@ import { type ClientOptions, WebSocket } from 'ws';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { until } from '../../../test/harness/until.ts';
 import { testMover } from '../../http2/testing/test-mover.ts';
+import { issue, makeCa, makeTlsPaths } from '../../transport/testing/certificates.ts';
+import { ReloadingTls } from '../../transport/tls.ts';
 import { Code } from '../grpc/status.ts';
 import { enableAuth } from '../testing/enable-auth.ts';
 import type { Message } from '../testing/grpc-client.ts';
@@ -163,6 +165,32 @@ for (const [frames, send] of Object.entries({
     socket.ping();
     await once(socket, 'pong');
     assert.ok(turns.mock.callCount() >= 10, `${turns.mock.callCount()} turns`);
+  });
+}
+
+for (const transport of ['TCP', 'TLS']) {
+  test(`a close behind paced input ends the call, over ${transport}`, async (t) => {
+    const paths = makeTlsPaths(t);
+    await issue(await makeCa('ours'), paths, ['127.0.0.1']);
+    const tls = { files: new ReloadingTls(paths, () => undefined), clientCertificates: 'Request' } as const;
+    const etcd = await startTestEtcd(t, {}, transport === 'TLS' ? { tls } : {});
+    const { scheduler, memory } = etcd.member.admission;
+    let count = 0;
+    t.mock.method(scheduler, 'admits', () => ++count % 3 === 0);
+    for (const bytes of [0, 4088, 16_384, 300_000]) {
+      for (const [ending, code] of [
+        ['close', 1005],
+        ['terminate', 1006],
+      ] as const) {
+        const { socket, ask, closed } = await open(etcd, 'watch', { rejectUnauthorized: false });
+        await ask({ ...CREATE, unknown: ' '.repeat(bytes) });
+        for (let n = 0; n < 3; n++) socket.send(' '.repeat(bytes));
+        socket[ending]();
+        assert.equal(await closed, code);
+        await until(() => etcd.member.watchesOpen === 0 && memory.usedBytes === 0);
+      }
+    }
+    assert.deepEqual(etcd.faults, []);
   });
 }
 
