@@ -3,7 +3,7 @@
  * member applies the log, the limit depends on the cluster format alone, so all members reach the same result.
  */
 import { LARGE_TXN_FORMAT } from '../formats/data-formats.ts';
-import type { Txn } from './types.ts';
+import type { Txn, TxnOperation } from './types.ts';
 
 /** The default of `--max-txn-operations`, and the fixed limit before `LARGE_TXN_FORMAT`. */
 export const DEFAULT_TXN_OPERATIONS = 128;
@@ -22,6 +22,15 @@ export function txnSize({ compares, success, failure }: Txn): number {
   for (const operation of success) if (operation.kind === 'Txn') nested = Math.max(nested, txnSize(operation));
   for (const operation of failure) if (operation.kind === 'Txn') nested = Math.max(nested, txnSize(operation));
   return Math.max(compares.length, success.length, failure.length) + nested;
+}
+
+/** The most operations that one execution of the branch can run, including nested ones. */
+export function countSteps(branch: readonly TxnOperation[]): number {
+  let steps = branch.length;
+  for (const operation of branch) {
+    if (operation.kind === 'Txn') steps += Math.max(countSteps(operation.success), countSteps(operation.failure));
+  }
+  return steps;
 }
 
 /** A decoded operation is an object with a few buffers. */

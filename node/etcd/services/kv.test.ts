@@ -300,3 +300,16 @@ test('large and small values with interleaved frames on one connection are store
   await Promise.all(values.map((value, n) => put(etcd, `k${n}`, value)));
   assert.deepEqual(valuesOf(await range(etcd, { key: bytes('k'), range_end: bytes('l') })), values);
 });
+
+test('a tree that executes more operations than the limit is charged for their execution', async (t) => {
+  const etcd = await startTestEtcd(t);
+  const listOf = (item: (n: number) => Message) => Array.from({ length: 40 }, (_, n) => item(n));
+  const success = listOf((m) => ({
+    request_txn: { success: listOf((n) => ({ request_put: { key: bytes(`${m}/${n}`) } })) },
+  }));
+  await txn(etcd, { success });
+  // The decoded operations alone would fit.
+  Object.assign(etcd.member.admission.memory, { limitBytes: 1 << 19, maxOversizedBytes: 1 << 20 });
+  await assert.rejects(txn(etcd, { success }), /memory/);
+  assert.equal(etcd.member.position().revision, 2);
+});

@@ -6,8 +6,8 @@ import type { ReadOptions, WriteOptions } from '../../server/types.ts';
 import { payloadBytes } from '../../store/commands.ts';
 import { validate } from '../../store/execute/validate.ts';
 import { isReadOnly } from '../../store/reads/read-only.ts';
-import { DECODED_OPERATION_BYTES } from '../../store/txn-size.ts';
-import type { Command, RangeResult, TxnResult } from '../../store/types.ts';
+import { countSteps, DECODED_OPERATION_BYTES } from '../../store/txn-size.ts';
+import type { Command, RangeResult, Txn, TxnResult } from '../../store/types.ts';
 import type { EtcdContext } from '../context.ts';
 import { errorOfCode, etcdError } from '../errors.ts';
 import { type Call, untilAborted } from '../grpc/call.ts';
@@ -22,7 +22,6 @@ import {
   decodeRangeRequest,
   decodeTxnRequest,
   type RangeRequest,
-  type TxnRequest,
 } from '../proto/kv-requests.ts';
 import {
   encodeDeleteRangeResponse,
@@ -36,6 +35,11 @@ import { encodeItems } from '../proto/page-encoders.ts';
 import { isSerializable, toCompact, toDeleteRange, toPut, toRange, toTxn } from './kv-commands.ts';
 import { rangeStream } from './range-stream.ts';
 import { whileCallLasts, write } from './write.ts';
+
+/** The memory of an operation's changes and result, while a write is applied. */
+const APPLIED_OPERATION_BYTES = 512;
+
+type DecodedTxn = { readonly command: Txn; readonly isSerializable: boolean };
 
 export function kvMethods(etcd: EtcdContext): Methods {
   return {
@@ -82,21 +86,26 @@ async function range(etcd: EtcdContext, request: RangeRequest, call: Call): Prom
   return { header: etcd.header(result.revision), result };
 }
 
-function decodeTxnWithinBudget(etcd: EtcdContext, message: Buffer, call: Call): TxnRequest {
+function decodeTxnWithinBudget(etcd: EtcdContext, message: Buffer, call: Call): DecodedTxn {
   const { longestList, total } = decoded(countTxnRequest, message);
   if (longestList > etcd.limits.maxTxnOperations) throw etcdError('tooManyOperations', 'request_size');
   call.request.hold(total * DECODED_OPERATION_BYTES);
-  return decoded(decodeTxnRequest, message);
+  const request = decoded(decodeTxnRequest, message);
+  const command = toTxn(request, etcd.limits.maxTxnOperations);
+  // As in etcd, the limit applies to each path of a tree, so a tree can run a thousand times more operations.
+  const steps = Math.max(countSteps(command.success), countSteps(command.failure));
+  if (steps > etcd.limits.maxTxnOperations && !isReadOnly(command)) call.request.hold(steps * APPLIED_OPERATION_BYTES);
+  return { command, isSerializable: isSerializable(request) };
 }
 
 /**
  * Executes a transaction. A read-only transaction needs no log entry: it is a linearizable read, unless all of its
  * reads are serializable.
  */
-async function txn(etcd: EtcdContext, request: TxnRequest, call: Call): Promise<TxnResult> {
-  const command = checked(etcd, toTxn(request, etcd.limits.maxTxnOperations));
+async function txn(etcd: EtcdContext, request: DecodedTxn, call: Call): Promise<TxnResult> {
+  const command = checked(etcd, request.command);
   const isRead = isReadOnly(command);
-  const consistency = isRead && isSerializable(request) ? 'serializable' : 'linearizable';
+  const consistency = isRead && request.isSerializable ? 'serializable' : 'linearizable';
   if (consistency === 'linearizable') etcd.assertServesAllCalls();
   if (!isRead)
     return encodeWriteResult(

@@ -8,7 +8,7 @@ import { validate } from '../../store/execute/validate.ts';
 import { keysWithPrefix } from '../../store/key-range.ts';
 import { rangeOf } from '../../store/reads/range-of.ts';
 import { isReadOnly } from '../../store/reads/read-only.ts';
-import { DEFAULT_TXN_OPERATIONS, decodedTxnBytes } from '../../store/txn-size.ts';
+import { countSteps, DEFAULT_TXN_OPERATIONS, decodedTxnBytes } from '../../store/txn-size.ts';
 import type { Compare, Failed, Keys, Result, Txn, TxnOperation } from '../../store/types.ts';
 import { itemsToJson, parseLeaseId, txnToJson } from '../json/json.ts';
 import { type JsonObject, objectOf } from '../json/json-object.ts';
@@ -105,7 +105,7 @@ class TxnDecoder {
       const where = `${at}.${name}[${index}]`;
       return this.#operation(objectOf(one, where), where, depth);
     });
-    this.#assertAllowed(weightOf(operations), at, name);
+    this.#assertAllowed(countSteps(operations), at, name);
     return operations;
   }
 
@@ -210,15 +210,6 @@ const comparisons: ReadonlyMap<unknown, Compare['comparison']> = new Map([
   ['>', 'Greater'],
   ['<', 'Less'],
 ] as const);
-
-function weightOf(operations: readonly TxnOperation[]): number {
-  let weight = 0;
-  for (const operation of operations) {
-    weight += 1;
-    if (operation.kind === 'Txn') weight += Math.max(weightOf(operation.success), weightOf(operation.failure));
-  }
-  return weight;
-}
 
 function missing(at: string, name: string): never {
   throw invalid(`${at}.${name} is missing`);

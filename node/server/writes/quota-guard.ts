@@ -8,6 +8,7 @@
 
 import { RequestError } from '../../runtime/request-error.ts';
 import { namesKeys } from '../../store/commands.ts';
+import { flattenTxn } from '../../store/flatten-txn.ts';
 import type { Version } from '../../store/layout/row-values.ts';
 import type { CountedPrefix, Usage } from '../../store/quotas/counted-prefix.ts';
 import { textOfPrefix } from '../../store/quotas/prefix-quotas.ts';
@@ -136,7 +137,9 @@ function putsOf(command: Command): readonly Put[] {
     case 'Put':
       return [command];
     case 'Txn':
-      return [...command.success, ...command.failure].flatMap(putsOf);
+      return flattenTxn(command)
+        .filter(({ kind }) => kind !== 'Txn')
+        .flatMap(putsOf);
     // Replay copies a write from the source cluster to a standby, which must not reject what the source has accepted.
     case 'Replay':
     case 'DeleteRange':

@@ -56,3 +56,14 @@ test('finds a duplicate exactly when some execution writes a key twice', () => {
     { numRuns: 1000 },
   );
 });
+
+test('nesting does not multiply the comparisons of keys', (t) => {
+  const txnOf = (success: TxnOperation[]): Txn => ({ kind: 'Txn', compares: [], success, failure: [] });
+  const flat = txnOf(Array.from({ length: 40 }, (_, n) => (n % 2 === 0 ? put(`${n}`, '') : del(`${n}`, null))));
+  const deep = Array.from({ length: 20 }).reduce<Txn>((inner) => txnOf([inner, txnOf([])]), flat);
+  const { mock } = t.mock.method(Buffer.prototype as Buffer, 'compare');
+  findDuplicateWrite(flat);
+  const flatCount = mock.callCount();
+  findDuplicateWrite(deep);
+  assert.equal(mock.callCount() - flatCount, flatCount);
+});

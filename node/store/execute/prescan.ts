@@ -4,6 +4,7 @@
  * the outcome.
  */
 
+import { flattenTxn } from '../flatten-txn.ts';
 import { holdsForAnyKey } from '../reads/compare.ts';
 import { rangeOf } from '../reads/range-of.ts';
 import { isStreamable } from '../reads/range-read.ts';
@@ -101,7 +102,7 @@ function hasComparison(command: Command): boolean {
 }
 
 function operationsOf(command: Command): Command[] {
-  return command.kind === 'Txn' ? [...command.success, ...command.failure].flatMap(operationsOf) : [command];
+  return command.kind === 'Txn' ? flattenTxn(command).filter(({ kind }) => kind !== 'Txn') : [command];
 }
 
 function rangeReadsOf(command: Command): Range[] {

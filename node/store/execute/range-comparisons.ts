@@ -1,5 +1,6 @@
 /** Evaluates a transaction's comparisons over key ranges, skipping the keys that a prescan has already checked. */
 
+import { flattenTxn } from '../flatten-txn.ts';
 import { historySlices } from '../history/history.ts';
 import { includes, keyAfter } from '../key-range.ts';
 import { type StoredEvent, toVersion, type Version } from '../layout/row-values.ts';
@@ -14,8 +15,8 @@ const PAGE_ROWS = 1000;
 /** The range comparisons of all branches. `Prescan` refers to them by their position in this list. */
 export function rangeComparesOf(command: Command): Compare[] {
   if (command.kind !== 'Txn') return [];
-  const nested = [...command.success, ...command.failure].flatMap(rangeComparesOf);
-  return [...command.compares.filter(({ rangeEnd }) => rangeEnd !== null), ...nested];
+  const compares = flattenTxn(command).flatMap((operation) => (operation.kind === 'Txn' ? operation.compares : []));
+  return compares.filter(({ rangeEnd }) => rangeEnd !== null);
 }
 
 export class RangeComparisons {

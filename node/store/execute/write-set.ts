@@ -1,5 +1,7 @@
 /** The writes that a command may make, whichever branches its transactions take. */
+
 import { namesKeys } from '../commands.ts';
+import { flattenTxn } from '../flatten-txn.ts';
 import type { Command, DeleteRange, Put } from '../types.ts';
 
 type Write = Pick<Put, 'kind' | 'key'> | DeleteRange;
@@ -15,7 +17,7 @@ export function writesOf(command: Command): readonly Write[] {
     case 'DeleteRange':
       return [command];
     case 'Txn':
-      return [...command.success, ...command.failure].flatMap((operation) => writesOf(operation));
+      return flattenTxn(command).filter((operation) => operation.kind === 'Put' || operation.kind === 'DeleteRange');
     case 'Replay':
       return command.events.flatMap(({ kind, item }) => (kind === 'Put' ? [{ kind, key: item.key }] : []));
     case 'Range':
