@@ -25,7 +25,7 @@ export function scanDocument(text: string): JsonDocument {
   let depth = 0;
   let stringAt = 0;
   for (let at = 0; at < text.length; at += 1) {
-    switch (text[at]) {
+    switch (text.charAt(at)) {
       case '"':
         stringAt = at + 1;
         at = closingQuoteAt(text, at);

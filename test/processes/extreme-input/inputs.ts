@@ -1,6 +1,7 @@
 /** Generates the densest, the deepest and the longest input within the default size limits. */
 import protobuf from 'protobufjs';
 import { encodeReplays } from '../../../node/store/codec/replays-codec.ts';
+import { deletionOf } from '../../../node/store/key-event.ts';
 
 export type Inputs = Iterable<readonly [shape: string, body: string | Buffer]>;
 
@@ -55,9 +56,9 @@ export function* httpInputs(path: string): Inputs {
 function* replays(): Inputs {
   const empty = { kind: 'Replay', source: '', previous: 1, revision: 2, compactedRevision: 0 } as const;
   const replay = { ...empty, leases: [], endedLeases: [], events: [] };
-  const deletion = { kind: 'Delete', item: { key: Buffer.from('k') } };
-  yield ['many revisions', encodeReplays(new Array(1_000_000).fill(replay))];
-  yield ['many events', encodeReplays([{ ...replay, events: new Array(2_000_000).fill(deletion) }])];
+  const deletion = deletionOf(Buffer.from('k'), 2);
+  yield ['many revisions', encodeReplays(Array.from({ length: 1_000_000 }, () => replay))];
+  yield ['many events', encodeReplays([{ ...replay, events: Array.from({ length: 2_000_000 }, () => deletion) }])];
 }
 
 export function* gatewayInputs(type: protobuf.Type): Inputs {
