@@ -36,16 +36,17 @@ export class PacedSocket {
     queueMicrotask(() => this.#readWhileAdmitted());
   }
 
-  #readWhileAdmitted(): void {
+  /** @param workClass the class in which the remaining bytes wait */
+  #readWhileAdmitted(workClass: 'input' | 'bulkInput' = 'input'): void {
     if (this.#isDeferred) return;
     // Reading no bytes needs no turn. It requests more data, or emits 'end'.
     while (this.#socket.readableLength === 0 || this.#scheduler.admits(this.#client)) {
       if (!this.#readSlice()) return;
     }
     this.#isDeferred = true;
-    this.#scheduler.defer('input', this.#client, () => {
+    this.#scheduler.defer(workClass, this.#client, () => {
       this.#isDeferred = false;
-      if (this.#readSlice()) this.#readWhileAdmitted();
+      if (this.#readSlice()) this.#readWhileAdmitted('bulkInput');
     });
   }
 
