@@ -8,10 +8,12 @@
  *    has queued jobs, so new work never overtakes them.
  * 2. The second slice, the *round*, runs queued jobs at the end of the iteration. The next job comes from the class
  *    that has recently used the least time for its weight. Within a class, hosts and their clients take turns.
+ *    A *client* is one connection.
  *
  * Three rules hold queued jobs back, each for a bounded time:
  *
- * - Debt. Jobs are never interrupted, so a class can exceed the budget. It then waits until its debt has decayed.
+ * - Debt. Jobs are never interrupted, so a class can exceed the budget. It then waits for the next iteration, and a
+ *   class of watches for several.
  * - Pause. While the member is behind with applying entries, the classes that add load run one round per `PAUSE_MS`.
  * - Accepting. During a burst of connections, half of the time is reserved for accepting them (`recordAccept`).
  */
@@ -124,7 +126,7 @@ export class Scheduler {
 
   /**
    * Whether the client's new input may be processed now. If not, the caller must `defer` it. Without this check, an
-   * iteration would process up to 2 MiB from every connection.
+   * iteration would process up to 2 MiB from every connection. Admitted input uses up the slice, but adds no debt.
    */
   admits(client: Client): boolean {
     if (this.#classes.input.jobs.size > 0 || this.#shouldSlowDown(client)) return false;
@@ -149,7 +151,7 @@ export class Scheduler {
     return this.#runAndCharge(this.#classes[workClass], job);
   }
 
-  /** Queues a job until the client's turn in a round. */
+  /** Queues a job until the client's turn in a round. A heavy client's `input` can become `bulkInput`. */
   defer(workClass: WorkClass, client: Client, job: () => void): void {
     const isDemoted = workClass === 'input' && this.#shouldSlowDown(client);
     this.#classes[isDemoted ? 'bulkInput' : workClass].jobs.push({ client, job });

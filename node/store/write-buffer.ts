@@ -7,7 +7,7 @@
  * 2. `write` waits for the previous write, and then commits all pending changes in one transaction. They are *in flight*
  *    until it ends, while later batches collect as new pending changes.
  * 3. A lookup of one key (`find`) checks the pending changes, and then those in flight. A scan cannot, so `readView`
- *    first writes the buffer.
+ *    first writes the buffer, and then reads a *view*: a snapshot of the engine with the matching metadata.
  *
  * A batch whose events do not fit in memory *prewrites* them: it opens its transaction early, and writes them to the
  * engine while it executes. The next `write` commits that transaction (docs/internals/large-deletes.md).
@@ -26,7 +26,7 @@ import { currentKeyOf } from './layout/row-keys.ts';
 import { encodeCurrent, type Version } from './layout/row-values.ts';
 import { type HeldView, type ReadView, readAndRelease, StoreView } from './store-view.ts';
 
-/** The maximum size of the buffered operations. A write of about the same size may also be in flight. */
+/** At this size, `waitForCapacity` starts a write. The last batch can exceed it, and as much may be in flight. */
 const MAX_PENDING_BYTES = 1 << 20;
 /** The memory overhead of an operation, in addition to its key and value. */
 const OPERATION_OVERHEAD_BYTES = 64;
@@ -125,7 +125,10 @@ export class WriteBuffer {
     for (const operation of operations) this.#pending.operations.push(operation);
   }
 
-  /** The buffered version of a key: null if it is deleted, undefined if the engine has the newest version. */
+  /**
+   * The buffered version of a key: null if it is deleted, undefined if the buffer has none. This ignores range
+   * tombstones, which the caller must check first.
+   */
   find(keyText: string): Version | null | undefined {
     const version = this.#pending.versions.get(keyText);
     return version === undefined ? this.#inFlight.versions.get(keyText) : version;
@@ -156,7 +159,7 @@ export class WriteBuffer {
     await this.write();
     this.#openTransaction ??= await this.#engine.begin();
     const { engine, before } = this.#openTransaction;
-    // The flag keeps releases that cannot roll these rows back from opening the store after a crash.
+    // `true` marks the store as having prewritten rows, so a release that cannot roll them back refuses to open it.
     await engine.write([...operations, putApplied(before.meta.applied, true)]);
     return new StoreView(engine, before);
   }

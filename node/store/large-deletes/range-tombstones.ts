@@ -85,7 +85,7 @@ export class RangeTombstones {
     );
   }
 
-  /** Creates up to `maxKeys` events, and returns true if more remain. */
+  /** Creates up to `maxKeys` events, or removes a fully converted tombstone. Returns true while a tombstone remains. */
   step(maxKeys: number): Promise<boolean> {
     return this.#conversionMutex.run(async () => {
       if (!this.#pending.isEmpty) await this.#writeBuffer.readView((view) => this.#convertOldest(view, maxKeys));
@@ -94,6 +94,7 @@ export class RangeTombstones {
   }
 
   async #convertOldest({ reader, tombstones }: StoreView, maxKeys: number): Promise<void> {
+    // Where tombstones overlap, a row belongs to the oldest, so this one owns every row in its range.
     const tombstone = tombstones.all[0]!;
     const { keys, next, nextSub } = tombstone;
     const range = currentRange({ key: next, rangeEnd: keys.rangeEnd });
@@ -139,6 +140,7 @@ export class RangeTombstones {
     // square root of the number of keys.
     const pageRows = Math.max(minKeys, all.length);
     const versions = await firstPage(rows, { key, rangeEnd: keys.rangeEnd }, pageRows);
+    // The left part stays if it has any rows, even converted ones, because only the tombstone hides them.
     const before = sub > first.sub ? [{ ...tombstone, keys: { key: keys.key, rangeEnd: key } }] : [];
     const last = versions.at(-1);
     const after = last && (await remainderFrom(tombstone, rows, keyAfter(last.key), sub + versions.length));

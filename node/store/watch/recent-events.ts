@@ -58,7 +58,7 @@ export class RecentEvents {
     this.#old = fullness < 2 ? young : generationFrom(revision + 1);
   }
 
-  /** The events from a position on, optionally limited to `bounds`. The position must not precede `firstRevision`. */
+  /** The events from a position on, optionally limited to `bounds`. Those before `firstRevision` are missing. */
   since(position: Position, bounds: Bounds | null = null): readonly AppliedEvent[] {
     const of = ({ events, byKey }: Generation): AppliedEvent[] => {
       const first = placeOf(position, events);
