@@ -13,6 +13,7 @@ import type { Meta } from './layout/meta.ts';
 import { type RecordedTime, recordedTimes } from './layout/revision-times.ts';
 import { attachmentRange, attachmentTable } from './layout/row-keys.ts';
 import type { Version } from './layout/row-values.ts';
+import { countAttachedKeys } from './leases/attached-keys.ts';
 import { attachedKeyPages } from './leases/lease-keys.ts';
 import { cachedRange, cachedTxn, type Recent } from './reads/cached-read.ts';
 import { DeferredPages } from './reads/deferred-pages.ts';
@@ -174,6 +175,11 @@ export class StoreReads {
   /** All keys attached to a lease, in order. Client requests use `leaseKeyPages`. */
   async leaseKeys(id: LeaseId): Promise<readonly Buffer[]> {
     return (await this.leaseKeyPages(id, (keys) => keys)).flat();
+  }
+
+  /** See `countAttachedKeys`. */
+  countLeaseKeys(ids: readonly LeaseId[], maxKeys: number): Promise<ReadonlyMap<LeaseId, number>> {
+    return this.#deps.writeBuffer.readView(({ reader }) => countAttachedKeys(reader, ids, maxKeys));
   }
 
   /** One page of a key's change history. */

@@ -139,7 +139,6 @@ export class Store {
   };
   #isApplying = false;
   #deletedKeys = 0;
-  #expiredKeysInLastBatch = 0;
 
   private constructor(engine: Engine, loaded: Loaded, options: StoreOptions & Thresholds) {
     const { meta, leases, storedBlocks, tombstones } = loaded;
@@ -337,7 +336,6 @@ export class Store {
   #publish(batch: AppliedBatch): void {
     this.#meta = batch.meta;
     this.#deletedKeys += batch.deletedKeys;
-    this.#expiredKeysInLastBatch = batch.leases.expiredKeys;
     for (const state of this.#derived) state.applied(batch);
   }
 
@@ -475,11 +473,6 @@ export class Store {
 
   get leaseCount(): number {
     return this.#leases.size;
-  }
-
-  /** The number of keys that `LeaseExpire` entries deleted in the last call of `apply`. */
-  get expiredKeysInLastBatch(): number {
-    return this.#expiredKeysInLastBatch;
   }
 
   leases(): Iterable<Lease> {

@@ -4,7 +4,7 @@ import { until } from '../../../test/harness/until.ts';
 import { REPLICATION_FORMAT } from '../../formats/data-formats.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import type { ReplicationChange } from '../../store/replication/state.ts';
-import { put } from '../../store/testing/store-under-test.ts';
+import { pull, put, span } from '../../store/testing/store-under-test.ts';
 import type { Command } from '../../store/types.ts';
 import { PATIENT, startTestCluster, TEST_CLUSTER_ID, type TestMachine } from '../testing/test-cluster.ts';
 
@@ -42,17 +42,21 @@ for (const [name, changes] of Object.entries(RESUMPTIONS)) {
   });
 }
 
-test('large leases that are due together expire in several entries', async (t) => {
+test('large leases that are due together expire in several entries, also after many small ones', async (t) => {
   const [machine] = (await startTestCluster(t, 1)).machines as [TestMachine];
   const { member } = machine;
   const propose = (command: Command) => member.propose(command, { ...PATIENT, proposer: BY_MEMBER });
-  for (let id = 1n; id <= 8n; id += 1n) {
+  for (let id = 1n; id <= 40n; id += 1n) {
     await propose({ kind: 'LeaseGrant', id, ttlSeconds: 3600 });
-    await Promise.all(Array.from({ length: 400 }, (_, n) => propose(put(`k/${n}/${id}`, '', { lease: id }))));
+    const length = id <= 30n ? 1 : 240;
+    await Promise.all(Array.from({ length }, (_, n) => propose(put(`k/${n}/${id}`, '', { lease: id }))));
   }
   const store = member.replica!.state.servingStore();
   const { revision } = store;
   machine.aheadMs += 3_600_000;
   await until('the leases to expire', () => store.leaseCount === 0);
-  assert.equal(store.revision - revision, 3, 'entries of 4, 2 and 2 leases');
+  const watch = store.watch({ ...span('k', 'l'), startRevision: revision + 1, returnPrevious: false });
+  const events = (await pull(watch, { through: store.revision })).flatMap((batch) => batch.events);
+  const keysPerEntry = [...Map.groupBy(events, ({ item }) => item.modRevision).values()].map(({ length }) => length);
+  assert.deepEqual(keysPerEntry, [4, 26 + 4 * 240, 4 * 240, 2 * 240]);
 });

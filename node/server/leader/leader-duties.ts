@@ -110,7 +110,7 @@ export class LeaderDuties {
         return this.#syncTimer(command.id);
       case 'LeaseExpire':
         for (const { id } of command.leases) this.#syncTimer(id);
-        this.#leases.expiryApplied(this.#deps.store.expiredKeysInLastBatch);
+        this.#leases.finishExpiry();
         // Continue immediately, because one entry per tick would limit the expiry rate. If the entry expired nothing,
         // wait for the next tick.
         if (result.kind === 'Leases' && result.affected.length > 0) this.#endLeasesDue();
@@ -160,7 +160,7 @@ export class LeaderDuties {
 
   #countLeases(): LeaseManager {
     const { store, clock, propose } = this.#deps;
-    return new LeaseManager(store.leases(), clock, propose);
+    return new LeaseManager(store.leases(), clock, propose, (ids, maxKeys) => store.reads.countLeaseKeys(ids, maxKeys));
   }
 
   /** Proposes a command and ignores the outcome. If the command is lost, the duty that needs it proposes it again. */

@@ -12,12 +12,22 @@ const leases: readonly Lease[] = Array.from({ length: 2500 }, (_, index) => ({
   epoch: 1,
 }));
 
+/** Returns a function that counts the keys of leases. */
+function counting(keyCountOf: (id: bigint) => number = () => 1) {
+  return async (ids: readonly bigint[]) => new Map(ids.map((id) => [id, keyCountOf(id)]));
+}
+
 test('leases renewed in one iteration after a leader change share a few entries', async () => {
   const proposed: Command[] = [];
-  const manager = new LeaseManager(leases, new ManualClock(), async (command) => {
-    proposed.push(command);
-    return { kind: 'Leases', revision: 1 } as unknown as Result;
-  });
+  const manager = new LeaseManager(
+    leases,
+    new ManualClock(),
+    async (command) => {
+      proposed.push(command);
+      return { kind: 'Leases', revision: 1 } as unknown as Result;
+    },
+    counting(),
+  );
   const renewed = await Promise.all(leases.map((lease) => manager.renew(lease)));
   assert.ok(renewed.every(Boolean));
   const portions = proposed.map((command) => (command.kind === 'LeaseCheckpoint' ? command.leases : assert.fail()));
@@ -31,18 +41,26 @@ test('leases renewed in one iteration after a leader change share a few entries'
 });
 
 test('a renewal is not acknowledged if its entry was refused', async () => {
-  const manager = new LeaseManager(leases, new ManualClock(), () => Promise.reject(new Error('refused')));
+  const manager = new LeaseManager(leases, new ManualClock(), () => Promise.reject(new Error('refused')), counting());
   await assert.rejects(manager.renew(leases[0]!), /refused/);
 });
 
 /** A manager whose leases are overdue, and the entries that it proposes. */
-function ending(): { manager: LeaseManager; entries: { ids: bigint[]; reject: (error: Error) => void }[] } {
+function ending(countKeys = counting()): {
+  manager: LeaseManager;
+  entries: { ids: bigint[]; reject: (error: Error) => void }[];
+} {
   const clock = new ManualClock();
   const entries: { ids: bigint[]; reject: (error: Error) => void }[] = [];
-  const manager = new LeaseManager(leases, clock, (command) => {
-    const ids = command.kind === 'LeaseExpire' ? command.leases.map(({ id }) => id) : assert.fail();
-    return new Promise((_, reject) => entries.push({ ids, reject }));
-  });
+  const manager = new LeaseManager(
+    leases,
+    clock,
+    (command) => {
+      const ids = command.kind === 'LeaseExpire' ? command.leases.map(({ id }) => id) : assert.fail();
+      return new Promise((_, reject) => entries.push({ ids, reject }));
+    },
+    countKeys,
+  );
   clock.advance(10_000);
   return { manager, entries };
 }
@@ -58,7 +76,7 @@ test('leases that are due together are expired one entry at a time and only once
     manager.tick();
     assert.equal(entries.length, 0);
     for (const id of ids) manager.gone(id);
-    manager.expiryApplied(0);
+    manager.finishExpiry();
     expired.push(...ids);
   }
   manager.tick();
@@ -72,46 +90,32 @@ test('an expiry is retried if its entry was refused or had no effect', async () 
   entries[0]!.reject(new RequestError('overloaded', 'many writes wait'));
   await new Promise(setImmediate);
   manager.tick();
-  manager.expiryApplied(0);
-  for (let ticks = 0; ticks < 30; ticks += 1) {
+  manager.finishExpiry();
+  for (let ticks = 0; ticks < leases.length / 4; ticks += 1) {
     manager.tick();
     for (const id of entries.at(-1)!.ids) manager.gone(id);
-    manager.expiryApplied(0);
+    manager.finishExpiry();
   }
   const expired = new Set(entries.slice(2).flatMap(({ ids }) => ids));
   assert.equal(expired.size, leases.length);
 });
 
-for (const [name, keysPerLease, sizes] of [
-  ['grow to 100 leases if each has one key', [1, 1, 1, 1], [4, 20, 100, 100]],
-  ['stay small if each lease has hundreds of keys', [300, 300, 300], [4, 3, 3]],
-  ['shrink to one huge lease, and grow again', [0, 60_000, 60_000, 1, 1, 1], [4, 20, 1, 1, 5, 25]],
+for (const [name, countKeys, sizes] of [
+  ['grow to 100 leases if each has one key', counting(), [4, 100, 100, 100, 100, 100, 100]],
+  ['stay small if each lease has hundreds of keys', counting(() => 300), [4, 3, 3]],
+  ['end a huge lease alone', counting((id) => (id === 50n ? 60_000 : 1)), [4, 45, 1, 100]],
+  ['continue if counting fails', () => Promise.reject(new Error('closed')), [4, 4, 4]],
+  ['continue if counting hangs', () => new Promise<never>(() => {}), [4, 4, 4]],
 ] as const) {
-  test(`expiry entries ${name}`, () => {
-    const { manager, entries } = ending();
-    for (const keys of keysPerLease) {
+  test(`expiry entries ${name}`, async () => {
+    const { manager, entries } = ending(countKeys);
+    for (const size of sizes) {
       manager.tick();
-      const { ids } = entries.at(-1)!;
+      const { ids } = entries.shift()!;
+      assert.equal(ids.length, size);
+      await new Promise(setImmediate);
       for (const id of ids) manager.gone(id);
-      manager.expiryApplied(ids.length * keys);
+      manager.finishExpiry();
     }
-    assert.deepEqual(
-      entries.map(({ ids }) => ids.length),
-      sizes,
-    );
   });
 }
-
-test('each burst of expiries starts with a few leases', () => {
-  const { manager, entries } = ending();
-  manager.tick();
-  for (const { id } of leases) manager.gone(id);
-  manager.expiryApplied(0);
-  manager.tick();
-  for (const lease of leases) manager.granted({ ...lease, remainingSeconds: 0 });
-  manager.tick();
-  assert.deepEqual(
-    entries.map(({ ids }) => ids.length),
-    [4, 4],
-  );
-});

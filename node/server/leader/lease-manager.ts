@@ -10,20 +10,24 @@ import {
   type LeaseCheckpoint,
   LeaseClock,
   MAX_CHECKPOINTS_PER_ENTRY,
+  MAX_KEYS_PER_EXPIRY,
 } from '../../store/leases/lease-clock.ts';
 import type { Command, Lease, LeaseId, Result } from '../../store/types.ts';
-import { FIRST_EXPIRY_LIMIT, nextExpiryLimit } from './expiry-limit.ts';
+
+/** Counts the keys of these leases, which are in ID order. A lease's count may stop at `maxKeys`. */
+type CountKeys = (ids: readonly LeaseId[], maxKeys: number) => Promise<ReadonlyMap<LeaseId, number>>;
 
 export class LeaseManager {
   readonly #leases = new LeaseClock();
   readonly #clock: Clock;
   readonly #propose: (command: Command) => Promise<Result>;
+  readonly #countKeys: CountKeys;
   /**
    * The leases in the expiry entry that is in flight. The next expiry entry waits for this one, so that other writes
    * can run in between.
    */
   #expiring: readonly Expiry[] = [];
-  #expiryLimit = FIRST_EXPIRY_LIMIT;
+  #isCountingKeys = false;
   /**
    * The renewed leases for the next checkpoint entry, which resets them to their full TTL. Null once it is proposed.
    */
@@ -32,10 +36,16 @@ export class LeaseManager {
   /**
    * @param propose a function that proposes a command, and rejects if the entry was refused or its outcome is unknown
    */
-  constructor(leases: Iterable<Lease>, clock: Clock, propose: (command: Command) => Promise<Result>) {
+  constructor(
+    leases: Iterable<Lease>,
+    clock: Clock,
+    propose: (command: Command) => Promise<Result>,
+    countKeys: CountKeys,
+  ) {
     this.#leases.start(leases, clock.nowMs());
     this.#clock = clock;
     this.#propose = propose;
+    this.#countKeys = countKeys;
   }
 
   granted(lease: Lease): void {
@@ -55,14 +65,8 @@ export class LeaseManager {
     };
   }
 
-  /** Call when the expiry entry was applied, with the number of keys that it has deleted. */
-  expiryApplied(keyCount: number): void {
-    this.#expiryLimit = nextExpiryLimit(this.#expiring.length, keyCount);
-    this.#finishExpiry();
-  }
-
-  /** Allows the next expiry entry. The leases of this one that still exist become due again. */
-  #finishExpiry(): void {
+  /** Call when the expiry entry was applied or refused. Its leases that still exist become due again. */
+  finishExpiry(): void {
     this.#leases.retryExpiry(this.#expiring, this.#clock.nowMs());
     this.#expiring = [];
   }
@@ -125,16 +129,27 @@ export class LeaseManager {
   }
 
   #proposeExpiry(nowMs: number): void {
-    const leases = this.#leases.due(nowMs, this.#expiryLimit);
-    if (leases.length === 0) {
-      this.#expiryLimit = FIRST_EXPIRY_LIMIT;
-      return;
-    }
+    const leases = this.#leases.due(nowMs);
+    if (leases.length === 0) return;
     this.#expiring = leases;
     this.#propose({ kind: 'LeaseExpire', leases }).catch((error: unknown) => {
       // An entry that timed out is still in the log and will be applied while this member leads. Proposing it again
       // would add work for members that are already behind.
-      if (!(error instanceof RequestError && error.code === 'outcome_unknown')) this.#finishExpiry();
+      if (!(error instanceof RequestError && error.code === 'outcome_unknown')) this.finishExpiry();
     });
+    if (!this.#isCountingKeys) void this.#countKeysAhead(nowMs);
+  }
+
+  /** Counts the keys of the next overdue leases while an entry is in flight. The counts size the following entries. */
+  async #countKeysAhead(nowMs: number): Promise<void> {
+    const ids = this.#leases.listUncounted(nowMs);
+    if (ids.length === 0) return;
+    this.#isCountingKeys = true;
+    try {
+      this.#leases.setKeyCounts(await this.#countKeys(ids, MAX_KEYS_PER_EXPIRY));
+    } catch {
+      // Uncounted leases still expire. Their entry reads the same rows, and reports a storage failure.
+    }
+    this.#isCountingKeys = false;
   }
 }

@@ -40,10 +40,7 @@ export async function executeLeaseRevoke(batch: WriteBatch, { id }: LeaseRevoke)
 
 export async function executeLeaseExpire(batch: WriteBatch, { leases }: LeaseExpire): Promise<LeasesResult> {
   const due = leases.filter(({ id, epoch }) => batch.leases.get(id)?.epoch === epoch).map(({ id }) => id);
-  const result = await drop(batch, [...new Set(due)]);
-  // Each event of this command is a deleted key.
-  batch.leases.expiredKeys += batch.point.nextEvent.sub;
-  return result;
+  return drop(batch, [...new Set(due)]);
 }
 
 export function executeLeaseCheckpoint(batch: WriteBatch, { leases }: LeaseCheckpoint): LeasesResult {

@@ -5,7 +5,7 @@ import type { EngineReader } from '../engine.ts';
 import { attachmentKey } from '../layout/row-keys.ts';
 import { MemoryEngine } from '../testing/memory-engine.ts';
 import { del, put, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
-import { visitAttachedKeys } from './attached-keys.ts';
+import { countAttachedKeys, visitAttachedKeys } from './attached-keys.ts';
 
 async function engineWith(attachments: readonly (readonly [lease: bigint, key: string])[]): Promise<MemoryEngine> {
   const engine = new MemoryEngine();
@@ -110,4 +110,20 @@ test('revoking a lease skips the keys that a large delete has removed, and delet
   await subject.apply({ kind: 'LeaseRevoke', id: 1n });
   assert.equal(subject.store.keyCount, 0);
   assert.equal((await Promise.all(scan.mock.calls.map(({ result }) => result!))).flat().length, 129);
+});
+
+test('the keys of any set of leases are counted up to a maximum, without reading the rest', async () => {
+  const sizes = [1, 0, 127, 128, 3000, 1, 129, 0, 300, 2, 0];
+  const ids = sizes.map((_, n) => BigInt(n + 1));
+  const engine = await engineWith(
+    sizes.flatMap((length, n) => Array.from({ length }, (_, key) => [ids[n]!, `k${key}`] as const)),
+  );
+  await fc.assert(
+    fc.asyncProperty(fc.subarray(ids), async (wanted) => {
+      const counted = counting(engine);
+      const expected = new Map(wanted.map((id) => [id, Math.min(200, sizes[Number(id) - 1]!)]));
+      assert.deepEqual(await countAttachedKeys(counted.reader, wanted, 200), expected);
+      assert.ok(counted.rows < 3000);
+    }),
+  );
 });

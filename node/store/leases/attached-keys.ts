@@ -65,6 +65,35 @@ async function sweep(
   }
 }
 
+/**
+ * Counts up to `maxKeys` keys for each lease. The counts include the keys under a pending range tombstone.
+ *
+ * @param ids in ascending order
+ */
+export async function countAttachedKeys(
+  scanner: RowScanner,
+  ids: readonly LeaseId[],
+  maxKeys: number,
+): Promise<Map<LeaseId, number>> {
+  const counts = new Map(ids.map((id) => [id, 0]));
+  const options = { limit: FIRST_PAGE_ROWS, maxBytes: GROUP_BYTES, keysOnly: true };
+  // The last row of the previous scan.
+  let last: Buffer | undefined;
+  for (const id of ids) {
+    while (counts.get(id)! < maxKeys && (last === undefined || leaseOfKey(last) <= id)) {
+      const from = last !== undefined && leaseOfKey(last) === id ? keyAfter(last) : attachmentRange(id).from;
+      const rows = await scanner.scan({ from, to: attachmentRange(ids.at(-1)!).to }, options);
+      if (rows.length === 0) return counts;
+      for (const { key } of rows) {
+        const lease = leaseOfKey(key);
+        if (counts.has(lease)) counts.set(lease, Math.min(maxKeys, counts.get(lease)! + 1));
+        last = key;
+      }
+    }
+  }
+  return counts;
+}
+
 /** The keys of one lease that are read but not yet yielded. `from` is where the scan continues, or null at its end. */
 type Cursor = { readonly id: LeaseId; from: Uint8Array | null; readonly keyTexts: string[] };
 

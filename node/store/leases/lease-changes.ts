@@ -13,8 +13,6 @@ const EMPTY = Buffer.alloc(0);
 type Attachment = { readonly key: Buffer; isAttached: boolean };
 
 export class LeaseChanges {
-  /** The number of keys that were deleted because their leases expired. */
-  expiredKeys = 0;
   readonly #base: ReadonlyMap<LeaseId, Lease>;
   readonly #changed = new Map<LeaseId, Lease | null>();
   readonly #attachments = new Map<LeaseId, Map<string, Attachment>>();

@@ -5,8 +5,6 @@ import { collectGarbage } from '../../../test/harness/collect-garbage.ts';
 import type { Lease } from '../types.ts';
 import { CHECKPOINT_INTERVAL_MS, LeaseClock } from './lease-clock.ts';
 
-const LIMIT = 100;
-
 function lease(id: bigint, ttlSeconds: number, remainingSeconds = ttlSeconds): Lease {
   return { id, ttlSeconds, remainingSeconds, epoch: Number(id) + 100 };
 }
@@ -19,17 +17,17 @@ function started(leases: Lease[], nowMs = 0): LeaseClock {
 
 test('a new leader counts down from the last checkpoint', () => {
   const clock = started([lease(1n, 1000, 10), lease(2n, 5)], 50_000);
-  assert.deepEqual(clock.due(54_999, LIMIT), []);
-  assert.deepEqual(clock.due(55_000, LIMIT), [{ id: 2n, epoch: 102 }]);
+  assert.deepEqual(clock.due(54_999), []);
+  assert.deepEqual(clock.due(55_000), [{ id: 2n, epoch: 102 }]);
   assert.equal(clock.remainingMs(1n, 55_000), 5000);
-  assert.deepEqual(clock.due(60_000, LIMIT), [{ id: 1n, epoch: 101 }]);
+  assert.deepEqual(clock.due(60_000), [{ id: 1n, epoch: 101 }]);
 });
 
 test('a renewal resets the TTL, except while the expiry is in flight', () => {
   const clock = started([lease(1n, 10)]);
   assert.equal(clock.renew(1n, 9_000), true);
-  assert.deepEqual(clock.due(18_999, LIMIT), []);
-  assert.deepEqual(clock.due(19_000, LIMIT), [{ id: 1n, epoch: 101 }]);
+  assert.deepEqual(clock.due(18_999), []);
+  assert.deepEqual(clock.due(19_000), [{ id: 1n, epoch: 101 }]);
   assert.equal(clock.isExpiring(1n), true);
   assert.equal(clock.renew(1n, 19_001), false);
   assert.equal(clock.renew(2n, 0), false);
@@ -37,12 +35,12 @@ test('a renewal resets the TTL, except while the expiry is in flight', () => {
 
 test('an expiry is due once and again if it failed, and the lease can be renewed in between', () => {
   const clock = started([lease(1n, 1), lease(2n, 1)]);
-  const due = clock.due(1000, LIMIT);
+  const due = clock.due(1000);
   assert.equal(due.length, 2);
-  assert.deepEqual(clock.due(2000, LIMIT), []);
+  assert.deepEqual(clock.due(2000), []);
   clock.retryExpiry([...due, { id: 7n, epoch: 1 }], 2000);
   assert.equal(clock.renew(2n, 2000), true);
-  assert.deepEqual(clock.due(2000, LIMIT), [{ id: 1n, epoch: 101 }]);
+  assert.deepEqual(clock.due(2000), [{ id: 1n, epoch: 101 }]);
   assert.equal(clock.renew(1n, 2000), false);
 });
 
@@ -50,31 +48,30 @@ test('a lease granted again under an old ID does not inherit the old timers', ()
   const clock = started([lease(1n, 1)]);
   clock.remove(1n);
   clock.add({ ...lease(1n, 100), epoch: 7 }, 500);
-  assert.deepEqual(clock.due(50_000, LIMIT), []);
-  assert.deepEqual(clock.due(100_500, LIMIT), [{ id: 1n, epoch: 7 }]);
+  assert.deepEqual(clock.due(50_000), []);
+  assert.deepEqual(clock.due(100_500), [{ id: 1n, epoch: 7 }]);
 });
 
 test('many leases expire in batches of adjacent IDs, and can be renewed until their batch', () => {
   const ids = Array.from({ length: 240 }, (_, n) => BigInt(((n * 7) % 240) + 1));
   const clock = started(ids.map((id) => lease(id, 1)));
-  const first = clock.due(1000, LIMIT);
+  const first = clock.due(1000);
   assert.deepEqual(
     first.map(({ id }) => id),
-    Array.from({ length: 100 }, (_, n) => BigInt(n + 1)),
+    Array.from({ length: 4 }, (_, n) => BigInt(n + 1)),
   );
+  clock.setKeyCounts(new Map(clock.listUncounted(1000).map((id) => [id, 1])));
   assert.equal(clock.renew(120n, 1000), true);
   assert.deepEqual(
-    [clock.due(1000, LIMIT), clock.due(1000, LIMIT), clock.due(1000, LIMIT), clock.due(2000, LIMIT)].map(
-      (due) => due.length,
-    ),
-    [100, 39, 0, 1],
+    [clock.due(1000), clock.due(1000), clock.due(1000), clock.due(1000), clock.due(2000)].map((due) => due.length),
+    [100, 100, 35, 0, 1],
   );
 });
 
 test('an overdue lease that waits for its expiry does not restart under the next leader', () => {
-  const clock = started(Array.from({ length: 101 }, (_, n) => lease(BigInt(n + 1), 60)));
-  clock.due(70_000, LIMIT);
-  assert.deepEqual([...clock.lastCheckpoints(70_000)], [[{ id: 101n, remainingSeconds: 1 }]]);
+  const clock = started(Array.from({ length: 5 }, (_, n) => lease(BigInt(n + 1), 60)));
+  clock.due(70_000);
+  assert.deepEqual([...clock.lastCheckpoints(70_000)], [[{ id: 5n, remainingSeconds: 1 }]]);
 });
 
 test('long leases are checkpointed periodically, but short or just renewed ones are not', () => {
@@ -92,7 +89,7 @@ test('long leases are checkpointed periodically, but short or just renewed ones 
 test('before a leadership transfer, every lease below its full TTL is checkpointed', () => {
   const clock = started([lease(1n, 60), lease(2n, 60), lease(3n, 20), lease(4n, 60)]);
   clock.renew(2n, 20_000);
-  clock.due(20_000, LIMIT);
+  clock.due(20_000);
   clock.startFullTtlCheckpoint(4n);
   assert.deepEqual(
     [...clock.lastCheckpoints(20_000)],
@@ -160,7 +157,7 @@ test('leases expire on time and never early, matching a naive model', () => {
             .filter(([, { atMs }]) => atMs <= nowMs)
             .map(([dueId, { epoch: e }]) => ({ id: dueId, epoch: e }));
           const byId = (a: { id: bigint }, b: { id: bigint }): number => Number(a.id - b.id);
-          assert.deepEqual(clock.due(nowMs, LIMIT).sort(byId), due.sort(byId));
+          assert.deepEqual([...clock.due(nowMs), ...clock.due(nowMs)].sort(byId), due.sort(byId));
           for (const { id: dueId } of due) {
             expected.delete(dueId);
             clock.remove(dueId);
@@ -174,7 +171,7 @@ test('leases expire on time and never early, matching a naive model', () => {
 test('a lease that is renewed after a failed expiry is still checkpointed', () => {
   const clock = started([lease(1n, CHECKPOINT_INTERVAL_MS / 1000 + 1)]);
   const overMs = CHECKPOINT_INTERVAL_MS + 1000;
-  const due = clock.due(overMs, LIMIT);
+  const due = clock.due(overMs);
   assert.deepEqual(clock.checkpointsDue(overMs), []);
   clock.retryExpiry(due, overMs);
   clock.renew(1n, overMs);
@@ -191,5 +188,5 @@ test('revoked leases are freed long before their TTL ends', () => {
   }
   collectGarbage();
   assert.ok(process.memoryUsage().heapUsed - before < 1 << 20);
-  assert.deepEqual(clock.due(5000, LIMIT), [{ id: 1n, epoch: 101 }]);
+  assert.deepEqual(clock.due(5000), [{ id: 1n, epoch: 101 }]);
 });

@@ -9,6 +9,13 @@ import { Heap } from './heap.ts';
 /** A lease with a longer TTL is checkpointed at this interval, so that elections do not reset it (etcd issue 9888). */
 export const CHECKPOINT_INTERVAL_MS: number = 5 * 60 * 1000;
 export const MAX_CHECKPOINTS_PER_ENTRY = 1000;
+const MAX_EXPIRIES_PER_ENTRY = 100;
+/** Writes wait while an entry deletes the keys of its leases. This many keys take tens of milliseconds. */
+export const MAX_KEYS_PER_EXPIRY = 1000;
+/** The assumed size of a lease whose keys are not counted yet. An expiry never waits for a count. */
+const ASSUMED_KEY_COUNT = MAX_KEYS_PER_EXPIRY / 4;
+/** Counting stays several entries ahead, so that it does not limit the expiry rate. */
+const LEASES_COUNTED_AHEAD = 4 * MAX_EXPIRIES_PER_ENTRY;
 /** The maximum number of expired leases that are sorted at a time. */
 const MAX_ORDERED_EXPIRIES = 1 << 14;
 
@@ -27,6 +34,8 @@ type Countdown = {
   fullTtlCheckpoints: number;
   /** The number of keep-alives in progress. The lease does not expire while there are any. */
   holds: number;
+  /** The number of keys, if they were counted since the lease became overdue. */
+  keyCount: number | null;
 };
 
 /** A lease to expire, unless its ID has been granted again since. */
@@ -74,6 +83,7 @@ export class LeaseClock {
       isShortened,
       fullTtlCheckpoints: 0,
       holds: 0,
+      keyCount: null,
     };
     this.remove(id);
     this.#leases.set(id, countdown);
@@ -154,11 +164,12 @@ export class LeaseClock {
     return Math.max(0, (this.#leases.get(id)?.expiresAtMs ?? 0) - nowMs);
   }
 
-  /** Returns up to `limit` leases to expire in one entry, and marks them as expiring. Later calls return the rest. */
-  due(nowMs: number, limit: number): Expiry[] {
+  /** Returns the leases to expire in one entry, and marks them as expiring. Later calls return the rest. */
+  due(nowMs: number): Expiry[] {
     if (this.#overdue.length === 0) this.#overdue = this.#takeOverdue(nowMs);
     const due: Expiry[] = [];
-    while (due.length < limit) {
+    let keyCount = 0;
+    while (due.length < MAX_EXPIRIES_PER_ENTRY) {
       const lease = this.#overdue.pop();
       if (lease === undefined) break;
       if (lease.isRemoved) continue;
@@ -167,10 +178,34 @@ export class LeaseClock {
         this.#expiries.push({ atMs: lease.expiresAtMs, lease });
         continue;
       }
+      keyCount += lease.keyCount ?? ASSUMED_KEY_COUNT;
+      if (keyCount > MAX_KEYS_PER_EXPIRY && due.length > 0) {
+        this.#overdue.push(lease);
+        break;
+      }
       lease.isExpiring = true;
       due.push({ id: lease.id, epoch: lease.epoch });
     }
     return due;
+  }
+
+  /** The leases that `due` returns next and whose keys are not counted yet, in ID order. */
+  listUncounted(nowMs: number): LeaseId[] {
+    const uncounted: LeaseId[] = [];
+    for (let at = this.#overdue.length - 1, seen = 0; at >= 0 && seen < LEASES_COUNTED_AHEAD; at -= 1) {
+      const { id, isRemoved, expiresAtMs, keyCount } = this.#overdue[at]!;
+      if (isRemoved || expiresAtMs > nowMs) continue;
+      if (keyCount === null) uncounted.push(id);
+      seen += 1;
+    }
+    return uncounted;
+  }
+
+  setKeyCounts(keyCounts: ReadonlyMap<LeaseId, number>): void {
+    for (const [id, keyCount] of keyCounts) {
+      const lease = this.#leases.get(id);
+      if (lease !== undefined) lease.keyCount = keyCount;
+    }
   }
 
   /** Takes the leases whose timer has fired, highest ID first. */
@@ -180,6 +215,7 @@ export class LeaseClock {
       const timer = this.#expiries.peek();
       if (timer === null || timer.atMs > nowMs) break;
       this.#expiries.pop();
+      timer.lease.keyCount = null;
       overdue.push(timer.lease);
     }
     return overdue.sort((a, b) => (a.id < b.id ? 1 : -1));
