@@ -26,7 +26,17 @@ import {
   span,
 } from './testing/store-under-test.ts';
 import { batchesOf } from './testing/watch-batches.ts';
-import type { CommittedEntry, Proposal, Range, RangeResult, Result, Watch, WatchBatch, WatchOptions } from './types.ts';
+import type {
+  Command,
+  CommittedEntry,
+  Proposal,
+  Range,
+  RangeResult,
+  Result,
+  Watch,
+  WatchBatch,
+  WatchOptions,
+} from './types.ts';
 
 type Step =
   | { readonly kind: 'Apply'; readonly proposals: readonly Pick<Proposal, 'command' | 'idempotency'>[] }
@@ -273,7 +283,10 @@ test('watches deliver every event once and in order, however slowly they are pul
 
 test('a watch that returns at any revision gets the events that it has missed', async () => {
   const names = ['a', 'b', 'c'];
-  const changes = fc.constantFrom(...names.flatMap((key) => [put(key, '1'), put(key, '2'), del(key)]), del('a', 'd'));
+  const changes = fc.constantFrom<Command>(
+    ...names.flatMap((key) => [put(key, '1'), put(key, '2'), del(key)]),
+    del('a', 'd'),
+  );
   const plan = fc.array(
     fc.oneof({ weight: 8, arbitrary: changes }, fc.constantFrom('Reopen' as const, 'Read' as const)),
     { maxLength: 16, size: 'max' },
@@ -282,6 +295,13 @@ test('a watch that returns at any revision gets the events that it has missed', 
   const deleted = [put('a', '1'), ...others, del('a'), ...others];
   const createdAndDeleted = [...others, put('a', '1'), del('a'), ...others];
   const recreated = [...deleted, put('a', '2')];
+  // The lease's keys are not contiguous, so their large delete leaves no range tombstone.
+  const revoked: Command[] = [
+    { kind: 'LeaseGrant', id: 1n, ttlSeconds: 60 },
+    ...['a', 'c'].map((key) => put(key, '1', { lease: 1n })),
+    ...others,
+    { kind: 'LeaseRevoke', id: 1n },
+  ];
   await fc.assert(
     fc.asyncProperty(plan, fc.constantFrom(1, 2, 4), heldEvents, async (planned, recentEvents, maxHeldEvents) => {
       const options = { ...STORE_OPTIONS, recentEvents, maxHeldEvents };
@@ -311,6 +331,7 @@ test('a watch that returns at any revision gets the events that it has missed', 
         [deleted, 2, 5000],
         [createdAndDeleted, 2, 5000],
         [recreated, 2, 5000],
+        [revoked, 2, 1],
       ],
     },
   );
