@@ -121,7 +121,7 @@ export class Gateway {
 
   /** Ends watches and other streams at shutdown. */
   endStreams(): void {
-    for (const output of this.#open) output.end(JSON.stringify(streamErrorBody(etcdError('stopped'))));
+    for (const output of this.#open) output.end(streamErrorDocument(etcdError('stopped')));
     this.#open.clear();
   }
 
@@ -176,8 +176,8 @@ export class Gateway {
         method.kind === 'ServerStream'
           ? only(await messages.readFirst(request, response, maxBytes))
           : messages.parseEach(only(await messages.readBody(request, response, maxBytes)), call.signal);
-      output = new LineOutput(response, call.request);
       before(call, method.kind);
+      output = new LineOutput(response, call.request);
       await this.#runStream(method, route, requests, call, output);
     } catch (error) {
       if (response.destroyed) {
@@ -186,10 +186,8 @@ export class Gateway {
       }
       const refusal = errorOf(error, call, log);
       code = refusal.code;
-      // etcd uses a stream's form even before the first result. Clients of `quorate node` may read `error` as text.
-      const body = { ...errorBody(refusal), ...(output !== null && etcd.hasEtcdFlags && streamErrorBody(refusal)) };
-      if (output?.hasStarted) output.end(JSON.stringify(streamErrorBody(refusal)));
-      else if (!response.headersSent) send(response, HTTP_STATUSES[refusal.code], body);
+      if (output?.hasStarted) output.end(streamErrorDocument(refusal));
+      else if (!response.headersSent) send(response, HTTP_STATUSES[refusal.code], errorBody(refusal));
       // Only a broken connection can signal that a single document is incomplete.
       else response.destroy();
     } finally {
@@ -306,8 +304,8 @@ function errorBody({ code, message }: GrpcError): object {
 }
 
 /** The last document of a failed stream. Like `errorBody`, it has the fields of both etcd 3.5 and 3.6. */
-function streamErrorBody({ code, message }: GrpcError): object {
+function streamErrorDocument({ code, message }: GrpcError): string {
   const status = HTTP_STATUSES[code];
   const former = { grpc_code: code, http_code: status, http_status: STATUS_CODES[status] ?? '' };
-  return { error: { code, message, details: [], ...former } };
+  return JSON.stringify({ error: { code, message, details: [], ...former } });
 }

@@ -47,11 +47,11 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     matches: [[/Election.Campaign: predecessor leaves/, /^messages.0.header.revision: "\d+" -> "/]],
   },
   {
-    behavior:
-      '`Cluster` responses have a revision, and `Snapshot` responses have a header. With `quorate node`, `MoveLeader` has one too.',
+    behavior: '`Cluster` responses have a revision, and `Snapshot` and `MoveLeader` responses have a header.',
     reason: 'Clients can ignore them.',
     matches: [
       [/ Cluster\./, /^messages.0.header.revision: none ->/],
+      [/Maintenance.MoveLeader/, /^messages.0(.header.\w+: none ->|: \{\} -> none)/],
       [/Maintenance.Snapshot/, /^messages.0.(result.)?header.\w+: none ->/],
     ],
   },
@@ -127,8 +127,16 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     reason: 'Clients for etcd 3.5 read those fields.',
     matches: [
       [/^(POST|WebSocket)/, /^messages.0.(error|details|error.(details|grpc_code|http_code|http_status)): none ->/],
-      [/^POST (Maintenance.Snapshot|Lease.LeaseKeepAlive)/, /^messages.0.(code|message): none ->/],
       [/^WebSocket .*: malformed request/, /^messages.0.(error.)?(code|message):/],
+    ],
+  },
+  {
+    behavior:
+      'If a `POST` stream fails before its first result, `error` is a string, as for a unary call. etcd sends an object.',
+    reason: 'Existing clients of Quorate may read it as text. The HTTP status is the same.',
+    matches: [
+      [/^POST (Maintenance.Snapshot|Lease.LeaseKeepAlive)/, /^messages.0.(code|message): none ->/],
+      [/^POST (Maintenance.Snapshot|Lease.LeaseKeepAlive)/, /^messages.0.error.(code|message): .* -> none/],
     ],
   },
   {

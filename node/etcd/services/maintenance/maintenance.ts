@@ -22,11 +22,12 @@ const hashResponse = reflected<Hash>('etcdserverpb.HashResponse');
 const hashKvRequest = reflected<{ revision: bigint }>('etcdserverpb.HashKVRequest');
 const hashKvResponse = reflected<HashKv>('etcdserverpb.HashKVResponse');
 const moveLeaderRequest = reflected<{ targetID: bigint }>('etcdserverpb.MoveLeaderRequest');
-const moveLeaderResponse = reflected<Partial<HeaderOnly>>('etcdserverpb.MoveLeaderResponse');
+const moveLeaderResponse = reflected<HeaderOnly>('etcdserverpb.MoveLeaderResponse');
 const downgradeRequest = reflected<{ action: number; version: string }>('etcdserverpb.DowngradeRequest');
 const downgradeResponse = reflected<HeaderOnly>('etcdserverpb.DowngradeResponse');
 
 export function maintenanceMethods(etcd: EtcdContext): Methods {
+  const headerOnly = (): HeaderOnly => ({ header: headerMessage(etcd.header()) });
   return {
     '/etcdserverpb.Maintenance/Alarm': unary(alarmRequest.decode, alarmResponse.encode, (request, call) =>
       alarm(etcd, request, call),
@@ -54,8 +55,7 @@ export function maintenanceMethods(etcd: EtcdContext): Methods {
       moveLeaderResponse.encode,
       async ({ targetID }, call) => {
         await moveLeader(etcd, targetID, call);
-        // etcd sends no header here, but clients of `quorate node` may read it.
-        return etcd.hasEtcdFlags ? {} : { header: headerMessage(etcd.header()) };
+        return headerOnly();
       },
     ),
     '/etcdserverpb.Maintenance/Downgrade': unary(
