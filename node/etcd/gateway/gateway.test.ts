@@ -285,3 +285,20 @@ test('a unary call parses only its first document, and a stream serves those bef
     [['result'], ['error']],
   );
 });
+
+for (const framing of ['Content-Length', 'chunks']) {
+  test(`a connection serves the next request after an oversized body with ${framing}`, async (t) => {
+    const { url } = await start(t, { maxRequestBytes: 1024 });
+    const socket = connect(Number(new URL(url).port), '127.0.0.1');
+    const head = 'POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\n';
+    const body = JSON.stringify({ key: base64('a'), value: 'A'.repeat(1 << 20) });
+    socket.write(
+      framing === 'chunks'
+        ? `${head}Transfer-Encoding: chunked\r\n\r\n${body.length.toString(16)}\r\n${body}\r\n0\r\n\r\n`
+        : `${head}Content-Length: ${body.length}\r\n\r\n${body}`,
+    );
+    socket.write(`${head}Connection: close\r\nContent-Length: 14\r\n\r\n{"key":"YQ=="}`);
+    const responses = (await socket.toArray()).join('');
+    assert.deepEqual(responses.match(/(?<=HTTP\/1.1 )\d+/g), ['400', '200']);
+  });
+}

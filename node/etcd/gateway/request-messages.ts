@@ -37,7 +37,7 @@ export class RequestMessages {
     try {
       if (Number(incoming.headers['content-length']) <= maxBytes) await reserveBody(incoming, upload);
       if (incoming.headers.expect !== undefined) response.writeContinue();
-      for await (const chunk of incoming as AsyncIterable<Buffer>) {
+      for await (const chunk of incoming.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
         chunks.push(chunk);
         bytes += chunk.length;
         if (bytes > maxBytes) throw etcdError('requestTooLarge', 'request_size');
@@ -46,6 +46,9 @@ export class RequestMessages {
         upload.resize(bytes);
         if (!incoming.complete) await this.#request.takeInputTurn();
       }
+    } catch (error) {
+      void this.#discardBody(incoming);
+      throw error;
     } finally {
       upload.resize(0);
     }
@@ -84,6 +87,15 @@ export class RequestMessages {
       }
     };
     return pullEach(pull, () => source.return?.());
+  }
+
+  /** Unread bytes would block the connection's next request, and a client that reads only after it has sent everything. */
+  async #discardBody(incoming: IncomingMessage): Promise<void> {
+    try {
+      for await (const _ of incoming) await this.#request.takeInputTurn();
+    } catch {
+      // The client has disconnected.
+    }
   }
 
   #convert(document: JsonDocument): Buffer | Promise<Buffer> {
