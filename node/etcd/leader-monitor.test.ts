@@ -50,6 +50,14 @@ test('a starting member holds the watch, and monitors it after the start', async
   assert.equal((await watch.ended).message, NO_LEADER);
 });
 
+test('a starting member rejects a login through the JSON gateway, so that the client tries another member', async (t) => {
+  const reconfiguration = { strictReconfigCheck: true, maxLearners: 1, connectedMs: () => null };
+  const { member, post } = await startTestEtcd(t, { reconfiguration, started: new Promise(() => undefined) });
+  member.isLeaderLost = true;
+  const response = await post('/v3/auth/authenticate', { name: 'root' }, { 'grpc-metadata-hasleader': 'true' });
+  assert.partialDeepStrictEqual(await response.json(), { message: NO_LEADER });
+});
+
 /** The member reports no leader the first `leaderlessCount` times that it is asked. */
 async function putDuringElection(t: TestContext, electionTimeoutMs: number, leaderlessCount: number, isOutage = false) {
   const { member, client } = await startTestEtcd(t, { electionTimeoutMs });

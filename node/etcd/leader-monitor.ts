@@ -20,6 +20,9 @@ function trafficOf(call: Call): Traffic {
   return call.path === KEEP_ALIVE ? 'KeepAlives' : 'Calls';
 }
 
+/** The periods without a leader in which a call is accepted. */
+type Tolerance = { readonly toleratesStartup: boolean; readonly toleratesElection: boolean };
+
 export class LeaderMonitor {
   readonly #member: MemberInfo;
   readonly #electionTimeoutMs: number;
@@ -29,7 +32,7 @@ export class LeaderMonitor {
   #election: Promise<void> | null = null;
   #isStarting: boolean;
 
-  /** @param started until it resolves, `holdCalls` makes all calls wait, so none is rejected here */
+  /** @param started until it resolves, `holdCalls` delays the calls that are not rejected here */
   constructor(member: MemberInfo, electionTimeoutMs: number, started?: Promise<void>) {
     this.#isStarting = started !== undefined;
     void started?.then(() => {
@@ -40,8 +43,8 @@ export class LeaderMonitor {
   }
 
   /** @throws GrpcError, RequestError when there is no leader */
-  assertLeader(call: Call, { toleratesElection }: { readonly toleratesElection: boolean }): void {
-    if (this.#isStarting) return;
+  assertLeader(call: Call, { toleratesStartup, toleratesElection }: Tolerance): void {
+    if (this.#isStarting && toleratesStartup) return;
     if ((this.#isElecting() && !toleratesElection) || this.#refuses(trafficOf(call))) throw etcdError('noLeader');
   }
 
@@ -73,7 +76,7 @@ export class LeaderMonitor {
     });
     await this.#election;
     if (call.isOver || call.isPastDeadline) throw etcdError('noLeader');
-    this.assertLeader(call, { toleratesElection: false });
+    this.assertLeader(call, { toleratesStartup: true, toleratesElection: false });
   }
 
   async #awaitElection(): Promise<void> {
