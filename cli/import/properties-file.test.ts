@@ -44,6 +44,11 @@ test('a mistake is rejected with its line', async () => {
   assert.deepEqual(await read('#---\na=1\n#------\nb=2\n#---\n', named), ['a=1', 'b=2']);
 });
 
+test('continued lines are joined before they are parsed', async () => {
+  assert.deepEqual(await read('gr\\u\\\n00fcn=s\\u00\\\r\n  fcß\\\\\\\n n', named), ['grün=süß\\n']);
+  assert.deepEqual(await read('a=1\n\\\n\n  \\\n#disabled=1\nb=2', named), ['a=1', 'b=2']);
+});
+
 test('a name can repeat with the same value', async () => {
   assert.deepEqual(await read('a=ü\nb=2\na : \\u00fc', named), ['a=ü', 'b=2']);
   await assert.rejects(read('Shop:A=1\nShop:B=1', named), /line 2: 'Shop' is already set on line 1, to a different/);

@@ -8,7 +8,9 @@ import { countNewlines } from './text.ts';
 
 /** Spring Boot separates the settings of its profiles with this comment. */
 const DOCUMENT_SEPARATOR = /^[#!]---\s*$/;
-const VALID_ESCAPE = /\\(?:u[\da-fA-F]{4}|[tnrf\\:=#!"' \n])/g;
+const VALID_ESCAPE = /\\(?:u[\da-fA-F]{4}|[tnrf\\:=#!"' ])/g;
+/** Captures other escapes, so that an escaped backslash does not continue its line. */
+const CONTINUATION = /(\\[^\n])|\\\n[ \t\f]*/g;
 /** A deliberate continuation is usually indented, or follows a list separator. */
 const JOINED_SETTING = /[^\s,;&?]\\\n[\w.-]+ *=/;
 
@@ -26,26 +28,30 @@ export function parsePropertiesFile(text: string, name: string, warn: Warn, hasI
     [offset] = node.range;
     if (node instanceof Comment && entries.size > 0) hasDocumentEnded ||= DOCUMENT_SEPARATOR.test(node.comment);
     if (!(node instanceof Pair)) continue;
+    const typedText = text.slice(offset, node.range.at(-1));
+    // Java joins the lines first, so a line can end within an escape. The parser does not.
+    const joinedText = typedText.replace(CONTINUATION, '$1');
+    const [pair] = parseLines(joinedText, true);
+    if (!(pair instanceof Pair)) continue;
     const position = `line ${line}`;
     if (hasDocumentEnded)
       problems.abort(new UserError(`${name}, ${position}: a second document begins: import each one separately`));
     // The value may be a secret, so the messages omit it.
-    const subject = `${name}, ${position}: '${printable(node.key)}'`;
-    const typedText = text.slice(offset, node.range.at(-1));
+    const subject = `${name}, ${position}: '${printable(pair.key)}'`;
     if (hasInvalidBytes && typedText.includes('\ufffd'))
       problems.abort(new UserError(`${name}, ${position}: the text is not valid UTF-8: save it as UTF-8`));
-    const bareText = typedText.replace(VALID_ESCAPE, '_');
-    const mistake = findMistake(node, bareText, entries.get(node.key));
+    const bareText = joinedText.replace(VALID_ESCAPE, '_');
+    const mistake = findMistake(pair, bareText, entries.get(pair.key));
     if (mistake !== null) problems.add(`${subject} ${mistake}`);
-    const surprise = findSurprise(node, typedText, bareText, node.separator(text) ?? '');
+    const surprise = findSurprise(pair, typedText, bareText, pair.separator(joinedText) ?? '');
     if (surprise !== null) warn(`${subject} ${surprise}`);
-    entries.set(node.key, { key: Buffer.from(node.key), value: Buffer.from(node.value), position });
+    entries.set(pair.key, { key: Buffer.from(pair.key), value: Buffer.from(pair.value), position });
   }
   problems.throwIfAny();
   return [...entries.values()];
 }
 
-/** @param bareText the pair as typed, with a placeholder for each valid escape */
+/** @param bareText the pair on one line, with a placeholder for each valid escape */
 function findMistake({ key, value }: Pair, bareText: string, earlier: Entry | undefined): string | null {
   if (key === '') return 'is an empty name: add a name, or remove the line';
   if (/[\u00a0\u200b\ufeff]/.test(key)) return 'has a no-break space or an invisible character: retype the name';
