@@ -2,7 +2,7 @@
 
 import type { ApiHistory, ApiRangeResponse, ApiRevisionAt } from '../api/keys.ts';
 import { checkArgument, timeOfDay } from '../arguments.ts';
-import { type Bytes, keyPath, setParameter } from '../bytes.ts';
+import { type Bytes, keyPath, setParameter, toBytes } from '../bytes.ts';
 import type { Caller, CallOptions } from '../calls/caller.ts';
 import { read, readRequest, setReadOptions } from '../calls/requests.ts';
 import { QuorateError } from '../errors.ts';
@@ -22,6 +22,11 @@ export async function* readPages(caller: Caller, options: RangeOptions): AsyncGe
     query.delete('revision');
     pageOptions = { ...options, revision: undefined };
   }
+}
+
+/** Unlike a get, a single-key range returns the store's revision even if the key does not exist. */
+export function rangeOfKey(key: Bytes): { from: Bytes; to: Bytes } {
+  return { from: key, to: Uint8Array.from([...toBytes(key), 0]) };
 }
 
 export function rangeQuery(options: RangeOptions): URLSearchParams {

@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
+import { createClient } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import { mockTime } from '../testing/mock-time.ts';
 import { KeyValue } from './key-value.ts';
 import { update } from './update.ts';
+
+const range = () => assert.fail('get has returned the metadata');
 
 test('concurrent updates of a key back off instead of retrying all at once', async () => {
   const atOnce = 200;
@@ -12,6 +16,7 @@ test('concurrent updates of a key back off instead of retrying all at once', asy
   let value = 0;
   let puts = 0;
   const store = {
+    range,
     get: async () =>
       new KeyValue('n', String(value), { createRevision: 0, modRevision: revision, version: 1, lease: null }),
     put: async (_key: unknown, next: unknown, { ifRevision }: { ifRevision?: number | undefined }) => {
@@ -27,6 +32,22 @@ test('concurrent updates of a key back off instead of retrying all at once', asy
   assert.ok(puts < atOnce ** 2 / 4, `${puts} puts`);
 });
 
+for (const removed of ['etag', 'x-quorate-']) {
+  test(`an update keeps the lease behind a proxy that removes ${removed} headers`, async (t) => {
+    const endpoints = [(await startTestApi(t)).url];
+    const client = createClient({ endpoints });
+    const { id: lease } = await client.grantLease(600);
+    await client.put('a', 'old', { lease });
+    const proxy: typeof fetch = async (...request) => {
+      const { body, status, headers } = await fetch(...request);
+      return new Response(body, { status, headers: [...headers].filter(([name]) => !name.startsWith(removed)) });
+    };
+    const updated = await createClient({ endpoints, fetch: proxy }).update('a', (value) => `${value}er`);
+    assert.deepEqual([updated?.value, updated?.lease], ['older', lease]);
+    assert.deepEqual(await client.get('a'), updated);
+  });
+}
+
 const changes = { 'endless conflicts': () => 'next', 'a change that hangs': () => new Promise<string>(() => {}) };
 
 for (const [what, change] of Object.entries(changes)) {
@@ -38,7 +59,7 @@ for (const [what, change] of Object.entries(changes)) {
       return null;
     };
     const put = () => Promise.reject(new QuorateError('precondition_failed', 'overtaken'));
-    const outcome = update({ get, put }, 'n', change, { timeoutMs: 5_000 }).catch((error) => error.code);
+    const outcome = update({ get, range, put }, 'n', change, { timeoutMs: 5_000 }).catch((error) => error.code);
     for (await setImmediate(); performance.now() < 5_000; await setImmediate()) time.advance(100);
     assert.equal(await Promise.race([outcome, Promise.resolve('still running')]), 'timeout');
     assert.deepEqual([...deadlinesMs], [5_000]);

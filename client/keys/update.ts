@@ -3,9 +3,10 @@ import { callback, checkArgument, checkOptions } from '../arguments.ts';
 import { type Bytes, toText } from '../bytes.ts';
 import { type CallOptions, callOptions } from '../calls/caller.ts';
 import { QuorateError } from '../errors.ts';
-import type { PutOptions } from '../options.ts';
+import type { PutOptions, RangeOptions } from '../options.ts';
 import { waitFor, waitMs } from '../wait.ts';
 import { KeyValue } from './key-value.ts';
+import { rangeOfKey } from './reads.ts';
 
 /**
  * Computes the new value from the current one, which is null if the key does not exist. Return `undefined` to leave the
@@ -16,6 +17,7 @@ export type Change = (value: string | null, item: KeyValue | null) => Bytes | un
 /** The client methods that `update` uses. */
 type Store = {
   get(key: Bytes, options: CallOptions): Promise<KeyValue | null>;
+  range(options: RangeOptions): AsyncIterable<KeyValue>;
   put(key: Bytes, value: Bytes, options: PutOptions): Promise<{ revision: number }>;
 };
 
@@ -30,7 +32,7 @@ export async function update(store: Store, key: Bytes, change: Change, options: 
   const timedOut = (why: string) =>
     new QuorateError('timeout', `the update of '${toText(key)}' did not finish within ${timeoutMs} ms: ${why}`);
   for (let conflicts = 0; ; conflicts++) {
-    const present = await store.get(key, limits());
+    const present = await readWithMetadata(store, key, limits);
     const changing = Promise.resolve(change(present?.value ?? null, present));
     const value = await (isBounded
       ? waitFor(changing, remainingMs(), () => timedOut('its function is still running'))
@@ -54,6 +56,14 @@ export async function update(store: Store, key: Bytes, change: Change, options: 
     if (hasTime) await waitMs(pauseMs, signal);
     if (!hasTime || remainingMs() === 0) throw timedOut('other clients kept changing the key');
   }
+}
+
+/** `get` takes the revision and the lease from headers, which a proxy may remove. A range has them in its body. */
+async function readWithMetadata(store: Store, key: Bytes, limits: () => CallOptions): Promise<KeyValue | null> {
+  const found = await store.get(key, limits());
+  if (found === null || (found.version > 0 && !Number.isNaN(found.modRevision))) return found;
+  for await (const item of store.range({ ...limits(), ...rangeOfKey(key) })) return item;
+  return null;
 }
 
 const LONGEST_PAUSE_MS = 1_000;

@@ -4,8 +4,8 @@ import type { CallOptions } from '../calls/caller.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
+import { rangeOfKey } from '../keys/reads.ts';
 import type { GetOptions } from '../options.ts';
-import { rangeOfKey } from '../watches/cursor.ts';
 
 export type Entry = Pick<KeyValue, 'key' | 'lease' | 'createRevision'>;
 

@@ -8,7 +8,7 @@ import type { ApiRangeResponse } from '../api/keys.ts';
 import { type Bytes, toBytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
 import { readRequest } from '../calls/requests.ts';
-import { rangeQuery } from '../keys/reads.ts';
+import { rangeOfKey, rangeQuery } from '../keys/reads.ts';
 
 /** A revision that is known to exist, and its history. Members before 0.4.0 do not name their history. */
 export type Cursor = { readonly revision: number; readonly history: string | null };
@@ -23,11 +23,6 @@ export function readCursor(caller: Caller, keys: WatchedKeys, signal: AbortSigna
     revision: ((await response.json()) as ApiRangeResponse).revision,
     history: response.headers.get(apiHeaders.history),
   }));
-}
-
-/** Unlike a get, a single-key range returns the store's revision even if the key does not exist. */
-export function rangeOfKey(key: Bytes): { from: Bytes; to: Bytes } {
-  return { from: key, to: Uint8Array.from([...toBytes(key), 0]) };
 }
 
 /** Compares two values of `apiHeaders.history`. A source and its standbys have the same revisions. */

@@ -11,9 +11,9 @@ import type { Caller } from '../calls/caller.ts';
 import { isTransientError } from '../calls/retry.ts';
 import { HistoryChangedError, QuorateError, type QuorateErrorCode } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
-import { readPages } from '../keys/reads.ts';
+import { rangeOfKey, readPages } from '../keys/reads.ts';
 import { waitMs } from '../wait.ts';
-import { rangeOfKey, readCursor, type WatchedKeys } from './cursor.ts';
+import { readCursor, type WatchedKeys } from './cursor.ts';
 import { Watch } from './watch.ts';
 
 export type FollowOptions = {

@@ -1,6 +1,7 @@
 /** The console's key-value API calls. Keys that cannot appear in a path are sent in the query, as base64. */
+import { fromBase64, toBase64 } from './bytes-text.js';
 import { parseEtag } from './etag.js';
-import { nameOf } from './key-text.js';
+import { keyBytes, nameOf, startAfterKey } from './key-text.js';
 import { logInAgain, userHeaders } from './user.js';
 
 /** @typedef {import('../../client/api/keys.ts').ApiKeyValue} KeyValue */
@@ -55,16 +56,25 @@ export async function transact(txn, signal = null) {
 export async function readKey(/** @type {KeyName} */ item) {
   try {
     const response = await call(urlOf(item, readParameters), {});
-    return {
+    const value = {
       bytes: new Uint8Array(await response.arrayBuffer()),
       revision: parseEtag(response.headers.get('etag')),
       version: Number(response.headers.get('x-quorate-version')),
       lease: response.headers.get('x-quorate-lease'),
     };
+    return value.version > 0 && !Number.isNaN(value.revision) ? value : await readKeyAsRange(item);
   } catch (error) {
     if (error instanceof Refusal && error.code === 'key_not_found') return null;
     throw error;
   }
+}
+
+/** A proxy may remove the headers with the revision and the lease. A range has them in its body. */
+async function readKeyAsRange(/** @type {KeyName} */ name) {
+  const [item] = (await readRange({ from_base64: toBase64(keyBytes(name)), to_base64: startAfterKey(name) })).items;
+  if (item === undefined) return null;
+  const bytes = item.value === undefined ? fromBase64(item.value_base64 ?? '') : new TextEncoder().encode(item.value);
+  return { bytes, revision: item.mod_revision, version: item.version, lease: item.lease ?? null };
 }
 
 /**

@@ -104,6 +104,29 @@ test("Ctrl+Enter saves with a compressing proxy's ETag, and a login page is no s
   assert.equal(await storedUnder(api, 'a'), 'new');
 });
 
+for (const removed of ['etag', 'x-quorate-']) {
+  test(`renaming and saving keep the lease behind a proxy that removes ${removed} headers`, inBrowser, async (t) => {
+    const { url } = await startWith(t, {});
+    const client = createClient({ endpoints: [url] });
+    const { id: lease } = await client.grantLease(600);
+    await client.put('a', 'old', { lease });
+    const page = await openPage(t, url);
+    await page.route(/kv\?key=/, async (route) => {
+      const response = await route.fetch();
+      const kept = Object.entries(response.headers()).filter(([name]) => !name.startsWith(removed));
+      await route.fulfill({ response, headers: Object.fromEntries(kept) });
+    });
+    await openKey(page, 'old');
+    await renameOpenKey(page, 'renamed');
+    await page.locator('#editor-title', { hasText: 'renamed' }).waitFor();
+    assert.equal(await page.inputValue('#editor-value'), 'old');
+    await page.fill('#editor-value', 'new');
+    await page.click('#editor-save');
+    await rowOf(page, 'new').waitFor();
+    assert.equal((await client.get('renamed'))?.lease, lease);
+  });
+}
+
 test('a user who may only read sees why each change fails, and gets no Undo', inBrowser, async (t) => {
   const etcd = await enableAuth(t);
   await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: 'viewer', password: 'p' });
