@@ -33,12 +33,6 @@ export const checks: readonly Check[] = [
   { name: 'chart and manifest', args: ['tools/manifests.ts', '--check'], fixCommand: 'npm run manifests' },
 ];
 
-/** A short simulation run, which detects most regressions in the member code. */
-export const shortSimulation: Check = {
-  name: 'simulation of 20 seeds',
-  args: ['test/simulation/main.ts', '--seeds', '20'],
-};
-
 export type FailedCheck = Check & { readonly output: string };
 
 /** Runs the checks and returns those that failed. */

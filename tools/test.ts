@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { compileCacheDirectory } from '../cli/compile-cache.ts';
-import { checks, runChecks, shortSimulation } from './checks.ts';
+import { checks, runChecks } from './checks.ts';
 import { countWorkers, readCapacity } from './machine-capacity.ts';
 import { installTemporaryProgram } from './package/install-program.ts';
 import { recordDurations } from './test-runner/durations.ts';
@@ -52,8 +52,7 @@ const paths = remaining.map((file) => file.path);
 if (paths.length > 1) precompile(paths);
 const bundleDirectory = remaining.some(usesBundle) ? buildBundle() : null;
 
-const checksToRun = { None: [], Static: checks, StaticAndSimulation: [...checks, shortSimulation] }[selection.checks];
-const failedChecks = await runChecks(checksToRun);
+const failedChecks = await runChecks(selection.checks === 'Static' ? checks : []);
 const setupTotals: Totals = { passed: 0, failed: [], skipped: [] };
 
 await runSchedule(schedule(remaining));
@@ -156,11 +155,11 @@ function report(): boolean {
   const npmTest = [...listTestVariables(process.env), 'npm test --'].join(' ');
   const parts: Part[] = [
     ...results.map((result) => ({ ...result, repeatCommand: `${npmTest} ${result.file}` })),
-    ...failedChecks.map(({ name, args, output }) => ({
+    ...failedChecks.map(({ name, output }) => ({
       passed: 0,
       failed: [{ file: 'check', name, errorText: formatError(output) }],
       skipped: [],
-      repeatCommand: name === shortSimulation.name ? `npm run sim -- ${args.slice(1).join(' ')}` : 'npm run check',
+      repeatCommand: 'npm run check',
     })),
     { ...setupTotals, repeatCommand: `${npmTest} ${process.argv.slice(2).join(' ')}` },
   ];

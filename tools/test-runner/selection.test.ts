@@ -24,8 +24,13 @@ test('without arguments, the checks and the core suite run', () => {
   assert.deepEqual(selected('--no-e2e'), ['Static', unit, simulation]);
 });
 
-test('--quick replaces the tests under test/ with a short simulation', () => {
-  assert.deepEqual(selected('--quick'), ['StaticAndSimulation', unit]);
+test('--quick runs the fast files and those that declare the core suite, without the checks', () => {
+  const quick = [
+    classify('important', { suite: 'core' }, { seconds: 9, cpuSeconds: 9 }),
+    classify('fast', {}, undefined),
+  ];
+  const { checks, files } = select(['--quick'], [...all, ...quick]);
+  assert.deepEqual([checks, files], ['None', quick]);
 });
 
 test('a named suite runs its own files, and all runs everything', () => {

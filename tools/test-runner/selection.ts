@@ -10,7 +10,7 @@ Without arguments, runs the static checks and the core suite.
 
   PATH          run only the test files under this path, from any suite, without the checks
   --suite NAME  run a suite: ${SUITES.join(', ')}, all, or ci (what .ci/run adds to core)
-  --quick       run the checks, the unit tests and 20 seeds of the simulation
+  --quick       run the fastest and the most important files, without the checks
   --no-e2e      leave out the tests that need a Kubernetes cluster
   --install     install missing prerequisites instead of failing
   --resume      skip the files that have already passed on this code
@@ -23,7 +23,7 @@ Without arguments, runs the static checks and the core suite.
 
 export type Selection = {
   readonly files: readonly TestFile[];
-  readonly checks: 'None' | 'Static' | 'StaticAndSimulation';
+  readonly checks: 'None' | 'Static';
   readonly shouldInstall: boolean;
   readonly shouldResume: boolean;
   readonly shouldRecord: boolean;
@@ -78,7 +78,7 @@ function selectPaths(paths: readonly string[], all: readonly TestFile[]): Scope 
 
 function selectSuite(suite: string, isQuick: boolean, all: readonly TestFile[]): Scope {
   const files = suite === 'ci' ? selectForCi(all) : all.filter((file) => suite === 'all' || file.suite === suite);
-  if (isQuick) return { files: files.filter(({ path }) => !path.startsWith('test/')), checks: 'StaticAndSimulation' };
+  if (isQuick) return { files: files.filter((file) => file.isQuick), checks: 'None' };
   return { files, checks: suite === 'core' || suite === 'all' ? 'Static' : 'None' };
 }
 

@@ -9,6 +9,8 @@ export type TestFile = Duration & {
   readonly needs: readonly PrerequisiteName[];
   readonly alwaysRunsInCi: boolean;
   readonly runsAlone: boolean;
+  /** Whether `--quick` runs the file: it is too fast to be recorded, or important enough to declare the core suite. */
+  readonly isQuick: boolean;
 };
 
 /** Keeps the expensive files out of `npm test`. */
@@ -31,7 +33,16 @@ export function classify(path: string, declaration: Declaration, recorded: Durat
       `${path} needs ${needs.join(', ')}, but the core suite may need only Node.js: declare another suite`,
     );
   }
-  return { path, suite, needs, runsAlone, alwaysRunsInCi: alwaysRunsInCi || recorded === undefined, ...duration };
+  const isQuick = recorded === undefined || declaration.suite === 'core';
+  return {
+    path,
+    suite,
+    needs,
+    runsAlone,
+    isQuick,
+    alwaysRunsInCi: alwaysRunsInCi || recorded === undefined,
+    ...duration,
+  };
 }
 
 /** The files that CI runs after the core suite: the required ones, and then the cheapest that fit the budget. */
