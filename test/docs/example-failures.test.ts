@@ -31,17 +31,7 @@ type Example = {
 };
 
 const faults: Record<string, Fault> = {
-  'a pause beyond their TTL': {
-    endsLeases: true,
-    async inject(cluster, programs) {
-      for (const { child } of programs) child.kill('SIGSTOP');
-      await until('the leases to expire', async () => {
-        for await (const { lease } of cluster.client().range()) if (lease !== null) return false;
-        return true;
-      });
-      for (const { child } of programs) child.kill('SIGCONT');
-    },
-  },
+  'a pause beyond their TTL': { endsLeases: true, inject: pauseBeyondTtl },
   'a stop of the cluster beyond their TTL': {
     endsLeases: true,
     async inject(cluster) {
@@ -92,7 +82,10 @@ const examples: Record<string, Example> = {
   },
   'a registration': {
     source: blockWith('holdLease'),
-    prepare: ({ client }) => until(async () => (await client.count({ prefix: 'services/' })) === 1),
+    async prepare({ client }) {
+      await until(async () => (await client.count({ prefix: 'services/' })) === 1);
+      assert.equal(await lockHolder(client, 'services/api'), null, 'a registration does not look like a lock');
+    },
     async verify({ program, client, endsLeases }) {
       if (endsLeases) return assertExits(program, 1, /lease_lost/);
       assert.equal(await client.count({ prefix: 'services/' }), 1);
@@ -165,7 +158,19 @@ for (const [what, fault] of Object.entries(faults)) {
   });
 }
 
-const limitedLock = { source: blockWith('lockOutageTimeoutMs') };
+// The limit must outlast a request on a busy machine, and still be shorter than a pause.
+const limitedLock = { source: blockWith('lockOutageTimeoutMs').replace('2000', '6000') };
+
+test('the example with an outage limit does not count a pause as an outage', async (t) => {
+  const cluster = await LocalCluster.form(1);
+  t.after(() => cluster.remove());
+  const program = startExample(t, { ...limitedLock, heldRequest: 'PUT /v1/kv/orders' }, cluster.urls);
+  await program.printed('request held');
+  await pauseBeyondTtl(cluster, [program]);
+  program.child.kill('SIGUSR2');
+  await assertExits(program, 0);
+  assert.match(program.stdout, /^(request held\n){2,}locked\n$/, 'it joins the queue again, and runs its job once');
+});
 
 test('the example with an outage limit fails over, and fails without a cluster', async (t) => {
   const cluster = await LocalCluster.form(1);
@@ -185,6 +190,15 @@ test('every lock, election, lease and watch example of the READMEs is listed her
   for (const block of blocks.filter((one) => /(?:Lock|Lease|Leader|campaign|watch|follow)\(/.test(one)))
     assert.ok(tested.includes(withoutLiterals(block)), block);
 });
+
+async function pauseBeyondTtl(cluster: LocalCluster, programs: readonly Program[]): Promise<void> {
+  for (const { child } of programs) child.kill('SIGSTOP');
+  await until('the leases to expire', async () => {
+    for await (const { lease } of cluster.client().range()) if (lease !== null) return false;
+    return true;
+  });
+  for (const { child } of programs) child.kill('SIGCONT');
+}
 
 /** An example that prints the values of a key. */
 function watching(source: string, key: string): Example {
