@@ -54,6 +54,8 @@ export class Editor {
   /** A text area turns all line endings into \n, so saving restores the value's own. */
   #lineEnding = '\n';
   #wasJson = false;
+  /** The change that the open dialog is waiting for. @type {(() => Promise<void>) | null} */
+  #pendingChange = null;
 
   constructor(/** @type {{ changed: () => void, needsLogin: () => void }} */ listener) {
     this.#listener = listener;
@@ -174,8 +176,6 @@ export class Editor {
     this.#wasJson = isText && /^\s*[{[]/.test(text) && isJson(text);
     this.#value.value = isEditable ? (laidOut?.text ?? text) : previewOf(bytes, previewBytes);
     this.#shownText = this.#value.value;
-    this.#value.setSelectionRange(0, 0);
-    this.#value.scrollTop = 0;
     this.#countdown.follow(known?.lease ?? null);
     this.#value.readOnly = !isEditable;
     this.#save.disabled = !isEditable;
@@ -200,6 +200,7 @@ export class Editor {
       notes.push('has invisible characters, which the history shows');
     if (isText && this.#lineEnding !== '\n') notes.push('CRLF line endings');
     this.#showMessage(describe(known, this.#item === null, notes));
+    placeCaret(this.#value);
   }
 
   async #write() {
@@ -261,15 +262,23 @@ export class Editor {
     this.#showMessage(`restored the value of revision ${old.revision}`, 'good');
   }
 
-  async #carryOut(/** @type {() => Promise<void>} */ act) {
+  async #carryOut(/** @type {() => Promise<void>} */ change) {
+    // A second change would conflict with the first.
+    if (this.#pendingChange !== null) return this.#showMessage('Waiting for the previous change …');
+    const name = keyText(this.#openKey());
+    this.#pendingChange = change;
     this.#clearWarning();
     try {
-      await act();
+      await change();
     } catch (error) {
+      // The user has closed the dialog, which may now show another key.
+      if (this.#pendingChange !== change) return alert(`Your change to ${name} failed: ${messageOf(error)}`);
       const isOvertaken = error instanceof Refusal && error.code === 'precondition_failed';
       await (isOvertaken ? this.#showConflict() : Promise.reject(error)).catch((problem) =>
         this.#showMessage(messageOf(problem), 'bad'),
       );
+    } finally {
+      if (this.#pendingChange === change) this.#pendingChange = null;
     }
   }
 
@@ -311,6 +320,7 @@ export class Editor {
   }
 
   #hide() {
+    this.#pendingChange = null;
     this.#item = null;
     this.#countdown.follow(null);
     this.#dialog.close();
@@ -327,6 +337,14 @@ export class Editor {
     setText(this.#note, text);
     this.#note.className = kind;
   }
+}
+
+/** Shows the start of the text. The caret goes to the end, unless that is out of view. */
+function placeCaret(/** @type {HTMLTextAreaElement} */ area) {
+  const isWholeVisible = area.scrollHeight <= area.clientHeight && area.scrollWidth <= area.clientWidth;
+  const position = isWholeVisible ? area.value.length : 0;
+  area.setSelectionRange(position, position);
+  area.scrollTo(0, 0);
 }
 
 /** Keeps a double-click or a held Enter key from confirming the question that it has just raised. */

@@ -1,6 +1,7 @@
 /** Tests the editor's navigation, renaming and saving. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import type { Route } from 'playwright-core';
 import { createClient } from '../../client/index.ts';
 import { enableAuth } from '../../node/etcd/testing/enable-auth.ts';
 import {
@@ -12,6 +13,7 @@ import {
   rowOf,
   startWith,
   storedUnder,
+  waitForClosedEditor,
 } from './keys-page.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
@@ -21,7 +23,7 @@ test('Back closes the editor, and otherwise leaves the folder', inBrowser, async
   const closeWith = async (action: () => Promise<unknown>) => {
     await page.locator('#editor[open]').waitFor();
     await action();
-    await page.waitForFunction("navigation.canGoForward && !document.querySelector('#editor').open");
+    await waitForClosedEditor(page);
     assert.equal(await page.evaluate('location.hash'), '#prefix=app%2F');
   };
   await page.click('text=app/');
@@ -46,6 +48,54 @@ test('Back closes the editor, and otherwise leaves the folder', inBrowser, async
   await closeWith(() => page.click('#editor-close'));
   await page.goBack();
   assert.equal(page.url(), 'about:blank');
+});
+
+test('typing continues a short value, and starts at the top of a long one', inBrowser, async (t) => {
+  const lines = 'a: 1\n'.repeat(300);
+  const api = await startWith(t, { short: '100', long: lines });
+  const page = await openPage(t, api.url);
+  for (const [key, expected] of Object.entries({ short: '1000', long: `0${lines}` })) {
+    await openKey(page, key);
+    await page.keyboard.type('0');
+    await page.keyboard.press('Control+Enter');
+    await waitForClosedEditor(page);
+    assert.equal(await storedUnder(api, key), expected);
+  }
+});
+
+test("a save that fails late is not reported as the next key's conflict", inBrowser, async (t) => {
+  const api = await startWith(t, { a: 'first', b: 'second' });
+  const page = await openPage(t, api.url);
+  await openKey(page, 'first');
+  await api.put('/v1/kv/a', 'changed');
+  const held = Promise.withResolvers<Route>();
+  await page.route(/kv\?key=a/, held.resolve);
+  await page.keyboard.press('Control+Enter');
+  const save = await held.promise;
+  await page.click('#editor-close');
+  await openKey(page, 'second');
+  const [alert] = await Promise.all([page.waitForEvent('dialog'), save.continue()]);
+  assert.match(alert.message(), /^Your change to a failed: /);
+  await alert.dismiss();
+  assert.equal(await page.isVisible('#conflict'), false);
+});
+
+test('a second Ctrl+Enter during a save sends nothing', inBrowser, async (t) => {
+  const api = await startWith(t, { a: 'first' });
+  const page = await openPage(t, api.url);
+  await openKey(page, 'first');
+  const released = Promise.withResolvers<void>();
+  let saveCount = 0;
+  await page.route(/kv\?key=a/, async (route) => {
+    saveCount++;
+    await released.promise;
+    await route.continue();
+  });
+  await page.keyboard.press('Control+Enter');
+  await page.keyboard.press('Control+Enter');
+  released.resolve();
+  await waitForClosedEditor(page);
+  assert.equal(saveCount, 1);
 });
 
 test('a rename keeps the value and the lease, and overwrites nothing', inBrowser, async (t) => {

@@ -2,6 +2,7 @@
 import type { TestContext } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import { startTestApi, type TestApi } from '../../node/http-api/testing/start-test-api.ts';
+import { until } from '../harness/until.ts';
 
 /** Starts a member with some keys, each under its path in the API. */
 export async function startWith(t: TestContext, keys: Readonly<Record<string, string>>): Promise<TestApi> {
@@ -22,6 +23,12 @@ export const rowTexts = (page: Page): Promise<string[]> => page.locator('#key-ro
 export async function openKey(page: Page, key: string): Promise<void> {
   await rowOf(page, key).locator('.name').click();
   await page.locator('#editor[open]').waitFor();
+}
+
+/** Also waits for the editor's `history.back()`, which would race with the test's next navigation. */
+export async function waitForClosedEditor(page: Page): Promise<void> {
+  // `page.waitForFunction` polls an expression with `eval`, which the page's Content Security Policy forbids.
+  await until(() => page.evaluate("navigation.canGoForward && !document.querySelector('#editor').open"));
 }
 
 export async function deleteOpenKey(page: Page): Promise<void> {

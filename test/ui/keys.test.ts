@@ -3,7 +3,16 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import test from 'node:test';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
-import { noteOf, noticeOf, openKey, rowOf, rowTexts, startWith, storedUnder } from './keys-page.ts';
+import {
+  noteOf,
+  noticeOf,
+  openKey,
+  rowOf,
+  rowTexts,
+  startWith,
+  storedUnder,
+  waitForClosedEditor,
+} from './keys-page.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
 test('keys are the first tab, grouped by prefix, paginated, and rendered as text', inBrowser, async (t) => {
@@ -461,13 +470,14 @@ test('a deleted key shows its history, and can be restored', inBrowser, async (t
   await openKey(page, 'precious');
   await page.click('#editor-delete');
   await page.click('text=confirm delete');
-  await noteOf(page, '0 keys');
+  await waitForClosedEditor(page);
   await page.goto(`${api.url}/ui#key=a`);
   await page.locator('#history-rows li', { hasText: 'revision 3, deleted' }).waitFor();
   await restore();
   await page.locator('#editor-note', { hasText: 'restored the value of revision 2' }).waitFor();
   assert.equal(await storedUnder(api, 'a'), 'precious');
   await page.click('#editor-close');
+  await waitForClosedEditor(page);
 
   await api.request('/v1/kv/a', { method: 'DELETE' });
   await page.fill('#prefix', 'a');

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { createClient } from '../../client/client.ts';
 import { enableAuth } from '../../node/etcd/testing/enable-auth.ts';
+import { waitForClosedEditor } from './keys-page.ts';
 import { inBrowser, openPage } from './open-page.ts';
 import { startProxy } from './start-proxy.ts';
 
@@ -41,6 +42,7 @@ test('a user logs in and out when authentication is enabled', inBrowser, async (
   await page.locator('#grants').getByText('motd').click();
   await page.locator('#editor[open] #editor-title', { hasText: 'motd' }).waitFor();
   await page.click('#editor-close');
+  await waitForClosedEditor(page);
   assert.deepEqual(await page.locator('#grants > *').allTextContents(), ['app/', '[b, d)', 'motd']);
   await page.click('#grants a');
   await note('1 key,');

@@ -7,7 +7,7 @@ import type { Page } from 'playwright-core';
 import { type Client, createClient, operation } from '../../client/index.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { CLI } from '../../tools/test-runner/programs-under-test.ts';
-import { deleteOpenKey, noteOf, noticeOf, openKey } from './keys-page.ts';
+import { deleteOpenKey, noteOf, noticeOf, openKey, waitForClosedEditor } from './keys-page.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
 const undoButton = (page: Page) => page.getByRole('button', { name: 'Undo' });
@@ -45,6 +45,7 @@ test('Undo is visible in a scrolled list, and restores only the deleted key', in
     const page = await openPage(t, url, '', { viewport: { width, height: 600 } });
     await openKey(page, 'expires');
     await deleteOpenKey(page);
+    await waitForClosedEditor(page);
     await noteOf(page, '48 keys');
     const box = (await undoButton(page).boundingBox())!;
     assert.ok(box.y > 0 && box.y + box.height < 600 && box.x + box.width < width);
