@@ -4,7 +4,7 @@
  */
 import type { Node, PersistentVolume } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
-import { selects } from './node-constraints.ts';
+import { parseSelector, selects } from './node-constraints.ts';
 import { type NodeObject, nodeView } from './pod-view.ts';
 import type { DiskAffinity } from './types.ts';
 
@@ -24,6 +24,26 @@ export function nodeOfDisk({ spec }: PersistentVolume): NodeLabel | null {
   const [value, ...more] = label?.values ?? [];
   if (label === undefined || value === undefined || others.length + more.length > 0) return null;
   return { key: label.key, value };
+}
+
+/**
+ * Whether the disk is tied to no zone, and all these nodes can use it. A `local` volume must have a node affinity even on
+ * a shared file system, where it selects every node.
+ */
+export function isMovable(disk: PersistentVolume, nodes: readonly Stored<Node>[]): boolean {
+  const matches = parseSelector(disk.spec?.nodeAffinity?.required);
+  return (
+    listConfiningLabels(disk).every((key) => ownLabel.test(key)) &&
+    nodes.every(({ metadata }) => matches(metadata.labels ?? {}))
+  );
+}
+
+/** The node labels whose values confine the disk, such as the zone. */
+export function listConfiningLabels({ spec }: PersistentVolume): readonly string[] {
+  return (spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []).flatMap(
+    ({ matchExpressions = [], matchFields = [] }) =>
+      [...matchExpressions, ...matchFields].filter(({ operator }) => operator !== 'Exists').map(({ key }) => key),
+  );
 }
 
 /**

@@ -65,12 +65,18 @@ type Expression = z.output<typeof expressionSchema>;
  * match. Neither does a malformed selector, which the CRD accepts.
  */
 export function selects(selector: unknown, labels: Readonly<Record<string, string>>): boolean {
-  if (selector === undefined || selector === null) return true;
+  return parseSelector(selector)(labels);
+}
+
+/** Like `selects`, for use on many nodes. */
+export function parseSelector(selector: unknown): (labels: Readonly<Record<string, string>>) => boolean {
+  if (selector === undefined || selector === null) return () => true;
   const terms = selectorSchema.safeParse(selector).data?.nodeSelectorTerms ?? [];
-  return terms.some(
-    ({ matchExpressions, matchFields }) =>
-      (matchFields ?? []).length === 0 && (matchExpressions ?? []).every((expression) => holds(expression, labels)),
-  );
+  return (labels) =>
+    terms.some(
+      ({ matchExpressions, matchFields }) =>
+        (matchFields ?? []).length === 0 && (matchExpressions ?? []).every((expression) => holds(expression, labels)),
+    );
 }
 
 function holds({ key, operator, values }: Expression, labels: Readonly<Record<string, string>>): boolean {

@@ -2,7 +2,7 @@
 import { quantityValue } from '../api/quantity.ts';
 import type { Node, PersistentVolume, StorageClass } from '../kube/kinds.ts';
 import type { ObjectName, Stored } from '../kube/types.ts';
-import { selects } from './node-constraints.ts';
+import { parseSelector } from './node-constraints.ts';
 
 const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 const DEFAULT_CLASS_ANNOTATIONS = [
@@ -11,11 +11,17 @@ const DEFAULT_CLASS_ANNOTATIONS = [
 ];
 
 export type Storage = {
+  readonly nodes: readonly Stored<Node>[];
   readonly classes: readonly Stored<StorageClass>[];
   readonly volumes: readonly Stored<PersistentVolume>[];
 };
 
-export type NewClaim = ObjectName & { readonly className: string; readonly requestedBytes: number };
+export type NewClaim = ObjectName & {
+  readonly className: string;
+  readonly requestedBytes: number;
+  /** The node labels that would confine a provisioned disk. */
+  readonly topologyKeys: readonly string[];
+};
 
 /** The class of a claim that names none: the newest default class, or else the empty name. */
 export function findDefaultClass(classes: Storage['classes']): string {
@@ -29,25 +35,39 @@ export function findDefaultClass(classes: Storage['classes']): string {
 }
 
 /**
- * Counts the volumes that the claim could get on these nodes. `Misplaced`: it may be bound before its pod is
- * scheduled, to a volume that none of these nodes can use.
+ * Counts the volumes that the claim could get on the spare nodes; infinite if no other claim can take them. `Misplaced`:
+ * it may be bound before its pod is scheduled, to a volume that no spare node can use.
  */
 export function countSpareVolumes(
   claim: NewClaim,
-  nodes: readonly Stored<Node>[],
-  { classes, volumes }: Storage,
+  spares: Storage['nodes'],
+  { nodes, classes, volumes }: Storage,
 ): number | 'Misplaced' {
   const storageClass = classes.find(({ metadata }) => metadata.name === claim.className);
-  if (storageClass !== undefined && storageClass.provisioner !== NO_PROVISIONER)
-    return nodes.some((node) => isAllowedTopology(storageClass, node)) ? Number.POSITIVE_INFINITY : 0;
+  const bindsAtOnce = storageClass === undefined || storageClass.volumeBindingMode === 'Immediate';
+  if (storageClass !== undefined && storageClass.provisioner !== NO_PROVISIONER) {
+    const served = nodes.filter((node) => isAllowedTopology(storageClass, node));
+    if (!spares.some((spare) => served.includes(spare))) return 0;
+    return bindsAtOnce && !coversDomains(spares, served, claim) ? 'Misplaced' : Number.POSITIVE_INFINITY;
+  }
+  const isUsable = ({ spec }: PersistentVolume): boolean => {
+    const matches = parseSelector(spec?.nodeAffinity?.required);
+    return spares.some(({ metadata }) => matches(metadata.labels ?? {}));
+  };
   const matching = volumes.filter((volume) => canBind(claim, volume));
   const reserved = matching.filter(({ spec }) => spec?.claimRef !== undefined);
-  const candidates = reserved.length > 0 ? reserved : matching;
-  const usable = candidates.filter(({ spec }) =>
-    nodes.some(({ metadata }) => selects(spec?.nodeAffinity?.required, metadata.labels ?? {})),
-  );
-  const bindsAtOnce = reserved.length > 0 || storageClass?.volumeBindingMode !== 'WaitForFirstConsumer';
-  return bindsAtOnce && usable.length < candidates.length ? 'Misplaced' : usable.length;
+  if (reserved.length > 0) return reserved.every(isUsable) ? Number.POSITIVE_INFINITY : 'Misplaced';
+  const usable = matching.filter(isUsable);
+  return bindsAtOnce && usable.length < matching.length ? 'Misplaced' : usable.length;
+}
+
+/** Whether a spare node exists wherever a provisioner that serves these nodes may put the disk. */
+function coversDomains(spares: Storage['nodes'], served: Storage['nodes'], { topologyKeys }: NewClaim): boolean {
+  return topologyKeys.every((key) => {
+    const covered = new Set(spares.map(({ metadata }) => metadata.labels?.[key]));
+    const domains = served.flatMap(({ metadata }) => metadata.labels?.[key] ?? []);
+    return domains.length > 0 && domains.every((domain) => covered.has(domain));
+  });
 }
 
 function isAllowedTopology({ allowedTopologies = [] }: StorageClass, { metadata }: Stored<Node>): boolean {

@@ -84,9 +84,22 @@ const immediate = { classes: [{ ...staticClass, volumeBindingMode: 'Immediate' }
 const claimRef = { namespace: 'apps', name: 'data-db-0' };
 const allowedTopologies = [{ matchLabelExpressions: [{ key: ZONE, values: ['a', 'b', 'c'] }] }];
 
+const sharedBy = (operator: string, ...values: string[]): Situation => {
+  const required = { nodeSelectorTerms: [{ matchExpressions: [{ key: HOST, operator, values }] }] };
+  return { zones: '--- ', volumes: [createVolume('n0', { nodeAffinity: { required } })] };
+};
+const eagerZonal = {
+  classes: [{ ...dynamicClass, volumeBindingMode: 'Immediate' }],
+  volumes: [{ ...createVolume('a', {}, ZONE), metadata: meta('on-n0') }],
+};
+const unspread = clusterOf({ scheduling: { defaults: 'Required', topologySpreadConstraints: [] } });
+
 const cases: Readonly<Record<string, readonly [Situation, SuccessorNeed | null]>> = {
   'a spare node and volume': [{}, null],
   'a movable disk and no spare node': [{ zones: '--- ', volumes: [createVolume('n0', { nodeAffinity: {} })] }, null],
+  'a disk for any node': [sharedBy('Exists'), null],
+  'a disk that lists every node': [sharedBy('In', 'n0', 'n1', 'n2'), null],
+  'a disk that lists some nodes': [sharedBy('In', 'n0', 'n1'), 'NodeWithoutVoter'],
   'a local disk and no spare node': [provisioned('--- '), 'NodeWithoutVoter'],
   'a read replica and no spare node': [{ ...provisioned('--- '), slot: { set: 'Readers' } }, null],
   'a spare node that another successor will take': [
@@ -100,6 +113,7 @@ const cases: Readonly<Record<string, readonly [Situation, SuccessorNeed | null]>
   'a spare in its own zone': [provisioned('abc a'), null],
   'a spare in a fourth zone': [provisioned('abc d'), null],
   "a spare in another voter's zone": [provisioned('abc b'), 'ZoneWithoutQuorum'],
+  'Required, no spread, and an unsafe spare': [{ ...provisioned('abc ab'), cluster: unspread }, 'ZoneSpread'],
   'a spare in an unknown zone': [provisioned('abc -'), 'ZoneWithoutQuorum'],
   'a voter in an unknown zone': [provisioned('a-c b'), 'ZoneWithoutQuorum'],
   'a spare in the zone that has the quorum': [provisioned('abb b'), null],
@@ -133,6 +147,8 @@ const cases: Readonly<Record<string, readonly [Situation, SuccessorNeed | null]>
   'a read-only volume': [spareWith({ accessModes: ['ReadOnlyMany'] }), 'Volume'],
   'a volume reserved for another claim': [spareWith({ claimRef: { ...claimRef, name: 'other' } }), 'Volume'],
   'a volume reserved for its claim': [spareWith({ claimRef }), null],
+  'immediate provisioning in any zone': [{ ...eagerZonal, zones: 'abc a' }, 'DelayedBinding'],
+  'immediate provisioning in the only zone': [{ ...eagerZonal, zones: 'aaa a' }, null],
   'immediate binding to the only volume': [immediate, null],
   'immediate binding to any volume': [
     { ...immediate, spares: [createVolume('n1'), createVolume('n3')] },
@@ -142,6 +158,11 @@ const cases: Readonly<Record<string, readonly [Situation, SuccessorNeed | null]>
   'a lost member in a cluster with precedence': [beside('a', lost), 'UncontestedVolume'],
   'a lost member in a cluster without precedence': [beside('z', lost), null],
   'a replacement in another cluster': [beside('z', { replacing }), 'UncontestedVolume'],
+  'a rival and a reserved volume': [{ ...beside('a', lost), ...spareWith({ claimRef }) }, null],
+  'a lost member in a paused cluster': [
+    { clusters: [{ ...clusterOf({ paused: true }, lost), metadata: meta('a') }] },
+    null,
+  ],
   'its own replacement': [beside('cluster-uid', { replacing }), null],
 };
 

@@ -9,7 +9,7 @@ import type { RaftCluster } from '../api/types.ts';
 import type { Node, PersistentVolume } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
 import type { RaftClusterObject } from './cluster-kind.ts';
-import { nodeOfDisk } from './disk.ts';
+import { isMovable, listConfiningLabels, nodeOfDisk } from './disk.ts';
 import { selects } from './node-constraints.ts';
 import { findHomeNode } from './slots.ts';
 import { listSpareNodes, ZONE } from './spare-nodes.ts';
@@ -27,6 +27,10 @@ export type Inventory = {
 };
 
 const storageSchema = z.object({ storage: z.object({ storageClassName: z.string() }) });
+const inactiveSchema = z.union([
+  z.object({ paused: z.literal(true) }),
+  z.object({ healing: z.object({ mode: z.literal('Disabled') }) }),
+]);
 
 /** The first thing that the slot's successor would lack; null if it lacks nothing. */
 export function findSuccessorNeed(slot: Slot, inventory: Inventory): SuccessorNeed | null {
@@ -34,7 +38,7 @@ export function findSuccessorNeed(slot: Slot, inventory: Inventory): SuccessorNe
   if (allowed.length === 0) return 'AllowedNode';
   const disk = findDisk(slot, inventory);
   if (disk === undefined) return 'StorageInformation';
-  if (disk.spec?.nodeAffinity?.required === undefined) return null;
+  if (isMovable(disk, allowed)) return null;
   if (slot.set === 'Readers') return findVolumeNeed(slot, disk, allowed, inventory);
 
   const voters = inventory.slots.filter((other) => other !== slot && other.set === 'Voters');
@@ -44,7 +48,10 @@ export function findSuccessorNeed(slot: Slot, inventory: Inventory): SuccessorNe
   const unplaced = voters.filter((voter) => awaitsVolume(voter, inventory.cluster)).length;
   if (free.length <= unplaced) return 'NodeWithoutVoter';
   const safe = keepSafeZones(free, slot, inventory);
-  return safe.length <= unplaced ? 'ZoneWithoutQuorum' : findVolumeNeed(slot, disk, safe, inventory);
+  if (safe.length <= unplaced) return 'ZoneWithoutQuorum';
+  // The user's own spread may let the scheduler choose any free node.
+  if (inventory.cluster.spec.scheduling.defaults === 'Required' && safe.length < free.length) return 'ZoneSpread';
+  return findVolumeNeed(slot, disk, safe, inventory);
 }
 
 /** Drops the nodes on which this voter would give a zone a quorum that it does not have now. */
@@ -75,22 +82,28 @@ function findZone(slot: Slot, inventory: Inventory): string | undefined {
 function findVolumeNeed(
   slot: Slot,
   disk: PersistentVolume,
-  nodes: Inventory['nodes'],
-  { cluster, clusters, slots, classes, volumes }: Inventory,
+  spareNodes: Inventory['nodes'],
+  { cluster, clusters, slots, nodes, classes, volumes }: Inventory,
 ): SuccessorNeed | null {
   if (classes === 'NotKnown') return 'StorageInformation';
   const defaultClass = findDefaultClass(classes);
   const { storageClassName: className = defaultClass, size } = cluster.spec.storage;
   const requestedBytes = Math.max(quantityValue(size) ?? 0, slot.volume?.requestedBytes ?? 0);
-  const claim = { namespace: cluster.metadata.namespace, name: volumeName(slot.name), className, requestedBytes };
+  const claim = {
+    namespace: cluster.metadata.namespace,
+    name: volumeName(slot.name),
+    className,
+    requestedBytes,
+    topologyKeys: listConfiningLabels(disk),
+  };
   // The driver of a local disk labels the nodes on which it runs.
   const driverLabel = nodeOfDisk(disk)?.key;
-  const withDriver = nodes.filter(
+  const withDriver = spareNodes.filter(
     ({ metadata: { labels = {} } }) => driverLabel === undefined || driverLabel in labels,
   );
   // The volumes come from a cache, which may be older than the claims.
   const unused = volumes.filter(({ metadata }) => !slots.some(({ volume }) => volume?.diskName === metadata.name));
-  const spares = countSpareVolumes(claim, withDriver, { classes, volumes: unused });
+  const spares = countSpareVolumes(claim, withDriver, { nodes, classes, volumes: unused });
   if (spares === 'Misplaced') return 'DelayedBinding';
   if (spares === 0) return 'Volume';
   const rivals = [
@@ -108,13 +121,14 @@ function findVolumeNeed(
  * The members of another cluster that get a spare volume first. The timers of all clusters on a dead node expire
  * together, so the lower UID takes precedence until a replacement has begun.
  */
-function listRivals({ metadata, status }: Stored<RaftClusterObject>, own: RaftCluster): readonly string[] {
+function listRivals({ metadata, spec, status }: Stored<RaftClusterObject>, own: RaftCluster): readonly string[] {
   if (metadata.uid === own.metadata.uid) return [];
   const { members = [], replacing, replacements = [] } = status ?? {};
+  const hasPrecedence = metadata.uid < own.metadata.uid && !inactiveSchema.safeParse(spec).success;
   const waiting = members.filter(({ name, role, node, noContact }) =>
     noContact === undefined
       ? role === 'None' && node === undefined && replacements.some((one) => one.name === name)
-      : metadata.uid < own.metadata.uid,
+      : hasPrecedence,
   );
   return [...new Set([...waiting, replacing].flatMap((member) => member?.name ?? []))];
 }

@@ -82,6 +82,7 @@ export type SuccessorNeed =
   | 'StorageInformation'
   | 'NodeWithoutVoter'
   | 'ZoneWithoutQuorum'
+  | 'ZoneSpread'
   | 'Volume'
   | 'DelayedBinding'
   | 'UncontestedVolume';
@@ -397,6 +398,7 @@ export type VolumeView = {
   readonly name: string;
   readonly uid: string;
   readonly resourceVersion: string;
+  readonly createdMs?: number;
   readonly phase: 'Pending' | 'Bound' | 'Lost';
   /** Whether the claim's label names this RaftCluster. If not, it was found by its name alone. */
   readonly isLabelled: boolean;

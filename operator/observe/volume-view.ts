@@ -39,6 +39,7 @@ export function volumeView(
     name: metadata.name,
     uid: metadata.uid,
     resourceVersion: metadata.resourceVersion,
+    ...(metadata.creationTimestamp !== undefined && { createdMs: Date.parse(metadata.creationTimestamp) }),
     phase,
     isLabelled,
     ...(isOfOther ? { otherApplication: application } : {}),

@@ -100,6 +100,8 @@ const kept: Readonly<Record<string, readonly [Situation, RegExp]>> = {
   'no other node suits it': [{ observed: lacking('AllowedNode') }, /needs another ready node/],
   'its successor is unchecked': [{ observed: { successors: [] } }, /needs another ready node/],
   'the quorum returned within the delay': [{ follower: { advancedMs: startMs - 899_000 } }, /since the other voters/],
+  'its local disk has no successor': [{ slot: strand().slot!, observed: lacking('Volume') }, /give up its local disk/],
+  'its pod awaits removal from a deleted node': [{ slot: strand().slot!, node: { exists: false } }, /counts as lost/],
   'the node was drained': [strand({ isCordoned: true }), /uncordon node node-2/],
   'the node of its disk was ready within the delay': [strand({ unreadySinceMs: startMs - 899_000 }), /not elapsed/],
   'its pod is gone, and its disk is zonal': [

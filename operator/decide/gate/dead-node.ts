@@ -5,7 +5,7 @@
 import { findHomeNode } from '../../observe/slots.ts';
 import type { SuccessorNeed } from '../../observe/types.ts';
 import { type ClusterView, healthyVotersExcept, type Instance, quorumOf } from '../view/cluster-view.ts';
-import { hadQuorumDuringDelay, isLossConfirmed, isOnDeadNode } from '../view/dead-node.ts';
+import { hadQuorumDuringDelay, isDrained, isLossConfirmed, isOnDeadNode } from '../view/dead-node.ts';
 import { findDirectFailure } from '../view/failed-template.ts';
 
 const FIELD = 'spec.healing.deadNodeAfterSeconds';
@@ -15,10 +15,12 @@ const successorNeeds: Readonly<Record<SuccessorNeed, string>> = {
   StorageInformation: "to read the member's PersistentVolume and the StorageClasses (rbac.nodes)",
   NodeWithoutVoter: 'another node without a voter',
   ZoneWithoutQuorum: 'a spare node that is known not to put a quorum into one zone',
+  ZoneSpread: 'a required zone spread, because some spare nodes would put a quorum into one zone',
   Volume: 'a provisioner or an Available PersistentVolume for a spare node, with the class and size of spec.storage',
   DelayedBinding:
     'every volume that the new claim could bind immediately to be on a spare node (check volumeBindingMode and claimRef)',
-  UncontestedVolume: 'another Available PersistentVolume, because other members are waiting for the spare ones',
+  UncontestedVolume:
+    'another Available PersistentVolume, or one reserved by claimRef: members of this or another RaftCluster may take the spare ones',
 };
 
 /**
@@ -40,8 +42,7 @@ function scopeBlocker({ spec: { healing } }: ClusterView, instance: Instance): s
   if (node === null || !node.exists || node.isOutOfService) return 'the member keeps its volume';
   if (healing.deadNodeAfterSeconds === undefined) return `to replace such members automatically, set ${FIELD}`;
   if (healing.mode === 'Disabled') return 'spec.healing.mode is Disabled';
-  if (node.isCordoned && instance.pod?.node == null)
-    return `${FIELD} skips a drained node: if it will not return, uncordon node ${node.name}`;
+  if (isDrained(instance)) return `${FIELD} skips a drained node: if it will not return, uncordon node ${node.name}`;
   return null;
 }
 

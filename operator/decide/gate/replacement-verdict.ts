@@ -2,6 +2,7 @@
 
 import { labels } from '../../api/names.ts';
 import { findHomeNode } from '../../observe/slots.ts';
+import type { NodeView } from '../../observe/types.ts';
 import type { Cause } from '../view/causes.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { certificateAdvice, isIsolated, isolationAdvice } from '../view/connectivity.ts';
@@ -67,15 +68,29 @@ export function explainRunning(view: ClusterView, instance: Instance, cause: Cau
 
 export function explainGracePeriod(view: ClusterView, instance: Instance, { cause, replacement }: Diagnosis): Kept {
   const node = findHomeNode(instance);
+  const disk = instance.volume?.disk;
   if (cause === 'DiskStranded') return explainStranded(view, instance);
+  if (cause === 'LocalDiskGone' && disk?.kind === 'InNode')
+    return {
+      kind: 'Await',
+      why: `node ${disk.node}, which has the disk of ${instance.name}, is gone${describeTimer(view, instance)}`,
+    };
   if (cause === 'NodeLost' && node !== null)
     return {
       kind: 'Await',
-      why: `node ${node.name} of ${instance.name} is not ready; ${deadNodeBlocker(view, instance)}`,
+      why: `node ${node.name} of ${instance.name} is not ready; ${describeOutlook(view, instance, node)}`,
     };
   const why = whyUnresponsive({ ...instance, error: null });
-  const isTimed = replacement === 'AfterTimeout' && view.spec.healing.mode !== 'Disabled';
-  return { kind: 'Await', why: isTimed ? `${why}; it has ${lostTimeoutMs(view, instance) / 1000} s to recover` : why };
+  return { kind: 'Await', why: replacement === 'AfterTimeout' ? `${why}${describeTimer(view, instance)}` : why };
+}
+
+function describeTimer(view: ClusterView, instance: Instance): string {
+  return view.spec.healing.mode === 'Disabled' ? '' : `; it has ${lostTimeoutMs(view, instance) / 1000} s to recover`;
+}
+
+function describeOutlook(view: ClusterView, instance: Instance, node: NodeView): string | null {
+  const isDiskGone = instance.volume?.disk.kind === 'InNode' && (!node.exists || node.isOutOfService);
+  return isDiskGone ? 'its local disk counts as lost once the pod is removed' : deadNodeBlocker(view, instance);
 }
 
 export function explainKeptVolume(view: ClusterView, instance: Instance, cause: Cause): Kept {
@@ -87,7 +102,7 @@ export function explainKeptVolume(view: ClusterView, instance: Instance, cause: 
     case 'NodeLost':
       return {
         kind: 'Leave',
-        why: `${unavailable}, but may still be running on node ${node.name}: ${nodeFencingAdvice(node)}; ${deadNodeBlocker(view, instance)}`,
+        why: `${unavailable}, but may still be running on node ${node.name}: ${nodeFencingAdvice(node, instance.volume)}; ${describeOutlook(view, instance, node)}`,
       };
     case 'Terminating':
     case 'StopUnconfirmed':
@@ -110,7 +125,7 @@ function explainStranded(view: ClusterView, instance: Instance): Kept {
   const node = findHomeNode(instance);
   if (node === null) return explainUnscheduled(instance);
   const why = `pod ${instance.name} cannot be scheduled, because its disk is local to node ${node.name}, which is not ready`;
-  return { kind: 'Await', why: `${why}: ${nodeFencingAdvice(node)}; ${deadNodeBlocker(view, instance)}` };
+  return { kind: 'Await', why: `${why}; ${deadNodeBlocker(view, instance)}` };
 }
 
 function explainUnscheduled(instance: Instance): Kept {

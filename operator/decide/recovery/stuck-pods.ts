@@ -43,5 +43,5 @@ function freePod(view: ClusterView, instance: Instance): Outcome {
     return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, `its node ${pod.node.name} is out of service`);
   }
   if (nowMs < pod.deletionDueMs) return skip;
-  return note(`cannot confirm that pod ${pod.name} has stopped: ${nodeFencingAdvice(pod.node)}`);
+  return note(`cannot confirm that pod ${pod.name} has stopped: ${nodeFencingAdvice(pod.node, volume)}`);
 }

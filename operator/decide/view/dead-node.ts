@@ -21,6 +21,11 @@ export function isOnDeadNode(view: ClusterView, instance: Instance): boolean {
   return exceedsDelay(view, view.nowMs - Math.max(unreadySinceMs, arrivedMs));
 }
 
+/** A person is at work on a drained node, and may uncordon it just before it is ready again. */
+export function isDrained(instance: Instance): boolean {
+  return findHomeNode(instance)?.isCordoned === true && instance.pod?.node == null;
+}
+
 /** Nodes return one by one from a wider outage, so the delay counts only while the other voters can form a quorum. */
 export function hadQuorumDuringDelay(view: ClusterView, { name }: Instance): boolean {
   const runnable = view.instances
@@ -35,7 +40,7 @@ export function trackNoContact(view: ClusterView, instance: Instance): MemberSta
   if (view.spec.healing.deadNodeAfterSeconds === undefined || findHomeNode(instance)?.isReady !== false)
     return undefined;
   const term = reportOfLeader(view.leader)?.term;
-  if (term === undefined || member === null) return undefined;
+  if (term === undefined || member === null || isDrained(instance)) return undefined;
   if (findSilenceMs(view, instance) === undefined || isHeardByLeader(view, member)) return undefined;
   const recorded = view.status.members?.find((one) => one.name === name)?.noContact;
   return recorded?.term === term ? recorded : { term, since: isoTime(view.nowMs) };

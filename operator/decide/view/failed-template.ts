@@ -1,6 +1,7 @@
 /** Computes `status.failedTemplate`, which outlasts the pod that showed the failure. */
 
 import type { RaftClusterStatus } from '../../api/types.ts';
+import { findHomeNode } from '../../observe/slots.ts';
 import { type ClusterView, type Instance, instanceNamed, isoTime } from './cluster-view.ts';
 import { hasCertificateError, isolationAdvice, toleratesRestart } from './connectivity.ts';
 import { diagnose } from './diagnosis.ts';
@@ -49,7 +50,9 @@ export function findDirectFailure(view: ClusterView): FailedTemplate | undefined
   const runs = instances.some(({ pod, set }) => pod?.isReady === true && pod.templateHash === templateHashes[set]);
   if (runs || findProvenTemplate(view, 'Voters')?.hash === hash) return undefined;
   const isRollingOut = instances.some(({ pod, set }) => pod !== null && pod.templateHash !== templateHashes[set]);
-  const failing = isRollingOut ? instances.find((instance) => failsToStart(view, instance)) : undefined;
+  // No template would start on a node that is down.
+  const testable = instances.filter((instance) => findHomeNode(instance)?.isReady !== false);
+  const failing = isRollingOut ? testable.find((instance) => failsToStart(view, instance)) : undefined;
   if (failing !== undefined) return describeFailure(view, failing);
   return known?.hash === hash ? known : undefined;
 }

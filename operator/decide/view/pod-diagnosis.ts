@@ -136,8 +136,15 @@ export function fileRestoreBlocker({ cluster }: ClusterView, { pod, volume }: In
 }
 
 /** Advises how to fence a node that is not ready, to guarantee that nothing runs on it. */
-export function nodeFencingAdvice({ name, exists, isOutOfService }: NodeView): string {
+export function nodeFencingAdvice(
+  { name, exists, isOutOfService }: NodeView,
+  volume: VolumeView | null = null,
+): string {
+  const caveat =
+    volume?.disk.kind === 'InNode'
+      ? ' (the last two give up its local disk, so provide a spare node and volume first)'
+      : '';
   return exists && !isOutOfService
-    ? `bring node ${name} back, taint it with node.kubernetes.io/out-of-service, or delete it`
+    ? `bring node ${name} back, taint it with node.kubernetes.io/out-of-service, or delete it${caveat}`
     : `Kubernetes will remove the pod soon because node ${name} is gone`;
 }

@@ -21,7 +21,7 @@ import { storageReady } from './storage-ready.ts';
 /** A restarting member is unavailable for a few seconds, which must not raise an alert. */
 const BROKEN_AFTER_MS = 60_000;
 
-/** `status.replacements` keeps old entries. A pod that is created this much later belongs to a scale-out. */
+/** `status.replacements` keeps old entries. A claim that is created this much later belongs to a scale-out. */
 const SUCCESSOR_WITHIN_MS = 3_600_000;
 
 /** How long an OOM kill counts as degradation. MemorySufficient reports it for longer. */
@@ -103,7 +103,7 @@ function pendingSuccessor({ view, previous: { replacements = [] } }: Facts): Fin
     const replacedMs = Date.parse(replacement.at);
     return (
       (pod.unschedulable !== null || volume?.phase === 'Pending') &&
-      pod.createdMs - replacedMs < SUCCESSOR_WITHIN_MS &&
+      (volume?.createdMs ?? pod.createdMs) - replacedMs < SUCCESSOR_WITHIN_MS &&
       view.nowMs - Math.max(pod.createdMs, replacedMs) >= BROKEN_AFTER_MS
     );
   };

@@ -20,6 +20,8 @@ export class Consequences {
   /** The hash of the voters' template, if it never starts and the operator has reported one of its pods. */
   #failedTemplate: string | null = null;
   readonly #retries: RetryChecker;
+  /** The member that each paused reconciliation was entitled to remove. */
+  readonly #pausedRemovals = new Map<Promise<unknown>, string>();
 
   constructor(cluster: StoredCluster, world: World, nowMs: () => number) {
     this.#retries = new RetryChecker(world.store, nowMs);
@@ -47,8 +49,20 @@ export class Consequences {
       serving: namesWhere((member) => this.#world.members.isAlive(id, member) && this.#keepsPod(member.name)),
       intact: namesWhere((member) => hasData(member) && (isDurable(member) || this.#keepsPod(member.name))),
       durable: namesWhere((member) => hasData(member) && isDurable(member)),
-      wanted: namesWhere(({ name }) => isWanted(status, name) && !isForfeited(name, this.#cluster, this.#world)),
+      wanted: namesWhere(({ name }) => isWanted(status, name) && !this.#isForfeited(name)),
     };
+  }
+
+  /** A removal that is already under way may arrive after its member has returned. No operator can prevent that. */
+  recordPause(reconciliation: Promise<unknown>): void {
+    const name = this.#cluster.status().replacing?.name;
+    if (name === undefined || !isForfeited(name, this.#cluster, this.#world)) return;
+    this.#pausedRemovals.set(reconciliation, name);
+    void reconciliation.then(() => this.#pausedRemovals.delete(reconciliation));
+  }
+
+  #isForfeited(name: string): boolean {
+    return [...this.#pausedRemovals.values()].includes(name) || isForfeited(name, this.#cluster, this.#world);
   }
 
   /** Call before a reconciliation. The result checks it afterward, and returns the violated invariants. */

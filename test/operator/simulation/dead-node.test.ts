@@ -81,7 +81,24 @@ test('a drained node keeps its member until it is uncordoned', async () => {
   await settleUnattended(LONG_MS);
   assert.match(cluster.status().plan!.reason, /uncordon node node-0/);
   nodes.cordoned.clear();
+  cut.stage.stepWorld();
+  await cut.stage.reconcileAtOnce();
+  assert.equal(cluster.status().replacing, undefined, 'the node may be about to turn ready');
   await mustHealWithoutNode(cut);
+});
+
+test('a stranded pod does not count against a pending manual update', async () => {
+  const prepare = ({ editSpec, settleUnattended }: AdminStage): Promise<void> => {
+    editSpec({ updateStrategy: { type: 'Manual' }, image: 'b' });
+    return settleUnattended();
+  };
+  const { stage, keepsClaim } = await cutOff({
+    ...shutdown,
+    prepare,
+    infrastructure: { ...withSpare, disks: 'Local' },
+  });
+  await stage.settleUnattended(LONG_MS);
+  assert.equal(keepsClaim(), false);
 });
 
 test('a voter and a read replica do not count on the same spare volume', async () => {

@@ -635,8 +635,10 @@ class Run {
       `reconciliation at ${Math.round(this.#nowMs / 1000)} s: ${process.injector.writes - before} writes; ${plan?.action} ${plan?.subject}: ${[...new Set([plan?.reason, ...(plan?.blockers ?? [])])].join(' | ')}`,
     );
     this.#members.problems.push(...harmDone());
-    if (stopped) this.#suspended.push(passing);
-    else this.#mustStandBy(process, inCharge);
+    if (stopped) {
+      this.#suspended.push(passing);
+      this.#consequences.recordPause(passing);
+    } else this.#mustStandBy(process, inCharge);
     if (process.injector.isDead || stopped) {
       this.#trace.push(process.injector.isDead ? 'the operator was killed' : 'the operator was stopped before a write');
       process.leadership.isLeader = false;
