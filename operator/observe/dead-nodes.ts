@@ -3,10 +3,9 @@ import { stableMessage } from '../api/stable-message.ts';
 import { isKubeError } from '../kube/errors.ts';
 import { persistentVolumeClaimKind } from '../kube/kinds.ts';
 import type { KubeApi, ObjectName } from '../kube/types.ts';
-import { findHomeNode } from './slots.ts';
 import type { Source } from './source.ts';
 import { findSuccessorNeed } from './successor.ts';
-import type { Observed } from './types.ts';
+import { findHomeNode, type Observed } from './types.ts';
 
 /** Returns the API server's objection to deleting a claim; null if it has none. */
 export type CheckClaimDeletion = (claim: ObjectName) => Promise<string | null>;

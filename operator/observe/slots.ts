@@ -12,7 +12,7 @@ import {
   setName,
   volumeName,
 } from '../api/names.ts';
-import type { NodeView, PodView, SetView, Slot, VolumeView } from './types.ts';
+import type { PodView, SetView, Slot, VolumeView } from './types.ts';
 
 export type Views = {
   readonly sets: Readonly<Record<SetName, SetView | null>>;
@@ -47,11 +47,6 @@ export function slotsOf(cluster: AddressedCluster, { sets, pods, volumes }: View
         };
       });
   });
-}
-
-/** The node of the slot's pod or, while no pod is scheduled, of its local disk. */
-export function findHomeNode({ pod, volume }: Pick<Slot, 'pod' | 'volume'>): NodeView | null {
-  return pod?.node ?? (volume?.disk.kind === 'InNode' ? volume.disk.host : null) ?? null;
 }
 
 function podOfVolume(volume: string): string {

@@ -8,8 +8,7 @@ import type { RaftCluster, RaftClusterSpec } from '../api/types.ts';
 import type { Node, PodSpec } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
 import { expressionSchema, isSuitable } from './node-constraints.ts';
-import { findHomeNode } from './slots.ts';
-import type { Slot } from './types.ts';
+import { findHomeNode, type Slot } from './types.ts';
 
 export const ZONE = 'topology.kubernetes.io/zone';
 const HOSTNAME = 'kubernetes.io/hostname';

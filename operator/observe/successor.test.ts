@@ -45,11 +45,14 @@ type Situation = Partial<Inventory> & {
 
 /** The first voter's node is dead. By default, n3 is spare and has a static volume. */
 function findNeed({ zones = '--- -', spares = [createVolume('n3')], slot, neighbor, ...change }: Situation) {
-  const nodes = [...zones.replace(' ', '')].map((zone, index): Stored<Node> => {
-    const name = `n${index}`;
-    const labels = { [HOST]: name, ...(zone !== '-' && { [ZONE]: zone }) };
-    return { ...createNode(name, zone, index === 0 ? { status: {} } : {}), metadata: { ...meta(name), labels } };
-  });
+  const nodes = zones
+    .replace(' ', '')
+    .split('')
+    .map((zone, index): Stored<Node> => {
+      const name = `n${index}`;
+      const labels = { [HOST]: name, ...(zone !== '-' && { [ZONE]: zone }) };
+      return { ...createNode(name, zone, index === 0 ? { status: {} } : {}), metadata: { ...meta(name), labels } };
+    });
   const slots = nodes.slice(0, zones.indexOf(' ')).map((node, ordinal) => {
     const pod = podOf(ordinal, { node: nodeView(node.metadata.name, node) });
     return slotOf(ordinal, {

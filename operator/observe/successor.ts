@@ -11,10 +11,9 @@ import type { Stored } from '../kube/types.ts';
 import type { RaftClusterObject } from './cluster-kind.ts';
 import { isMovable, listConfiningLabels, nodeOfDisk } from './disk.ts';
 import { selects } from './node-constraints.ts';
-import { findHomeNode } from './slots.ts';
 import { listSpareNodes, ZONE } from './spare-nodes.ts';
 import { countSpareVolumes, findDefaultClass, type Storage } from './spare-volumes.ts';
-import type { Slot, SuccessorNeed } from './types.ts';
+import { findHomeNode, type Slot, type SuccessorNeed } from './types.ts';
 
 export type Inventory = {
   readonly cluster: RaftCluster;

@@ -214,6 +214,11 @@ export type Slot = {
   readonly warning?: PodWarning;
 };
 
+/** The node of the slot's pod or, while no pod is scheduled, of its local disk. */
+export function findHomeNode({ pod, volume }: Pick<Slot, 'pod' | 'volume'>): NodeView | null {
+  return pod?.node ?? (volume?.disk.kind === 'InNode' ? volume.disk.host : null) ?? null;
+}
+
 export type PodWarning = {
   /**
    * For a pod that was not created:

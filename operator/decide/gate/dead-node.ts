@@ -2,8 +2,7 @@
  * Decides whether a member on a dead node is replaced, and its pod force-deleted. The old process may still run. That is
  * safe, because its peers refuse a removed member, and its successor has another volume and incarnation.
  */
-import { findHomeNode } from '../../observe/slots.ts';
-import type { SuccessorNeed } from '../../observe/types.ts';
+import { findHomeNode, type SuccessorNeed } from '../../observe/types.ts';
 import { type ClusterView, healthyVotersExcept, type Instance, quorumOf } from '../view/cluster-view.ts';
 import { hadQuorumDuringDelay, isDrained, isLossConfirmed, isOnDeadNode } from '../view/dead-node.ts';
 import { findDirectFailure } from '../view/failed-template.ts';

@@ -1,8 +1,7 @@
 /** Words the verdicts of replacement.ts. If a member keeps its volume, the verdict tells the user why, and what to do. */
 
 import { labels } from '../../api/names.ts';
-import { findHomeNode } from '../../observe/slots.ts';
-import type { NodeView } from '../../observe/types.ts';
+import { findHomeNode, type NodeView } from '../../observe/types.ts';
 import type { Cause } from '../view/causes.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { certificateAdvice, isIsolated, isolationAdvice } from '../view/connectivity.ts';

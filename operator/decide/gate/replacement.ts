@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { ApiMember } from '../../../client/api/membership.ts';
-import { findHomeNode } from '../../observe/slots.ts';
+import { findHomeNode } from '../../observe/types.ts';
 import { importState } from '../lifecycle/import-etcd.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { isHeardByLeader } from '../view/connectivity.ts';

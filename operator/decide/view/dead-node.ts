@@ -3,7 +3,7 @@
  * either, so the leader must confirm the loss. Missing information never counts.
  */
 import type { MemberStatus } from '../../api/types.ts';
-import { findHomeNode } from '../../observe/slots.ts';
+import { findHomeNode } from '../../observe/types.ts';
 import { type ClusterView, type Instance, isoTime, quorumOf, reportOfLeader } from './cluster-view.ts';
 import { isHeardByLeader } from './connectivity.ts';
 import { runnableSinceMs } from './lost-members.ts';

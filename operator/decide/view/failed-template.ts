@@ -1,7 +1,7 @@
 /** Computes `status.failedTemplate`, which outlasts the pod that showed the failure. */
 
 import type { RaftClusterStatus } from '../../api/types.ts';
-import { findHomeNode } from '../../observe/slots.ts';
+import { findHomeNode } from '../../observe/types.ts';
 import { type ClusterView, type Instance, instanceNamed, isoTime } from './cluster-view.ts';
 import { hasCertificateError, isolationAdvice, toleratesRestart } from './connectivity.ts';
 import { diagnose } from './diagnosis.ts';

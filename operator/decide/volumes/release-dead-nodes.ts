@@ -2,7 +2,7 @@
  * Frees the ordinal of a pod that has no member and is on a dead node, which would keep the pod and its claim forever.
  * The claim is deleted first, so that no other pod can mount a disk that the old process may still use.
  */
-import { findHomeNode } from '../../observe/slots.ts';
+import { findHomeNode } from '../../observe/types.ts';
 import { deadNodeBlocker, mayForceDelete } from '../gate/dead-node.ts';
 import { action, consequence, firstOf, type Outcome, type Rule, skip } from '../rule.ts';
 import { type ConfiguredView, type Instance, ref } from '../view/cluster-view.ts';
