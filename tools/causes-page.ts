@@ -22,7 +22,10 @@ const recoveries: Readonly<Record<CausePolicy['recovery'], string>> = {
 };
 
 export function causesPage(): string {
-  return replaceRows(CAUSES_PAGE, HEADER, Object.values(causes).map(formatRow));
+  const permitting = Object.values(causes).filter(
+    ({ replacement, recovery }) => replacement !== 'Never' || recovery !== 'Never',
+  );
+  return replaceRows(CAUSES_PAGE, HEADER, permitting.map(formatRow));
 }
 
 function formatRow({ description, replacement, recovery, start }: CausePolicy): string {

@@ -12,6 +12,8 @@ import { createNode } from './testing/nodes.ts';
 import type { Slot, SuccessorNeed } from './types.ts';
 
 const HOST = 'kubernetes.io/hostname';
+/** Only the dead node has this label. */
+const DRIVER = 'example.com/storage';
 const meta = (name: string) => ({ name, uid: name, resourceVersion: '1' });
 
 function createVolume(node: string, spec: PersistentVolume['spec'] = {}, key = HOST): Stored<PersistentVolume> {
@@ -50,8 +52,12 @@ function findNeed({ zones = '--- -', spares = [createVolume('n3')], slot, neighb
     .split('')
     .map((zone, index): Stored<Node> => {
       const name = `n${index}`;
-      const labels = { [HOST]: name, ...(zone !== '-' && { [ZONE]: zone }) };
-      return { ...createNode(name, zone, index === 0 ? { status: {} } : {}), metadata: { ...meta(name), labels } };
+      const status = {
+        allocatable: { cpu: '2', memory: '2Gi' },
+        conditions: index === 0 ? [] : [{ type: 'Ready', status: 'True' }],
+      };
+      const labels = { [HOST]: name, ...(index === 0 && { [DRIVER]: name }), ...(zone !== '-' && { [ZONE]: zone }) };
+      return { ...createNode(name, zone, { status }), metadata: { ...meta(name), labels } };
     });
   const slots = nodes.slice(0, zones.indexOf(' ')).map((node, ordinal) => {
     const pod = podOf(ordinal, { node: nodeView(node.metadata.name, node) });
@@ -109,6 +115,7 @@ const cases: Readonly<Record<string, readonly [Situation, SuccessorNeed | null]>
     { ...provisioned('----- -'), neighbor: { volume: null } },
     'NodeWithoutVoter',
   ],
+  'a small spare node': [{ cluster: clusterOf({ resources: { requests: { memory: '8Gi' } } }) }, 'LargerNode'],
   'unreadable nodes': [{ nodes: [] }, 'AllowedNode'],
   'unreadable volumes': [{ volumes: [] }, 'StorageInformation'],
   'unreadable classes': [{ classes: 'NotKnown' }, 'StorageInformation'],
@@ -131,10 +138,7 @@ const cases: Readonly<Record<string, readonly [Situation, SuccessorNeed | null]>
     { zones: 'abc a', classes: [{ ...dynamicClass, allowedTopologies }] },
     null,
   ],
-  'a spare without the driver': [
-    { classes: [dynamicClass], volumes: [createVolume('n0', {}, 'topology.topolvm.io/node')] },
-    'Volume',
-  ],
+  'a spare without the driver': [{ classes: [dynamicClass], volumes: [createVolume('n0', {}, DRIVER)] }, 'Volume'],
   'no default class': [{ classes: [{ ...dynamicClass, metadata: meta('local') }] }, 'Volume'],
   "a volume only on a voter's node": [{ spares: [createVolume('n1')] }, 'Volume'],
   'a volume only in an unsafe zone': [{ zones: 'abc ba' }, 'Volume'],

@@ -3,14 +3,15 @@
  * a disk that cannot move. Such a disk therefore needs a volume on an equally safe node. Missing information means no.
  */
 import * as z from 'zod';
-import { volumeName } from '../api/names.ts';
+import { memberContainer, volumeName } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Node, PersistentVolume } from '../kube/kinds.ts';
+import type { Node, PersistentVolume, PodSpec } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
 import type { RaftClusterObject } from './cluster-kind.ts';
-import { isMovable, listConfiningLabels, nodeOfDisk } from './disk.ts';
+import { isMovable, listConfiningLabels } from './disk.ts';
 import { selects } from './node-constraints.ts';
+import { exceedsAllocatable } from './requests.ts';
 import { listSpareNodes, ZONE } from './spare-nodes.ts';
 import { countSpareVolumes, findDefaultClass, type Storage } from './spare-volumes.ts';
 import { findHomeNode, type Slot, type SuccessorNeed } from './types.ts';
@@ -38,7 +39,8 @@ export function findSuccessorNeed(slot: Slot, inventory: Inventory): SuccessorNe
   const disk = findDisk(slot, inventory);
   if (disk === undefined) return 'StorageInformation';
   if (isMovable(disk, allowed)) return null;
-  if (slot.set === 'Readers') return findVolumeNeed(slot, disk, allowed, inventory);
+  const large = keepLargeEnough(allowed, inventory.cluster);
+  if (slot.set === 'Readers') return large.length === 0 ? 'LargerNode' : findVolumeNeed(slot, disk, large, inventory);
 
   const voters = inventory.slots.filter((other) => other !== slot && other.set === 'Voters');
   const taken = voters.map((voter) => findHomeNode(voter)?.name);
@@ -50,7 +52,14 @@ export function findSuccessorNeed(slot: Slot, inventory: Inventory): SuccessorNe
   if (safe.length <= unplaced) return 'ZoneWithoutQuorum';
   // The user's own spread may let the scheduler choose any free node.
   if (inventory.cluster.spec.scheduling.defaults === 'Required' && safe.length < free.length) return 'ZoneSpread';
-  return findVolumeNeed(slot, disk, safe, inventory);
+  const fitting = safe.filter((node) => large.includes(node));
+  return fitting.length <= unplaced ? 'LargerNode' : findVolumeNeed(slot, disk, fitting, inventory);
+}
+
+/** Drops the nodes that are too small even when they are empty. */
+function keepLargeEnough(nodes: Inventory['nodes'], { spec }: RaftCluster): Inventory['nodes'] {
+  const pod = { containers: [{ name: memberContainer, resources: spec.resources }, ...spec.podTemplate.sidecars] };
+  return nodes.filter((node) => !exceedsAllocatable(pod as PodSpec, node));
 }
 
 /** Drops the nodes on which this voter would give a zone a quorum that it does not have now. */
@@ -95,11 +104,10 @@ function findVolumeNeed(
     requestedBytes,
     topologyKeys: listConfiningLabels(disk),
   };
-  // The driver of a local disk labels the nodes on which it runs.
-  const driverLabel = nodeOfDisk(disk)?.key;
-  const withDriver = spareNodes.filter(
-    ({ metadata: { labels = {} } }) => driverLabel === undefined || driverLabel in labels,
-  );
+  // A driver labels the nodes that it serves. A key that the old node lacks too, such as the beta zone label, is translated.
+  const home = nodes.find(({ metadata }) => metadata.name === findHomeNode(slot)?.name)?.metadata.labels ?? {};
+  const driverLabels = claim.topologyKeys.filter((key) => key in home);
+  const withDriver = spareNodes.filter(({ metadata: { labels = {} } }) => driverLabels.every((key) => key in labels));
   // The volumes come from a cache, which may be older than the claims.
   const unused = volumes.filter(({ metadata }) => !slots.some(({ volume }) => volume?.diskName === metadata.name));
   const spares = countSpareVolumes(claim, withDriver, { nodes, classes, volumes: unused });

@@ -83,6 +83,7 @@ export type SuccessorNeed =
   | 'NodeWithoutVoter'
   | 'ZoneWithoutQuorum'
   | 'ZoneSpread'
+  | 'LargerNode'
   | 'Volume'
   | 'DelayedBinding'
   | 'UncontestedVolume';

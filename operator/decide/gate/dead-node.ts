@@ -15,6 +15,7 @@ const successorNeeds: Readonly<Record<SuccessorNeed, string>> = {
   NodeWithoutVoter: 'another node without a voter',
   ZoneWithoutQuorum: 'a spare node that is known not to put a quorum into one zone',
   ZoneSpread: 'a required zone spread, because some spare nodes would put a quorum into one zone',
+  LargerNode: 'a spare node that is large enough for spec.resources',
   Volume: 'a provisioner or an Available PersistentVolume for a spare node, with the class and size of spec.storage',
   DelayedBinding:
     'every volume that the new claim could bind immediately to be on a spare node (check volumeBindingMode and claimRef)',

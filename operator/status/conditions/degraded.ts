@@ -97,20 +97,28 @@ function brokenMembers({ members, observed }: Facts): Finding | null {
 
 /** A removed member is no longer broken, but the redundancy is lost until its successor runs. */
 function pendingSuccessor({ view, previous: { replacements = [] } }: Facts): Finding | null {
-  const isStuck = ({ name, pod, volume, member, isWanted }: Instance): boolean => {
+  const isStuck = ({ name, pod, volume, member, warning, isWanted }: Instance): boolean => {
     const replacement = replacements.findLast((one) => one.name === name);
     if (replacement === undefined || !isWanted || member !== null || pod === null) return false;
     const replacedMs = Date.parse(replacement.at);
     return (
-      (pod.unschedulable !== null || volume?.phase === 'Pending') &&
+      (pod.unschedulable !== null || volume?.phase === 'Pending' || keepsFailingToMount(warning)) &&
       (volume?.createdMs ?? pod.createdMs) - replacedMs < SUCCESSOR_WITHIN_MS &&
       view.nowMs - Math.max(pod.createdMs, replacedMs) >= BROKEN_AFTER_MS
     );
   };
   const stuck = view.configuration === null ? undefined : view.instances.find(isStuck);
   if (stuck === undefined) return null;
-  const why = stuck.pod?.unschedulable === null ? `claim ${stuck.volume?.name} is not bound` : whyUnresponsive(stuck);
+  const why =
+    stuck.pod?.unschedulable === null && stuck.warning === null
+      ? `claim ${stuck.volume?.name} is not bound`
+      : whyUnresponsive(stuck);
   return yes('ReplacementPending', wholeSentence(`the replacement of ${stuck.name} cannot start: ${why}`));
+}
+
+function keepsFailingToMount(warning: Instance['warning']): boolean {
+  if (warning === null || warning.lastMs - warning.sinceMs < BROKEN_AFTER_MS) return false;
+  return warning.cause === 'DiskAttach' || warning.cause === 'DiskMount' || warning.cause === 'StorageDriver';
 }
 
 function isBroken({ lostSince, reason = '' }: MemberStatus, nowMs: number): boolean {

@@ -132,20 +132,23 @@ test('after an outage that includes the operator, the last node gets the whole d
   await mustHealWithoutNode(cut);
 });
 
-test('a successor that cannot be scheduled degrades the cluster, but does not stall it', async () => {
-  const cut = await cutOff({ infrastructure: { ...withSpare, disks: 'Static' } });
-  const { nodes, cluster, settleUnattended } = cut.stage;
-  const findReasons = () =>
-    ['Ready', 'Degraded', 'Stalled'].map(
-      (type) => cluster.status().conditions?.find((one) => one.type === type)?.reason,
-    );
-  nodes.break('node-3', 'Full');
-  await settleUnattended(LONG_MS);
-  assert.deepEqual(findReasons(), ['ScalingOut', 'ReplacementPending', 'NotStalled']);
-  nodes.repair('node-3');
-  await settleUnattended();
-  assert.deepEqual(findReasons(), ['Healthy', 'AsExpected', 'NotStalled']);
-});
+for (const fault of ['Full', 'NoDriver'] as const) {
+  test(`a successor on a node with the fault ${fault} degrades the cluster, but does not stall it`, async () => {
+    const cut = await cutOff({ infrastructure: { ...withSpare, disks: 'Static' } });
+    const { nodes, cluster, settleUnattended } = cut.stage;
+    const findReasons = () =>
+      ['Ready', 'Degraded', 'Stalled'].map(
+        (type) => cluster.status().conditions?.find((one) => one.type === type)?.reason,
+      );
+    nodes.break('node-3', fault);
+    await settleUnattended(LONG_MS);
+    await settleUnattended(120_000);
+    assert.deepEqual(findReasons(), ['ScalingOut', 'ReplacementPending', 'NotStalled']);
+    nodes.repair('node-3');
+    await settleUnattended();
+    assert.deepEqual(findReasons(), ['Healthy', 'AsExpected', 'NotStalled']);
+  });
+}
 
 test('a pod that has not joined yet leaves a dead node', async () => {
   const name = `${NAME}-read-0`;
