@@ -382,7 +382,10 @@ function unauthenticated(message: string): RequestError {
 }
 
 /** A stream outlives its refused and canceled watches, whose keys are no longer charged. */
-function truncateRange({ key, rangeEnd }: Keys): Keys {
+function truncateRange(range: Keys): Keys {
+  const { key, rangeEnd } = range;
+  // Every request passes here, so the usual case allocates nothing.
+  if (Math.max(key.length, rangeEnd?.length ?? 0) <= MAX_RECORDED_KEY_BYTES) return range;
   return { key: truncateKey(key), rangeEnd: rangeEnd && truncateKey(rangeEnd) };
 }
 
