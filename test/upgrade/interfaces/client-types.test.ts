@@ -48,6 +48,7 @@ for (const release of releasesUnderTest) {
   test(`code that compiles with the client of ${releaseName(release)} still compiles`, async () => {
     await using directory = await temporaryDirectory();
     declareClient(await releasedTree(release), join(directory.path, 'released'));
+    makeInternalMembersOptional(join(directory.path, 'released'));
     declareClient(PRESENT, join(directory.path, 'present'));
     takeReleasedClient(join(directory.path, 'present'));
     const types = typesExported(join(directory.path, 'released'));
@@ -70,6 +71,20 @@ function declareClient(tree: string, directory: string): void {
       .replaceAll(/^\s*#private;$/gm, '')
       // These unions may grow, so programs must expect unknown codes and reasons.
       .replaceAll(/(?<=^export type (?:ApiErrorCode|QuorateErrorCode|ParkedReason) = )[^;]+/gm, 'string');
+    writeFileSync(file, declarations);
+  }
+}
+
+/**
+ * 0.7.0 required two `@internal` members, which broke the test doubles of earlier releases. They still exist at run
+ * time, but must be optional for the doubles of all releases to compile.
+ */
+function makeInternalMembersOptional(directory: string): void {
+  for (const name of globSync(['client.d.ts', 'leases/lease.d.ts'], { cwd: directory })) {
+    const file = join(directory, name);
+    const declarations = readFileSync(file, 'utf8')
+      .replace(' leaderView(', ' leaderView?(')
+      .replace('get mayHaveExpired()', 'readonly mayHaveExpired?');
     writeFileSync(file, declarations);
   }
 }
