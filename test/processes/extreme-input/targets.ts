@@ -17,8 +17,10 @@ export type Target = {
   send(body: string | Buffer): Promise<unknown>;
 };
 
-/** `Observe` is silent while an election has no leader, and `Watch` ignores empty requests. */
-const STREAM_DEADLINE = { 'grpc-timeout': '300m' };
+/** A stream may have nothing to send, and a lock waits for the holder from the previous input. */
+function deadlineOf(rpc: string): Headers {
+  return rpcs.get(rpc)!.responseStream || /\/(?:Lock|Campaign)$/.test(rpc) ? { 'grpc-timeout': '300m' } : {};
+}
 
 export function* listTargets(url: string, token: string | null): Generator<Target> {
   const bearer: Headers = token === null ? {} : { authorization: `Bearer ${token}` };
@@ -33,7 +35,7 @@ export function* listTargets(url: string, token: string | null): Generator<Targe
   }
   for (const [path, { method }] of gatewayRoutes) {
     const { resolvedRequestType: type, responseStream } = rpcs.get(method)!;
-    const [address, headers] = [`${url}/v3/${path}`, { ...bearer, ...(responseStream && STREAM_DEADLINE) }];
+    const [address, headers] = [`${url}/v3/${path}`, { ...bearer, ...deadlineOf(method) }];
     yield {
       name: `POST /v3/${path}`,
       inputs: gatewayInputs(type!),
@@ -46,8 +48,8 @@ export function* listTargets(url: string, token: string | null): Generator<Targe
         send: (body) => sendWebSocket(address, headers, body),
       };
   }
-  for (const [path, { resolvedRequestType: type, responseStream }] of rpcs) {
-    const headers = { ':path': path, ...(token !== null && { token }), ...(responseStream && STREAM_DEADLINE) };
+  for (const [path, { resolvedRequestType: type }] of rpcs) {
+    const headers = { ':path': path, ...(token !== null && { token }), ...deadlineOf(path) };
     yield { name: path, inputs: grpcInputs(type!), send: (body) => sendGrpc(url, headers, Buffer.from(body)) };
   }
 }
