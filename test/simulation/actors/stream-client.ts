@@ -3,7 +3,7 @@
  * cancels watches, requests progress, sometimes reads slowly, and resumes on another member when the stream ends.
  */
 import { GrpcError } from '../../../node/etcd/grpc/status.ts';
-import type { WatchRequest, WatchResponse } from '../../../node/etcd/proto/watch-codec.ts';
+import { NODELETE, NOPUT, type WatchRequest, type WatchResponse } from '../../../node/etcd/proto/watch-codec.ts';
 import { WatchStream } from '../../../node/etcd/services/watch/watch-stream.ts';
 import { ROOT } from '../../../node/store/auth/state.ts';
 import { StreamChecker, type Subscription } from '../checkers/stream-checker.ts';
@@ -16,8 +16,6 @@ import { decodeJoinedEvents } from './joined-events.ts';
 import { drawCaller } from './restricted-client.ts';
 import { drawWatchSelector } from './watch-burst.ts';
 
-const NOPUT = 0;
-const NODELETE = 1;
 /** The client leaves a member after this long, because the member may be partitioned or removed. */
 const MAX_STREAM_MS = 3_000;
 
