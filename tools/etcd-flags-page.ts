@@ -34,7 +34,7 @@ If \`ETCD_ROOT_PASSWORD\` or \`ETCD_ROOT_PASSWORD_FILE\` is set and authenticati
 authentication before it opens its client port. As in Bitnami's image, changing the variable later does not change the password.
 
 When the member has a leader and has caught up, it logs \`ready to serve client requests\` and notifies systemd. On a new member, calls of
-etcd's API wait until then, for at most the request timeout.
+etcd's API wait until then, for at most the request timeout. Calls that [require a leader](etcd-api.md) can fail earlier.
 
 On Linux, \`pidof etcd\`, \`pgrep -x etcd\` and kube-bench find the process. Its command line starts with \`etcd\`, continues with the arguments
 of Node.js, and ends with your flags.

@@ -42,7 +42,7 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
     if (!requiresLeader(call)) return;
     // The clients of a stopping leader reopen their streams here while its successor is elected. After `no leader`,
     // clientv3 would close them for good.
-    leader.assertLeader(call, { toleratesStartup: mayWait, toleratesElection: mayWait && !etcd.hasEtcdFlags });
+    leader.assertLeader(call, { toleratesElection: mayWait && !etcd.hasEtcdFlags });
     if (kind !== 'Unary') leader.watch(call);
   };
   const grpc = new GrpcServer({

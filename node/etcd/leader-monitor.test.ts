@@ -58,6 +58,22 @@ test('a starting member rejects a login through the JSON gateway, so that the cl
   assert.partialDeepStrictEqual(await response.json(), { message: NO_LEADER });
 });
 
+for (const [service, method] of [
+  ['Lease', 'LeaseKeepAlive'],
+  ['KV', 'Range'],
+] as const) {
+  test(`a starting member rejects ${method}, so that the client tries another member`, async (t) => {
+    const reconfiguration = { strictReconfigCheck: true, maxLearners: 1, connectedMs: () => null };
+    const { member, client } = await startTestEtcd(t, { reconfiguration, started: new Promise(() => undefined) });
+    member.isLeaderLost = true;
+    const types = [`etcdserverpb.${method}Request`, `etcdserverpb.${method}Response`] as const;
+    const call = client.open(`/etcdserverpb.${service}/${method}`, types, HAS_LEADER);
+    call.send({});
+    call.end();
+    assert.equal((await call.ended).message, NO_LEADER);
+  });
+}
+
 /** The member reports no leader the first `leaderlessCount` times that it is asked. */
 async function putDuringElection(t: TestContext, electionTimeoutMs: number, leaderlessCount: number, isOutage = false) {
   const { member, client } = await startTestEtcd(t, { electionTimeoutMs });

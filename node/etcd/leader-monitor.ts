@@ -9,6 +9,7 @@ import type { Call } from './grpc/call.ts';
 import type { Method, Methods } from './grpc/method.ts';
 
 export const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
+export const WATCH = '/etcdserverpb.Watch/Watch';
 
 const ELECTION_POLL_MS = 10;
 
@@ -19,9 +20,6 @@ export function requiresLeader(call: Call): boolean {
 function trafficOf(call: Call): Traffic {
   return call.path === KEEP_ALIVE ? 'KeepAlives' : 'Calls';
 }
-
-/** The periods without a leader in which a call is accepted. */
-type Tolerance = { readonly toleratesStartup: boolean; readonly toleratesElection: boolean };
 
 export class LeaderMonitor {
   readonly #member: MemberInfo;
@@ -43,8 +41,8 @@ export class LeaderMonitor {
   }
 
   /** @throws GrpcError, RequestError when there is no leader */
-  assertLeader(call: Call, { toleratesStartup, toleratesElection }: Tolerance): void {
-    if (this.#isStarting && toleratesStartup) return;
+  assertLeader(call: Call, { toleratesElection }: { readonly toleratesElection: boolean }): void {
+    if (this.#waitsForStart(call)) return;
     if ((this.#isElecting() && !toleratesElection) || this.#refuses(trafficOf(call))) throw etcdError('noLeader');
   }
 
@@ -76,13 +74,21 @@ export class LeaderMonitor {
     });
     await this.#election;
     if (call.isOver || call.isPastDeadline) throw etcdError('noLeader');
-    this.assertLeader(call, { toleratesStartup: true, toleratesElection: false });
+    this.assertLeader(call, { toleratesElection: false });
   }
 
   async #awaitElection(): Promise<void> {
     const deadlineMs = performance.now() + this.#electionTimeoutMs;
     while (this.#isElecting() && !this.#refuses('Calls') && performance.now() < deadlineMs)
       await sleep(ELECTION_POLL_MS);
+  }
+
+  /**
+   * After `no leader`, clientv3 closes a watch for good. All other calls need a prompt refusal, so that their client can
+   * try another member before its deadline passes or its lease expires.
+   */
+  #waitsForStart(call: Call): boolean {
+    return this.#isStarting && call.path === WATCH;
   }
 
   #isElecting(): boolean {
@@ -94,14 +100,14 @@ export class LeaderMonitor {
   }
 
   #endRefusedStreams(): void {
-    if (this.#isStarting) return;
     const faults = this.#member.faults();
     for (const traffic of ['KeepAlives', 'Calls'] as const) {
       const fault = findRefusal(faults, traffic);
       if (fault === null) continue;
       // A removal is planned, and `no leader` would make clientv3 close the stream for good.
       const error = etcdError(fault.kind === 'Removed' ? 'stopped' : 'noLeader');
-      for (const call of [...this.#calls]) if (trafficOf(call) === traffic) call.cancel(error);
+      for (const call of [...this.#calls])
+        if (trafficOf(call) === traffic && !this.#waitsForStart(call)) call.cancel(error);
     }
   }
 

@@ -4,9 +4,7 @@ import type { MovePolicy } from '../http2/move-policy.ts';
 import { clientConnectionOf } from '../http2/port-sharing.ts';
 import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
-import { KEEP_ALIVE, requiresLeader } from './leader-monitor.ts';
-
-const WATCH = '/etcdserverpb.Watch/Watch';
+import { KEEP_ALIVE, requiresLeader, WATCH } from './leader-monitor.ts';
 
 /** After `no leader`, clientv3 would close a watch for good. */
 const MOVED = etcdError('stopped');
