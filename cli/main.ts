@@ -11,7 +11,7 @@ import { endAfter } from './terminal/end-process.ts';
 for (const signal of ['SIGUSR1', 'SIGUSR2']) process.on(signal, () => {});
 
 const args = resolveCommand(process.argv.slice(2), process.env, existsSync);
-applyMemoryFlags(args[0]);
+applyMemoryFlags(args[0], args[1]);
 
 // The compile cache applies only to files that are loaded after this call.
 enableCompileCache(compileCacheDirectory);

@@ -11,7 +11,7 @@ function readName(command: string, variables: Record<string, string>, prelude = 
   const program = `
     import { applyMemoryFlags } from '${import.meta.resolve('../../cli/memory-flags.ts')}';
     ${prelude}
-    applyMemoryFlags('${command}');
+    applyMemoryFlags(...'${command}'.split(' '));
     process.stdout.write(process.argv0);`;
   const options = { env: minimalEnvironment(variables), encoding: 'utf8', timeout: 120_000 } as const;
   return execFileSync(process.execPath, ['--input-type=module', '--eval', program], options);
@@ -29,6 +29,10 @@ for (const [situation, variables] of Object.entries({
 
 test('quorate node is not named etcd', () => {
   assert.equal(readName('node', {}), process.execPath);
+});
+
+test('quorate etcd check is not named etcd', () => {
+  assert.equal(readName('etcd check', {}), process.execPath);
 });
 
 test('quorate etcd starts under an emulator that replaces argv[0]', () => {
