@@ -147,7 +147,11 @@ function launch(file, args) {
   var flags = listCompatibilityFlags(host);
   var command = node === null ? [process.execPath].concat(flags, process.execArgv) : [node];
   var canReplace = typeof process.execve === 'function' && process.platform !== 'win32';
-  if (node === null && ((isTrustSet && flags.length === 0) || !canReplace)) {
+  // A new start closes inherited descriptors, such as an IPC channel, so warnings alone do not justify it.
+  var isTrustApplied = isTrustSet && flags.indexOf('--use-system-ca') === -1;
+  if (node === null && (isTrustApplied || !canReplace)) {
+    // A member gets these flags when it re-executes itself.
+    process.execArgv = command.slice(1);
     process.argv = [process.argv[0], file].concat(args);
     void require('./enter.cjs')(file);
   } else if (canReplace) {

@@ -51,6 +51,18 @@ test('tests run under the pinned Node', {
   assert.equal(process.version, `v${pinnedVersion()}`);
 });
 
+test('Node 24 does not restart only to silence warnings, which would close inherited descriptors', () => {
+  const program = `
+    Object.defineProperty(process, 'version', { value: 'v24.10.0' });
+    process.versions.pnp = '3'; // Rules out the pinned Node.
+    process.execve = () => process.exit(1);
+    require('./bin/launch.cjs').launch(require.resolve('./bin/enter.cjs'), []);
+    process.stdout.write(process.execArgv[0]);`;
+  const options = { cwd: root, env: { ...process.env, NODE_USE_SYSTEM_CA: '1' }, encoding: 'utf8' } as const;
+  const { status, stdout } = spawnSync(process.execPath, ['--input-type=commonjs', '--eval', program], options);
+  assert.deepEqual({ status, stdout }, { status: 0, stdout: '--disable-warning=ExperimentalWarning' });
+});
+
 test('an old Node works if the pinned Node is installed', () => {
   assert.equal(findProblem(host), null);
 });
