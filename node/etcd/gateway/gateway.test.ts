@@ -60,6 +60,14 @@ async function start(t: TestContext, limits: Partial<typeof testLimits & typeof 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const header = (revision: string): Json => ({ cluster_id: '193', member_id: '1', revision, raft_term: '2' });
 
+test('double slashes are redirected for the gateway and /version, but not in keys of the HTTP API', async (t) => {
+  const { url } = await start(t);
+  const locationOf = async (path: string) => (await fetch(url + path, { redirect: 'manual' })).headers.get('location');
+  assert.equal(await locationOf('//v3/kv//range?a=//'), '/v3/kv/range?a=//');
+  assert.equal(await locationOf('//version'), '/version');
+  assert.equal(await locationOf('/v1/kv//version'), null);
+});
+
 test('put and range use base64 and string integers, omit zeros, and accept both field name styles', async (t) => {
   const { json } = await start(t);
   assert.deepEqual(await json('/v3/kv/put', { key: base64('a'), value: base64('1'), unknown: [1] }), {

@@ -104,13 +104,13 @@ export class Gateway {
       return true;
     }
     const name = /^\/+v3(?:beta)?\/(.*)$/.exec(path)?.[1];
-    if (name === undefined) return false;
-    if (path.includes('//')) {
-      // Clients send this if their endpoint ends with a slash.
+    if (name === undefined ? path === '//version' : path.includes('//')) {
+      // Clients send this if their endpoint ends with a slash. Some read the version first, to choose the API's prefix.
       const location = path.replace(/\/+/g, '/') + request.url!.slice(path.length);
       response.writeHead(307, { location, 'content-length': 0 }).end();
       return true;
     }
+    if (name === undefined) return false;
     if (this.#options.etcd.mover.isMoving) response.setHeader('Connection', 'close');
     this.#respond(name, request, response).catch((error: unknown) => {
       this.#options.log(error, path);
