@@ -8,6 +8,7 @@
  * - Any other call shows that an older entry still exists.
  */
 
+import { systemClock } from '../../../runtime/clock.ts';
 import { RequestError } from '../../../runtime/request-error.ts';
 import { rangeOf } from '../../../store/reads/range-of.ts';
 import type { Keys, KeyValue, LeaseId, Range, RangeResult, Txn, TxnResult } from '../../../store/types.ts';
@@ -15,6 +16,7 @@ import { nextBatch } from '../../../store/watch/next-batch.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError } from '../../errors.ts';
 import { type Call, untilAborted } from '../../grpc/call.ts';
+import { deadlineExceeded } from '../../grpc/status.ts';
 import { trackWaitingCall } from '../../movable-calls.ts';
 import { whileCallLasts, write } from '../write.ts';
 
@@ -36,6 +38,8 @@ export type QueueEntry = {
 /** Without a value, an existing entry keeps its own. */
 type QueueRequest = { readonly name: Buffer; readonly lease: LeaseId; readonly value?: Buffer };
 
+type Enqueued = { readonly entry: QueueEntry; readonly isCreator: boolean };
+
 export function prefixOf(name: Buffer): Buffer {
   return Buffer.concat([name, Buffer.from('/')]);
 }
@@ -51,7 +55,7 @@ export async function acquire(
   request: QueueRequest,
   call: Call,
 ): Promise<{ readonly entry: QueueEntry; readonly headRevision: number } | null> {
-  const { entry, isCreator } = await enqueue(etcd, request, call);
+  const { entry, isCreator } = await enqueueByDeadline(etcd, request, call);
   let mayDequeue = true;
   try {
     // The retry of a call without a lease could not take the entry over, and would wait behind it.
@@ -64,12 +68,31 @@ export async function acquire(
     return headRevision === null ? null : { entry, headRevision };
   } catch (error) {
     if (!mayDequeue) throw error;
-    // An abandoned entry would block later waiters until its lease ends.
-    const leaving = isCreator ? dequeue(etcd, entry, 'Mod', call) : dequeueUnlessHead(etcd, entry, call);
     // The retry must come after the cleanup, because a member before 0.7.0 does not take the entry over.
-    await leaving.catch(() => undefined);
+    await cleanUp(etcd, { entry, isCreator }, call).catch(() => undefined);
     throw error;
   }
+}
+
+/** Removes the entry of a failed call, which would block later waiters until its lease ends. */
+function cleanUp(etcd: EtcdContext, { entry, isCreator }: Enqueued, call: Call): Promise<unknown> {
+  return isCreator ? dequeue(etcd, entry, 'Mod', call) : dequeueUnlessHead(etcd, entry, call);
+}
+
+/**
+ * Fails at the client's deadline, because a client of the JSON gateway may have no timer of its own. The write then
+ * continues in the background, followed by its cleanup.
+ */
+function enqueueByDeadline(etcd: EtcdContext, request: QueueRequest, call: Call): Promise<Enqueued> {
+  const writing = enqueue(etcd, request, call);
+  if (call.deadlineMs === null) return writing;
+  return new Promise((resolve, reject) => {
+    const timer = systemClock.after(Math.max(0, call.maxWaitMs), () => {
+      reject(deadlineExceeded());
+      writing.then((enqueued) => cleanUp(etcd, enqueued, call)).catch(() => undefined);
+    });
+    writing.finally(() => timer.cancel()).then(resolve, reject);
+  });
 }
 
 /** Joins the end of the queue, or takes over this lease's entry, which keeps its position. */
@@ -77,7 +100,7 @@ async function enqueue(
   etcd: EtcdContext,
   { name, lease: givenLease, value }: QueueRequest,
   call: Call,
-): Promise<{ readonly entry: QueueEntry; readonly isCreator: boolean }> {
+): Promise<Enqueued> {
   const lease = givenLease === 0n ? await ownLease(etcd, call) : givenLease;
   if (lease < 0n) throw etcdError('leaseNotFound');
   const prefix = prefixOf(name);

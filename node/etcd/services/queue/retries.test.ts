@@ -86,7 +86,7 @@ for (const rpc of ['Lock', 'Campaign'] as const) {
     });
   }
 
-  test(`${rpc}: a call whose deadline passes while its entry is written leaves the queue`, async () => {
+  test(`${rpc}: a call whose deadline passes while its entry is written fails at once, and leaves the queue`, async () => {
     const { name, call, leases } = newQueue(rpc);
     const { machine } = faulty.member;
     const grant: Command = { kind: 'LeaseGrant', id: 0n, ttlSeconds: 3600 };
@@ -99,9 +99,10 @@ for (const rpc of ['Lock', 'Campaign'] as const) {
     const other = machine.member.propose(grant, { timeoutMs, proposer: BY_MEMBER });
     machine.aheadMs += timeoutMs;
     await assert.rejects(other);
+    assert.equal(await outcomeOf(attempt), 'Failed');
     network.heal();
     await propose(grant);
-    assert.equal(await outcomeOf(attempt), 'Failed');
+    await until('the entry to leave', async () => !(await leases()).includes(2n));
     assert.deepEqual(await leases(), [1n]);
   });
 
