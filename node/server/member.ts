@@ -349,14 +349,19 @@ export class LocalMember implements Member {
   async keepAlive(lease: LeaseId, options: RequestOptions & Proposed): Promise<{ readonly ttlSeconds: number }> {
     const { proposer } = options;
     const replica = this.#serving();
+    let { timeoutMs } = options;
     if (replica.leader.isSelf) {
+      const startedMs = this.#deps.clock.nowMs();
       try {
         return await this.#leaderCalls.keepAlive(lease, proposer);
       } catch (error) {
-        if (options.mayForward === false || !isNotLeader(error)) throw error;
+        // Round the elapsed time, because only keep-alives with equal timeouts share a call to the next leader.
+        const stepMs = this.#deps.options.timing.heartbeatIntervalMs;
+        timeoutMs -= stepMs * Math.floor((this.#deps.clock.nowMs() - startedMs) / stepMs);
+        if (options.mayForward === false || !isNotLeader(error) || timeoutMs <= 0) throw error;
       }
     }
-    if (options.mayForward !== false) return this.#renewals.renew(lease, options.timeoutMs, proposer);
+    if (options.mayForward !== false) return this.#renewals.renew(lease, timeoutMs, proposer);
     return this.#callLeader('keepAlive', { lease: lease.toString(), proposer }, options);
   }
 

@@ -160,6 +160,17 @@ test('the leader does not repeat a call to itself if the attempt could outlast t
     assert.deepEqual(await Promise.race([outcome, scene.sleep(1.8 * ELECTION_TIMEOUT_MS)]), { code: 'no_leader' });
   }));
 
+for (const timeoutMs of [ELECTION_TIMEOUT_MS, 2.5 * ELECTION_TIMEOUT_MS]) {
+  test(`the leader's first attempt at a keep-alive counts toward a timeout of ${timeoutMs} ms`, (t) =>
+    scenario(SIZE, async (scene) => {
+      await scene.propose(GRANT);
+      t.mock.method(scene.leader()!.member!.replica!.raft, 'readIndex', () => {});
+      const outcome = scene.ask(scene.leader()!, (member) => member.keepAlive(7n, { timeoutMs, proposer: BY_MEMBER }));
+      const inTime = await Promise.race([outcome, scene.sleep(timeoutMs + ELECTION_TIMEOUT_MS / 2)]);
+      assert.deepEqual(inTime, { code: 'no_leader' });
+    }));
+}
+
 test('a refused keep-alive moves to the successor if the leader crashes during the retry', (t) =>
   scenario(SIZE, async (scene) => {
     await scene.propose(GRANT);
