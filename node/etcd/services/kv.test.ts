@@ -313,3 +313,17 @@ test('a tree that executes more operations than the limit is charged for their e
   await assert.rejects(txn(etcd, { success }), /memory/);
   assert.equal(etcd.member.position().revision, 2);
 });
+
+test('a tree that leaves space in the memory budget is charged only for its decoded operations', async (t) => {
+  const etcd = await startTestEtcd(t);
+  const listOf = (item: (n: number) => Message) => Array.from({ length: 30 }, (_, n) => item(n));
+  const success = listOf((m) => ({
+    request_txn: { success: listOf((n) => ({ request_put: { key: bytes(`${m}/${n}`) } })) },
+  }));
+  const { memory } = etcd.member.admission;
+  memory.limitBytes = 4 << 20;
+  // The space that a queue of such trees leaves for the last one, including the reserve for a light host.
+  memory.setAside(memory.limitBytes * 1.25 - memory.usedBytes - (700 << 10));
+  await txn(etcd, { success });
+  assert.equal(etcd.member.position().revision, 2);
+});

@@ -38,6 +38,11 @@ import { whileCallLasts, write } from './write.ts';
 
 /** The memory of an operation's changes and result, while a write is applied. */
 const APPLIED_OPERATION_BYTES = 512;
+/**
+ * Only a tree that fills this share of the memory budget is charged for being applied. The heap has space to apply a
+ * smaller one, and the write queue admits one large write at a time, so charging each would only halve how many can wait.
+ */
+const HUGE_TREE_SHARE = 2 / 3;
 
 type DecodedTxn = { readonly command: Txn; readonly isSerializable: boolean };
 
@@ -89,12 +94,15 @@ async function range(etcd: EtcdContext, request: RangeRequest, call: Call): Prom
 function decodeTxnWithinBudget(etcd: EtcdContext, message: Buffer, call: Call): DecodedTxn {
   const { longestList, total } = decoded(countTxnRequest, message);
   if (longestList > etcd.limits.maxTxnOperations) throw etcdError('tooManyOperations', 'request_size');
-  call.request.hold(total * DECODED_OPERATION_BYTES);
+  const decodedBytes = total * DECODED_OPERATION_BYTES;
+  call.request.hold(decodedBytes);
   const request = decoded(decodeTxnRequest, message);
   const command = toTxn(request, etcd.limits.maxTxnOperations);
   // As in etcd, the limit applies to each path of a tree, so a tree can run a thousand times more operations.
   const steps = Math.max(countSteps(command.success), countSteps(command.failure));
-  if (steps > etcd.limits.maxTxnOperations && !isReadOnly(command)) call.request.hold(steps * APPLIED_OPERATION_BYTES);
+  const isHugeTree =
+    steps > etcd.limits.maxTxnOperations && decodedBytes > call.request.budget.limitBytes * HUGE_TREE_SHARE;
+  if (isHugeTree && !isReadOnly(command)) call.request.hold(steps * APPLIED_OPERATION_BYTES);
   return { command, isSerializable: isSerializable(request) };
 }
 
