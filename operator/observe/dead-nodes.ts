@@ -4,7 +4,7 @@ import { isKubeError } from '../kube/errors.ts';
 import { persistentVolumeClaimKind } from '../kube/kinds.ts';
 import type { KubeApi, ObjectName } from '../kube/types.ts';
 import type { Source } from './source.ts';
-import { findSuccessorNeed } from './successor.ts';
+import { findSuccessorNeed, hasMovableDisk } from './successor.ts';
 import { findHomeNode, type Observed } from './types.ts';
 
 /** Returns the API server's objection to deleting a claim; null if it has none. */
@@ -35,7 +35,11 @@ export async function observeDeadNodes(
     source.clusters(),
   ]);
   const inventory = { cluster, slots, nodes, volumes, classes, clusters };
-  const successors = affected.map((slot) => ({ name: slot.name, lacks: findSuccessorNeed(slot, inventory) }));
+  const successors = affected.map((slot) => ({
+    name: slot.name,
+    lacks: findSuccessorNeed(slot, inventory),
+    isMovable: hasMovableDisk(slot, inventory),
+  }));
   if (checkDeletion === undefined) return { successors };
   const deadBeforeMs = nowMs - spec.healing.deadNodeAfterSeconds * 1000;
   const checks = affected

@@ -56,6 +56,13 @@ export function findSuccessorNeed(slot: Slot, inventory: Inventory): SuccessorNe
   return fitting.length <= unplaced ? 'LargerNode' : findVolumeNeed(slot, disk, fitting, inventory);
 }
 
+/** Whether the slot's disk is known to be usable on every spare node. */
+export function hasMovableDisk(slot: Slot, inventory: Inventory): boolean {
+  const disk = findDisk(slot, inventory);
+  if (disk === undefined || slot.volume?.disk.kind === 'InNode') return false;
+  return isMovable(disk, listSpareNodes(inventory.cluster, slot, inventory.slots, inventory.nodes));
+}
+
 /** Drops the nodes that are too small even when they are empty. */
 function keepLargeEnough(nodes: Inventory['nodes'], { spec }: RaftCluster): Inventory['nodes'] {
   const pod = { containers: [{ name: memberContainer, resources: spec.resources }, ...spec.podTemplate.sidecars] };

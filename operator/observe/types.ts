@@ -54,7 +54,11 @@ export type Observed = {
    */
   readonly criticalNode: CriticalNode | null;
   /** What the successors of the members on unready nodes would lack. Only with `healing.deadNodeAfterSeconds`. */
-  readonly successors?: readonly { readonly name: string; readonly lacks: SuccessorNeed | null }[];
+  readonly successors?: readonly {
+    readonly name: string;
+    readonly lacks: SuccessorNeed | null;
+    readonly isMovable?: boolean;
+  }[];
   /** The dry runs of deleting the claims on dead nodes. `refusal` is null if the API server accepts the deletion. */
   readonly claimDeletions?: readonly { readonly name: string; readonly refusal: string | null }[];
   readonly quorumZone?: QuorumZone | undefined;

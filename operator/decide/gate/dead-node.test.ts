@@ -64,6 +64,7 @@ function strand(change: Partial<NodeView> = {}): Situation {
   return {
     pod: { node: null, phase: 'Pending', createdMs: startMs, deletionDueMs: null, unschedulable },
     slot: { volume: volumeOf(2, { disk }) },
+    tenureSeconds: 900,
   };
 }
 
@@ -102,6 +103,8 @@ const kept: Readonly<Record<string, readonly [Situation, RegExp]>> = {
   'the quorum returned within the delay': [{ follower: { advancedMs: startMs - 899_000 } }, /since the other voters/],
   'its local disk has no successor': [{ slot: strand().slot!, observed: lacking('Volume') }, /give up its local disk/],
   'its pod awaits removal from a deleted node': [{ slot: strand().slot!, node: { exists: false } }, /counts as lost/],
+  'the node may be booting after an uncordon': [{ ...strand(), tenureSeconds: 899 }, unconfirmed],
+  'its pod is gone, and the field is not set': [{ ...strand(), healing: {} }, /delete its PersistentVolumeClaim/],
   'the node was drained': [strand({ isCordoned: true }), /uncordon node node-2/],
   'the node of its disk was ready within the delay': [strand({ unreadySinceMs: startMs - 899_000 }), /not elapsed/],
   'its pod is gone, and its disk is zonal': [

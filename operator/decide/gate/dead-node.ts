@@ -58,7 +58,9 @@ function prerequisiteBlocker(view: ClusterView, instance: Instance): string | nu
 
 function timerBlocker(view: ClusterView, instance: Instance): string | null {
   if (!isOnDeadNode(view, instance)) return `${FIELD} has not elapsed yet`;
-  if (!hadQuorumDuringDelay(view, instance)) return `${FIELD} has not elapsed since the other voters started`;
+  const isMovable = view.observed.successors?.find(({ name }) => name === instance.name)?.isMovable === true;
+  if (!isMovable && !hadQuorumDuringDelay(view, instance))
+    return `${FIELD} has not elapsed since the other voters started`;
   if (instance.member === null || isLossConfirmed(view, instance)) return null;
   return `${FIELD} needs the leader to confirm the loss`;
 }

@@ -124,7 +124,8 @@ function explainStranded(view: ClusterView, instance: Instance): Kept {
   const node = findHomeNode(instance);
   if (node === null) return explainUnscheduled(instance);
   const why = `pod ${instance.name} cannot be scheduled, because its disk is local to node ${node.name}, which is not ready`;
-  return { kind: 'Await', why: `${why}; ${deadNodeBlocker(view, instance)}` };
+  const advice = view.spec.healing.deadNodeAfterSeconds === undefined ? `; ${lostDiskAdvice(instance)}` : '';
+  return { kind: 'Await', why: `${why}${advice}; ${deadNodeBlocker(view, instance)}` };
 }
 
 function explainUnscheduled(instance: Instance): Kept {

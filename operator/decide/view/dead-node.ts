@@ -11,6 +11,12 @@ import { runnableSinceMs } from './lost-members.ts';
 /** Followers rarely talk to each other, so a new leader's lack of contact says nothing at first. */
 const MIN_TENURE_MS = 60_000;
 
+/**
+ * How long a drained node may take to boot after an uncordon. Kubernetes does not record the time of an uncordon, so
+ * this applies to every member whose pod is gone. An election restarts the wait, so it does not grow with the delay.
+ */
+const MAX_BOOT_MS = 900_000;
+
 /** Whether the pod or its local disk has spent the whole delay on a node that is not ready. False without the field. */
 export function isOnDeadNode(view: ClusterView, instance: Instance): boolean {
   const { pod, member } = instance;
@@ -49,9 +55,9 @@ export function trackNoContact(view: ClusterView, instance: Instance): MemberSta
 export function isLossConfirmed(view: ClusterView, instance: Instance): boolean {
   const noContact = trackNoContact(view, instance);
   if (noContact === undefined || instance.reported !== null || instance.isOpening) return false;
-  return (
-    view.nowMs - Date.parse(noContact.since) >= MIN_TENURE_MS && exceedsDelay(view, findSilenceMs(view, instance) ?? 0)
-  );
+  const confirmedMs = view.nowMs - Date.parse(noContact.since);
+  if (instance.pod?.node == null && confirmedMs < MAX_BOOT_MS && !exceedsDelay(view, confirmedMs)) return false;
+  return confirmedMs >= MIN_TENURE_MS && exceedsDelay(view, findSilenceMs(view, instance) ?? 0);
 }
 
 /** The time since the leader's last contact with the member; undefined if no leader reports on it. */

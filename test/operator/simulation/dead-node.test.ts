@@ -83,7 +83,8 @@ test('a drained node keeps its member until it is uncordoned', async () => {
   nodes.cordoned.clear();
   cut.stage.stepWorld();
   await cut.stage.reconcileAtOnce();
-  assert.equal(cluster.status().replacing, undefined, 'the node may be about to turn ready');
+  await settleUnattended(120_000);
+  assert.ok(cut.keepsClaim(), 'the node may be booting');
   await mustHealWithoutNode(cut);
 });
 
@@ -118,19 +119,24 @@ test('a voter and a read replica do not count on the same spare volume', async (
   assert.match(plan!.blockers.join(), /read-0 is not replaced.* Available PersistentVolume/);
 });
 
-test('after an outage that includes the operator, the last node gets the whole delay', async () => {
-  const cut = await cutOff({ fault: 'Silent' });
-  const { stage } = cut;
-  stage.nodes.break('node-1', 'Silent');
-  stage.stepWorld();
-  stage.skipTime(LONG_MS);
-  stage.nodes.repair('node-1');
-  stage.restartOperator();
-  await stage.settleUnattended();
-  await stage.settleUnattended(120_000);
-  assert.ok(cut.keepsClaim());
-  await mustHealWithoutNode(cut);
-});
+for (const [disks, wait] of [
+  ['Local', 'the whole delay'],
+  ['Anywhere', 'a minute'],
+] as const) {
+  test(`after an outage that includes the operator, the last disk of the kind ${disks} gets ${wait}`, async () => {
+    const cut = await cutOff({ fault: 'Silent', infrastructure: { ...withSpare, disks } });
+    const { stage } = cut;
+    stage.nodes.break('node-1', 'Silent');
+    stage.stepWorld();
+    stage.skipTime(LONG_MS);
+    stage.nodes.repair('node-1');
+    stage.restartOperator();
+    await stage.settleUnattended();
+    await stage.settleUnattended(120_000);
+    assert.equal(cut.keepsClaim(), disks === 'Local');
+    await mustHealWithoutNode(cut);
+  });
+}
 
 for (const fault of ['Full', 'NoDriver'] as const) {
   test(`a successor on a node with the fault ${fault} degrades the cluster, but does not stall it`, async () => {

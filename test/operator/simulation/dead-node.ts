@@ -16,15 +16,19 @@ export function isForfeited(name: string, cluster: StoredCluster, world: World):
   return (
     exceedsDelay(cluster, nodes.unreadyForMs(home)) &&
     exceedsDelay(cluster, nodes.noContactForMs(home)) &&
-    hadQuorumDuringDelay(cluster, world) &&
+    hasSettledQuorum(cluster, world) &&
     nodes.listSpares(pod, home).some((spare) => nodes.volumes.canProvide(spare) && isAsSafe(name, spare, world)) &&
     !policies.denies('claim deletions')
   );
 }
 
-function hadQuorumDuringDelay(cluster: StoredCluster, world: World): boolean {
+/** With disks that cannot move, the quorum must have lasted for the whole delay. */
+function hasSettledQuorum(cluster: StoredCluster, world: World): boolean {
   const hosts = listVoterNodes(world);
-  return 2 * hosts.filter((node) => exceedsDelay(cluster, world.nodes.readyForMs(node))).length > hosts.length;
+  const settled = hosts
+    .map((node) => world.nodes.readyForMs(node))
+    .filter((ms) => (world.nodes.areDisksMovable ? ms !== null : exceedsDelay(cluster, ms)));
+  return 2 * settled.length > hosts.length;
 }
 
 /** Whether the cluster tolerates as much with this member on the spare node. A movable disk can leave it again. */
