@@ -45,6 +45,9 @@ function sendRequest(dispatcher: Dispatcher, url: string, init: RequestInit): Pr
   const headers = new Headers(init.headers);
   headers.set('cache-control', 'no-cache');
   headers.set('accept-encoding', 'identity'); // without this header, a proxy may choose any encoding
+  // A service mesh may filter requests by these defaults of `fetch`.
+  headers.set('user-agent', 'undici');
+  if (!headers.has('accept')) headers.set('accept', '*/*');
   const options = { origin, path: pathname + search, method, headers, body, signal } as Dispatcher.RequestOptions;
   const { promise, resolve, reject } = Promise.withResolvers<Dispatcher.ResponseData>();
   // undici reports an abort only after it has connected, or failed to.

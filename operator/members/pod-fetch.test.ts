@@ -147,3 +147,8 @@ test('more permissions than a cluster can store are read, and again by later ope
   ).users(['db-0']);
   for (let reads = 0; reads < 3; reads++) assert.equal((await users.read('')).roles.get('a')?.length, perm.length);
 });
+
+test('a request has the default headers of fetch', async (t) => {
+  const url = await serve(t, ({ headers }, response) => response.end(`${headers['user-agent']} ${headers.accept}`));
+  assert.equal(await read(podFetch(basicFetch(agent)), url), 'undici */*');
+});
