@@ -1,6 +1,6 @@
 /** The part of `fetch` that pod-fetch.ts needs. The web streams of a full `fetch` cost more than the request itself. */
 import { pipeline, type Readable, type Transform } from 'node:stream';
-import { createBrotliDecompress, createUnzip, createZstdDecompress } from 'node:zlib';
+import { constants, createBrotliDecompress, createUnzip, createZstdDecompress } from 'node:zlib';
 import type { Dispatcher } from 'undici';
 
 export type BasicResponse = Pick<Response, 'status' | 'headers'> & {
@@ -13,14 +13,18 @@ export type BasicFetch = (url: string, init: RequestInit) => Promise<BasicRespon
 
 const REDIRECT_STATUSES: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
-/** Requests decline compression, but a service mesh may still apply it. */
-const DECOMPRESSORS = new Map<string | undefined, () => Transform>([
-  ['gzip', createUnzip],
-  ['x-gzip', createUnzip],
-  ['deflate', createUnzip],
-  ['br', createBrotliDecompress],
+const unzip = (): Transform => createUnzip({ finishFlush: constants.Z_SYNC_FLUSH });
+
+/** Requests decline compression, but a service mesh may still apply it. `finishFlush` accepts an empty body. */
+const DECOMPRESSORS = new Map<string, () => Transform>([
+  ['gzip', unzip],
+  ['x-gzip', unzip],
+  ['deflate', unzip],
+  ['br', () => createBrotliDecompress({ finishFlush: constants.BROTLI_OPERATION_FLUSH })],
   ['zstd', createZstdDecompress],
 ]);
+/** Each decompressor allocates a window. `fetch` has the same limit. */
+const MAX_ENCODINGS = 5;
 
 /** Always behaves as `fetch` does with `redirect: 'error'` and `cache: 'no-store'`. */
 export function basicFetch(dispatcher: Dispatcher): BasicFetch {
@@ -58,6 +62,13 @@ function sendRequest(dispatcher: Dispatcher, url: string, init: RequestInit): Pr
 }
 
 function decompress(body: Readable, headers: Headers): Readable {
-  const decompressor = DECOMPRESSORS.get(headers.get('content-encoding')?.toLowerCase())?.();
-  return decompressor === undefined ? body : pipeline(body, decompressor, () => {}); // the reader gets the error
+  const encodings = headers.get('content-encoding')?.toLowerCase().split(',') ?? [];
+  if (encodings.length > MAX_ENCODINGS) {
+    body.destroy();
+    throw new Error(`the pod responded with ${encodings.length} content encodings: check its image and sidecars`);
+  }
+  return encodings.reduceRight((encoded, encoding) => {
+    const decompressor = DECOMPRESSORS.get(encoding.trim())?.();
+    return decompressor === undefined ? encoded : pipeline(encoded, decompressor, () => {}); // the reader gets the error
+  }, body);
 }

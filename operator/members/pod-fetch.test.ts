@@ -23,7 +23,13 @@ const membersWith = (fetch: BasicFetch) =>
   httpMembers({ peerServiceName: 'db-peers', namespace: 'ns', scheme: 'http', token: null, prestopKey: '', fetch });
 const read = async (send: Fetch, url: string): Promise<string> => (await send(url)).text();
 
-const COMPRESSORS = { gzip: gzipSync, deflate: deflateSync, br: brotliCompressSync, zstd: zstdCompressSync };
+const COMPRESSORS = {
+  gzip: gzipSync,
+  deflate: deflateSync,
+  br: brotliCompressSync,
+  zstd: zstdCompressSync,
+  'gzip, br': (text: string) => brotliCompressSync(gzipSync(text)),
+};
 
 const agent = new Agent();
 after(() => agent.destroy());
@@ -85,6 +91,18 @@ function testRequests(fetch: BasicFetch): void {
       assert.equal((await members.status('db-0')).leader, 1);
       await assert.rejects(members.users(['db-0']).read(''), { code: 'unauthenticated' });
     }
+  });
+
+  test('an empty response may be labeled as compressed', async (t) => {
+    for (const encoding of ['gzip', 'deflate', 'br']) {
+      const url = await serve(t, (_, response) => response.setHeader('content-encoding', encoding).end());
+      assert.equal(await read(podFetch(fetch), url), '');
+    }
+  });
+
+  test('a response with too many encodings is refused', async (t) => {
+    const url = await serve(t, (_, response) => response.setHeader('content-encoding', Array(6).fill('gzip')).end());
+    await assert.rejects(podFetch(fetch)(url));
   });
 
   test('a damaged compressed response fails its reader', async (t) => {
