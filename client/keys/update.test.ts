@@ -48,6 +48,19 @@ for (const removed of ['etag', 'x-quorate-']) {
   });
 }
 
+test('an ETag is enough where ranges are not served, but an outage does not cost a key its lease', async () => {
+  const updateWith = (rangeStatus: number, headers: Record<string, string>) => {
+    const proxy: typeof fetch = async (url, init) => {
+      if (!String(url).includes('/v1/kv/a')) return new Response('1', { status: rangeStatus });
+      return init?.method === 'PUT' ? Response.json({ revision: 6 }) : new Response('1', { headers });
+    };
+    return createClient({ endpoints: ['http://127.0.0.1:1'], fetch: proxy, timeoutMs: 100 }).update('a', () => '2');
+  };
+  for (const status of [200, 403, 404]) assert.equal((await updateWith(status, { etag: '"5"' }))?.modRevision, 6);
+  for (const status of [429, 500, 503]) await assert.rejects(updateWith(status, { etag: '"5"' }), { status });
+  await assert.rejects(updateWith(403, {}), { status: 403 });
+});
+
 const changes = { 'endless conflicts': () => 'next', 'a change that hangs': () => new Promise<string>(() => {}) };
 
 for (const [what, change] of Object.entries(changes)) {

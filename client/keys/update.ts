@@ -2,6 +2,7 @@
 import { callback, checkArgument, checkOptions } from '../arguments.ts';
 import { type Bytes, toText } from '../bytes.ts';
 import { type CallOptions, callOptions } from '../calls/caller.ts';
+import { isTransientError } from '../calls/retry.ts';
 import { QuorateError } from '../errors.ts';
 import type { PutOptions, RangeOptions } from '../options.ts';
 import { waitFor, waitMs } from '../wait.ts';
@@ -62,8 +63,16 @@ export async function update(store: Store, key: Bytes, change: Change, options: 
 async function readWithMetadata(store: Store, key: Bytes, limits: () => CallOptions): Promise<KeyValue | null> {
   const found = await store.get(key, limits());
   if (found === null || (found.version > 0 && !Number.isNaN(found.modRevision))) return found;
-  for await (const item of store.range({ ...limits(), ...rangeOfKey(key) })) return item;
-  return null;
+  try {
+    for await (const item of store.range({ ...limits(), ...rangeOfKey(key) })) return item;
+    return null;
+  } catch (error) {
+    limits().signal?.throwIfAborted();
+    const isOutage = error instanceof QuorateError && (isTransientError(error) || error.status >= 500);
+    if (isOutage || Number.isNaN(found.modRevision)) throw error;
+    // A proxy or a mock may serve only the paths of single keys. The revision is enough for a conditional write.
+    return found;
+  }
 }
 
 const LONGEST_PAUSE_MS = 1_000;
