@@ -111,7 +111,7 @@ export class Caller {
 
       // The member may be hung. Start the next call at another member, so that it does not fail in the same way.
       if (result.certainty === 'Unknown') this.leave(endpoint);
-      if (result.error instanceof WebPageError) webPageEndpoints.add(at);
+      if (result.error instanceof WebPageError && !request.retriesWebPages) webPageEndpoints.add(at);
       // A login page does not go away, so do not wait for the timeout.
       if (webPageEndpoints.size === this.endpoints.length) throw result.error;
       failures.add(endpoint, result.error, limits);

@@ -22,6 +22,8 @@ export type Request = RequestTimeouts & {
   readonly mayWait?: boolean;
   /** Whether the response is bytes or a stream. Unlike with JSON, no parser would notice a web page in its place. */
   readonly hasRawResponse?: boolean;
+  /** Whether to retry until the timeout even if every endpoint has returned a web page, as during maintenance. */
+  readonly retriesWebPages?: boolean;
   /** The options that the call accepts. Default: `callOptions`. */
   readonly takes?: Kinds;
 };

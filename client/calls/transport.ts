@@ -63,8 +63,9 @@ export class Transport {
     const { controller } = timer;
     const abort = () => controller.abort(signal?.reason);
     signal?.addEventListener('abort', abort, { once: true });
+    let response: Response | undefined;
     try {
-      const response = await this.#send(endpoint, request, timer);
+      response = await this.#send(endpoint, request, timer);
       this.hasConnected = true;
       // A stopping member sends this header while it still serves, so that clients can switch members without errors.
       const isLeaving = response.headers.get('connection') === 'close';
@@ -80,7 +81,11 @@ export class Transport {
       signal?.throwIfAborted();
       // Next.js throws this to stop prerendering, and must catch it to render the route on demand instead.
       if ((exception as { digest?: unknown } | null)?.digest === 'DYNAMIC_SERVER_USAGE') throw exception;
-      return { ...failureOfException(controller.signal.reason ?? exception, endpoint), isLeaving: false };
+      const failure = failureOfException(controller.signal.reason ?? exception, endpoint);
+      // The JSON parser's message does not name the cause. The code stays `unreachable`, which programs depend on.
+      if (exception instanceof SyntaxError && response !== undefined && isWebPage(response))
+        failure.error.message = new WebPageError(endpoint, response.status).message;
+      return { ...failure, isLeaving: false };
     } finally {
       timer.stop();
       signal?.removeEventListener('abort', abort);

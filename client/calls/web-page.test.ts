@@ -10,9 +10,13 @@ function htmlWith(headers: Record<string, string>): Responder {
   return (response) => response.writeHead(200, headers).end(HTML);
 }
 
+function fetchHtml(body: string): typeof fetch {
+  return async () => new Response(body, { headers: { 'content-type': 'text/html' } });
+}
+
 const webPage = htmlWith({ 'content-type': 'Text/HTML; charset=utf-8' });
 
-test('no call returns a web page as its result, or waits for the page to go away', async () => {
+test('no read returns a web page as its result, or waits for the page to go away', async () => {
   await using proxy = await FakeMember.start(webPage);
   const client = createClient({ endpoints: [proxy.url] });
   const calls = [
@@ -20,7 +24,6 @@ test('no call returns a web page as its result, or waits for the page to go away
     () => client.update('a', () => assert.fail('the page is not a value')),
     () => client.snapshot(),
     () => client.log(1),
-    () => client.watch({ key: 'a' }).start(),
   ];
   for (const call of calls) await assert.rejects(call, { code: 'invalid_answer', message: /returned a web page/ });
   assert.equal(proxy.asked.length, calls.length);
@@ -52,4 +55,22 @@ test('a started watch outlasts a maintenance page', async () => {
     [Symbol.asyncIterator]();
   assert.equal((await batches.next()).value?.revision, 9);
   await batches.return();
+});
+
+test('a new watch retries a web page until its timeout, as in any other outage', async () => {
+  await using proxy = await FakeMember.start(inTurn(webPage, eventStream([['progress', { revision: 5 }]], 'end')));
+  const endpoints = [proxy.url];
+  const watch = createClient({ endpoints }).watch({ key: 'a' });
+  assert.equal(await watch.start(), 6);
+  await watch.close();
+
+  const blocked = createClient({ endpoints, fetch: fetchHtml(HTML), timeoutMs: 100 });
+  await assert.rejects(blocked.watch({ key: 'a' }).start(), { code: 'invalid_answer' });
+});
+
+test('a JSON call names a web page in its error, and accepts JSON that is labeled as HTML', async () => {
+  const put = (body: string) =>
+    createClient({ endpoints: ['http://127.0.0.1:1'], fetch: fetchHtml(body), timeoutMs: 100 }).put('a', 'b');
+  await assert.rejects(put(HTML), { code: 'unreachable', message: /returned a web page/ });
+  assert.equal((await put('{"revision":2}')).revision, 2);
 });

@@ -170,7 +170,15 @@ export class Watch implements AsyncIterable<WatchBatch> {
     if (prev === true) query.set('prev', 'true');
     const headers = { accept: 'text/event-stream' };
     const opened = await this.#caller.call(
-      { method: 'GET', path: '/v1/watch', query, headers, isRepeatable: true, hasRawResponse: true },
+      {
+        method: 'GET',
+        path: '/v1/watch',
+        query,
+        headers,
+        isRepeatable: true,
+        hasRawResponse: true,
+        retriesWebPages: true,
+      },
       { signal },
       async (response, endpoint) => {
         if (response.body === null) throw new Error('the response has no body');
