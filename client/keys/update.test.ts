@@ -51,7 +51,7 @@ for (const removed of ['etag', 'x-quorate-']) {
 test('an ETag is enough where ranges are not served, but an outage does not cost a key its lease', async () => {
   const updateWith = (rangeStatus: number, headers: Record<string, string>) => {
     const proxy: typeof fetch = async (url, init) => {
-      if (!String(url).includes('/v1/kv/a')) return new Response('1', { status: rangeStatus });
+      if (!(url as string).includes('/v1/kv/a')) return new Response('1', { status: rangeStatus });
       return init?.method === 'PUT' ? Response.json({ revision: 6 }) : new Response('1', { headers });
     };
     return createClient({ endpoints: ['http://127.0.0.1:1'], fetch: proxy, timeoutMs: 100 }).update('a', () => '2');
