@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { until } from '../../test/harness/until.ts';
+import { historyKey } from './layout/row-keys.ts';
 import { afterEachRead } from './testing/read-hook.ts';
 import { del, pull, put, range, STORE_OPTIONS, StoreUnderTest, span } from './testing/store-under-test.ts';
 import type { WatchBatch } from './types.ts';
+import { HistoryReader } from './watch/history-reader.ts';
 
 const OPTIONS = { ...STORE_OPTIONS, maxHeldEvents: 2 };
 
@@ -40,8 +43,9 @@ test('an entry has the same result whenever a range tombstone is converted durin
   }
 });
 
-test('a watch gets all events of a large delete, although a scan of history began before they were written', async () => {
-  const [first, second] = [keysUnder('a', 2500), keysUnder('b', 5)];
+test('a watch gets all events of a large delete, although a scan of history began before they were written', async (t) => {
+  // A watch on a few keys would look them up instead of scanning.
+  const [first, second] = [keysUnder('a', 2500), keysUnder('b', 250)];
   const subject = await storeWith([...first, ...second]);
   const { store } = subject;
   const watch = (key: string, end: string) =>
@@ -55,9 +59,12 @@ test('a watch gets all events of a large delete, although a scan of history bega
   const hasScanned = Promise.withResolvers<void>();
   const mayContinue = Promise.withResolvers<void>();
   const pages = subject.engine.pages.bind(subject.engine);
+  const scans = t.mock.method(HistoryReader.prototype, 'add');
   subject.engine.pages = async function* (...wanted) {
+    const isHistory = wanted[0].from[0] === historyKey(0, 0)[0];
     for await (const page of pages(...wanted)) {
       yield page;
+      if (!isHistory) continue;
       hasScanned.resolve();
       await mayContinue.promise;
     }
@@ -65,10 +72,10 @@ test('a watch gets all events of a large delete, although a scan of history bega
   const earlyBatches = pull(early, { through });
   await hasScanned.promise;
   await store.settle();
-  await setImmediate();
+  await until('the second watch to request a scan', () => scans.mock.callCount() === 2);
   mayContinue.resolve();
   const keysOf = (batches: WatchBatch[]) => batches.flatMap(({ events }) => events.map(({ item }) => String(item.key)));
-  assert.deepEqual(keysOf(await lateBatches), second);
+  assert.deepEqual(keysOf(await lateBatches), second.toSorted());
   assert.deepEqual(keysOf(await earlyBatches), first.toSorted());
 });
 
