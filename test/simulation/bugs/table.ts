@@ -83,7 +83,7 @@ export const bugs: readonly Bug[] = [
     find: 'return quorum.leaving === null ? current : Math.min(current, majorityIndex(quorum.leaving, acknowledged));',
     replace: 'return current;',
     seeds: 200,
-    lastFoundBy: 19,
+    lastFoundBy: 3,
   },
   {
     name: 'acknowledges entries before they are durable',
@@ -210,7 +210,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (pending.isIdempotent) again.push(pending);',
     replace: 'if (pending.sequence > 0) again.push(pending);',
     seeds: 1000,
-    lastFoundBy: 27,
+    lastFoundBy: 29,
   },
   {
     name: 'sends followers a commit index beyond their match index',
@@ -488,7 +488,7 @@ export const bugs: readonly Bug[] = [
         async *pages(range, options) { yield* (await live()).pages(range, options); },
       }));`,
     seeds: 400,
-    lastFoundBy: 84,
+    lastFoundBy: 99,
   },
   {
     name: 'lets a watch join a scan that lacks the events of a large delete',
@@ -496,8 +496,8 @@ export const bugs: readonly Bug[] = [
     file: 'node/store/watch/history-reader.ts',
     find: '(this.#view === null || hasEventsFor(this.#view, watcher))',
     replace: 'true',
-    seeds: 400,
-    lastFoundBy: 140,
+    seeds: 3000,
+    lastFoundBy: 2373,
   },
   {
     name: 'checks permissions only before it has caught up',
@@ -506,7 +506,7 @@ export const bugs: readonly Bug[] = [
     find: '      else this.#checkUntilEnd(invocation.name, check);\n',
     replace: '',
     seeds: 200,
-    lastFoundBy: 5,
+    lastFoundBy: 20,
   },
   {
     name: 'leaves a new watch out of a pending progress request',
@@ -515,7 +515,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#progress?.add(watch);\n',
     replace: '',
     seeds: 100,
-    lastFoundBy: 11,
+    lastFoundBy: 5,
   },
   {
     name: 'reports progress below an event that it has sent',
