@@ -69,7 +69,7 @@ async function renewCertificates(cluster: RaftClusterUnderTest): Promise<void> {
 async function replaceLeader(cluster: RaftClusterUnderTest): Promise<void> {
   const { kubectl } = cluster;
   const { leader, members } = (await readCluster(cluster)).status;
-  await kubectl.run(['delete', `pvc/data-${leader}`, `pod/${leader}`, '--timeout=180s']);
+  await kubectl.deleteRecreated([`pvc/data-${leader}`, `pod/${leader}`]);
   const known = new Set(members.map(({ memberID }: { memberID: string }) => memberID));
   const isNew = ({ memberID }: { memberID?: string }) => memberID !== undefined && !known.has(memberID);
   await untilCluster(cluster, 'a new member', ({ status }) => status.members.some(isNew), 240_000);

@@ -15,7 +15,7 @@ test('the advice for refused claims works, and common metadata changes without a
     JSON.stringify((await readCluster(cluster)).status ?? {}).includes('set spec.storage.claimLabels'),
   );
   await changeSpec(cluster, { storage: { claimLabels: { billing: 'x' } } });
-  await kubectl.run(['delete', 'statefulset', name, '--cascade=orphan']);
+  await kubectl.deleteRecreated([`statefulset/${name}`], '--cascade=orphan');
   await isSettled(cluster);
   const [pod] = await podsOf(cluster);
 

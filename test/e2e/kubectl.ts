@@ -106,6 +106,21 @@ export class Kubectl {
     return kind === undefined ? null : collectionPath(kind, kind.namespaced ? this.namespace : '');
   }
 
+  /**
+   * Deletes objects that a controller recreates, and waits until their UIDs are gone. kubectl's own wait never ends if
+   * the replacement appears just before its watch starts (kubectl issue 1803).
+   *
+   * @param objects such as `pod/db-0`
+   */
+  async deleteRecreated(objects: readonly string[], ...flags: readonly string[]): Promise<void> {
+    const readUid = async (object: string): Promise<string | undefined> =>
+      (await this.get(...(object.split('/') as [string, string])))?.metadata.uid;
+    const uids = await Promise.all(objects.map(readUid));
+    await this.run(['delete', ...objects, ...flags, '--wait=false']);
+    for (const [at, object] of objects.entries())
+      await eventually(`the deletion of ${object}`, 180_000, async () => (await readUid(object)) !== uids[at]);
+  }
+
   patch(kind: string, name: string, patch: object): Promise<string> {
     return this.run(['patch', kind, name, '--type=merge', '-p', JSON.stringify(patch)]);
   }

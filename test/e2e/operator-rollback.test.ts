@@ -52,7 +52,7 @@ test('an upgrade and helm rollback lose no write, and restart no cluster that pi
 async function setClaimLabel(cluster: RaftClusterUnderTest, billing: string | undefined): Promise<void> {
   const { kubectl, name } = cluster;
   await changeSpec(cluster, { storage: { claimLabels: billing === undefined ? null : { billing } } });
-  await kubectl.run(['delete', 'statefulset', '--selector', `quorate.dev/cluster=${name}`, '--cascade=orphan']);
+  await kubectl.deleteRecreated([`statefulset/${name}`], '--cascade=orphan');
   const set = await eventually('the new StatefulSet', 60_000, () => kubectl.get('statefulset', name));
   assert.equal(set.spec.volumeClaimTemplates[0].metadata.labels.billing, billing);
   await isSettled(cluster);

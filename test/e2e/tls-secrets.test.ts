@@ -42,7 +42,7 @@ test('new Secrets replace the client CA, and then an expired peer certificate', 
 
   // Established connections outlive their certificates, so only a restart costs the quorum.
   await kubectl.apply(await issueSecret('first-peer', firstCa, expired));
-  await kubectl.run(['delete', 'pod', 'db-0', 'db-1', 'db-2']);
+  await kubectl.deleteRecreated(['pod/db-0', 'pod/db-1', 'pod/db-2']);
   await untilCluster(
     cluster,
     'the members to run without a quorum, and the status to name the cause',
