@@ -28,6 +28,8 @@ export type Load = {
 export const RANGED_KEY = 'range-01';
 export const VALUE_BYTES = 256;
 const SIZES = ['--key-size=8', `--val-size=${VALUE_BYTES}`];
+/** `benchmark range` of etcd 3.6 has no `--prefix`, and an argument cannot contain the zero byte that means all keys. */
+const NEARLY_ALL_KEYS = ['\x01', '\u{10ffff}'];
 /** The fraction of the requests that a quick run sends. A quick run is a smoke test, not a measurement. */
 export const QUICK_SHARE = 0.1;
 
@@ -81,7 +83,7 @@ export function loadsOf(isQuick: boolean): Load[] {
       connections: 16,
     },
     {
-      ...load('a million keys: list 100', ['range', '--prefix', '--limit=100'], 200),
+      ...load('a million keys: list 100', ['range', ...NEARLY_ALL_KEYS, '--limit=100'], 200),
       setting: 'many keys',
       clients: 4,
       connections: 4,
