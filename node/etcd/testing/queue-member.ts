@@ -30,13 +30,26 @@ export class QueueMember {
   readonly #methods: Methods;
   #cause: FaultKind | null = null;
   #frozen: PromiseWithResolvers<void> | null = null;
+  #pendingOperations = 0;
 
   constructor(machine: TestMachine) {
     this.member = testMemberOn(machine);
-    const { propose } = this.member;
+    const { propose, range } = this.member;
     // A frozen write is already on its way, so the end of its call cannot withdraw it.
-    this.member.propose = (command, options) => propose(command, { ...options, isWanted: () => true });
+    this.member.propose = (command, options) => this.#track(propose(command, { ...options, isWanted: () => true }));
+    this.member.range = (...args) => this.#track(range(...args));
     this.#methods = allMethods(contextOf(this.member, testMover({ clock: this.#clock, cause: () => this.#cause })));
+  }
+
+  /** Whether no read or write is in progress, including those of a call that has ended. */
+  get isIdle(): boolean {
+    return this.#pendingOperations === 0;
+  }
+
+  #track<T>(operation: Promise<T>): Promise<T> {
+    this.#pendingOperations += 1;
+    // The caller starts its next operation before this one stops counting.
+    return operation.finally(() => setImmediate(() => this.#pendingOperations--));
   }
 
   call(rpc: QueueRpc, message: Message, timeoutMs: number | null = null): Attempt {

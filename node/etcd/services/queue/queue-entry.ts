@@ -68,20 +68,18 @@ export async function acquire(
     return headRevision === null ? null : { entry, headRevision };
   } catch (error) {
     if (!mayDequeue) throw error;
+    // An abandoned entry would block later waiters until its lease ends.
+    const leaving = isCreator ? dequeue(etcd, entry, 'Mod', call) : dequeueUnlessHead(etcd, entry, 'Create', call);
     // The retry must come after the cleanup, because a member before 0.7.0 does not take the entry over.
-    await cleanUp(etcd, { entry, isCreator }, call).catch(() => undefined);
+    await leaving.catch(() => undefined);
     throw error;
   }
 }
 
-/** Removes the entry of a failed call, which would block later waiters until its lease ends. */
-function cleanUp(etcd: EtcdContext, { entry, isCreator }: Enqueued, call: Call): Promise<unknown> {
-  return isCreator ? dequeue(etcd, entry, 'Mod', call) : dequeueUnlessHead(etcd, entry, call);
-}
-
 /**
  * Fails at the client's deadline, because a client of the JSON gateway may have no timer of its own. The write then
- * continues in the background, followed by its cleanup.
+ * continues in the background, followed by its cleanup. That spares the head of the queue, through which a retry on a
+ * member before 0.7.0 may already hold the lock.
  */
 function enqueueByDeadline(etcd: EtcdContext, request: QueueRequest, call: Call): Promise<Enqueued> {
   const writing = enqueue(etcd, request, call);
@@ -89,7 +87,9 @@ function enqueueByDeadline(etcd: EtcdContext, request: QueueRequest, call: Call)
   return new Promise((resolve, reject) => {
     const timer = systemClock.after(Math.max(0, call.maxWaitMs), () => {
       reject(deadlineExceeded());
-      writing.then((enqueued) => cleanUp(etcd, enqueued, call)).catch(() => undefined);
+      writing
+        .then(({ entry, isCreator }) => dequeueUnlessHead(etcd, entry, isCreator ? 'Mod' : 'Create', call))
+        .catch(() => undefined);
     });
     writing.finally(() => timer.cancel()).then(resolve, reject);
   });
@@ -181,18 +181,24 @@ export async function dequeue(
   return write(etcd, leave, 'Txn', call, { timeoutMs: etcd.limits.requestTimeoutMs });
 }
 
-async function dequeueUnlessHead(etcd: EtcdContext, entry: QueueEntry, call: Call): Promise<void> {
+async function dequeueUnlessHead(
+  etcd: EtcdContext,
+  entry: QueueEntry,
+  target: 'Create' | 'Mod',
+  call: Call,
+): Promise<void> {
   // A stalled member serves no linearizable read. A stale one is safe, because the transaction verifies its result.
   const options = { timeoutMs: etcd.limits.requestTimeoutMs, consistency: 'serializable' } as const;
   const read = async (range: Range) => (await etcd.memberOf(call).range(range, options)).items[0];
+  const compared = target === 'Mod' ? 'modRevision' : 'createRevision';
   do {
     const older = await read(firstInOrder(entry.prefix, { descending: false, maxCreateRevision: entry.revision - 1 }));
     if (older === undefined) return;
-    const { succeeded } = await dequeue(etcd, entry, 'Create', call, [
+    const { succeeded } = await dequeue(etcd, entry, target, call, [
       { key: older.key, rangeEnd: null, comparison: 'Equal', target: 'Create', number: older.createRevision },
     ]);
     if (succeeded) return;
-  } while ((await read(rangeOf({ key: entry.key, rangeEnd: null })))?.createRevision === entry.revision);
+  } while ((await read(rangeOf({ key: entry.key, rangeEnd: null })))?.[compared] === entry.revision);
 }
 
 /** The range of all keys with this prefix, which must not be empty. */

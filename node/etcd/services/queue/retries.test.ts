@@ -11,6 +11,7 @@ import { type Attempt, QueueMember, type QueueRpc } from '../../testing/queue-me
 import { prefixOf, underPrefix } from './queue-entry.ts';
 
 const LEASES = [1n, 2n, 3n];
+const GRANT: Command = { kind: 'LeaseGrant', id: 0n, ttlSeconds: 3600 };
 
 const { machines, network } = await startTestCluster({ after }, 3);
 for (const machine of machines) machine.stopClock();
@@ -30,6 +31,12 @@ function endFaults(): void {
 
 afterEach(endFaults);
 
+async function finishCleanup(): Promise<void> {
+  network.heal();
+  await propose(GRANT);
+  await until('the cleanup to finish', () => faulty.isIdle);
+}
+
 let queueCount = 0;
 
 function newQueue(rpc: QueueRpc) {
@@ -40,7 +47,6 @@ function newQueue(rpc: QueueRpc) {
   const call = (member: QueueMember, lease: bigint, value = '') =>
     member.call(rpc, { name, lease, value: Buffer.from(value) });
   return {
-    name,
     entries,
     leases,
     call,
@@ -51,6 +57,19 @@ function newQueue(rpc: QueueRpc) {
       const attempt = call(member, lease);
       await until('the call to wait', () => countWatches() > before);
       return attempt;
+    },
+    /** Makes a call whose entry is committed, but whose member does not learn that before the deadline. */
+    timeOut: async (lease: bigint): Promise<void> => {
+      const { machine } = faulty.member;
+      const timeoutMs = 200;
+      network.links.set(machine.id, 'Lagging');
+      const attempt = faulty.call(rpc, { name, lease }, timeoutMs);
+      await until('the entry to be committed', async () => (await leases()).includes(lease));
+      // This write fails once the member has noticed that the time has passed.
+      const other = machine.member.propose(GRANT, { timeoutMs, proposer: BY_MEMBER });
+      machine.aheadMs += timeoutMs;
+      await assert.rejects(other);
+      assert.equal(await outcomeOf(attempt), 'Failed');
     },
     release: (lease: bigint) =>
       propose({ kind: 'DeleteRange', key: Buffer.from(`${name}/${lease}`), rangeEnd: null, returnPrevious: false }),
@@ -87,23 +106,28 @@ for (const rpc of ['Lock', 'Campaign'] as const) {
   }
 
   test(`${rpc}: a call whose deadline passes while its entry is written fails at once, and leaves the queue`, async () => {
-    const { name, call, leases } = newQueue(rpc);
-    const { machine } = faulty.member;
-    const grant: Command = { kind: 'LeaseGrant', id: 0n, ttlSeconds: 3600 };
-    const timeoutMs = 200;
+    const { call, timeOut, leases } = newQueue(rpc);
     await outcomeOf(call(healthy, 1n));
-    network.links.set(machine.id, 'Lagging');
-    const attempt = faulty.call(rpc, { name, lease: 2n }, timeoutMs);
-    await until('the entry to be committed', async () => (await leases()).includes(2n));
-    // This write fails once the member has noticed that the time has passed.
-    const other = machine.member.propose(grant, { timeoutMs, proposer: BY_MEMBER });
-    machine.aheadMs += timeoutMs;
-    await assert.rejects(other);
-    assert.equal(await outcomeOf(attempt), 'Failed');
-    network.heal();
-    await propose(grant);
-    await until('the entry to leave', async () => !(await leases()).includes(2n));
+    await timeOut(2n);
+    await finishCleanup();
     assert.deepEqual(await leases(), [1n]);
+  });
+
+  test(`${rpc}: the cleanup after a deadline spares the head, which a retry on 0.6.0 holds without a write`, async () => {
+    const { timeOut, leases } = newQueue(rpc);
+    await timeOut(2n);
+    await finishCleanup();
+    assert.deepEqual(await leases(), [2n]);
+  });
+
+  test(`${rpc}: the cleanup after a deadline spares a waiting retry`, async () => {
+    const { call, wait, timeOut, release } = newQueue(rpc);
+    await outcomeOf(call(healthy, 1n));
+    await timeOut(2n);
+    const retry = await wait(healthy, 2n);
+    await finishCleanup();
+    await release(1n);
+    assert.equal(await outcomeOf(retry), 'Granted');
   });
 
   test(`${rpc}: a moved waiter keeps its position, and wins while its member is still cut off`, async () => {
