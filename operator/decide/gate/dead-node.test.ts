@@ -15,6 +15,7 @@ import {
 } from '../../status/testing/healthy.ts';
 import { decide } from '../decide.ts';
 import { isoTime, viewOf } from '../view/cluster-view.ts';
+import { isLossConfirmed, trackNoContact } from '../view/dead-node.ts';
 import { checkSafety } from './gate.ts';
 
 type Situation = {
@@ -133,6 +134,20 @@ test('from the start, the plan names the node and promises only a timer that can
     [{ healing: {} }, 'to replace such members automatically, set spec.healing.deadNodeAfterSeconds'],
   ] as const)
     assert.equal(decide(observe({ ...early, ...change })).plan.reason, `node node-2 of db-2 is not ready; ${advice}`);
+});
+
+test('a failed poll of the leader neither restarts nor confirms the wait, but the end of its term restarts it', () => {
+  const withoutPoll = (follower: Partial<ApiStatus>) => {
+    const { observed } = observe(strand());
+    const [leader, other, lost] = observed.slots as [Slot, Slot, Slot];
+    const report = { kind: 'Answered', status: reportedStatusOf(1, follower) } as const;
+    const view = viewOf({ ...observed, slots: [{ ...leader, report: null }, { ...other, report }, lost] });
+    assert.equal(isLossConfirmed(view, view.instances[2]!), false);
+    return trackNoContact(view, view.instances[2]!);
+  };
+  assert.deepEqual(withoutPoll({}), { term: 3, since: ago(900) });
+  assert.equal(withoutPoll({ term: 4 }), undefined);
+  assert.equal(withoutPoll({ leader: 0 }), undefined);
 });
 
 const recorded = { status: { replacing: { name: 'db-2', memberID: '3', incarnation: 'i2', since: ago(1) } } };

@@ -45,11 +45,18 @@ export function trackNoContact(view: ClusterView, instance: Instance): MemberSta
   const { name, member } = instance;
   if (view.spec.healing.deadNodeAfterSeconds === undefined || findHomeNode(instance)?.isReady !== false)
     return undefined;
-  const term = reportOfLeader(view.leader)?.term;
-  if (term === undefined || member === null || isDrained(instance)) return undefined;
-  if (findSilenceMs(view, instance) === undefined || isHeardByLeader(view, member)) return undefined;
+  if (isDrained(instance)) return undefined;
   const recorded = view.status.members?.find((one) => one.name === name)?.noContact;
+  const term = reportOfLeader(view.leader)?.term;
+  // If each failed poll restarted the wait, a busy leader could postpone the replacement indefinitely.
+  if (term === undefined || view.configuration === null)
+    return recorded !== undefined && hasLeaderInTerm(view, recorded.term) ? recorded : undefined;
+  if (member === null || findSilenceMs(view, instance) === undefined || isHeardByLeader(view, member)) return undefined;
   return recorded?.term === term ? recorded : { term, since: isoTime(view.nowMs) };
+}
+
+function hasLeaderInTerm({ instances }: ClusterView, term: number): boolean {
+  return instances.some(({ reported }) => reported?.term === term && (reported.leader ?? 0) !== 0);
 }
 
 export function isLossConfirmed(view: ClusterView, instance: Instance): boolean {
