@@ -90,7 +90,7 @@ export class Compaction {
     });
     progress = { target, next: page.next ?? { revision: target, sub: 0 }, isDone: page.next === null };
     const row: EngineOperation = { kind: 'Put', key: ROW, value: encodeProgress(progress) };
-    await this.#engine.write(() => [[...erased.flatMap(removals), ...times, row]]);
+    await this.#engine.write(() => [listRemovals(erased).concat(times, row)]);
     this.#progress = progress;
     this.#checksum = checksum && extendChecksum(checksum, page.rows);
     this.#erasedEvents += erased.length;
@@ -135,9 +135,10 @@ function erasedBy(events: readonly StoredEvent[], target: number): Erased[] {
   return erased;
 }
 
-function removals({ key, at: { revision, sub } }: Erased): EngineOperation[] {
-  return [
-    { kind: 'Delete', key: historyKey(revision, sub) },
-    { kind: 'Delete', key: indexKey(key, revision) },
-  ];
+/** Groups the rows by table, because RocksDB inserts a key faster if it is near the previous one. */
+function listRemovals(erased: readonly Erased[]): EngineOperation[] {
+  const removals: EngineOperation[] = [];
+  for (const { at } of erased) removals.push({ kind: 'Delete', key: historyKey(at.revision, at.sub) });
+  for (const { key, at } of erased) removals.push({ kind: 'Delete', key: indexKey(key, at.revision) });
+  return removals;
 }
