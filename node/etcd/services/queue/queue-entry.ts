@@ -79,17 +79,19 @@ export async function acquire(
 /**
  * Fails at the client's deadline, because a client of the JSON gateway may have no timer of its own. The write then
  * continues in the background, followed by its cleanup. That spares the head of the queue, through which a retry on a
- * member before 0.7.0 may already hold the lock.
+ * member before 0.7.0 may already hold the lock. A call without a lease shares its entry with no retry.
  */
 function enqueueByDeadline(etcd: EtcdContext, request: QueueRequest, call: Call): Promise<Enqueued> {
   const writing = enqueue(etcd, request, call);
   if (call.deadlineMs === null) return writing;
+  const cleanUp = ({ entry, isCreator }: Enqueued): Promise<unknown> =>
+    request.lease === 0n
+      ? dequeue(etcd, entry, 'Mod', call)
+      : dequeueUnlessHead(etcd, entry, isCreator ? 'Mod' : 'Create', call);
   return new Promise((resolve, reject) => {
     const timer = systemClock.after(Math.max(0, call.maxWaitMs), () => {
       reject(deadlineExceeded());
-      writing
-        .then(({ entry, isCreator }) => dequeueUnlessHead(etcd, entry, isCreator ? 'Mod' : 'Create', call))
-        .catch(() => undefined);
+      writing.then(cleanUp).catch(() => undefined);
     });
     writing.finally(() => timer.cancel()).then(resolve, reject);
   });

@@ -1,6 +1,6 @@
 /** Clients that repeat `Lock` and `Campaign` with the same lease, while members freeze and are cut off. */
 import assert from 'node:assert/strict';
-import { after, afterEach, test } from 'node:test';
+import { after, afterEach, mock, test } from 'node:test';
 import fc from '../../../../test/fast-check.ts';
 import { until } from '../../../../test/harness/until.ts';
 import { PATIENT, startTestCluster } from '../../../server/testing/test-cluster.ts';
@@ -62,9 +62,16 @@ function newQueue(rpc: QueueRpc) {
     timeOut: async (lease: bigint): Promise<void> => {
       const { machine } = faulty.member;
       const timeoutMs = 200;
-      network.links.set(machine.id, 'Lagging');
+      const queued = (await entries()).length;
+      const { propose: proposeOnFaulty } = faulty.member;
+      // A call without a lease must still learn the one that it is granted.
+      const lagAtEntry = mock.method(faulty.member, 'propose', (...args: Parameters<typeof proposeOnFaulty>) => {
+        if (args[0].kind === 'Txn') network.links.set(machine.id, 'Lagging');
+        return proposeOnFaulty(...args);
+      });
       const attempt = faulty.call(rpc, { name, lease }, timeoutMs);
-      await until('the entry to be committed', async () => (await leases()).includes(lease));
+      await until('the entry to be committed', async () => (await entries()).length > queued);
+      lagAtEntry.mock.restore();
       // This write fails once the member has noticed that the time has passed.
       const other = machine.member.propose(GRANT, { timeoutMs, proposer: BY_MEMBER });
       machine.aheadMs += timeoutMs;
@@ -118,6 +125,13 @@ for (const rpc of ['Lock', 'Campaign'] as const) {
     await timeOut(2n);
     await finishCleanup();
     assert.deepEqual(await leases(), [2n]);
+  });
+
+  test(`${rpc}: the cleanup after a deadline removes the head if the call has no lease`, async () => {
+    const { timeOut, leases } = newQueue(rpc);
+    await timeOut(0n);
+    await finishCleanup();
+    assert.deepEqual(await leases(), []);
   });
 
   test(`${rpc}: the cleanup after a deadline spares a waiting retry`, async () => {
