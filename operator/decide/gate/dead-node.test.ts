@@ -150,6 +150,12 @@ test('a failed poll of the leader neither restarts nor confirms the wait, but th
   assert.equal(withoutPoll({ leader: 0 }), undefined);
 });
 
+test('a failed read of the Raft configuration neither restarts nor confirms the wait', () => {
+  const view = observe({ ...strand(), observed: { configuration: null } });
+  assert.deepEqual(trackNoContact(view, view.instances[2]!), { term: 3, since: ago(900) });
+  assert.equal(isLossConfirmed(view, view.instances[2]!), false);
+});
+
 const recorded = { status: { replacing: { name: 'db-2', memberID: '3', incarnation: 'i2', since: ago(1) } } };
 const removed = { observed: { configuration: configurationOf(2) } };
 const unclaimed = { slot: { volume: volumeOf(2, { isTerminating: true }) } };
