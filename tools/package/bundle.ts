@@ -1,7 +1,7 @@
 /** Bundles the program, because resolving and reading a thousand modules would take most of a member's startup time. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { build, type Plugin } from 'esbuild';
+import { build, type Metafile, type Plugin } from 'esbuild';
 import { packagesIn } from './bundled-packages.ts';
 import { externalPackages } from './external-packages.ts';
 import { trimClientNode } from './trim-client-node.ts';
@@ -56,10 +56,18 @@ async function writeBundle(entryPoint: string, directory: string): Promise<reado
     logLevel: 'error',
     logOverride: { 'empty-import-meta': 'error' },
   });
+  assertNoZodTranslations(entryPoint, metafile);
   const file = path.join(directory, compiledName(entryPoint));
   await mkdir(path.dirname(file), { recursive: true });
   await writeFile(file, toAscii(outputFiles[0]!.text));
   return Object.keys(metafile.inputs);
+}
+
+/** The named import `z` defeats tree shaking, and adds 600 KB that each start would load. */
+function assertNoZodTranslations(entryPoint: string, { outputs }: Metafile): void {
+  const modules = Object.values(outputs).flatMap(({ inputs }) => Object.entries(inputs));
+  if (modules.some(([name, { bytesInOutput }]) => name.endsWith('zod/v4/locales/fr.js') && bytesInOutput > 0))
+    throw new Error(`the bundle of ${entryPoint} includes all of zod: replace "import { z }" with "import * as z"`);
 }
 
 /** Lets a bundle find other bundles and assets at the same relative paths as in the source tree. */
