@@ -20,6 +20,7 @@ export const releases: readonly Release[] = [
   { version: '0.5.0', commit: '97c3d7e3b1a4d6a254f8058c4a25b4a18bfb1b2f', newestFormat: 7 },
   { version: '0.6.0', commit: '8f2dccde369fa96cccdfbe89a4e4e2663f0b422d', newestFormat: 7 },
   { version: '0.7.0', commit: '5296ea7c2aec6463640d1665421519f6a91bf225', newestFormat: 7 },
+  { version: '0.8.0', commit: '4812980a93825279ceea90821f78ae6930b769b2', newestFormat: 7 },
 ];
 
 export const lastRelease: Release = releases.at(-1)!;
