@@ -40,7 +40,7 @@ const TABLES: readonly Columns[] = [
     Refuses: ({ refuses }) => refuses.map((traffic) => TRAFFIC[traffic]).join(', '),
     'Moves clients': formatMove,
     'Moved lock calls': ({ move }) => (move === null ? '' : WAITING_CALLS[move.waitingCalls]),
-    Handover: ({ mayLead }) => (mayLead ? '' : 'Declines'),
+    Handover: ({ acceptsHandover }) => (acceptsHandover ? '' : 'Declines'),
   },
 ];
 

@@ -53,7 +53,7 @@ export type ComponentDependencies = {
   readonly observer: Observer;
   readonly callHandlers: LeaderCallHandlers;
   /** Whether the member's health allows it to succeed a slow leader. */
-  readonly mayLead: () => boolean;
+  readonly acceptsHandover: () => boolean;
   /** Called when a peer refuses this member. */
   readonly refused: (reason: RefusedHandshake) => void;
 };
@@ -338,7 +338,18 @@ function requestParts(
     schedule,
   });
   const committedLog = new CommittedLog({ raft, stored: given.directory.log, clock });
-  const { mayLead } = given;
-  const handover = new Handover({ raft, state, log, mayLead, peers, calls, leadership, clock, observer, options });
+  const { acceptsHandover } = given;
+  const handover = new Handover({
+    raft,
+    state,
+    log,
+    acceptsHandover,
+    peers,
+    calls,
+    leadership,
+    clock,
+    observer,
+    options,
+  });
   return { writes, reads, hashes, committedLog, leadership, handover };
 }

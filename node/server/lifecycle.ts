@@ -26,7 +26,7 @@ import type { Network } from '../transport/types.ts';
 import { ancestryOf } from './forks/ancestry.ts';
 import { Superseded } from './forks/fork-guard.ts';
 import { FormatTooNew } from './format-guard.ts';
-import { mayLead } from './health/effects.ts';
+import { acceptsHandover } from './health/effects.ts';
 import { DRAINING, listFaults } from './health/faults.ts';
 import type { Observer } from './observer.ts';
 import type { MemberOptions } from './options.ts';
@@ -229,7 +229,8 @@ export class Lifecycle {
       observer,
       callHandlers: this.#hooks.callHandlers,
       scheduler: this.#hooks.scheduler,
-      mayLead: () => mayLead([...listFaults(this.#phase), ...(options.isDraining?.() ? [DRAINING] : [])]),
+      acceptsHandover: () =>
+        acceptsHandover([...listFaults(this.#phase), ...(options.isDraining?.() ? [DRAINING] : [])]),
       events: {
         changed: () => this.#replicaChanged(),
         raft: (event) => this.#raftEvent(event),

@@ -58,8 +58,8 @@ export function findMove(faults: readonly Fault[], mode: Mode): Move | null {
   return null;
 }
 
-export function mayLead(faults: readonly Fault[]): boolean {
-  return faults.every(({ kind }) => FAULT_POLICIES[kind].mayLead);
+export function acceptsHandover(faults: readonly Fault[]): boolean {
+  return faults.every(({ kind }) => FAULT_POLICIES[kind].acceptsHandover);
 }
 
 function listApplicableChecks(faults: readonly Fault[]): readonly CheckName[] {

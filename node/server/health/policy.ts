@@ -54,7 +54,7 @@ export type FaultPolicy = {
   /** Null if the clients stay. */
   readonly move: (MovePolicy & { readonly modes: readonly Mode[] }) | null;
   /** Whether the member offers to succeed a slow leader. That leader still skips a member that lags or has an alarm. */
-  readonly mayLead: boolean;
+  readonly acceptsHandover: boolean;
 };
 
 const READINESS = ['ready', 'healthPort'] as const;
@@ -86,7 +86,7 @@ const TABLE = {
     fails: [...READINESS, ...HEALTH, ...LIVENESS],
     refuses: [],
     move: { ...MOVE, modes: ['node', 'etcd'], endsAllWatches: true, waitingCalls: 'Continue' },
-    mayLead: false,
+    acceptsHandover: false,
   },
   Removed: {
     description: 'The member was removed from its cluster.',
@@ -95,7 +95,7 @@ const TABLE = {
     refuses: ALL_TRAFFIC,
     // Every call fails here, so a client has nothing to lose.
     move: { ...MOVE, delayMs: 0, endsAllWatches: true, waitingCalls: 'Fail' },
-    mayLead: true,
+    acceptsHandover: true,
   },
   Parked: {
     description: 'The member does not participate in a cluster.',
@@ -103,7 +103,7 @@ const TABLE = {
     fails: [...READINESS, ...HEALTH, ...LIVENESS, 'startup'],
     refuses: ALL_TRAFFIC,
     move: { ...MOVE, needsQuorumReport: true, waitingCalls: 'Fail' },
-    mayLead: false,
+    acceptsHandover: false,
   },
   Joining: {
     description: 'The member waits for its first snapshot, or for entries that it had acknowledged.',
@@ -111,7 +111,7 @@ const TABLE = {
     fails: [...READINESS, ...HEALTH, 'startup'],
     refuses: ALL_TRAFFIC,
     move: null,
-    mayLead: true,
+    acceptsHandover: true,
   },
   CatchingUp: {
     description: 'The member has not yet applied the entries that were committed before it started.',
@@ -119,7 +119,7 @@ const TABLE = {
     fails: [...READINESS, ...HEALTH, 'startup'],
     refuses: [],
     move: null,
-    mayLead: true,
+    acceptsHandover: true,
   },
   NoLeader: {
     description: 'The member is cut off: it has known no leader for three election timeouts.',
@@ -127,7 +127,7 @@ const TABLE = {
     fails: [...READINESS, ...HEALTH, 'startup'],
     refuses: ALL_TRAFFIC,
     move: { ...MOVE, needsQuorumReport: true, waitingCalls: 'Fail' },
-    mayLead: true,
+    acceptsHandover: true,
   },
   LeaderUnreachable: {
     description: 'The member is cut off: it hears a leader, but could not send to one for three election timeouts.',
@@ -135,7 +135,7 @@ const TABLE = {
     fails: [...READINESS, ...HEALTH],
     refuses: ALL_TRAFFIC,
     move: { ...MOVE, waitingCalls: 'Fail' },
-    mayLead: true,
+    acceptsHandover: true,
   },
   Reconnected: {
     description: 'The member was cut off, and has not yet shown that it follows its leader again.',
@@ -143,7 +143,7 @@ const TABLE = {
     fails: PROGRESS,
     refuses: [],
     move: null,
-    mayLead: true,
+    acceptsHandover: true,
   },
   NoProgress: {
     description: 'The member is stalled, but its storage works. Typically, it waits for a snapshot.',
@@ -152,7 +152,7 @@ const TABLE = {
     // A renewal needs the leader, but not this member's data.
     refuses: ['Calls', 'HttpStreams'],
     move: { ...MOVE, waitingCalls: 'Dequeue' },
-    mayLead: true,
+    acceptsHandover: true,
   },
   StorageStalled: {
     description: 'The member is stalled, and also has the fault `WriteHung`.',
@@ -161,7 +161,7 @@ const TABLE = {
     // The disk may never recover. A lock waiter that kept its lease here would then block the lock forever.
     refuses: ALL_TRAFFIC,
     move: { ...MOVE, waitingCalls: 'Dequeue' },
-    mayLead: false,
+    acceptsHandover: false,
   },
   WriteHung: {
     description: 'A write to the Raft log hangs, or RocksDB has stalled writes.',
@@ -170,7 +170,7 @@ const TABLE = {
     fails: [...READINESS, ...HEALTH, ...ETCD_READS, 'node.serializableHealth'],
     refuses: [],
     move: null,
-    mayLead: false,
+    acceptsHandover: false,
   },
   DirectoryDeleted: {
     description: 'The data directory was deleted or renamed. A restart would lose the data.',
@@ -178,7 +178,7 @@ const TABLE = {
     fails: [...READINESS, ...HEALTH, ...ETCD_READS],
     refuses: [],
     move: null,
-    mayLead: false,
+    acceptsHandover: false,
   },
   IncompleteCopy: {
     description: 'The cluster is a standby without a complete copy of its source.',
@@ -187,7 +187,7 @@ const TABLE = {
     fails: ['ready', ...HEALTH, 'node.serializableHealth'],
     refuses: [],
     move: null,
-    mayLead: true,
+    acceptsHandover: true,
   },
   Corrupt: {
     description: 'A CORRUPT alarm names this member.',
@@ -197,7 +197,7 @@ const TABLE = {
     refuses: [],
     // The alarm refuses every delete.
     move: { ...MOVE, waitingCalls: 'Fail' },
-    mayLead: true,
+    acceptsHandover: true,
   },
   CorruptAlarm: {
     description: 'A CORRUPT alarm is active for any member.',
@@ -206,7 +206,7 @@ const TABLE = {
     alarm: 'CORRUPT',
     refuses: [],
     move: null,
-    mayLead: true,
+    acceptsHandover: true,
   },
   QuotaAlarm: {
     description: "The backend quota's NOSPACE alarm is active for any member.",
@@ -216,7 +216,7 @@ const TABLE = {
     alarm: 'NOSPACE',
     refuses: [],
     move: null,
-    mayLead: true,
+    acceptsHandover: true,
   },
   DiskAlarm: {
     description: "The member knows that its own or another member's disk is almost full.",
@@ -225,7 +225,7 @@ const TABLE = {
     alarm: 'NOSPACE',
     refuses: [],
     move: null,
-    mayLead: true,
+    acceptsHandover: true,
   },
   LowSpace: {
     description: "The member's own disk is almost full.",
@@ -233,7 +233,7 @@ const TABLE = {
     fails: [],
     refuses: [],
     move: null,
-    mayLead: false,
+    acceptsHandover: false,
   },
 } satisfies Record<string, FaultPolicy>;
 

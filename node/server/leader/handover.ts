@@ -37,7 +37,7 @@ type HandoverDependencies = {
   readonly raft: RaftCore;
   readonly state: AppliedState;
   readonly log: LogWriter;
-  readonly mayLead: () => boolean;
+  readonly acceptsHandover: () => boolean;
   readonly peers: Peers;
   readonly calls: Calls;
   readonly leadership: Leadership;
@@ -135,9 +135,9 @@ export class Handover {
   }
 
   #issueReport(): HealthReport | null {
-    const { state, peers, mayLead } = this.#deps;
+    const { state, peers, acceptsHandover } = this.#deps;
     const delayMs = this.#delays === null ? null : estimateVoterDelayMs(this.#delays);
-    if (delayMs === null || this.#isStopped || !mayLead()) return null;
+    if (delayMs === null || this.#isStopped || !acceptsHandover()) return null;
     this.#reportRounds = addReportRound(this.#reportRounds, this.#round);
     const connected = peers
       .states()
