@@ -16,7 +16,7 @@ export type AutoBootstrapOptions = {
   /** Client URL of this member. */
   readonly self: string;
   readonly token: string | undefined;
-  readonly fetch: typeof globalThis.fetch | undefined;
+  readonly fetch: typeof globalThis.fetch;
   readonly log: Log;
   readonly signal: AbortSignal;
   /** Called at most once per second while the member catches up. */
@@ -36,7 +36,7 @@ export async function bootstrapOrJoin(options: AutoBootstrapOptions): Promise<vo
     createClient({
       endpoints,
       ...(options.token === undefined ? {} : { token: options.token }),
-      ...(options.fetch === undefined ? {} : { fetch: options.fetch }),
+      fetch: options.fetch,
     });
   const onWait = (message: string): void => log('info', 'forming_waits', { message });
   switch (bootstrapMode.kind) {

@@ -9,6 +9,7 @@ import { memberDirectoryIn } from '../config/etcd/data-layout.ts';
 import type { PeerBootstrap } from '../config/membership.ts';
 import { ConfigError } from '../process/configuration.ts';
 import type { Log } from '../runtime/log.ts';
+import { directFetch } from '../runtime/proxy/direct-fetch.ts';
 import type { LocalMember } from '../server/member.ts';
 import { documentText } from '../text/utf8.ts';
 import type { InquiryHandler, TcpNetworkOptions } from '../transport/options.ts';
@@ -123,7 +124,7 @@ async function autoBootstrap({ config, addresses, tls: { clientTls }, log, signa
     const { bootstrapOrJoin } = await import('../bootstrap/auto-bootstrap.ts');
     const fetch =
       clientTls === null
-        ? undefined
+        ? directFetch
         : (await import('../../client/tls.ts')).tlsFetch(() => clientCredentials(clientTls));
     await bootstrapOrJoin({
       bootstrapMode: addresses.bootstrapMode,
