@@ -11,7 +11,7 @@ test('a member that cannot join a cluster with authentication gets instructions 
     bootstrapMode: { kind: 'Join', urls: [cluster.url], replace: null },
     self: self.url,
     token: undefined,
-    fetch: undefined,
+    fetch,
     log: () => undefined,
     signal: new AbortController().signal,
     onProgress: () => undefined,
