@@ -2,7 +2,7 @@
 import { type CausePolicy, causes, startTimeouts } from '../operator/decide/view/causes.ts';
 import { replaceRows } from './generated-table.ts';
 
-export const CAUSES_PAGE = 'docs/reference/member-causes.md';
+export const CAUSES_PAGE = 'docs/reference/operator-rules.md';
 
 const HEADER = '| Cause | Replacement | Recovery | Trial | Repair |\n|---|---|---|--:|--:|\n';
 

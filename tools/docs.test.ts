@@ -151,9 +151,9 @@ test('every message on the troubleshooting page occurs in the code', () => {
 });
 
 test('every label and annotation of the operator is explained', () => {
-  const page = readFileSync(path.join(root, 'docs/reference/labels.md'), 'utf8');
+  const page = readFileSync(path.join(root, 'docs/reference/managed-objects.md'), 'utf8');
   for (const name of [...Object.values(labels), ...Object.values(annotations), ...Object.keys(argoCdProtection)]) {
-    assert.ok(page.includes(`\`${name}\``), `docs/reference/labels.md does not explain ${name}`);
+    assert.ok(page.includes(`\`${name}\``), `docs/reference/managed-objects.md does not explain ${name}`);
   }
 });
 

@@ -1,6 +1,6 @@
 /**
  * Decides which side stops when a member of another cluster dials this member. See "Split-brain protection" in
- * docs/concepts/disaster-recovery.md.
+ * docs/guides/disaster-recovery.md.
  *
  * Only the called member decides, so one handshake never stops both sides. Test copies are harmless, because each rule
  * requires that the caller dialed an address from its own membership, and that this member advertises that address.
