@@ -38,7 +38,7 @@ export async function cliPage(): Promise<string> {
     '## quorate',
     index(quorate),
     '### Shared flags',
-    'The commands that call a cluster accept these flags.',
+    'Each command accepts these flags, unless its section says otherwise.',
     optionTable([...shared.values()]),
     ERRORS_SECTION,
     ...commands.flatMap((command) => section(command, shared)),
@@ -63,17 +63,26 @@ function descendantsOf(command: Command): Command[] {
 }
 
 const pathOf = (command: Command): string => (command.parent ? `${pathOf(command.parent)} ` : '') + command.name();
+const anchorOf = (command: Command): string => `#${pathOf(command).replaceAll(' ', '-')}`;
+const flagList = (options: readonly Option[]): string => options.map(({ long }) => `\`${long}\``).join(', ');
 const visibleOptions = (command: Command): Option[] => command.options.filter(({ hidden }) => !hidden);
 
-/** The options that at least a third of the commands define identically, by their table row. */
+/** The options that several commands, and at least a third of them, define identically, by their table row. */
 function sharedOptions(commands: readonly Command[]): ReadonlyMap<string, Option> {
   const byRow = [...Map.groupBy(commands.flatMap(visibleOptions), optionRow)];
-  return new Map(byRow.filter(([, uses]) => uses.length >= commands.length / 3).map(([row, uses]) => [row, uses[0]!]));
+  const minUses = Math.max(3, commands.length / 3);
+  return new Map(byRow.filter(([, uses]) => uses.length >= minUses).map(([row, uses]) => [row, uses[0]!]));
+}
+
+/** The options that are described once for all subcommands of a group, such as `quorate backup`. */
+function groupOptions(group: Command, shared: ReadonlyMap<string, Option>): ReadonlyMap<string, Option> {
+  if (group.parent === null) return new Map();
+  return new Map([...sharedOptions(subcommandsOf(group))].filter(([row]) => !shared.has(row)));
 }
 
 function index(program: Command): string {
   const rows = subcommandsOf(program).map(
-    (one) => `| [\`${one.name()}\`](#${pathOf(one).replaceAll(' ', '-')}) | ${sentence(one.summary())} |`,
+    (one) => `| [\`${one.name()}\`](${anchorOf(one)}) | ${sentence(one.summary())} |`,
   );
   return ['| Command | Purpose |', '|---|---|', ...rows].join('\n');
 }
@@ -82,9 +91,16 @@ function section(command: Command, shared: ReadonlyMap<string, Option>): string[
   const path = pathOf(command);
   const intro = [`${command.parent?.parent ? '####' : '###'} ${path}`, prose(command.description())];
   const page = FLAG_PAGES[path];
-  if (page !== undefined) return [...intro, `See ${page}.`];
+  if (page !== undefined) return [...intro, `Accepts only the flags in ${page}.`];
+  if (subcommandsOf(command).length > 0) {
+    const common = [...groupOptions(command, shared).values()];
+    const table = common.length === 0 ? [] : ['Several subcommands accept these flags.', optionTable(common)];
+    return [...intro, block(extraHelp(command)), ...table].filter((part) => part !== '');
+  }
   const options = visibleOptions(command);
-  const own = options.filter((option) => !shared.has(optionRow(option)));
+  const ofGroup = groupOptions(command.parent!, shared);
+  const inherited = options.filter((option) => ofGroup.has(optionRow(option)));
+  const own = options.filter((option) => !shared.has(optionRow(option)) && !inherited.includes(option));
   const described = command.registeredArguments.filter(({ description }) => description !== '');
   const help = command.createHelp();
   return [
@@ -92,16 +108,17 @@ function section(command: Command, shared: ReadonlyMap<string, Option>): string[
     block([`${path} ${command.usage()}`, extraHelp(command)].join('\n\n')),
     described.map((one) => `- \`${one.name()}\`: ${sentence(help.argumentDescription(one))}`).join('\n'),
     own.length === 0 ? '' : optionTable(own),
+    inherited.length === 0 ? '' : `Accepts these [group flags](${anchorOf(command.parent!)}): ${flagList(inherited)}.`,
     sharedNote(options, shared),
   ].filter((part) => part !== '');
 }
 
 function sharedNote(options: readonly Option[], shared: ReadonlyMap<string, Option>): string {
+  const hasAll = [...shared.values()].every(({ long }) => options.some((option) => option.long === long));
+  if (hasAll) return '';
   const used = options.filter((option) => shared.has(optionRow(option)));
-  if (used.length === 0) return '';
-  const missing = [...shared.values()].filter(({ long }) => !options.some((option) => option.long === long));
-  if (missing.length === 0) return 'Accepts the [shared flags](#shared-flags).';
-  return `Accepts these [shared flags](#shared-flags): ${used.map(({ long }) => `\`${long}\``).join(', ')}.`;
+  if (used.length === 0) return 'Accepts no [shared flags](#shared-flags).';
+  return `Accepts only these [shared flags](#shared-flags): ${flagList(used)}.`;
 }
 
 /** The examples and notes that `--help` prints after the options. Commander exposes them only by writing them. */
@@ -117,7 +134,7 @@ function extraHelp(command: Command): string {
 }
 
 function optionTable(options: readonly Option[]): string {
-  return ['| Flag | Default | Description |', '|---|---|---|', ...options.map(optionRow)].join('\n');
+  return ['| Flag | Description |', '|---|---|', ...options.map(optionRow)].join('\n');
 }
 
 function optionRow({
@@ -134,14 +151,15 @@ function optionRow({
   const notes = [
     sentence(description),
     ...(argChoices ? [`One of ${argChoices.map((choice) => `\`${choice}\``).join(', ')}.`] : []),
+    ...(fallback === '' ? [] : [`Default: ${fallback.includes(' ') ? fallback : `\`${fallback}\``}.`]),
     ...(mandatory && defaultValue === undefined ? ['Required.'] : []),
     ...(envVar ? [`Variable: \`${envVar}\`.`] : []),
   ];
-  const cells = [`\`${flags}\``, /^$| /.test(fallback) ? fallback : `\`${fallback}\``, notes.join(' ')];
+  const cells = [`\`${flags}\``, notes.join(' ')];
   return `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
 }
 
-const block = (text: string): string => `\`\`\`text\n${text.trim()}\n\`\`\``;
+const block = (text: string): string => (text === '' ? '' : `\`\`\`text\n${text.trim()}\n\`\`\``);
 /** Help is plain text, in which Markdown must not find tags or emphasis. */
 const prose = (text: string): string => text.replace(/[<*]/g, '\\$&');
 const sentence = (text: string): string =>

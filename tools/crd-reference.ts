@@ -24,7 +24,13 @@ type Crd = {
   };
 };
 
-type Field = { readonly path: string; readonly schema: Schema; readonly isRequired: boolean };
+type Field = {
+  readonly path: string;
+  readonly schema: Schema;
+  readonly isRequired: boolean;
+  /** The path of an earlier field that has the same children. */
+  readonly sameAs: string | undefined;
+};
 
 /** @param manifests the YAML text of each CRD */
 export function crdReferencePage(manifests: readonly string[]): string {
@@ -43,7 +49,7 @@ ${crds.map(section).join('\n')}`;
 function section({ spec: { group, names, versions } }: Crd): string {
   const [{ name: version, schema }] = versions;
   const root = schema.openAPIV3Schema;
-  const fields = fieldsOf(root, '');
+  const fields = fieldsOf(root, '', new Map());
   const under = (parent: string): Field[] => fields.filter(({ path }) => path.startsWith(`${parent}.`));
   const shortNames = (names.shortNames ?? []).map((name) => ` Short name: \`${name}\`.`).join('');
   const rules = [root, ...fields.map((field) => field.schema)].flatMap(rulesOf);
@@ -66,12 +72,20 @@ function section({ spec: { group, names, versions } }: Crd): string {
   return `${parts.join('\n\n')}\n`;
 }
 
-/** Lists the fields below a schema, depth first. */
-function fieldsOf(parent: Schema, prefix: string): Field[] {
+/**
+ * Lists the fields below a schema, depth first. A structure that several fields share is listed under the first.
+ * @param listed the path of each structure that is already listed
+ */
+function fieldsOf(parent: Schema, prefix: string, listed: Map<string, string>): Field[] {
   return Object.entries(parent.properties ?? {}).flatMap(([name, schema]) => {
     const path = `${prefix}${name}`;
-    const children = schema.items === undefined ? fieldsOf(schema, `${path}.`) : fieldsOf(schema.items, `${path}[].`);
-    return [{ path, schema, isRequired: parent.required?.includes(name) ?? false }, ...children];
+    const element = schema.items ?? schema;
+    const structure = JSON.stringify([element.properties, element.required]);
+    const field = { path, schema, isRequired: parent.required?.includes(name) ?? false, sameAs: listed.get(structure) };
+    if (field.sameAs !== undefined) return [field];
+    // One field is easier to read than a reference to it.
+    if (Object.keys(element.properties ?? {}).length > 1) listed.set(structure, path);
+    return [field, ...fieldsOf(element, schema.items === undefined ? `${path}.` : `${path}[].`, listed)];
   });
 }
 
@@ -80,12 +94,16 @@ function rulesOf(schema: Schema): string[] {
   return schema.items === undefined ? own : [...own, ...rulesOf(schema.items)];
 }
 
-function specRow({ path, schema, isRequired }: Field): string[] {
-  return [`\`${path}\``, typeOf(schema), defaultOf(schema) ?? (isRequired ? 'Required' : ''), descriptionOf(schema)];
+function specRow(field: Field): string[] {
+  const { path, schema, isRequired } = field;
+  const fallback = defaultOf(schema) ?? (isRequired ? 'Required' : '');
+  // The description repeats the default for `kubectl explain`, which has no column for it.
+  const description = descriptionOf(field).replace(` Defaults to ${fallback.replaceAll('`', '')}.`, '');
+  return [`\`${path}\``, typeOf(schema), fallback, description];
 }
 
-function statusRow({ path, schema }: Field): string[] {
-  return [`\`${path}\``, typeOf(schema), descriptionOf(schema)];
+function statusRow(field: Field): string[] {
+  return [`\`${field.path}\``, typeOf(field.schema), descriptionOf(field)];
 }
 
 function typeOf(schema: Schema): string {
@@ -108,8 +126,8 @@ function defaultOf({ default: value, properties }: Schema): string | null {
   return isRedundant ? '' : `\`${JSON.stringify(value, null, 1).replaceAll(/\n */g, ' ')}\``;
 }
 
-function descriptionOf({ description = '' }: Schema): string {
-  return escapeMarkdown(description);
+function descriptionOf({ schema: { description = '' }, sameAs }: Field): string {
+  return escapeMarkdown(description) + (sameAs === undefined ? '' : ` Has the fields of \`${sameAs}\`.`);
 }
 
 function table(header: readonly string[], rows: readonly (readonly string[])[]): string {

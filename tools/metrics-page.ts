@@ -18,6 +18,8 @@ export async function metricsPage(): Promise<string> {
 [Monitoring](../guides/monitoring.md) explains how to scrape members, and which metrics to check first. Members and the operator also
 export the standard Node.js metrics, \`process_…\` and \`nodejs_…\`.
 
+Each alert links to its runbook, which explains its meaning and its impact.
+
 ## Member alerts
 
 ${alertTable(memberAlerts)}
@@ -50,10 +52,9 @@ ${await metricTable(createOperatorMetrics().registry)}
 
 function alertTable(alerts: readonly Alert[]): string {
   const rows = alerts.map(
-    ({ name, severity, for: time, description }) =>
-      `| [${name}](../runbooks/${name}.md) | ${severity} | ${time} | ${inCell(description)} |`,
+    ({ name, severity, for: time }) => `| [${name}](../runbooks/${name}.md) | ${severity} | ${time} |`,
   );
-  return ['| Alert | Severity | Fires after | Description |', '|---|---|---|---|', ...rows].join('\n');
+  return ['| Alert | Severity | Fires after |', '|---|---|---|', ...rows].join('\n');
 }
 
 async function metricTable(registry: Registry): Promise<string> {
