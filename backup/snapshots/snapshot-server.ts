@@ -8,6 +8,8 @@ import { once } from 'node:events';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { pipeline } from 'node:stream/promises';
+import { directFetch } from '../../node/runtime/proxy/direct-fetch.ts';
+import { isExemptFromProxy } from '../../node/runtime/proxy/no-proxy.ts';
 import { pack, unpack } from '../archive/archive.ts';
 import { type ArchiveKeys, KeyMissing } from '../archive/encryption.ts';
 import { BackupError } from '../error.ts';
@@ -43,7 +45,8 @@ export async function serveSnapshot(file: string, token: string, port: number, a
  */
 export async function fetchServedSnapshot(url: string, token: string, file: string): Promise<string> {
   try {
-    const { ok, status, body, headers } = await fetch(url);
+    const send = isExemptFromProxy(new URL(url)) ? directFetch : fetch;
+    const { ok, status, body, headers } = await send(url);
     if (!ok || body === null) {
       await body?.cancel();
       throw new BackupError(`the server responded with status ${status}`);

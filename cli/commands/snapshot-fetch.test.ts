@@ -6,10 +6,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { setProxyVariables, startRefusingProxy } from '../../test/harness/http-proxy.ts';
 import { fetchSnapshot } from './snapshot-fetch.ts';
 
 async function serve(t: TestContext, listener: RequestListener): Promise<{ url: string; directory: string }> {
   const server = createServer(listener);
+  // As a proxy, the server is also the other end of each tunnel. Node.js 24 opens one even for plain HTTP.
+  server.on('connect', (_, socket) => {
+    socket.write('HTTP/1.1 200 OK\r\n\r\n');
+    server.emit('connection', socket);
+  });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const directory = mkdtempSync(join(tmpdir(), 'quorate-fetch-'));
   t.after(() => {
@@ -63,18 +69,40 @@ test('a rejected or interrupted download leaves nothing behind', async (t) => {
 });
 
 test('honors the standard proxy variables', async (t) => {
-  const asked: (string | undefined)[] = [];
+  const asked: string[] = [];
   const { url, directory } = await serve(t, (request, response) => {
-    asked.push(request.url);
+    asked.push(new URL(request.url!, `http://${request.headers.host}`).href);
     response.end('content');
   });
-  process.env['HTTP_PROXY'] = new URL(url).origin;
-  t.after(() => delete process.env['HTTP_PROXY']);
+  setProxyVariables(t, { HTTP_PROXY: new URL(url).origin });
   // The name does not resolve, so only the proxy can reach the server.
   await fetchSnapshot('http://backups.invalid/snapshot', join(directory, 'a'), good);
   assert.deepEqual(asked, ['http://backups.invalid/snapshot']);
   process.env['HTTP_PROXY'] = 'http://no url';
   await assert.rejects(fetchSnapshot(url, join(directory, 'b'), good), /cannot use the proxy in HTTP_PROXY .*: /);
+});
+
+test('a CIDR range in NO_PROXY exempts a server, but not the target of its redirect', async (t) => {
+  const { url, directory } = await serve(t, (request, response) => {
+    if (request.url === '/snapshot/moved') response.writeHead(302, { location: 'http://backups.invalid/' });
+    response.end('content');
+  });
+  const proxy = await startRefusingProxy(t);
+  setProxyVariables(t, { HTTP_PROXY: proxy.url, NO_PROXY: '127.0.0.0/8' });
+  assert.equal(await fetchSnapshot(url, join(directory, 'a'), good), true);
+  await assert.rejects(fetchSnapshot(`${url}/moved`, join(directory, 'b'), good), {
+    message: new RegExp(`/moved.*403.*, through the proxy ${proxy.host}$`),
+  });
+});
+
+test('a rejected proxy password is reported with the status, with and without a tunnel', async (t) => {
+  const { directory } = await serve(t, () => {});
+  const proxy = await startRefusingProxy(t, 407);
+  setProxyVariables(t, { HTTP_PROXY: proxy.url });
+  const message = new RegExp(`^(?!.*secret).*\\(407\\).*, through the proxy ${proxy.host}$`);
+  const check = (scheme: string): Promise<void> =>
+    assert.rejects(fetchSnapshot(`${scheme}://backups.invalid/`, join(directory, scheme), good), { message });
+  await Promise.all(['http', 'https'].map(check));
 });
 
 test('resumes a download after a broken connection', async (t) => {

@@ -4,6 +4,8 @@ import { chmod, copyFile } from 'node:fs/promises';
 import http from 'node:http';
 import { fileURLToPath } from 'node:url';
 import { downloadSnapshot } from '../../node/restore/download-snapshot.ts';
+import { describeFailedRequest, hasProxyVariable } from '../../node/runtime/proxy/variables.ts';
+import { RequestError } from '../../node/runtime/request-error.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { createAtomically } from '../terminal/atomic-files.ts';
 
@@ -29,9 +31,7 @@ export async function fetchSnapshot(
   return true;
 }
 
-/**
- * Supports http, https and file URLs. Unlike requests to members, downloads honor HTTPS_PROXY, HTTP_PROXY and NO_PROXY.
- */
+/** Supports http, https and file URLs. Downloads honor HTTPS_PROXY, HTTP_PROXY and NO_PROXY. */
 async function download(url: string, file: string): Promise<void> {
   if (url.startsWith('file:')) {
     await copyFile(fileURLToPath(url), file);
@@ -39,24 +39,16 @@ async function download(url: string, file: string): Promise<void> {
     return chmod(file, 0o600);
   }
   const { signal } = new AbortController();
-  const forgetProxy = useProxy();
+  // Node.js has this function since 24.14.
+  const canUseProxy = hasProxyVariable() && http.setGlobalProxyFromEnv !== undefined;
+  const router = canUseProxy ? new (await import('../snapshot/proxy-router.ts')).ProxyRouter() : null;
+  const fetch = router?.fetch.bind(router);
   try {
-    await downloadSnapshot({ source: url, downloadTo: file, signal, log: printDownloadEvent });
-  } catch (error) {
-    throw new UserError((error as Error).message);
-  } finally {
-    forgetProxy();
-  }
-}
-
-/** @returns a function that restores the previous setting */
-function useProxy(): () => void {
-  try {
-    // Not available before Node.js 24.14.
-    return http.setGlobalProxyFromEnv?.() ?? (() => undefined);
+    await downloadSnapshot({ source: url, downloadTo: file, signal, log: printDownloadEvent, fetch });
   } catch (error) {
     const { message } = error as Error;
-    throw new UserError(`cannot use the proxy in HTTP_PROXY or HTTPS_PROXY: ${message}`);
+    const proxy = router?.lastProxy ?? null;
+    throw new UserError(error instanceof RequestError ? describeFailedRequest(message, proxy) : message);
   }
 }
 

@@ -13,6 +13,7 @@ export type DownloadOptions = {
   readonly downloadTo: string;
   readonly signal: AbortSignal;
   readonly log: Log;
+  readonly fetch?: ((url: URL, init: RequestInit) => Promise<Response>) | undefined;
 };
 
 /**
@@ -61,7 +62,7 @@ type Progress = { sizeBytes: number; version: string | null };
 
 /** Makes one download attempt. Returns null if the download is complete, or else the reason why not. */
 async function receive(
-  { source, signal, log }: DownloadOptions,
+  { source, signal, log, fetch = globalThis.fetch }: DownloadOptions,
   progress: Progress,
   write: (chunk: Uint8Array) => Promise<void>,
 ): Promise<string | null> {
@@ -158,5 +159,6 @@ function hasUnknownCa(error: unknown): boolean {
 
 function causeOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  return error.cause instanceof Error ? error.cause.message : error.message;
+  // `fetch` wraps a proxy's refusal twice.
+  return error.cause instanceof Error ? causeOf(error.cause) : error.message;
 }

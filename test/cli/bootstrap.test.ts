@@ -10,6 +10,7 @@ import { joinCluster } from '../../client/cluster/join.ts';
 import { FakeMember, failure, json } from '../../client/testing/fake-member.ts';
 import { hasJoinMarker } from '../../node/bootstrap/join-marker.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { setProxyVariables, startRefusingProxy } from '../harness/http-proxy.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { type Program, run, start } from './testing/program.ts';
@@ -54,6 +55,16 @@ async function machines(count: number, directory: string): Promise<Machine[]> {
 
 const isMember = (status: ApiStatus): boolean => status.state === 'Member';
 const hasNoData = (status: ApiStatus): boolean => status.reason === 'NoData';
+
+test('members bootstrap and join directly, although Node.js is configured to use a proxy', async (t) => {
+  await using directory = await temporaryDirectory();
+  const [one, two] = (await machines(2, directory.path)) as [Machine, Machine];
+  setProxyVariables(t, { NODE_USE_ENV_PROXY: '1', HTTP_PROXY: (await startRefusingProxy(t)).url });
+  await using _first = one.start('--bootstrap-expect=1');
+  await one.status(isMember);
+  await using _second = two.start(`--join=${one.endpoint}`);
+  await two.status(isMember);
+});
 
 test('--initial-cluster bootstraps only with all members, and a wiped member stays out until it is replaced', async () => {
   await using directory = await temporaryDirectory();

@@ -62,7 +62,7 @@ describe('Azure Blob Storage', () => {
     store.fault = () => ({ status: 403, code: 'AuthorizationFailure' });
     await assert.rejects(destination.list('c1'), {
       name: 'BackupError',
-      message: `azure://backups/test-${count}/c1/: As documented. (AuthorizationFailure)`,
+      message: `azure://backups/test-${count}/c1/: As documented. (AuthorizationFailure): HTTP 403`,
     });
   });
 

@@ -1,7 +1,8 @@
 /** A backup destination in an Azure Blob Storage container. */
 import { createHash, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
-import type { BlobDownloadResponseParsed, BlockBlobClient, ContainerClient } from '@azure/storage-blob';
+import type { BlobDownloadResponseParsed, BlockBlobClient, ContainerClient, RestError } from '@azure/storage-blob';
+import { describeFailedRequest } from '../../../node/runtime/proxy/variables.ts';
 import { BackupError } from '../../error.ts';
 import { inParts } from '../../streams/in-parts.ts';
 import { partBytesFor } from '../part-size.ts';
@@ -17,6 +18,7 @@ import {
   StoreUnavailable,
 } from '../types.ts';
 import { IdleTimeout } from './idle-timeout.ts';
+import { chooseProxy } from './proxy.ts';
 
 export type AzureOptions = {
   readonly container: ContainerClient;
@@ -185,12 +187,14 @@ function toBackupError(error: unknown, address: string): BackupError {
   if (error instanceof BackupError) return error;
   if (!(error instanceof Error)) return new BackupError(`${address}: ${String(error)}`);
   const options = { cause: error };
-  const { code = error.name, statusCode: status } = error as { code?: string; statusCode?: number };
+  const { code = error.name, statusCode: status, request } = error as RestError;
   if (code === 'BlobAlreadyExists') return new ObjectExists(address, options);
   if (code === 'BlobNotFound') return new ObjectMissing(address, options);
   if (code === 'BlobArchived' || code === 'BlobBeingRehydrated') return new ObjectOffline(address, options);
   const [what] = error.message.split('\n');
-  const message = `${address}: ${what} (${/^Credential|Authentication/.test(error.name) ? HINT : code})`;
+  const detail = /^Credential|Authentication/.test(error.name) ? HINT : code;
+  const proxy = request === undefined ? null : chooseProxy(request.url);
+  const message = describeFailedRequest(`${address}: ${what} (${detail})`, proxy, status);
   // No status means a network error.
   const isRetryable = status === undefined || status === 408 || status === 429 || status >= 500;
   return isRetryable ? new StoreUnavailable(message, options) : new BackupError(message, options);

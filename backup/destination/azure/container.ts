@@ -4,11 +4,10 @@
  */
 import { BlobServiceClient, type ContainerClient, StorageSharedKeyCredential } from '@azure/storage-blob';
 import { PermanentError } from '../../error.ts';
+import { bypassOptions } from './proxy.ts';
 
 /** The SDK retries only briefly. Longer retries follow the caller's retry policy. */
-const options = {
-  retryOptions: { maxTries: 3, retryDelayInMs: 100, maxRetryDelayInMs: 2000, tryTimeoutInMs: 300_000 },
-};
+const retryOptions = { maxTries: 3, retryDelayInMs: 100, maxRetryDelayInMs: 2000, tryTimeoutInMs: 300_000 };
 
 /** @throws PermanentError */
 export async function openContainer(name: string): Promise<ContainerClient> {
@@ -17,14 +16,17 @@ export async function openContainer(name: string): Promise<ContainerClient> {
     throw new PermanentError(`azure://${name}: no storage account is configured: set AZURE_STORAGE_ACCOUNT`);
   }
   try {
-    const service = connectionString
-      ? BlobServiceClient.fromConnectionString(connectionString, options)
-      : await openAccount(account!);
+    const service = connectionString ? openConnectionString(connectionString) : await openAccount(account!);
     return service.getContainerClient(name);
   } catch (error) {
     const message = `azure://${name}: ${(error as Error).message} (check the AZURE_STORAGE_* environment variables)`;
     throw new PermanentError(message, { cause: error });
   }
+}
+
+function openConnectionString(connectionString: string): BlobServiceClient {
+  const { url } = BlobServiceClient.fromConnectionString(connectionString);
+  return BlobServiceClient.fromConnectionString(connectionString, { retryOptions, ...bypassOptions(url) });
 }
 
 async function openAccount(account: string): Promise<BlobServiceClient> {
@@ -34,6 +36,7 @@ async function openAccount(account: string): Promise<BlobServiceClient> {
     AZURE_STORAGE_SERVICE_ENDPOINT: endpoint,
   } = process.env;
   const url = endpoint || `https://${account}.blob.core.windows.net`;
+  const options = { retryOptions, ...bypassOptions(url) };
   if (key) return new BlobServiceClient(url, new StorageSharedKeyCredential(account, key), options);
   if (sasToken) return new BlobServiceClient(`${url}?${sasToken.replace(/^\?/, '')}`, undefined, options);
   const { DefaultAzureCredential } = await import('@azure/identity');

@@ -1,6 +1,8 @@
 /** Configures the SDK's client for S3-compatible stores and for HTTP proxies. */
 import { S3Client } from '@aws-sdk/client-s3';
+import { hasProxyVariable } from '../../../node/runtime/proxy/variables.ts';
 import { codeOf, toBackupError } from './errors.ts';
+import { createProxyHandler } from './proxy.ts';
 
 const CONNECT_WITHIN_MS = 10_000;
 /** Error codes of stores that require virtual-hosted addressing: Alibaba OSS, Tencent COS, Volcengine TOS. */
@@ -16,20 +18,15 @@ const PATH_STYLE_REFUSALS: ReadonlySet<string> = new Set([
  */
 export function openClient(address: string, endpoint: string | null, idleTimeoutMs: number): S3Client {
   const isElsewhere = endpoint !== null || process.env['AWS_ENDPOINT_URL_S3'] || process.env['AWS_ENDPOINT_URL'];
-  const isBehindProxy = Object.keys(process.env).some((name) => /^https?_proxy$/i.test(name));
+  const isBehindProxy = hasProxyVariable();
+  const timeouts = { connectionTimeout: CONNECT_WITHIN_MS, socketTimeout: idleTimeoutMs };
   const client = new S3Client({
     ...(endpoint === null ? {} : { endpoint }),
     // Most S3-compatible stores need path-style addressing, and some reject the newer checksums.
     forcePathStyle: Boolean(isElsewhere),
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
-    requestHandler: {
-      connectionTimeout: CONNECT_WITHIN_MS,
-      socketTimeout: idleTimeoutMs,
-      // Without `proxyEnv`, the SDK's agents ignore the proxy variables. Credential providers use the same agents.
-      httpAgent: { proxyEnv: process.env },
-      httpsAgent: { proxyEnv: process.env },
-    },
+    requestHandler: isBehindProxy ? createProxyHandler(timeouts) : timeouts,
     // The SDK sends large bodies with `Expect: 100-continue` on a connection that bypasses the proxy, so disable that
     // header.
     ...(isBehindProxy && { expectContinueHeader: false }),

@@ -1,6 +1,8 @@
 /** Translates SDK errors, which name neither the object nor the setting to change. */
+import { describeFailedRequest } from '../../../node/runtime/proxy/variables.ts';
 import { BackupError, PermanentError } from '../../error.ts';
 import { ObjectExists, ObjectMissing, ObjectOffline, StoreUnavailable } from '../types.ts';
+import { proxyOf } from './proxy.ts';
 
 const HINTS: ReadonlyMap<string, string> = new Map([
   ['CredentialsProviderError', 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'],
@@ -16,8 +18,11 @@ export function toBackupError(error: unknown, address: string): BackupError {
   if (code === 'PreconditionFailed') return new ObjectExists(address, options);
   if (code === 'NoSuchKey' || code === 'NotFound') return new ObjectMissing(address, options);
   if (code === 'InvalidObjectState') return new ObjectOffline(address, options);
-  const message = `${address}: ${error.message || code} (${HINTS.get(code) ?? code})`;
-  return isRetryable(error, code) ? new StoreUnavailable(message, options) : new BackupError(message, options);
+  const { httpStatusCode: status } = (error as { $metadata?: { httpStatusCode?: number } }).$metadata ?? {};
+  // For a response that is not XML, such as a proxy's error page, the SDK adds a line of advice for programmers.
+  const what = error.message.replace(/\s*Deserialization error:.*/s, '') || code;
+  const message = describeFailedRequest(`${address}: ${what} (${HINTS.get(code) ?? code})`, proxyOf(error), status);
+  return isRetryable(status, code) ? new StoreUnavailable(message, options) : new BackupError(message, options);
 }
 
 /** The error code of the store or the operating system. */
@@ -27,8 +32,7 @@ export function codeOf(error: unknown): string {
 }
 
 /** Whether a retry may succeed. */
-function isRetryable(error: Error, code: string): boolean {
-  const { httpStatusCode: status } = (error as { $metadata?: { httpStatusCode?: number } }).$metadata ?? {};
+function isRetryable(status: number | undefined, code: string): boolean {
   // No status means a network error. Status 409 means a concurrent request for the same object. `RequestTimeout` is
   // temporary although its status is 400.
   if (status === undefined || status === 409 || status === 429 || code === 'RequestTimeout') return true;

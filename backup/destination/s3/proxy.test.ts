@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { createServer, request as send } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { setProxyVariables, startRefusingProxy } from '../../../test/harness/http-proxy.ts';
 import { contentOf, pieces } from '../testing/contract.ts';
 import { useS3Store } from '../testing/credentials.ts';
 import { startS3Store } from '../testing/s3-store.ts';
@@ -29,12 +30,11 @@ async function useProxy(t: TestContext, place: (url: string) => string): Promise
   });
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   t.after(() => {
-    for (const name of ['HTTP_PROXY', 'NO_PROXY']) delete process.env[name];
     proxy.close();
     proxy.closeAllConnections();
   });
-  process.env['HTTP_PROXY'] = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-  process.env['NO_PROXY'] = '127.0.0.1';
+  const { port } = proxy.address() as AddressInfo;
+  setProxyVariables(t, { HTTP_PROXY: `http://127.0.0.1:${port}`, NO_PROXY: '127.0.0.1' });
   return seen;
 }
 
@@ -51,6 +51,32 @@ test('honors the standard proxy variables and their exceptions', async (t) => {
   const before = seen.length;
   assert.deepEqual(await direct.list(''), ['large']);
   assert.equal(seen.length, before);
+});
+
+function listAt(endpoint: string): Promise<readonly string[]> {
+  useS3Store(endpoint);
+  return new S3Destination({ bucket: 'b', prefix: '', endpoint: null, retryPolicy: NO_RETRIES }).list('');
+}
+
+test('a CIDR range in NO_PROXY exempts the store, whose errors then name no proxy', async (t) => {
+  await using store = await startS3Store({ fault: () => ({ status: 403, code: 'AccessDenied' }) });
+  setProxyVariables(t, { HTTP_PROXY: (await startRefusingProxy(t)).url, NO_PROXY: '127.0.0.0/8' });
+  await assert.rejects(listAt(store.url), /\(AccessDenied\): HTTP 403$/);
+});
+
+for (const scheme of ['http', 'https']) {
+  test(`a refused ${scheme} request names the status and the proxy, without its password`, async (t) => {
+    const proxy = await startRefusingProxy(t);
+    setProxyVariables(t, { [`${scheme}_proxy`]: proxy.url });
+    await assert.rejects(listAt(`${scheme}://store.invalid`), {
+      message: new RegExp(`^(?!.*secret)s3://b/: .* 403.*, through the proxy ${proxy.host}$`),
+    });
+  });
+}
+
+test('an invalid proxy URL fails the request, without its password', async (t) => {
+  setProxyVariables(t, { HTTPS_PROXY: 'http://me:secret/#@proxy.invalid' });
+  await assert.rejects(listAt('https://store.invalid'), { message: /^(?!.*secret).*Invalid proxy URL/ });
 });
 
 for (const code of ['SecondLevelDomainForbidden', 'PathStyleDomainForbidden', 'InvalidPathAccess']) {

@@ -143,7 +143,10 @@ test('retries a part while the store is unavailable', async () => {
 test('reports an early rejection of a large upload', async () => {
   const { store, destination } = await open({ refusesUnread: true });
   await using _ = store;
-  await assert.rejects(destination.create('large', pieces(LARGE.subarray(0, 10_000_000))), /\(AccessDenied\)$/);
+  await assert.rejects(
+    destination.create('large', pieces(LARGE.subarray(0, 10_000_000))),
+    /\(AccessDenied\): HTTP 403$/,
+  );
 });
 
 test('without retries, an upload fails immediately and leaves nothing behind', async () => {
@@ -153,7 +156,7 @@ test('without retries, an upload fails immediately and leaves nothing behind', a
   await using _ = store;
   await assert.rejects(destination.create('large', pieces(LARGE)), (error) => {
     assert.ok(error instanceof StoreUnavailable && error instanceof BackupError);
-    assert.match(error.message, /^s3:\/\/b\/p\/large: as documented \(ServiceUnavailable\)$/);
+    assert.match(error.message, /^s3:\/\/b\/p\/large: as documented \(ServiceUnavailable\): HTTP 503$/);
     return true;
   });
   assert.equal(store.calls.at(-1)!.operation, 'AbortMultipartUpload');

@@ -36,7 +36,7 @@ describe('S3', () => {
     const elsewhere = new S3Destination({ bucket: 'no-such-bucket', prefix: 'a/', endpoint: null, retryPolicy });
     await assert.rejects(elsewhere.list(''), {
       name: 'BackupError',
-      message: 's3://no-such-bucket/a/: The specified bucket does not exist (NoSuchBucket)',
+      message: 's3://no-such-bucket/a/: The specified bucket does not exist (NoSuchBucket): HTTP 404',
     });
     const nobody = new S3Destination({ bucket: 'backups', prefix: '', endpoint: 'http://127.0.0.1:1', retryPolicy });
     await assert.rejects(nobody.list(''), /^BackupError: s3:\/\/backups\/: .*ECONNREFUSED/);

@@ -1,5 +1,20 @@
-/** The standard proxy variables. */
+/** The standard proxy variables, and how error messages show them. */
 
 export function hasProxyVariable(): boolean {
   return Object.keys(process.env).some((name) => /^https?_proxy$/i.test(name));
+}
+
+/** The first of these variables that is not empty. */
+export function readFirstVariable(...names: readonly string[]): string | null {
+  return names.map((name) => process.env[name]).find(Boolean) ?? null;
+}
+
+/** Adds a failed request's HTTP status and proxy to its error message, if it had them. */
+export function describeFailedRequest(message: string, proxy: string | null, status?: number): string {
+  const response = status === undefined ? '' : `: HTTP ${status}`;
+  if (proxy === null) return `${message}${response}`;
+  // Not `new URL`, which takes a part of the password for the host if the password has an unencoded `/` or `#`.
+  const host = proxy.replace(/^.*@|^\w+:\/\//s, '').replace(/\/.*/s, '');
+  // Older versions of Node.js 24 quote the proxy's URL with its credentials.
+  return `${message.replaceAll(proxy, host)}${response}, through the proxy ${host}`;
 }

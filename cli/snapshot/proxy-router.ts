@@ -1,0 +1,50 @@
+/** Applies the proxy variables to one download. Each redirect may take another route. */
+import http from 'node:http';
+import { Agent, type Dispatcher, fetch, getGlobalDispatcher, type RequestInit } from 'undici';
+import { isExemptFromProxy } from '../../node/runtime/proxy/no-proxy.ts';
+import { readFirstVariable } from '../../node/runtime/proxy/variables.ts';
+import { UserError } from '../../node/text/user-error.ts';
+
+export class ProxyRouter {
+  readonly #direct = new Agent();
+  readonly #proxied = createProxyDispatcher();
+  #lastProxy: string | null = null;
+
+  /** The proxy of the latest request, or null if it was direct. */
+  get lastProxy(): string | null {
+    return this.#lastProxy;
+  }
+
+  async fetch(url: URL, init: globalThis.RequestInit): Promise<Response> {
+    const dispatch: Dispatcher['dispatch'] = (request, handler) => {
+      this.#lastProxy = chooseProxy(new URL(request.origin!));
+      return (this.#lastProxy === null ? this.#direct : this.#proxied).dispatch(request, handler);
+    };
+    // Node's types and undici's both declare fetch, and TypeScript treats the declarations as incompatible.
+    return (await fetch(url, { ...init, dispatcher: { dispatch } } as RequestInit)) as unknown as Response;
+  }
+}
+
+function chooseProxy(url: URL): string | null {
+  if (isExemptFromProxy(url)) return null;
+  const preferred = url.protocol === 'https:' ? ['https_proxy', 'HTTPS_PROXY'] : [];
+  return readFirstVariable(...preferred, 'http_proxy', 'HTTP_PROXY');
+}
+
+/**
+ * Node's own dispatcher supports more proxies than that of undici 7, such as one that takes a user without a password.
+ * Node.js exposes it only as the global dispatcher.
+ * @throws UserError
+ */
+function createProxyDispatcher(): Dispatcher {
+  try {
+    const restore = http.setGlobalProxyFromEnv();
+    const dispatcher = getGlobalDispatcher();
+    restore();
+    return dispatcher;
+  } catch {
+    // Node's message may quote the password.
+    const advice = 'write http://HOST:PORT, and percent-encode special characters in a password';
+    throw new UserError(`cannot use the proxy in HTTP_PROXY or HTTPS_PROXY: ${advice}`);
+  }
+}
