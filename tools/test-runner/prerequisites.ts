@@ -23,6 +23,7 @@ const sudo = process.getuid?.() === 0 ? '' : 'sudo ';
 export const programDirectories: readonly string[] = [
   'go',
   'etcd',
+  'etcdctl-3.4',
   'helm',
   'kubectl',
   'kube-apiserver',
@@ -68,6 +69,17 @@ export const prerequisites = {
           `go build -C test/etcd/programs -o "${programsDirectory}/etcd/bin/${program}" go.etcd.io/etcd/${module}/v3`,
       )
       .join(' && '),
+  }),
+  // The package is only unpacked, so that it does not shadow the current etcdctl.
+  'etcdctl-3.4': programs(['etcdctl-3.4'], {
+    command: [
+      `mkdir -p "${programsDirectory}/etcdctl-3.4/bin"`,
+      `cd "${programsDirectory}/etcdctl-3.4"`,
+      `${sudo}apt-get update -q`,
+      "apt-get download 'etcd-client=3.4.*'",
+      'dpkg -x etcd-client_*.deb .',
+      'mv usr/bin/etcdctl bin/etcdctl-3.4',
+    ].join(' && '),
   }),
   helm: programs(['helm'], fromCondaForge('helm', 'kubernetes-helm=3.19.0')),
   kubectl: programs(['kubectl'], fromCondaForge('kubectl', 'kubernetes-client=1.34.3')),

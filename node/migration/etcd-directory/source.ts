@@ -6,7 +6,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { type Backend, readBackend } from './backend.ts';
 import { ImportRefused, REPLACE_OR_RESTORE } from './import-refused.ts';
 import { appliedMembership } from './members.ts';
-import { readV2Membership, snapFileOf } from './v2-membership.ts';
+import { mayUseV2Membership, readV2Membership, snapFileOf } from './v2-membership.ts';
 import { scanWal, type Wal } from './wal.ts';
 import { listSegments, type Segment } from './wal-records.ts';
 
@@ -115,7 +115,7 @@ async function assertBelongTogether(files: EtcdFiles, backend: Backend, wal: Wal
     }
   }
   // A restore by etcd 3.4 leaves the old members in the database, which etcd ignores before 3.6.
-  if (consistentTerm !== 1 && wal.snapshot?.index !== 0 && /^(?:3\.[0-5]\.|$)/.test(clusterVersion)) return;
+  if (consistentTerm !== 1 && wal.snapshot?.index !== 0 && mayUseV2Membership(clusterVersion)) return;
   const storedIds = [...membership.members.map(({ id }) => id), ...membership.removedIds];
   const loggedIds = appliedMembership(membership, consistentIndex, wal).members.map(({ id }) => id);
   if (

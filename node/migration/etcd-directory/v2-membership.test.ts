@@ -64,6 +64,13 @@ test('the snapshot file replaces the entries before it', async (t) => {
   assert.deepEqual(await read(t, writer, snapFile()), { members: [CURRENT], removedIds: ['b'] });
 });
 
+test('a restored backup of Quorate has no cluster version, and its members are in the snapshot file', async (t) => {
+  assert.deepEqual(await read(t, new WalWriter().snapshot(3), snapFile(), ''), {
+    members: [CURRENT],
+    removedIds: ['b'],
+  });
+});
+
 test('the database is the only source since etcd 3.6, and without an intact snapshot file', async (t) => {
   assert.equal(await read(t, new WalWriter().snapshot(3), snapFile(), '3.6.0'), null);
   const altered = snapFile();

@@ -18,6 +18,11 @@ type V2Node = { readonly Value?: string; readonly Children?: Readonly<Record<str
 /** The file is one JSON document, which also holds the keys of the v2 API. */
 const MAX_SNAP_FILE_BYTES = 16 * 2 ** 20;
 
+/** Whether etcd before 3.6 may have written the directory. A restored backup of Quorate has no cluster version. */
+export function mayUseV2Membership(clusterVersion: string): boolean {
+  return clusterVersion === '' || /^3\.[0-5]\./.test(clusterVersion);
+}
+
 /** The membership at the database's consistent index, or null if the database is the only source. */
 export async function readV2Membership(
   snapDirectory: string,
@@ -25,7 +30,7 @@ export async function readV2Membership(
   wal: Pick<Wal, 'snapshot' | 'confChanges' | 'publications'>,
 ): Promise<EtcdMembership | null> {
   const { snapshot } = wal;
-  if (snapshot === null || !/^3\.[0-5]\./.test(backend.clusterVersion)) return null;
+  if (snapshot === null || !mayUseV2Membership(backend.clusterVersion)) return null;
   const initial =
     snapshot.index === 0 ? { members: [], removedIds: [] } : await readSnapMembers(snapDirectory, snapshot);
   if (initial === null) return null;
