@@ -24,6 +24,15 @@ test('{{private}} expands to the only private address, and {{hostname}} to the h
   assert.equal(expandAddress('{{hostname}}.db.svc:2380', MACHINE), 'node-7.db.svc:2380');
 });
 
+test('{{private}} takes a unique local IPv6 address only without a private IPv4 address', () => {
+  const expand = (...addresses: string[]): string =>
+    expandAddress('{{private}}:1', { hostname: 'x', interfaces: { eth0: addresses.map((address) => ip(address)) } });
+  assert.equal(expand('fe80::1', '2001:db8::5', 'fd00::5', '203.0.113.9'), '[fd00::5]:1');
+  assert.equal(expand('fd00::5', '10.1.2.3'), '10.1.2.3:1');
+  assert.throws(() => expand('fd00::5', 'fd00::6'), /matches 2 addresses/);
+  assert.throws(() => expand('fd00::5', '10.1.2.3', '10.1.2.4'), /matches 2 addresses/);
+});
+
 test('an address without a template is unchanged', () => {
   assert.equal(expandAddress('10.0.0.1:2380', MACHINE), '10.0.0.1:2380');
 });

@@ -8,12 +8,13 @@ export type Machine = {
   readonly interfaces: Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
 };
 
-/** Private networks (RFC 1918), and the shared address space that carriers and clouds use the same way (RFC 6598). */
+/** Private networks (RFC 1918 and 4193), and the shared address space of carriers and clouds (RFC 6598). */
 const PRIVATE = new BlockList();
 PRIVATE.addSubnet('10.0.0.0', 8);
 PRIVATE.addSubnet('172.16.0.0', 12);
 PRIVATE.addSubnet('192.168.0.0', 16);
 PRIVATE.addSubnet('100.64.0.0', 10);
+PRIVATE.addSubnet('fc00::', 7, 'ipv6');
 
 /** Expands the address's template. On failure, the error names the template and the available interfaces. */
 export function expandAddress(address: string, machine: Machine): string {
@@ -34,13 +35,13 @@ function interfaceAddress(template: string, name: string, machine: Machine): str
 }
 
 /**
- * The machine's only private address. If there are several, this fails instead of guessing, because a wrong guess is
- * detected only when another member dials it.
+ * The machine's only private IPv4 address, or else IPv6 address. If there are several, this fails instead of guessing,
+ * because a wrong guess is detected only when another member dials it.
  */
 function privateAddress(template: string, machine: Machine): string {
-  const found = Object.values(machine.interfaces).flatMap((infos) =>
-    (infos ?? []).filter(({ internal, family, address }) => !internal && family === 'IPv4' && PRIVATE.check(address)),
-  );
+  const external = Object.values(machine.interfaces).flatMap((infos = []) => infos.filter(({ internal }) => !internal));
+  const ipv4 = external.filter(({ address }) => PRIVATE.check(address, 'ipv4'));
+  const found = ipv4.length > 0 ? ipv4 : external.filter(({ address }) => PRIVATE.check(address, 'ipv6'));
   const [chosen] = found;
   if (chosen !== undefined && found.length === 1) return inAddress(chosen);
   const problem =

@@ -67,5 +67,7 @@ function verify(flags: Flags, members: readonly InitialPeer[], self: Self): void
 function mayBeSame(a: string, b: string): boolean {
   const schemeAndPort = (url: string): string => url.replace(/\/\/.*:/, '');
   const hasName = [a, b].some((url) => isIP(hostOf(url)) === 0);
-  return a === b || (hasName && schemeAndPort(a) === schemeAndPort(b));
+  // The URL parser writes each IPv6 address in one way.
+  const normalHost = (url: string): string => URL.parse(url)?.hostname ?? hostOf(url);
+  return schemeAndPort(a) === schemeAndPort(b) && (hasName || normalHost(a) === normalHost(b));
 }

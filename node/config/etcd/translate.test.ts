@@ -90,6 +90,14 @@ test('a request limit above the supported one is capped, and the other limits ma
   assert.deepEqual(warnings[0]?.fields, { flag: '--max-request-bytes', limit: '67108864' });
 });
 
+test('--initial-cluster may spell an IPv6 address differently than the advertised URL', () => {
+  const args = '--name=a --initial-advertise-peer-urls=http://[fd00::e5f]:2380 --initial-cluster=a=';
+  const url = 'http://[fd00:0::0e5f]:2380';
+  assert.partialDeepStrictEqual(configOf(`${args}${url}`).bootstrapMode, { members: [{ peerUrls: [url] }] });
+  for (const other of ['http://[fd00::e5f0]:2380', 'http://[fd00::0e5f]:2381', 'http://10.0.0.1:2380'])
+    assertRefused(`${args}${other}`, /must give 'a' the URLs/);
+});
+
 test('--initial-cluster must agree with the member only while it has no data', () => {
   for (const [cluster, message] of [
     ['b=http://10.0.0.1:2380', /must include this member, whose --name is 'a'/],
