@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect, constants } from 'node:http2';
 import test, { type TestContext } from 'node:test';
+import { until } from '../../test/harness/until.ts';
 import type { Receiver, Stream } from './stream.ts';
 import { echo, OK, serve, TRAILERS } from './testing/raw-client.ts';
 
@@ -47,7 +48,7 @@ test('thousands of concurrent streams complete', async (t) => {
   const session = await connectTo(t, await serve(t, { onStream }));
   const body = Buffer.from('x');
   const responses = Array.from({ length: 5000 }, () => ask(session, body));
-  while (waiting.length < 5000) await new Promise(setImmediate);
+  await until(() => waiting.length === 5000 || session.destroyed);
   for (const stream of waiting) {
     stream.sendHeaders(OK);
     void stream.send(Buffer.from(String(stream.id)));
@@ -81,7 +82,7 @@ test('thousands of canceled calls leak nothing, and other calls complete', async
     const [response] = await Promise.all([ask(session, body), ...cancelled]);
     assert.ok(response.equals(body));
   }
-  while (open > 0) await new Promise(setImmediate);
+  await until(() => open === 0);
 });
 
 test('a slow reader receives all data without blocking other streams on the connection', async (t) => {

@@ -19,12 +19,13 @@ function check({ listenClient, listenPeer, listenHealth }: Ports): Promise<void>
 test('two listeners on the same address are rejected, however the address is written', async () => {
   const port = await freePorts(2);
   const free = { host: '127.0.0.1', port: port + 1 };
-  for (const [one, other] of [
+  const pairs = [
     ['127.0.0.1', '127.0.0.1'],
-    ['127.0.0.1', '0.0.0.0'],
-    ['0.0.0.0', '127.0.0.1'],
     ['127.0.0.1', '127.1'],
-  ]) {
+  ];
+  // macOS lets a wildcard address and a specific one share a port.
+  if (process.platform === 'linux') pairs.push(['127.0.0.1', '0.0.0.0'], ['0.0.0.0', '127.0.0.1']);
+  for (const [one, other] of pairs) {
     const [first, second] = [one!, other!].map((host) => ({ host, port }));
     const reported = new RegExp(
       `^--listen-peer: '${other}:${port}' is already used by --listen-client: choose another port$`,

@@ -8,7 +8,8 @@ export type Part = Totals & { readonly repeatCommand: string };
 
 export function describeProgress(result: FileResult, finishedCount: number, fileCount: number): string {
   const position = String(finishedCount).padStart(String(fileCount).length);
-  const verdict = hasPassed(result) ? 'ok  ' : 'FAIL';
+  const success = result.passed > 0 ? 'ok  ' : 'skip';
+  const verdict = hasPassed(result) ? success : 'FAIL';
   return `[${position}/${fileCount}] ${verdict} ${result.file} (${result.seconds.toFixed(1)} s)`;
 }
 

@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { cpuSecondsOfChildren } from './cpu-time.ts';
 import type { Duration } from './durations.ts';
+import { stopWhenStuck } from './stuck-file.ts';
 import type { TestFile } from './suites.ts';
 
 export type FileResult = Totals & Duration & { readonly file: string };
@@ -54,7 +55,10 @@ export async function runFile(
   // A file without prerequisites downloads nothing, so its processes need not parse the machine's CA certificates.
   const trust = needs.length > 0 ? {} : { NODE_USE_SYSTEM_CA: '0', NODE_EXTRA_CA_CERTS: undefined };
   const env = { ...process.env, ...trust, ...variables };
-  const stream = run({ files: [file], env, timeout: TEST_TIMEOUT_MS, signal: AbortSignal.timeout(FILE_TIMEOUT_MS) });
+  const stuck = new AbortController();
+  const signal = AbortSignal.any([stuck.signal, AbortSignal.timeout(FILE_TIMEOUT_MS)]);
+  const stream = run({ files: [file], env, timeout: TEST_TIMEOUT_MS, signal });
+  stopWhenStuck(stream, file, () => stuck.abort(new Error('the process did not exit after its last test')));
   const lastOutput = new LastOutput();
   stream.on('test:stdout', (event) => lastOutput.add(event));
   stream.on('test:stderr', (event) => lastOutput.add(event));
@@ -80,7 +84,7 @@ export async function runFile(
 
 export function hasPassed({ passed, failed, skipped }: Totals): boolean {
   // On Linux every test must run. Other systems may skip the tests that need Linux.
-  return passed > 0 && failed.length === 0 && (skipped.length === 0 || process.platform !== 'linux');
+  return passed + skipped.length > 0 && failed.length === 0 && (skipped.length === 0 || process.platform !== 'linux');
 }
 
 let countedCpuSeconds: number | null = null;
