@@ -9,7 +9,7 @@ var PRIVATE_COPY = path.join(__dirname, '..', 'node_modules', '.lib', 'libatomic
 
 /** Starting Node takes time, so it is tried only if the library is in none of the usual directories. */
 function isMissing(host) {
-  if (host.pinnedNode === null) return false;
+  if (host.pinnedNode === null || host.platform === 'darwin') return false;
   var triplet = (host.arch === 'arm64' ? 'aarch64' : 'x86_64') + '-linux-gnu';
   var directories = ['/lib64', '/usr/lib64', '/lib/' + triplet, '/usr/lib/' + triplet].concat(searchPath(host.env));
   var isThere = directories.some(function (directory) {

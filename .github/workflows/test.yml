@@ -40,7 +40,7 @@ jobs:
     continue-on-error: true
     steps:
       - uses: actions/checkout@v5
-      # npm installs the pinned Node.js only on Linux. This is the oldest version that the launcher accepts.
+      # The launcher falls back to this version if the pinned Node.js does not start.
       - uses: actions/setup-node@v6
         with:
           node-version: 24

@@ -46,7 +46,7 @@ const pinnedVersion = (): string => {
 };
 
 test('tests run under the pinned Node', {
-  skip: process.platform !== 'linux' && 'platform: no Node is pinned here',
+  skip: process.platform !== 'linux' && 'platform: the pinned Node is optional here',
 }, () => {
   assert.equal(process.version, `v${pinnedVersion()}`);
 });
@@ -109,7 +109,7 @@ test('no extra process is started if libatomic is in its usual place', () => {
 });
 
 test('a ten-year-old Node can parse the launcher', () => {
-  for (const file of ['bin/quorate.cjs', 'bin/launch.cjs', 'bin/libatomic.cjs', 'tools/run.cjs']) {
+  for (const file of ['bin/quorate.cjs', 'bin/launch.cjs', 'bin/libatomic.cjs', 'bin/windows.cjs', 'tools/run.cjs']) {
     const code = readFileSync(path.join(root, file), 'utf8').replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
     const modern = /=>|`|\b(?:let|const|class|async|await)\b|\?\.|\?\?|\.\.\.|\bimport\b/.exec(code);
     assert.equal(modern, null, `${file} uses ${modern?.[0]}`);
@@ -132,7 +132,7 @@ test('a package installed from a git URL without scripts gets a one-line error w
 });
 
 test('a pinned Node without execute permission gets a one-line error with the command that fixes it', {
-  skip: process.platform !== 'linux' && 'platform: no Node is pinned here',
+  skip: process.platform !== 'linux' && 'platform: the pinned Node is optional here',
 }, async (t) => {
   const directory = createTestDirectory(t);
   await cp(path.join(root, 'bin'), path.join(directory, 'bin'), { recursive: true });
