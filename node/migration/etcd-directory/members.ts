@@ -83,6 +83,15 @@ export function appliedChanges(
     .filter(({ index }) => index > (snapshot?.index ?? 0) && index <= consistentIndex);
 }
 
+/** The name in the entry that added a member. Only a bootstrap and a restore write one. */
+export function initialNameOf(id: string, confChanges: readonly WalEntry[]): string {
+  const addition = confChanges
+    .filter(({ type }) => type === EntryType.ConfChange)
+    .map(({ data }) => new ProtoFields(data))
+    .find((change) => change.number(2) === ChangeType.Add && change.id(3) === id);
+  return addition === undefined ? '' : decodeMember(id, addition.bytes(4)).name;
+}
+
 /** Applies a membership change. An invalid change has no effect, as in etcd. Learners count as members. */
 export function applyConfChange(membership: EtcdMembership, { index, type, data }: WalEntry): EtcdMembership {
   if (type !== EntryType.ConfChange) {

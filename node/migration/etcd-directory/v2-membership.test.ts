@@ -24,9 +24,9 @@ function publication(attributes: string): Buffer {
   return message({ 1: 7, 2: 'PUT', 3: '/0/members/a/attributes', 4: attributes });
 }
 
-function snapFile(keys: object = {}): Buffer {
+function snapFile(keys: object = {}, attributes = ATTRIBUTES): Buffer {
   const raftAttributes = { Value: JSON.stringify({ peerURLs: CURRENT.peerUrls }) };
-  const members = { Children: { a: { Children: { raftAttributes, attributes: { Value: ATTRIBUTES } } } } };
+  const members = { Children: { a: { Children: { raftAttributes, attributes: { Value: attributes } } } } };
   const cluster = { Children: { members, removed_members: { Children: { b: {} } } } };
   const snapshot = message({ 1: JSON.stringify({ Root: { Children: { 0: cluster, 1: { Children: keys } } } }) });
   return message({ 1: crc32c(snapshot, 0), 2: snapshot });
@@ -69,6 +69,15 @@ test('a restored backup of Quorate has no cluster version, and its members are i
     members: [CURRENT],
     removedIds: ['b'],
   });
+});
+
+test('a restored member that has never run is named by the entry that added it', async (t) => {
+  const add = (id: number, name: string): Buffer => message({ 2: ADD, 3: id, 4: JSON.stringify({ name }) });
+  const writer = new WalWriter()
+    .entry(1, add(0xc, 'other'), EntryType.ConfChange)
+    .entry(2, add(0xa, 'm1'), EntryType.ConfChange)
+    .snapshot(3);
+  assert.deepEqual((await read(t, writer, snapFile({}, '{}')))?.members, [{ ...CURRENT, clientUrls: [] }]);
 });
 
 test('the database is the only source since etcd 3.6, and without an intact snapshot file', async (t) => {

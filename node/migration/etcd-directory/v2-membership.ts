@@ -9,7 +9,7 @@ import type { LogPosition } from '../../data-directory/types.ts';
 import { MalformedMessage } from '../../etcd/proto/reader.ts';
 import type { Backend } from './backend.ts';
 import { crc32c } from './crc32c.ts';
-import { appliedChanges, applyConfChange, decodeMember, type EtcdMembership } from './members.ts';
+import { appliedChanges, applyConfChange, decodeMember, type EtcdMembership, initialNameOf } from './members.ts';
 import { ProtoFields } from './proto-fields.ts';
 import type { Wal } from './wal.ts';
 
@@ -39,7 +39,10 @@ export async function readV2Membership(
   return {
     members: members.map((member) => {
       const publication = wal.publications.get(member.id);
-      if (publication === undefined || publication.index <= snapshot.index) return member;
+      if (publication === undefined || publication.index <= snapshot.index) {
+        // A restore by etcd 3.4 writes no names to the v2 store.
+        return { ...member, name: member.name || initialNameOf(member.id, wal.confChanges) };
+      }
       const { name, clientUrls } = decodeMember(member.id, publication.data);
       return { ...member, name, clientUrls };
     }),
