@@ -22,7 +22,7 @@ join: [http://10.0.0.1:2379, http://10.0.0.2:2379]
 
 - **Durations** use Go's syntax, with \`d\` for days: \`100ms\`, \`1s\`, \`1h30m\`, \`7d\`.
 - **Sizes** may have a unit: \`512KiB\`, \`64MiB\`, \`1GB\`.
-- **Templates** are allowed in names, addresses and URLs: \`{{hostname}}\`, \`{{private}}\` (this machine's private address) and
+- **Templates** are allowed in names, addresses and URLs: \`{{hostname}}\`, \`{{private}}\` (this machine's private IPv4 or else IPv6 address) and
   \`{{interface eth0}}\`.
 - **Paths** are not expanded. A path that contains quotes, \`~\` or \`$HOME\` is rejected, unless the member's data is already there.
 - **Empty variables** count as unset.
