@@ -1,4 +1,5 @@
 /** Describes why a request got no response, with a hint for common configuration mistakes. */
+import { isError } from './is-error.ts';
 
 /** Error codes that mean that no connection was established, so nothing was sent. */
 const NOT_CONNECTED = new Map([
@@ -86,7 +87,7 @@ function isClosedWithoutResponse(errors: readonly SystemError[]): boolean {
 /** Flattens an error and its causes. Node tries all addresses of a name and reports an AggregateError. */
 function errorsWithin(exception: unknown): SystemError[] {
   const errors: SystemError[] = [];
-  for (let error = exception; error instanceof Error; ) {
+  for (let error = exception; isError(error); ) {
     errors.push(error);
     error = 'errors' in error && Array.isArray(error.errors) ? error.errors[0] : error.cause;
   }

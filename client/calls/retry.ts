@@ -2,6 +2,7 @@
 
 import { AuthChangingError, QuorateError, type QuorateErrorCode, WebPageError } from '../errors.ts';
 import { describeConnectionFailure } from './connection-errors.ts';
+import { isError } from './is-error.ts';
 
 /**
  * What a failure implies about the request:
@@ -115,7 +116,7 @@ export function isInDoubt({ code }: QuorateError): boolean {
 export function unknownAfter(cause: unknown): QuorateError {
   if (cause instanceof QuorateError && isInDoubt(cause)) return cause;
   const status = cause instanceof QuorateError ? cause.status : 0;
-  const why = cause instanceof Error ? cause.message : String(cause);
+  const why = isError(cause) ? cause.message : String(cause);
   const message = `the write may have been applied: a response was lost, and the retry failed: ${why}`;
   return new QuorateError('outcome_unknown', message, { status, cause });
 }

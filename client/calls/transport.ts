@@ -5,6 +5,7 @@ import { AttemptTimer } from './attempt-timer.ts';
 import { type CacheOption, detectCacheOption } from './caching.ts';
 import { planProbe, type TimeoutOptions } from './call-budget.ts';
 import { encodeBody, encodeHeaders, encodeUrl, type Request } from './http-request.ts';
+import { isError } from './is-error.ts';
 import { discardBody, isWebPage } from './response-body.ts';
 import { type Failure, failureOfException, failureOfResponse } from './retry.ts';
 import { LARGE_BODY_BYTES, Uplink } from './uplink.ts';
@@ -83,7 +84,7 @@ export class Transport {
       if ((exception as { digest?: unknown } | null)?.digest === 'DYNAMIC_SERVER_USAGE') throw exception;
       const failure = failureOfException(controller.signal.reason ?? exception, endpoint);
       // The JSON parser's message does not name the cause. The code stays `unreachable`, which programs depend on.
-      if (exception instanceof SyntaxError && response !== undefined && isWebPage(response))
+      if (isError(exception) && exception.name === 'SyntaxError' && response !== undefined && isWebPage(response))
         failure.error.message = new WebPageError(endpoint, response.status).message;
       return { ...failure, isLeaving: false };
     } finally {
