@@ -3,6 +3,7 @@ import { abortSignal, checkArgument, checkOptions, text } from '../arguments.ts'
 import type { Client } from '../client.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import type { FollowOptions } from '../watches/follow.ts';
+import { interruptible } from '../watches/interruptible.ts';
 import { type Lock, type LockOptions, whileLocked } from './lock.ts';
 import { findHolder } from './lock-queue.ts';
 
@@ -28,19 +29,21 @@ export async function campaign<T>(
  *
  * Like `Client.follow`, it continues through failures once it has started.
  */
-export async function* observeLeader(
+export function observeLeader(
   client: Client,
   name: string,
   options: FollowOptions = {},
 ): AsyncGenerator<KeyValue | null, void, void> {
-  checkArgument('the name of the election', name, text);
-  checkOptions(options, { signal: abortSignal });
-  let previous: KeyValue | null | undefined;
-  for await (const items of client.follow({ prefix: `${name}/`, signal: options.signal })) {
-    const leader = findHolder(name, items.values());
-    if (previous === undefined || !isSameLeader(previous, leader)) yield leader;
-    previous = leader;
-  }
+  return interruptible(options, async function* (signal) {
+    checkArgument('the name of the election', name, text);
+    checkOptions(options, { signal: abortSignal });
+    let previous: KeyValue | null | undefined;
+    for await (const items of client.follow({ prefix: `${name}/`, signal })) {
+      const leader = findHolder(name, items.values());
+      if (previous === undefined || !isSameLeader(previous, leader)) yield leader;
+      previous = leader;
+    }
+  });
 }
 
 function isSameLeader(a: KeyValue | null, b: KeyValue | null): boolean {

@@ -14,6 +14,7 @@ import type { KeyValue } from '../keys/key-value.ts';
 import { rangeOfKey, readPages } from '../keys/reads.ts';
 import { waitMs } from '../wait.ts';
 import { readCursor, type WatchedKeys } from './cursor.ts';
+import { interruptible } from './interruptible.ts';
 import { Watch } from './watch.ts';
 
 export type FollowOptions = {
@@ -39,17 +40,19 @@ const LONGEST_JITTER_MS = 3_000;
 const OUTDATED: ReadonlySet<QuorateErrorCode> = new Set(['compacted', 'future_revision', 'history_changed']);
 
 /** Yields the key, or all keys with the prefix, initially and after each revision that changes them. */
-export async function* follow(
+export function follow(
   caller: Caller,
   options: Followed,
 ): AsyncGenerator<KeyValue | null | ReadonlyMap<string, KeyValue>, void, void> {
-  checkOptions(options, followOptions);
-  // Reject an undefined key or prefix, which would select all keys.
-  if ('key' in options) checkArgument('key', options.key, textOrBytes);
-  else checkArgument('prefix', options.prefix, textOrBytes);
-  for await (const items of states(caller, options)) {
-    yield 'key' in options ? (items.values().next().value ?? null) : items;
-  }
+  return interruptible(options, async function* (signal) {
+    checkOptions(options, followOptions);
+    // Reject an undefined key or prefix, which would select all keys.
+    if ('key' in options) checkArgument('key', options.key, textOrBytes);
+    else checkArgument('prefix', options.prefix, textOrBytes);
+    for await (const items of states(caller, { ...options, signal })) {
+      yield 'key' in options ? (items.values().next().value ?? null) : items;
+    }
+  });
 }
 
 async function* states(caller: Caller, options: Followed): AsyncGenerator<ReadonlyMap<string, KeyValue>, void, void> {

@@ -15,6 +15,7 @@ import { waitMs } from '../wait.ts';
 import { type Cursor, readCursor, relationOf, type WatchedKeys } from './cursor.ts';
 import { EventStream, type ServerEvent } from './event-stream.ts';
 import { GapDetector } from './gap-detector.ts';
+import { interruptible } from './interruptible.ts';
 
 export type WatchOptions = WatchedKeys & {
   /** The first revision to deliver, past or future. Default: the first revision after the watch starts. */
@@ -47,6 +48,9 @@ export type WatchBatch = { readonly revision: number; readonly events: readonly 
 /** Throws unless the cluster's keys at this revision are those that the watch has delivered. */
 type Verify = (revision: number) => Promise<void>;
 
+/** Work in progress, and the signal that cancels it. */
+type Task<T> = { readonly signal: AbortSignal | undefined; readonly done: Promise<T> };
+
 const LONGEST_PAUSE_MS = 1_000;
 
 export class Watch implements AsyncIterable<WatchBatch> {
@@ -60,6 +64,8 @@ export class Watch implements AsyncIterable<WatchBatch> {
   /** The endpoint of the current or most recent stream. */
   #endpoint = '';
   #started: Promise<number> | null = null;
+  #firstConnection: Task<number> | null = null;
+  #lastIteration: Task<void> | null = null;
   #isClosed = false;
   readonly #verify: Verify | undefined;
   #gaps = new GapDetector();
@@ -82,7 +88,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
    * automatically, so you need this call only before an action whose event you must not miss.
    */
   start(): Promise<number> {
-    this.#started ??= this.#begin();
+    this.#started ??= this.#connectOnce(this.#options.signal);
     return this.#started;
   }
 
@@ -94,75 +100,110 @@ export class Watch implements AsyncIterable<WatchBatch> {
 
   /**
    * Yields the batches. Once started, the watch retries unavailable members indefinitely. Use `signal` to end it
-   * without an error.
+   * without an error. The iterator's `return()` ends only that iteration, and the next one resumes the watch.
    *
    * @throws {CompactedError} `compacted` if the next revision has been compacted, or `history_changed` if the cluster
    *   was recreated or rolled back; {QuorateError} another permanent error
    */
-  async *[Symbol.asyncIterator](): AsyncGenerator<WatchBatch, void, void> {
-    const { signal, progress } = this.#options;
+  [Symbol.asyncIterator](): AsyncGenerator<WatchBatch, void, void> {
+    return interruptible(this.#options, (signal) => this.#iterate(signal));
+  }
+
+  /** Owns the stream for the duration of one iteration. */
+  async *#iterate(signal: AbortSignal): AsyncGenerator<WatchBatch, void, void> {
+    if (signal.aborted) return await this.#leaveStream();
+    const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve));
+    const previous = this.#lastIteration;
+    let finish = (): void => {};
+    const done = new Promise<void>((resolve) => {
+      finish = resolve;
+    });
+    this.#lastIteration = { signal, done };
     this.#isClosed = false;
     try {
-      await this.start();
-      while (signal?.aborted !== true) {
-        this.#stream ??= await this.#reopen();
+      // An interrupted iteration may still be closing its stream.
+      if (previous?.signal?.aborted) await previous.done;
+      await Promise.race([this.#connectOnce(signal), aborted]);
+      while (!signal.aborted) {
+        this.#stream ??= await this.#reopen(signal);
         const event = (await this.#stream?.next(signal)) ?? null;
-        if (this.#isClosed || signal?.aborted) return;
-        const batch = event === null ? await this.#pause() : await this.#take(event);
-        if (batch !== null && (batch.events.length > 0 || progress === true)) yield batch;
+        if (this.#isClosed || signal.aborted) return;
+        const batch = event === null ? await this.#pause(signal) : await this.#take(event, signal);
+        if (batch !== null && (batch.events.length > 0 || this.#options.progress === true)) yield batch;
       }
     } catch (error) {
-      if (signal?.aborted !== true) throw error;
+      if (!signal.aborted) throw error;
     } finally {
       await this.#leaveStream();
+      finish();
+      // A pending `start()` outlasts the iteration, and opens a stream that has no reader.
+      void Promise.allSettled([this.#started, this.#firstConnection?.done]).then(async () => {
+        if (this.#lastIteration?.done === done) await this.#leaveStream();
+      });
     }
   }
 
-  async #begin(): Promise<number> {
+  /** `start()` and the iterations share the first connection. If its initiator cancels it, the next caller repeats it. */
+  async #connectOnce(signal: AbortSignal | undefined): Promise<number> {
     for (;;) {
-      this.#stream = await this.#open();
+      this.#firstConnection ??= { signal, done: this.#begin(signal) };
+      const connection = this.#firstConnection;
+      try {
+        return await connection.done;
+      } catch (error) {
+        if (signal?.aborted || !connection.signal?.aborted) throw error;
+        if (this.#firstConnection === connection) this.#firstConnection = null;
+      }
+    }
+  }
+
+  async #begin(signal: AbortSignal | undefined): Promise<number> {
+    for (;;) {
+      this.#stream = await this.#open(signal);
       if (this.#next !== null) return this.#next;
       // Every stream begins with a progress event, whose revision is the last one before the watch.
-      const event = await this.#stream.next(this.#options.signal);
-      this.#options.signal?.throwIfAborted();
-      if (event === null) await this.#pause();
-      else await this.#take(event);
+      const event = await this.#stream.next(signal);
+      if (signal?.aborted) await this.#leaveStream();
+      signal?.throwIfAborted();
+      if (event === null) await this.#pause(signal);
+      else await this.#take(event, signal);
       if (this.#next !== null) return this.#next;
     }
   }
 
   /** Returns null once the watch is closed. */
-  async #reopen(): Promise<EventStream | null> {
+  async #reopen(signal: AbortSignal | undefined): Promise<EventStream | null> {
     while (!this.#isClosed) {
       try {
-        return await this.#open();
+        return await this.#open(signal);
       } catch (error) {
         if (!(error instanceof QuorateError) || !isTransientError(error)) throw error;
         // Pause to avoid a busy loop: with a short timeout, the call may have failed without any backoff.
-        await this.#pause();
+        await this.#pause(signal);
       }
     }
     return null;
   }
 
   async #leaveStream(): Promise<void> {
-    await this.#stream?.close();
+    const stream = this.#stream;
     this.#stream = null;
+    await stream?.close();
   }
 
-  async #open(): Promise<EventStream> {
-    const stream = await this.#connect();
+  async #open(signal: AbortSignal | undefined): Promise<EventStream> {
+    const stream = await this.#connect(signal);
     const { revision } = this.#known;
     if (this.#verify === undefined || revision === 0 || !this.#gaps.hasRecentGap) return stream;
     // The stream may occupy the connection that the verification needs.
     await stream.close();
     await this.#verify(revision);
     this.#gaps = new GapDetector();
-    return this.#open();
+    return this.#open(signal);
   }
 
-  async #connect(): Promise<EventStream> {
-    const { signal, prev } = this.#options;
+  async #connect(signal: AbortSignal | undefined): Promise<EventStream> {
+    const { prev } = this.#options;
     const query = new URLSearchParams();
     if ('key' in this.#options) setParameter(query, 'key', this.#options.key);
     else setParameter(query, 'prefix', this.#options.prefix);
@@ -188,7 +229,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
       },
     );
     try {
-      await this.#checkHistory(opened.response.headers);
+      await this.#checkHistory(opened.response.headers, signal);
     } catch (error) {
       await opened.stream.close();
       throw error;
@@ -196,14 +237,14 @@ export class Watch implements AsyncIterable<WatchBatch> {
     return opened.stream;
   }
 
-  async #checkHistory(headers: Headers): Promise<void> {
+  async #checkHistory(headers: Headers, signal: AbortSignal | undefined): Promise<void> {
     const { revision } = this.#known;
     const history = headers.get(apiHeaders.history);
     const relation = relationOf(this.#known.history, history);
     if (relation === 'Unrelated') throw new HistoryChangedError(`${this.#endpoint} now belongs to a different cluster`);
     // A member with a lower revision may only be lagging, so a linearizable read decides.
     if (relation === 'SameCluster' && Number(headers.get(apiHeaders.revision)) < revision) {
-      const newest = await readCursor(this.#caller, this.#options, this.#options.signal);
+      const newest = await readCursor(this.#caller, this.#options, signal);
       if (newest.revision < revision)
         throw new HistoryChangedError(`the cluster went back from revision ${revision} to ${newest.revision}`);
     }
@@ -211,12 +252,12 @@ export class Watch implements AsyncIterable<WatchBatch> {
   }
 
   /** Converts an event to a batch. Returns null if it contains nothing new. */
-  async #take(event: ServerEvent): Promise<WatchBatch | null> {
+  async #take(event: ServerEvent, signal: AbortSignal | undefined): Promise<WatchBatch | null> {
     if (event.event === 'failure') {
       const error = errorFromResponse(0, JSON.parse(event.data), 'the watch');
       // Reconnect if the token was rejected. Reconnecting gets a new token, and throws if that one is rejected too.
       if (!isTransientError(error) && !isTokenRefused(error)) throw error;
-      return this.#pause();
+      return this.#pause(signal);
     }
     if (event.event === 'progress') {
       const { revision } = JSON.parse(event.data) as ApiWatchProgress;
@@ -239,10 +280,10 @@ export class Watch implements AsyncIterable<WatchBatch> {
    * Switches away from the member whose stream has ended. That member may be partitioned from the cluster and yet
    * accept a new stream. The delay is random, so that the watchers of a failed member do not all reconnect at once.
    */
-  async #pause(): Promise<null> {
+  async #pause(signal: AbortSignal | undefined): Promise<null> {
     this.#caller.leave(this.#endpoint);
     await this.#leaveStream();
-    await waitMs(LONGEST_PAUSE_MS * Math.random() ** 2, this.#options.signal);
+    await waitMs(LONGEST_PAUSE_MS * Math.random() ** 2, signal);
     return null;
   }
 }
