@@ -215,7 +215,11 @@ export class Lifecycle {
       return this.#become(
         parked('Removed', 'this member was removed from its cluster: empty its data directory to join again'),
       );
-    if (membership === null) return this.#become(parked('NoData', 'no data: waiting to bootstrap or join a cluster'));
+    if (membership === null) {
+      const { bootstrapAdvice } = this.#deps.options;
+      const advice = bootstrapAdvice === undefined ? '' : `; ${bootstrapAdvice}`;
+      return this.#become(parked('NoData', `no data: waiting to bootstrap or join a cluster${advice}`));
+    }
     const parking = await directory.parking.read();
     if (parking?.clusterId === membership.clusterId) return this.#become(durablyParked(directory, parking));
     const { options, createNetwork, clock, random, observer } = this.#deps;

@@ -20,6 +20,8 @@ export type MemberOptions = {
    * must have the same one.
    */
   readonly initialCluster?: readonly string[];
+  /** What the user must do to give an empty member a cluster. Absent if the member or the operator does that. */
+  readonly bootstrapAdvice?: string;
   readonly timing: {
     readonly tickMs: number;
     readonly heartbeatIntervalMs: number;

@@ -22,11 +22,15 @@ const MAX_AWAITED_LOG_BYTES = 256 << 20;
 const AWAITED_LOG_SHARE = 1 / 8;
 /** The backoff between attempts to connect to a peer. */
 export const RECONNECT = { minMs: 20, maxMs: 400 } as const;
+const BOOTSTRAP_ADVICE = 'for a new single-member cluster, start it with --bootstrap-expect 1';
 
 export function memberOptions(config: Config, addresses: Addresses, version: string): MemberOptions {
   const initialCluster = configuredInitialCluster(addresses);
   const resources = processResources(memoryLimit(config.memoryLimitBytes).bytes);
+  // The operator sets a preStop key on every member, and bootstraps them itself.
+  const waitsForUser = addresses.bootstrapMode.kind === 'Wait' && config.prestopKey === null;
   return {
+    ...(waitsForUser && { bootstrapAdvice: BOOTSTRAP_ADVICE }),
     ...(initialCluster === null ? {} : { initialCluster }),
     name: addresses.name,
     peerAddress: addresses.advertisePeer,
