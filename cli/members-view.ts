@@ -32,6 +32,11 @@ export async function viewMembers(client: Client): Promise<MemberView[]> {
   return Promise.all([...asked, ...(await Promise.all(more))].map((one) => withProblem(client, one)));
 }
 
+/** Queries only the endpoints. */
+export async function viewEndpoints(client: Client): Promise<MemberView[]> {
+  return Promise.all((await client.statuses()).map((one) => withProblem(client, one)));
+}
+
 async function withProblem(client: Client, one: EndpointStatus): Promise<MemberView> {
   const { endpoint } = one;
   if ('error' in one && one.error.code === 'unauthenticated')

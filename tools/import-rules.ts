@@ -232,8 +232,14 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'standby/': {
     allowed: ['client/', 'node/etcd/grpc/', 'node/etcd/proto/', 'node/migration/snapshot-file/', 'node/store/'],
   },
+  // This module runs in an application's test process.
+  'cli/fixture/': {
+    allowed: [],
+    packages: ['node:child_process', 'node:net', 'node:path', 'node:readline', '#fixture'],
+  },
   'cli/': {
     allowed: [
+      'cli/fixture/protocol.ts',
       'node/runtime/',
       'backup/',
       'client/',

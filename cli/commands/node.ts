@@ -37,6 +37,9 @@ async function run(_: unknown, command: Command): Promise<void> {
  */
 function stopWithParent(): void {
   if (process.send === undefined) return;
-  process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'));
+  const stop = () => process.kill(process.pid, 'SIGTERM');
+  // The parent may have exited while this process was loading.
+  if (process.connected) process.once('disconnect', stop);
+  else stop();
   process.channel?.unref();
 }

@@ -15,7 +15,8 @@ import { createAtomically, withTemporary } from '../terminal/atomic-files.ts';
 import { Progress, printJson, printLines } from '../terminal/output.ts';
 import { formatBytes, renderTable } from '../terminal/table.ts';
 import { parseDataDirectory, parsePositive } from '../terminal/values.ts';
-import { decidePlan, HOST, plannedMembers, recordOf } from '../up/plan.ts';
+import { HOST } from '../up/free-ports.ts';
+import { decidePlan, plannedMembers, recordOf } from '../up/plan.ts';
 import {
   convertInPlace,
   summaryOfEtcd,

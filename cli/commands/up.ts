@@ -1,7 +1,7 @@
 /** `quorate up` */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { hostNames } from '../../node/text/values.ts';
-import { parseDataDirectory, parsePositive } from '../terminal/values.ts';
+import { parseDataDirectory, parsePositive, parseWhole } from '../terminal/values.ts';
 import type { UpOptions } from '../up/up.ts';
 
 export function define(command: Command): void {
@@ -9,8 +9,8 @@ export function define(command: Command): void {
     .option('--members <N>', 'number of members, 1 to 7 (default 3)', parsePositive)
     .option(
       '--port <PORT>',
-      'client port of the first member; each member uses two ports (default 2379)',
-      parsePositive,
+      'client port of the first member, or 0 for free ports; each member uses two ports (default 2379)',
+      parseWhole,
     )
     .option('--data-dir <DIR>', "directory for the members' data and logs", parseDataDirectory, '.quorate')
     .addOption(
@@ -22,6 +22,7 @@ export function define(command: Command): void {
         .default('localhost')
         .argParser(parseHostNames),
     )
+    .addOption(new Option('--fixture', 'serve startCluster() of quorate/testing').hideHelp())
     .addHelpText(
       'after',
       `
@@ -32,9 +33,13 @@ Examples:
   quorate up
   quorate up --members 5 --port 4001 --data-dir /tmp/five`,
     )
-    .action(async (options: UpOptions) => {
+    .action(async (options: Omit<UpOptions, 'isDefaultDataDir'> & { readonly fixture?: true }) => {
+      if (options.fixture) return (await import('../up/serve-fixture.ts')).serveFixture();
       const { up } = await import('../up/up.ts');
-      process.exitCode = await up(options);
+      process.exitCode = await up({
+        ...options,
+        isDefaultDataDir: command.getOptionValueSource('dataDir') === 'default',
+      });
     });
 }
 

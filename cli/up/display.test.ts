@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiRole, ApiStatus } from '../../client/api/status.ts';
-import { LineDisplay, LiveDisplay, type LocalMember } from './display.ts';
+import { LineDisplay, LiveDisplay } from './display.ts';
+import type { LocalMember } from './local-members.ts';
 import { plannedMembers } from './plan.ts';
 
 const plans = plannedMembers({ memberCount: 2, firstPort: 2379 });

@@ -1,7 +1,7 @@
 /** The output of `quorate up`: a live table on a terminal, and otherwise one line per event. */
-import { type MemberView, roleOf } from '../members-view.ts';
+import { roleOf } from '../members-view.ts';
 import { renderTable } from '../terminal/table.ts';
-import type { PlannedMember } from './plan.ts';
+import { type LocalMember, leaderOf } from './local-members.ts';
 
 export interface Display {
   /** Prints an event. */
@@ -10,8 +10,6 @@ export interface Display {
   /** Removes the member table when it is outdated. */
   clear(): void;
 }
-
-export type LocalMember = { readonly plan: PlannedMember; readonly view: MemberView | null };
 
 export function localTable(members: readonly LocalMember[]): string[] {
   const rows = members.map(({ plan, view }) => {
@@ -87,10 +85,6 @@ export class LineDisplay implements Display {
   }
 
   clear(): void {}
-}
-
-export function leaderOf(members: readonly LocalMember[]): LocalMember | null {
-  return members.find(({ view }) => view?.status?.role === 'Leader') ?? null;
 }
 
 function stateOf({ view }: LocalMember): string {

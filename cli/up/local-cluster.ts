@@ -1,34 +1,44 @@
 /** The cluster of `quorate up`: starts the members, bootstraps once, monitors them and stops them. */
 
-import { type Client, createClient } from '../../client/client.ts';
-import { formCluster } from '../../client/cluster/bootstrap.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { waitMs } from '../../client/wait.ts';
 import { defaultEndpoints } from '../connection.ts';
-import { viewMembers } from '../members-view.ts';
-import { type Display, LineDisplay, LiveDisplay, type LocalMember, leaderOf } from './display.ts';
+import { type Display, LineDisplay, LiveDisplay } from './display.ts';
+import { bootstrapMembers, describeWait, leaderOf, viewLocalMembers } from './local-members.ts';
 import { MemberProcess } from './member-process.ts';
 import type { PlannedMember } from './plan.ts';
 
 const REFRESH_MS = 500;
+/** A start that takes longer reports what it waits for. */
+const SLOW_START_MS = 10_000;
+
+type LocalClusterOptions = {
+  readonly browserHosts: string;
+  /** Whether to print the endpoints even if they are the default ones. */
+  readonly alwaysPrintsEndpoints: boolean;
+};
 
 export class LocalCluster {
   readonly #dataDir: string;
   readonly #members: readonly PlannedMember[];
   readonly #processes: readonly MemberProcess[];
-  readonly #client: Client;
+  readonly #alwaysPrintsEndpoints: boolean;
   readonly #display: Display;
   readonly #stopping = new AbortController();
   #isKilled = false;
 
-  constructor(dataDir: string, members: readonly PlannedMember[], browserHosts: string) {
+  constructor(
+    dataDir: string,
+    members: readonly PlannedMember[],
+    { browserHosts, alwaysPrintsEndpoints }: LocalClusterOptions,
+  ) {
     const write = (text: string) => void process.stdout.write(text);
     this.#display = process.stdout.isTTY
       ? new LiveDisplay(write, () => process.stdout.columns || 80)
       : new LineDisplay(write);
     this.#dataDir = dataDir;
     this.#members = members;
-    this.#client = createClient({ endpoints: members.map(({ endpoint }) => endpoint) });
+    this.#alwaysPrintsEndpoints = alwaysPrintsEndpoints;
     this.#processes = members.map(
       (plan) => new MemberProcess(dataDir, plan, browserHosts, { onDeath: (...death) => this.#noteDeath(...death) }),
     );
@@ -57,14 +67,13 @@ export class LocalCluster {
 
   kill(): void {
     this.#isKilled = true;
-    for (const member of this.#processes) member.kill();
+    for (const member of this.#processes) void member.kill();
   }
 
   /** Bootstraps the cluster. If some members cannot join, it reports that, and the others continue. */
   async #form(): Promise<void> {
-    const initialMembers = this.#members.map(({ name, endpoint }) => ({ name, endpoint }));
     try {
-      await formCluster(this.#client, initialMembers, { signal: this.#stopping.signal });
+      await bootstrapMembers(this.#members, this.#stopping.signal);
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
       this.#display.note(`not all members have joined: ${error.message}`);
@@ -72,22 +81,21 @@ export class LocalCluster {
   }
 
   async #show(): Promise<void> {
+    const startMs = performance.now();
+    const reportedWaits = new Set<string>();
     for (let isGreeted = false; ; await waitMs(REFRESH_MS, this.#stopping.signal)) {
-      const members = await this.#look();
+      const members = await viewLocalMembers(this.#members);
       this.#stopping.signal.throwIfAborted();
       this.#display.members(members);
-      if (isGreeted || leaderOf(members) === null) continue;
-      isGreeted = true;
-      this.#display.note(this.#greeting().join('\n'));
+      if (isGreeted) continue;
+      isGreeted = leaderOf(members) !== null;
+      if (isGreeted) this.#display.note(this.#greeting().join('\n'));
+      else if (performance.now() - startMs > SLOW_START_MS) {
+        const wait = describeWait(members);
+        if (!reportedWaits.has(wait)) this.#display.note(`still waiting for ${wait}`);
+        reportedWaits.add(wait);
+      }
     }
-  }
-
-  async #look(): Promise<LocalMember[]> {
-    const views = await viewMembers(this.#client);
-    return this.#members.map((plan) => ({
-      plan,
-      view: views.find(({ endpoint }) => endpoint === plan.endpoint) ?? null,
-    }));
   }
 
   #greeting(): string[] {
@@ -100,7 +108,7 @@ export class LocalCluster {
       '',
       'The cluster is ready. In another terminal:',
       '',
-      ...(isDefault ? [] : [`  export QUORATE_ENDPOINTS=${endpoints}`]),
+      ...(isDefault && !this.#alwaysPrintsEndpoints ? [] : [`  export QUORATE_ENDPOINTS=${endpoints}`]),
       '  npx quorate put greeting hello',
       '  npx quorate get greeting',
       '  npx quorate status',

@@ -7,7 +7,8 @@ import { backoffMs } from '../../node/runtime/backoff.ts';
 import { listChildMemberFlags, memberEnvironment } from '../memory-flags.ts';
 import { endOfFile } from './end-of-file.ts';
 import { exitReasonIn } from './exit-reason.ts';
-import { HOST, type PlannedMember } from './plan.ts';
+import { HOST } from './free-ports.ts';
+import type { PlannedMember } from './plan.ts';
 
 export type MemberProcessEvents = {
   /**
@@ -24,20 +25,23 @@ const BACKOFF = { minMs: 500, maxMs: 10_000 };
 const STEADY_MS = 30_000;
 /** How much of the log to read. This covers the lines that `exitReasonIn` searches. */
 const LOG_TAIL_BYTES = 64 * 1024;
+const QUOTED_LINES = 10;
 
 export class MemberProcess {
   readonly plan: PlannedMember;
   readonly logFile: string;
   readonly #dataDir: string;
   readonly #browserHosts: string;
-  readonly #events: MemberProcessEvents;
+  readonly #events: MemberProcessEvents | null;
   #child: ChildProcess | null = null;
   #restart: NodeJS.Timeout | null = null;
+  #lastExit = 'has not started';
   #quickDeaths = 0;
   #isStopping = false;
   #ended: Promise<void> = Promise.resolve();
 
-  constructor(dataDir: string, plan: PlannedMember, browserHosts: string, events: MemberProcessEvents) {
+  /** @param events null if a member that exits stays down */
+  constructor(dataDir: string, plan: PlannedMember, browserHosts: string, events: MemberProcessEvents | null) {
     this.plan = plan;
     this.logFile = join(dataDir, `${plan.name}.log`);
     this.#dataDir = dataDir;
@@ -81,8 +85,16 @@ export class MemberProcess {
     });
   }
 
-  get pid(): number | null {
-    return this.#child?.pid ?? null;
+  get isRunning(): boolean {
+    return this.#child !== null;
+  }
+
+  /** @throws {Error} with the member's own error, or else the end of its log */
+  assertRunning(): void {
+    if (this.isRunning) return;
+    const log = endOfFile(this.logFile, LOG_TAIL_BYTES);
+    const reason = exitReasonIn(log) ?? log.split('\n').slice(-QUOTED_LINES).join('\n').trim();
+    throw new Error(`member ${this.plan.name} ${this.#lastExit}${reason === '' ? '' : `: ${reason}`}`);
   }
 
   /** Resolves when the process has ended. */
@@ -93,14 +105,17 @@ export class MemberProcess {
     return this.#ended;
   }
 
-  kill(): void {
+  /** Resolves when the process has ended. */
+  kill(): Promise<void> {
     this.#child?.kill('SIGKILL');
+    return this.#ended;
   }
 
   /** @param isExplained whether `how` already explains the exit, so that the log need not be searched */
   #died(how: string, startedMs: number, isExplained: boolean): void {
     this.#child = null;
-    if (this.#isStopping) return;
+    this.#lastExit = how;
+    if (this.#isStopping || this.#events === null) return;
     // The directory was removed while the member ran. After a restart, the member would be empty and idle.
     if (!existsSync(this.logFile)) {
       this.#events.onDeath(this.plan.name, how, null);

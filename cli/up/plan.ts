@@ -3,6 +3,7 @@
  */
 import * as z from 'zod';
 import { UserError } from '../../node/text/user-error.ts';
+import { HOST } from './free-ports.ts';
 
 export type PlannedMember = {
   readonly name: string;
@@ -15,14 +16,13 @@ export type PlannedMember = {
 
 export type Plan = { readonly memberCount: number; readonly firstPort: number };
 
-export const HOST = '127.0.0.1';
 /**
  * Advice for a user who wants other ports. The directory may have been restored from a snapshot, so the advice also
  * says how to keep that data.
  */
 export const OTHER_PORTS_REMEDY =
   'To use other ports, start an empty cluster with another --data-dir, or restore the snapshot again with --port';
-const MAX_MEMBERS = 7;
+export const MAX_MEMBERS = 7;
 const DEFAULT: Plan = { memberCount: 3, firstPort: 2379 };
 const FORMAT = 1;
 

@@ -1,18 +1,20 @@
 /** Runs a whole cluster on this machine until Ctrl-C. */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { etcdDataProblem } from '../../node/config/etcd/data-layout.ts';
 import type { DirectoryLock } from '../../node/data-directory/directory-lock.ts';
 import { chooseDirectoryRemedy } from '../../node/text/directory-remedy.ts';
 import { UserError } from '../../node/text/user-error.ts';
+import { findPortProblem, reserveFreePorts } from './free-ports.ts';
 import { LocalCluster } from './local-cluster.ts';
-import { decidePlan, HOST, OTHER_PORTS_REMEDY, type PlannedMember, plannedMembers, recordOf } from './plan.ts';
+import { decidePlan, OTHER_PORTS_REMEDY, type Plan, type PlannedMember, plannedMembers, recordOf } from './plan.ts';
 
 export type UpOptions = {
   readonly members?: number;
+  /** 0 selects free ports, or the recorded ones. */
   readonly port?: number;
   readonly dataDir: string;
+  readonly isDefaultDataDir: boolean;
   readonly browserHosts: string;
 };
 
@@ -26,7 +28,7 @@ export async function up(options: UpOptions): Promise<number> {
   const recorded = existsSync(recordFile) ? readFileSync(recordFile, 'utf8') : null;
   const etcdProblem = recorded === null ? etcdDataProblem(dataDir) : null;
   if (etcdProblem !== null) throw new UserError(etcdProblem);
-  const plan = decidePlan(options, recorded, dataDir);
+  const plan = await choosePlan(options, recorded);
   const members = plannedMembers(plan);
   // If member directories exist without `cluster.json`, an earlier version of Quorate was interrupted while restoring a
   // snapshot. Refuse to start, because some members would be empty.
@@ -37,17 +39,28 @@ export async function up(options: UpOptions): Promise<number> {
   }
   // If the binding does not load, fail once here instead of restarting every member forever.
   await import('rocksdb-native');
+  const needsGitignore = options.isDefaultDataDir && !existsSync(dataDir);
   const lock = await lockDirectory(dataDir, recorded !== null);
   try {
+    if (needsGitignore) writeFileSync(join(dataDir, '.gitignore'), '*\n');
     await assertPortsFree(members, recorded === null);
     writeAtomically(recordFile, recordOf(plan));
-    const cluster = new LocalCluster(dataDir, members, options.browserHosts);
+    const cluster = new LocalCluster(dataDir, members, {
+      browserHosts: options.browserHosts,
+      alwaysPrintsEndpoints: options.port === 0,
+    });
     stopOnSignal(cluster);
     if (['start', 'npx'].includes(process.env['npm_lifecycle_event'] ?? '')) stopWithParent(cluster);
     return await cluster.run();
   } finally {
     await lock.release();
   }
+}
+
+async function choosePlan(options: UpOptions, recorded: string | null): Promise<Plan> {
+  const { port, ...withoutPort } = options;
+  const plan = decidePlan(port === 0 ? withoutPort : options, recorded, options.dataDir);
+  return port === 0 && recorded === null ? { ...plan, firstPort: await reserveFreePorts(2 * plan.memberCount) } : plan;
 }
 
 /**
@@ -114,7 +127,7 @@ function stopOnSignal(cluster: LocalCluster): void {
 async function assertPortsFree(members: readonly PlannedMember[], isNew: boolean): Promise<void> {
   for (const { name, clientPort, peerPort } of members) {
     for (const port of [clientPort, peerPort]) {
-      const problem = await problemWith(port);
+      const problem = await findPortProblem(port);
       if (problem === null) continue;
       const what = problem === 'EADDRINUSE' ? 'is in use' : `is not available (${problem})`;
       const remedy = isNew
@@ -123,12 +136,4 @@ async function assertPortsFree(members: readonly PlannedMember[], isNew: boolean
       throw new UserError(`port ${port}, which member ${name} needs, ${what}: ${remedy}`);
     }
   }
-}
-
-function problemWith(port: number): Promise<string | null> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
-    server.listen(port, HOST, () => server.close(() => resolve(null)));
-  });
 }

@@ -6,10 +6,14 @@ import { createServer } from 'node:net';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { listChildMemberFlags } from '../../cli/memory-flags.ts';
 import { decidePlan, recordOf } from '../../cli/up/plan.ts';
 import { createClient } from '../../client/client.ts';
+import { deadEndpoint } from '../../client/testing/fake-member.ts';
+import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
+import { until } from '../harness/until.ts';
 import { run, start } from './testing/program.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -47,6 +51,60 @@ test('up runs a cluster, stops it on Ctrl-C, and restarts with the same data', a
   const elsewhere = await run(['up', `--port=${port}`, `--data-dir=${directory.path}/other`]);
   assert.equal(elsewhere.code, 1);
   assert.match(elsewhere.stderr, new RegExp(`^quorate: port ${port}, which member m1 needs, is in use: .*\n$`));
+});
+
+test('up --port 0 chooses free ports, reuses them, and ignores a proxy', async () => {
+  await using directory = await temporaryDirectory();
+  const env = { NODE_USE_ENV_PROXY: '1', http_proxy: await deadEndpoint(), no_proxy: 'none.invalid' };
+  const write = async (): Promise<[string, number]> => {
+    await using program = start(['up', '--members=1', '--port=0'], { cwd: directory.path, env });
+    await program.printed('The web console');
+    const endpoint = /export QUORATE_ENDPOINTS=(.*)/.exec(program.stdout)![1]!;
+    return [endpoint, (await createClient({ endpoints: [endpoint], timeoutMs: 60_000 }).put('a', '1')).revision];
+  };
+  const [endpoint] = await write();
+  // Only a default directory that up creates gets this file.
+  const gitignore = `${directory.path}/.quorate/.gitignore`;
+  assert.equal(await readFile(gitignore, 'utf8'), '*\n');
+  await rm(gitignore);
+  assert.deepEqual(await write(), [endpoint, 3]);
+  await assert.rejects(readFile(gitignore), { code: 'ENOENT' });
+});
+
+test('a stuck up says what it waits for', async () => {
+  await using directory = await temporaryDirectory();
+  await writeFile(`${directory.path}/m1`, '');
+  await using program = start(['up', '--members=1', '--port=0', `--data-dir=${directory.path}`]);
+  await until(() => /still waiting for m1 at http:\S+ \(connection refused/.test(program.stdout));
+});
+
+test('a member exits if its parent disconnects while it loads', async (t) => {
+  await using directory = await temporaryDirectory();
+  const port = await freePorts(2);
+  const flags = [
+    `--data-dir=${directory.path}`,
+    `--listen-client=127.0.0.1:${port}`,
+    `--listen-peer=127.0.0.1:${port + 1}`,
+  ];
+  const delay =
+    '--import=data:text/javascript,await new Promise((resolve) => process.once("disconnect", resolve).send(1))';
+  const member = spawn(process.execPath, [...listChildMemberFlags(), delay, CLI, 'node', ...flags], {
+    stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+  });
+  t.after(() => member.kill('SIGKILL'));
+  member.once('message', () => member.disconnect());
+  await until(() => member.signalCode === 'SIGTERM' || member.exitCode === 0);
+});
+
+test('an empty member names --bootstrap-expect, unless the operator runs it or it joins a cluster', async () => {
+  for (const flags of [[], ['--prestop-key=0123456789abcdef'], [`--join=${await deadEndpoint()}`]]) {
+    await using directory = await temporaryDirectory();
+    const port = await freePorts(2);
+    const addresses = [`--listen-client=127.0.0.1:${port}`, `--listen-peer=127.0.0.1:${port + 1}`];
+    await using program = start(['node', `--data-dir=${directory.path}`, ...addresses, ...flags]);
+    const [message] = await until(() => /no data: waiting.*\n/.exec(program.stderr));
+    assert.equal(message.includes('--bootstrap-expect 1'), flags.length === 0, message);
+  }
 });
 
 test('up reports a port in use before it starts anything', async () => {

@@ -1,4 +1,5 @@
 /** An empty project outside the checkout, for installing packages with npm as a user would. */
+import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -6,6 +7,9 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 
 const runFile = promisify(execFile);
+
+/** The oldest Node that can `require()` ES modules. */
+export const OLDEST_NODE = '20.19.0';
 
 export class Project implements AsyncDisposable {
   readonly directory: string;
@@ -37,6 +41,22 @@ export class Project implements AsyncDisposable {
   async run(command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<string> {
     const { stdout } = await runFile(command, [...args], { cwd: this.directory, env: { ...process.env, ...env } });
     return stdout;
+  }
+
+  /** Type-checks files under strict options. */
+  async compile(files: readonly string[], options: object): Promise<void> {
+    const strict = {
+      strict: true,
+      exactOptionalPropertyTypes: true,
+      noUncheckedIndexedAccess: true,
+      skipLibCheck: false,
+    };
+    const compilerOptions = { ...strict, target: 'es2023', noEmit: true, ...options };
+    await this.write('tsconfig.json', JSON.stringify({ compilerOptions, files }));
+    const compiler = path.join(import.meta.dirname, '../../node_modules/typescript/bin/tsc');
+    await this.run(process.execPath, [compiler, '--project', '.']).catch((error: { stdout: string }) => {
+      assert.fail(error.stdout);
+    });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

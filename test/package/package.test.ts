@@ -15,11 +15,9 @@ import { Program } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { startTrustedServer } from '../kubectl/trusted-server.ts';
 import { copyCheckout } from './copy-checkout.ts';
-import { Project } from './installed.ts';
+import { OLDEST_NODE, Project } from './installed.ts';
 
 const root = path.join(import.meta.dirname, '../..');
-/** The oldest Node that can `require()` ES modules. */
-const OLDEST_NODE = '20.19.0';
 const MAX_INSTALLED_MIB = 320;
 
 describe('the npm packages', {
@@ -146,7 +144,7 @@ describe('the npm packages', {
     for (const file of files) {
       await project.write(file, program(file.startsWith('a') ? 'quorate/client' : 'quorate-client'));
     }
-    for (const module of ['nodenext', 'node16']) await compile(project, files, { module, types: [] });
+    for (const module of ['nodenext', 'node16']) await project.compile(files, { module, types: [] });
   });
 
   test("the examples in the client's README compile", async () => {
@@ -159,7 +157,7 @@ describe('the npm packages', {
       files.push(file);
     }
     assert.ok(files.length > 5);
-    await compile(project, files, {
+    await project.compile(files, {
       module: 'nodenext',
       typeRoots: [path.join(root, 'node_modules/@types')],
       types: ['node'],
@@ -276,21 +274,6 @@ describe('the npm packages', {
     assert.equal(output.trim(), 'edited');
   });
 });
-
-async function compile(project: Project, files: readonly string[], options: object): Promise<void> {
-  const strict = {
-    strict: true,
-    exactOptionalPropertyTypes: true,
-    noUncheckedIndexedAccess: true,
-    skipLibCheck: false,
-  };
-  const compilerOptions = { ...strict, target: 'es2023', noEmit: true, ...options };
-  await project.write('tsconfig.json', JSON.stringify({ compilerOptions, files }));
-  const compiler = path.join(root, 'node_modules/typescript/bin/tsc');
-  await project.run(process.execPath, [compiler, '--project', '.']).catch((error: { stdout: string }) => {
-    assert.fail(error.stdout);
-  });
-}
 
 /** The sorted file names under the tarball's top-level directory. */
 function filesOf(tarball: string): string[] {

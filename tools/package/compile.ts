@@ -5,6 +5,7 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { buildSync } from 'esbuild';
 import { bundleProgram } from './bundle.ts';
 import { BUNDLED_PACKAGES, licensesOf, lockEntriesOf } from './bundled-packages.ts';
 import { writeCodeCaches } from './write-code-caches.ts';
@@ -57,6 +58,24 @@ export function compileClient(directory: string): void {
   runCompiler(['--project', project, '--outDir', path.resolve(commonJs), '--noCheck', ...asCommonJs]);
   writeJson(path.join(directory, 'package.json'), { type: 'module' });
   writeJson(path.join(commonJs, 'package.json'), { type: 'commonjs' });
+}
+
+/**
+ * Compiles `quorate/testing` to one CommonJS file and its declarations.
+ * @param directory two levels below the package's root, like the source, so that the code finds the launcher
+ */
+export function compileFixture(directory: string): void {
+  const outdir = path.resolve(directory);
+  buildSync({
+    absWorkingDir: root,
+    entryPoints: ['cli/fixture/index.ts'],
+    outdir,
+    bundle: true,
+    platform: 'node',
+    target: 'node20',
+    define: { 'import.meta.dirname': '__dirname' },
+  });
+  runCompiler(['--project', path.join(import.meta.dirname, 'tsconfig.fixture.json'), '--outDir', outdir, '--noCheck']);
 }
 
 function writeJson(file: string, value: object): void {

@@ -48,7 +48,8 @@ function stageClient(directory: string): void {
   cpSync(path.join(root, 'LICENSE'), path.join(directory, 'LICENSE'));
 }
 
-function pack(source: string, directory: string): string {
+/** Runs `npm pack`, and returns the path of the tarball. */
+export function pack(source: string, directory: string): string {
   const args = ['pack', '--silent', '--pack-destination', path.resolve(directory)];
   const output = execFileSync('npm', args, { cwd: source, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
   return path.join(directory, output.trim().split('\n').at(-1)!);

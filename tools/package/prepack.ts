@@ -2,13 +2,14 @@
 import { chmodSync, cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { compileClient, compileProduct } from './compile.ts';
+import { compileClient, compileFixture, compileProduct } from './compile.ts';
 import { isPinnedNode, nodeFor } from './node-binary.ts';
 import { declareBundledIn } from './packed-manifest.ts';
 
 rmSync('dist', { recursive: true, force: true });
 await compileProduct('dist', { hasCodeCaches: isPinnedNode(process) });
 compileClient('dist/client');
+compileFixture('dist/fixture');
 // Without a pinned Node, this may run on Node 24.0, which has no mkdtempDisposableSync.
 const downloads = mkdtempSync(path.join(tmpdir(), 'quorate-node-'));
 try {

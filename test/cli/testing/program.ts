@@ -15,10 +15,11 @@ export class Program implements AsyncDisposable {
   constructor(
     file: string,
     args: readonly string[],
-    options: { env?: Readonly<Record<string, string>>; input?: string | Buffer; node?: string } = {},
+    options: { env?: Readonly<Record<string, string>>; input?: string | Buffer; node?: string; cwd?: string } = {},
   ) {
     this.child = spawn(options.node ?? process.execPath, [file, ...args], {
       env: { ...process.env, ...options.env },
+      cwd: options.cwd,
       stdio: 'pipe',
     });
     this.child.stdin!.end(options.input ?? '');
@@ -71,7 +72,7 @@ export class Program implements AsyncDisposable {
 
 export function start(
   args: readonly string[],
-  options: { env?: Readonly<Record<string, string>>; input?: string | Buffer } = {},
+  options: { env?: Readonly<Record<string, string>>; input?: string | Buffer; cwd?: string } = {},
 ): Program {
   return new Program(CLI, args, options);
 }
