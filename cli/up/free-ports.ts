@@ -1,7 +1,7 @@
 /** Finds free TCP ports on the loopback address. */
 import { randomInt } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { UserError } from '../../node/text/user-error.ts';
 
 export const HOST = '127.0.0.1';
@@ -9,6 +9,7 @@ export const HOST = '127.0.0.1';
 const LOWEST = 12_000;
 const HIGHEST = 32_000;
 const MAX_ATTEMPTS = 200;
+const CONNECT_TIMEOUT_MS = 500;
 
 /**
  * Returns the first of `count` consecutive free ports. Until this process exits, no other caller on this machine gets
@@ -33,7 +34,20 @@ export async function reserveFreePorts(count: number): Promise<number> {
 }
 
 /** Returns the error code that prevents listening on a port; null if the port is free. */
-export function findPortProblem(port: number): Promise<string | null> {
+export async function findPortProblem(port: number): Promise<string | null> {
+  // On macOS, binding succeeds beside a wildcard listener, such as Docker's, and would take over its local clients.
+  return (await findListenError(port)) ?? ((await acceptsConnections(port)) ? 'EADDRINUSE' : null);
+}
+
+function acceptsConnections(port: number): Promise<boolean> {
+  const socket = connect({ port, host: HOST, timeout: CONNECT_TIMEOUT_MS });
+  return new Promise<boolean>((resolve) => {
+    socket.on('connect', () => resolve(true));
+    for (const event of ['error', 'timeout']) socket.on(event, () => resolve(false));
+  }).finally(() => socket.destroy());
+}
+
+function findListenError(port: number): Promise<string | null> {
   return new Promise((resolve) => {
     // An accepted connection would prevent the server from closing.
     const server = createServer((socket) => socket.destroy());
