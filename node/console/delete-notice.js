@@ -15,9 +15,7 @@ export function reportDeletion(deletion, changed) {
   const what = 'prefix' in target ? `${keysText(deleted)} under ${keyText({ key: target.prefix })}` : keyText(target);
   const message = showNotice(`Deleted ${what}.`);
   if ('prefix' in target && deleted > maxUndoKeys) {
-    const endpoint = new URL('.', location.origin + location.pathname).href.slice(0, -1);
-    const command = rewindCommand({ prefix: target.prefix, revision: revision - 1, endpoint, user: userName() });
-    message.append(` To restore more than ${keysText(maxUndoKeys)}, run:`, element('code', {}, command));
+    message.append(` To restore more than ${keysText(maxUndoKeys)}, run:`, drawRewind(target.prefix, revision));
   } else if (deleted > 0) {
     const undoButton = button('Undo', () => void runUndo(deletion, message, undoButton).then(changed));
     message.after(undoButton);
@@ -26,6 +24,12 @@ export function reportDeletion(deletion, changed) {
 
 export function reportLockRelease(/** @type {import('./key-text.js').KeyName} */ key) {
   showNotice(`Released the lock key ${keyText(key)}, and revoked its lease.`);
+}
+
+/** @param {string} prefix @param {number} revision the revision of the delete */
+function drawRewind(prefix, revision) {
+  const endpoint = new URL('.', location.origin + location.pathname).href.slice(0, -1);
+  return element('code', {}, rewindCommand({ prefix, revision: revision - 1, endpoint, user: userName() }));
 }
 
 /** Replaces the previous line, unless its undo is still running. Returns the element with the text. */
@@ -51,10 +55,18 @@ async function runUndo(deletion, message, undoButton) {
   const undo = new Undo();
   show(`Restoring ${keysText(deletion.deleted)} …`, 'is-running');
   undoButton.hidden = true;
+  message.focus({ preventScroll: true });
   addEventListener('beforeunload', confirmLeaving);
   try {
     await undo.run(deletion);
     show(describeCounts(undo.counts));
+    if (undo.counts.locks > 0 && 'prefix' in deletion.target) {
+      message.append(
+        ' This command restores keys that only look like locks, such as some service registrations. ',
+        element('strong', {}, 'Do not run it for real locks: their owners have lost them.'),
+        drawRewind(deletion.target.prefix, deletion.revision),
+      );
+    }
   } catch (error) {
     const isCompacted = error instanceof Refusal && error.code === 'compacted';
     const cause = isCompacted
