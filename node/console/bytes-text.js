@@ -1,5 +1,5 @@
 /** Converts the base64 of JSON responses, and previews values. */
-import { decode, exactText } from './visible-text.js';
+import { decode, exactText, markOuterWhitespace } from './visible-text.js';
 
 /** @returns {Uint8Array<ArrayBuffer>} */
 export function fromBase64(/** @type {string} */ base64) {
@@ -19,8 +19,13 @@ export function preview(/** @type {string | undefined} */ text, /** @type {strin
   return previewOf(text ?? fromBase64((base64 ?? '').slice(0, 4 * length)), length);
 }
 
-/** The first `length` characters of a value, or its first bytes if it is not text. */
+/** Like `excerptOf`, with the outer whitespace marked. */
 export function previewOf(/** @type {string | Uint8Array} */ value, /** @type {number} */ length) {
+  return markOuterWhitespace(excerptOf(value, length));
+}
+
+/** The first `length` characters of a value, or its first bytes if it is not text. */
+export function excerptOf(/** @type {string | Uint8Array} */ value, /** @type {number} */ length) {
   const whole = typeof value === 'string' ? value : (decode(value) ?? value);
   return `${exactText(whole.slice(0, length))}${whole.length > length ? '…' : ''}`;
 }

@@ -4,9 +4,10 @@ import { diffLines } from './diff.js';
 import { button, byId, element, messageOf, setText } from './dom.js';
 import { layOut } from './json-layout.js';
 import { readHistory } from './keys-api.js';
+import { mayWriteKey } from './permissions.js';
 import { clockOf } from './revision-times.js';
 import { bytes as sizeText } from './text.js';
-import { decode, exactText } from './visible-text.js';
+import { decode, exactText, markOuterWhitespace, outerWhitespace } from './visible-text.js';
 
 /** @typedef {import('./keys-api.js').Value} Value */
 /** @typedef {import('../../client/api/keys.ts').ApiKeyChange} Change */
@@ -62,7 +63,7 @@ export class History {
     try {
       const { changes, cursor } = await readHistory(item, changesAtOnce, this.#cursor);
       if (item !== this.#item) return;
-      this.#rows.append(...changes.map((change) => this.#row(change)));
+      this.#rows.append(...changes.map((change) => this.#row(change, mayWriteKey(item))));
       this.#cursor = cursor;
       this.#older.hidden = cursor === undefined;
       if (cursor === undefined) setText(this.#note, beginningOf(changes.at(-1)));
@@ -71,7 +72,7 @@ export class History {
     }
   }
 
-  #row(/** @type {Change} */ change) {
+  #row(/** @type {Change} */ change, /** @type {boolean} */ mayRestore) {
     const { type, item } = change;
     const old = valueIn(item);
     const what = type === 'put' ? sizeText(old.bytes.length) : 'deleted';
@@ -84,12 +85,13 @@ export class History {
     const actions = element('div', { class: 'actions' }, element('label', {}, box, ' compare'));
     if (old.bytes.length > previewBytes) {
       const expand = button('whole value', () => {
-        setText(value, exactText(old.bytes));
+        setText(value, markOuterWhitespace(exactText(old.bytes)));
         expand.remove();
       });
       actions.append(expand);
     }
-    if (old.revision !== this.#present?.revision) actions.append(button('restore', () => this.#putBack(old)));
+    if (old.revision !== this.#present?.revision)
+      actions.append(button('restore', () => this.#putBack(old), mayRestore ? {} : { disabled: '' }));
     return element('li', {}, note, value, actions);
   }
 
@@ -112,11 +114,18 @@ function drawDifference(/** @type {Value} */ one, /** @type {Value} */ other) {
   // Single-line JSON is compared property by property, unless that would hide a difference in layout.
   const laidOut = (/** @type {Value} */ { bytes }) => exactText(layOut(decode(bytes) ?? '')?.text ?? bytes);
   const [laidOutBefore, laidOutAfter] = [laidOut(older), laidOut(newer)];
-  const lines = laidOutBefore === laidOutAfter ? diffLines(before, after) : diffLines(laidOutBefore, laidOutAfter);
+  const lines = laidOutBefore === laidOutAfter ? diffValues(before, after) : diffValues(laidOutBefore, laidOutAfter);
   const title = `revision ${older.revision} → ${newer.revision}${before === after ? ': no difference' : ''}`;
   const drawn = element('pre');
   for (const line of lines) drawn.append(element({ '-': 'del', '+': 'ins' }[line[0] ?? ''] ?? 'div', {}, line));
   return [element('div', { class: 'note' }, title), drawn];
+}
+
+/** Marks the outer whitespace only if it differs. Otherwise, appending a line would also change the previous one. */
+function diffValues(/** @type {string} */ before, /** @type {string} */ after) {
+  const [old, now] = [outerWhitespace(before), outerWhitespace(after)];
+  if (old.leading === now.leading && old.trailing === now.trailing) return diffLines(before, after);
+  return diffLines(markOuterWhitespace(before), markOuterWhitespace(after));
 }
 
 /** @returns {Value} */

@@ -1,4 +1,5 @@
 /** The key list, with directories, search, pagination and live updates. */
+import { drawBreadcrumbs } from './breadcrumbs.js';
 import { reportDeletion } from './delete-notice.js';
 import { byId, messageOf, redraw, setText } from './dom.js';
 import { Editor } from './editor.js';
@@ -7,9 +8,11 @@ import { drawFolder, drawKey } from './key-row.js';
 import { keyText } from './key-text.js';
 import { deletePrefix, Refusal, readRange } from './keys-api.js';
 import { listFolder, searchKeys } from './listing.js';
-import { clusterHash, folderAbove, hashOf, loadHash, placeOf } from './location.js';
+import { clusterHash, hashOf, loadHash, placeOf } from './location.js';
 import { lineOf } from './locks.js';
 import { LogIn } from './login.js';
+import { isReadOnlyUser, mayWrite, rangeOfPrefix, readableRanges, refreshPermissions } from './permissions.js';
+import { ScrollPositions } from './scroll-positions.js';
 import { count, keysText } from './text.js';
 
 /** Limits live updates: reloading the list may take at most this fraction of the time, however often keys change. */
@@ -24,10 +27,9 @@ export class KeyList {
   #note = byId('keys-note');
   #prefix = /** @type {HTMLInputElement} */ (byId('prefix'));
   #part = /** @type {HTMLInputElement} */ (byId('part'));
-  #up = byId('folder-above');
   #first = byId('first-page');
   #next = byId('next-page');
-  #grants = byId('grants');
+  #newKey = byId('new-key');
   #keyHistory = byId('key-history');
   #deleteFolder = byId('delete-folder');
   #editor = new Editor({
@@ -35,6 +37,7 @@ export class KeyList {
     needsLogin: () => this.#logIn.ask(),
   });
   #logIn = new LogIn(() => this.reload());
+  #scrollPositions = new ScrollPositions(byId('keys-panel'));
   #place = placeOf('');
   #left = new AbortController();
   /** The rendered rows, serialized so that unchanged rows are not redrawn. */
@@ -50,10 +53,11 @@ export class KeyList {
     byId('filter').addEventListener('submit', (event) => {
       event.preventDefault();
       const hash = hashOf({ prefix: this.#prefix.value, contains: this.#part.value });
+      this.#scrollPositions.forget(hash);
       if (hashOf(placeOf(location.hash)) === hash) this.reload();
       else location.hash = hash;
     });
-    byId('new-key').addEventListener('click', () => void this.#editor.create(this.#place.prefix));
+    this.#newKey.addEventListener('click', () => void this.#editor.create(this.#place.prefix));
     this.#keyHistory.addEventListener('click', (event) => {
       if (event.ctrlKey || event.metaKey || event.shiftKey) return;
       // Following the link would add a second history entry for this list.
@@ -69,7 +73,7 @@ export class KeyList {
         isKeysTab() && !this.#left.signal.aborted && hashOf(placeOf(location.hash)) === hashOf(this.#place);
       if (isSameList) return this.#editor.followUrl();
       this.#clear('loading …');
-      scrollTo(0, 0);
+      this.#scrollPositions.leave();
       this.reload();
     });
     this.reload();
@@ -84,11 +88,14 @@ export class KeyList {
     this.#place = placeOf(location.hash);
     this.#prefix.value = this.#place.prefix;
     this.#part.value = this.#place.contains;
+    setLink(byId('keys-tab'), hashOf(this.#place));
+    redraw(byId('breadcrumbs'), drawBreadcrumbs(this.#place.prefix));
     this.#revisions.clear();
     void this.#follow(this.#place, this.#left.signal);
   }
 
   async #follow(/** @type {import('./location.js').KeysPlace} */ place, /** @type {AbortSignal} */ signal) {
+    let isFirstRead = true;
     while (!signal.aborted) {
       let pauseMs = retryMs;
       try {
@@ -96,6 +103,8 @@ export class KeyList {
         const page = await this.#read(place, signal);
         if (signal.aborted) return;
         this.#show(page);
+        if (isFirstRead) void this.#applyPermissions();
+        isFirstRead = false;
         pauseMs = Math.max(shortestPauseMs, (performance.now() - startMs) / largestShareOfTime);
         if (place.contains === '') pauseMs = Math.min(pauseMs, longestListingPauseMs);
         // A watch would hold one of the browser's few connections for each tab.
@@ -116,6 +125,12 @@ export class KeyList {
     );
   }
 
+  async #applyPermissions() {
+    await refreshPermissions();
+    setPermitted(this.#newKey, !isReadOnlyUser());
+    setPermitted(this.#deleteFolder, mayWrite(rangeOfPrefix(this.#place.prefix)));
+  }
+
   #showMessage(/** @type {string} */ text, kind = '') {
     setText(this.#note, text);
     this.#note.className = kind;
@@ -126,19 +141,18 @@ export class KeyList {
     const keys = `${keysText(keyCount)}${from === '' ? '' : ' from this page on'}`;
     const what = contains === '' ? keys : `${count(rows.length)} found in ${keys}`;
     this.#showMessage(`${what}, revision ${count(revision)}`);
-    setLink(this.#up, prefix === '' ? null : hashOf({ prefix: folderAbove(prefix) }));
     setLink(this.#first, from === '' ? null : hashOf({ prefix, contains }));
     setLink(this.#next, next === null ? null : hashOf({ prefix, contains, from: next }));
     // The list has no deleted keys, so offer the history of a name that the user has typed.
     const mayBeDeletedKey = /[^/]$/.test(prefix) && !rows.some((row) => 'key' in row && row.key === prefix);
     setLink(this.#keyHistory, mayBeDeletedKey ? hashOf(this.#place, { key: prefix }) : null);
     setText(this.#keyHistory, `history of ${keyText({ key: prefix })}`);
-    this.#grants.hidden = true;
     this.#deleteFolder.hidden = !prefix.endsWith('/') || contains !== '' || keyCount === 0;
     const shown = JSON.stringify(rows);
     if (shown === this.#shown) return;
     this.#shown = shown;
     redraw(this.#rows, this.#draw(rows, from === '' && next === null));
+    this.#scrollPositions.restore(hashOf(this.#place));
   }
 
   /** @param {import('./listing.js').Page['rows']} rows @param {boolean} isWhole whether this is the only page */
@@ -178,21 +192,31 @@ export class KeyList {
   #clear(/** @type {string} */ message, kind = '') {
     this.#rows.replaceChildren();
     this.#shown = '';
-    for (const one of [this.#up, this.#first, this.#next, this.#keyHistory, this.#grants, this.#deleteFolder])
-      one.hidden = true;
+    for (const one of [this.#first, this.#next, this.#keyHistory, this.#deleteFolder]) one.hidden = true;
     this.#showMessage(message, kind);
   }
 
   async #refuse(/** @type {Refusal} */ { code, message }, /** @type {AbortSignal} */ signal) {
+    if (code === 'permission_denied') return this.#showGrants(message, signal);
     this.#clear(code === 'unauthenticated' ? 'authentication is enabled: log in' : message, 'bad');
     if (code === 'unauthenticated') this.#logIn.ask();
-    if (code !== 'permission_denied') return;
-    const grants = await drawGrants((key) => void this.#editor.open(key)).catch(() => null);
-    if (signal.aborted) return;
-    const lead = grants === null ? 'Enter a prefix that this user can read.' : 'This user can read:';
-    this.#grants.replaceChildren(lead, ...(grants?.length === 0 ? ['nothing'] : (grants ?? [])));
-    this.#grants.hidden = false;
   }
+
+  async #showGrants(/** @type {string} */ denial, /** @type {AbortSignal} */ signal) {
+    await this.#applyPermissions();
+    if (signal.aborted) return;
+    const readable = readableRanges();
+    if (readable === null) return this.#clear(`${denial}. Enter a prefix that this user can read.`, 'bad');
+    const { note, rows } = drawGrants(readable, this.#place, (key) => void this.#editor.open(key));
+    this.#clear(note);
+    this.#rows.append(...rows);
+    this.#scrollPositions.restore(hashOf(this.#place));
+  }
+}
+
+function setPermitted(/** @type {HTMLElement} */ button, /** @type {boolean} */ isPermitted) {
+  button.toggleAttribute('disabled', !isPermitted);
+  button.title = isPermitted ? '' : 'You have no write permission';
 }
 
 function isKeysTab() {

@@ -36,8 +36,3 @@ export function hashOf(place, openKey = null) {
   const given = Object.entries({ ...place, key, key_base64 }).filter(([, value]) => value !== '');
   return given.length === 0 ? '#keys' : `#${new URLSearchParams(Object.fromEntries(given))}`;
 }
-
-/** The parent directory of a prefix: `a/` for both `a/b/` and `a/b`. */
-export function folderAbove(/** @type {string} */ prefix) {
-  return prefix.slice(0, prefix.lastIndexOf('/', prefix.length - 2) + 1);
-}

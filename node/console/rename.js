@@ -1,33 +1,33 @@
-/** Renames a key in one transaction, which keeps its value and its lease. */
+/** Saves a key under a new name. One transaction deletes the old key, and attaches the new one to the same lease. */
 import { toBase64 } from './bytes-text.js';
 import { keyText, nameOf } from './key-text.js';
-import { transact } from './keys-api.js';
+import { Refusal, transact } from './keys-api.js';
 import { isLockKey } from './locks.js';
 
 /**
  * @param {import('./key-text.js').KeyName} source
- * @param {import('./keys-api.js').Value} shown the value that the user has seen
- * @param {{ key: string }} target
+ * @param {import('./keys-api.js').Value | null} known the source as the user last saw it, or null if it did not exist
+ * @param {import('./key-text.js').KeyName} target never overwritten
+ * @param {Uint8Array} bytes the target's value
+ * @throws {Refusal} `precondition_failed` if the source has changed, like a conditional put
  */
-export async function renameKey(source, { bytes, revision, lease }, target) {
+export async function renameKey(source, known, target, bytes) {
+  const lease = known?.lease;
   if (isLockKey(source, lease))
     throw new Error('Not renamed: this key belongs to a lock, and its owner would lose it.');
   if (isLockKey(target, lease))
     throw new Error('Not renamed: a key that is named after its lease would act as a lock.');
-  if (keyText(source) === keyText(target)) throw new Error('Not renamed: enter a different name.');
+  const [from, to] = [nameOf(source), nameOf(target)];
   const { succeeded, results } = await transact({
     if: [
-      { ...nameOf(source), mod_revision: revision },
-      { ...target, exists: false },
+      { ...from, mod_revision: known?.revision ?? 0 },
+      { ...to, exists: false },
     ],
-    then: [{ delete: nameOf(source) }, { put: { ...target, value_base64: toBase64(bytes), ...(lease && { lease }) } }],
-    else: [{ get: { ...target, count_only: true } }],
+    then: [{ delete: from }, { put: { ...to, value_base64: toBase64(bytes), ...(lease && { lease }) } }],
+    else: [{ get: { ...to, count_only: true } }],
   });
   if (succeeded) return;
   const isTaken = results.some((result) => 'get' in result && result.get.count > 0);
-  throw new Error(
-    isTaken
-      ? `Not renamed: ${keyText(target)} already exists.`
-      : 'Not renamed: the key has changed. Close it and open it again.',
-  );
+  if (isTaken) throw new Error(`Not saved: ${keyText(target)} already exists. Enter another name.`);
+  throw new Refusal({ code: 'precondition_failed', message: 'the key has changed' });
 }

@@ -1,5 +1,7 @@
 /** The logged-in user. The name, password and token are kept only in memory, so reloading the page logs out. */
 
+/** @typedef {{ permType?: 'READ' | 'WRITE' | 'READWRITE', key?: string, range_end?: string }} Permission keys in base64 */
+
 /** @type {{ name: string, password: string, token: string } | null} */
 let user = null;
 
@@ -8,12 +10,14 @@ export async function logIn(/** @type {string} */ name, /** @type {string} */ pa
   user = { name, password, token: (await callAuth('authenticate', { name, password })).token };
 }
 
-/** @returns {Promise<{ key?: string, range_end?: string }[]>} the ranges that the user may read, in base64 */
-export async function readableRanges() {
+/** @returns {Promise<Permission[] | null>} null without a login, and for the root role */
+export async function readPermissions() {
+  if (user === null) return null;
   /** @type {{ roles?: string[] }} */
-  const { roles = [] } = await callAuth('user/get', { name: user?.name }, userHeaders());
+  const { roles = [] } = await callAuth('user/get', { name: user.name }, userHeaders());
+  if (roles.includes('root')) return null;
   const replies = await Promise.all(roles.map((role) => callAuth('role/get', { role }, userHeaders())));
-  return replies.flatMap(({ perm = [] }) => perm).filter(({ permType }) => permType !== 'WRITE');
+  return replies.flatMap(({ perm = [] }) => perm);
 }
 
 async function callAuth(/** @type {string} */ path, /** @type {object} */ request, headers = {}) {

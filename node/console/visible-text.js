@@ -25,6 +25,18 @@ export function exactName(/** @type {string | Uint8Array} */ data) {
   return exactText(data).replace(/[\n\t]|^ | $|(?<= ) /g, escapeCharacter);
 }
 
+/** Escapes leading and trailing whitespace in the result of `exactText`. */
+export function markOuterWhitespace(/** @type {string} */ text) {
+  const { leading, trailing } = outerWhitespace(text);
+  return leading.replace(/\s/g, escapeCharacter) + text.trim() + trailing.replace(/\s/g, escapeCharacter);
+}
+
+/** Text that is only whitespace counts as leading. */
+export function outerWhitespace(/** @type {string} */ text) {
+  const rest = text.trimStart();
+  return { leading: text.slice(0, text.length - rest.length), trailing: rest.slice(rest.trimEnd().length) };
+}
+
 /** @returns {string | null} null if the bytes are not UTF-8 */
 export function decode(/** @type {Uint8Array} */ bytes) {
   try {

@@ -5,11 +5,9 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { Route } from 'playwright-core';
 import { createClient } from '../../client/index.ts';
-import { enableAuth } from '../../node/etcd/testing/enable-auth.ts';
 import {
   deleteOpenKey,
   editorErrorOf,
-  noteOf,
   openKey,
   renameOpenKey,
   rowOf,
@@ -109,7 +107,7 @@ test('a rename keeps the value and the lease, and overwrites nothing', inBrowser
   await openKey(page, 'old');
   for (const [name, error] of [
     ['taken', 'taken already exists'],
-    ['old', 'a different name'],
+    ['', 'enter a name'],
     [`job/${lease}`, 'would act as a lock'],
   ] as const) {
     await renameOpenKey(page, name);
@@ -118,14 +116,10 @@ test('a rename keeps the value and the lease, and overwrites nothing', inBrowser
   const { revision } = await client.put('old', Uint8Array.of(255, 0), { lease });
   await renameOpenKey(page, 'new');
   await editorErrorOf(page, 'the key has changed');
-  await page.fill('#editor-value', 'typed');
-  await renameOpenKey(page, 'new');
-  await editorErrorOf(page, 'save or discard');
-  await page.fill('#editor-value', 'x');
-  await page.click('#editor-close');
-  await openKey(page, 'old');
-  await renameOpenKey(page, 'new');
-  await page.locator('#editor-title', { hasText: 'new' }).waitFor();
+  assert.equal(await page.textContent('#editor-save'), 'overwrite with my value and rename');
+  await page.click('#conflict-take');
+  await page.click('text=save and rename');
+  await waitForClosedEditor(page);
   const renamed = (await client.get('new'))!;
   assert.deepEqual(
     [renamed.valueBytes, renamed.lease, renamed.modRevision],
@@ -136,7 +130,100 @@ test('a rename keeps the value and the lease, and overwrites nothing', inBrowser
   await client.put(`job/${lease}`, 'holder', { lease });
   await page.goto(`${api.url}/ui#key=job/${lease}`);
   await page.locator('#editor-title', { hasText: 'job/' }).waitFor();
-  assert.equal(await page.isVisible('#editor-rename'), false);
+  assert.equal(await page.isEditable('#editor-key'), false);
+});
+
+test('one save applies the name and the value, and Enter in the name only moves to the value', inBrowser, async (t) => {
+  const api = await startWith(t, {});
+  const client = createClient({ endpoints: [api.url] });
+  const page = await openPage(t, api.url);
+  await page.click('#new-key');
+  for (const [name, value, revision] of [
+    ['old', 'x', 2],
+    ['new', 'xx', 3],
+  ] as const) {
+    await page.fill('#editor-key', name);
+    for (const key of ['Enter', 'x', 'Control+Enter']) await page.keyboard.press(key);
+    await waitForClosedEditor(page);
+    const saved = await client.get(name);
+    assert.deepEqual([saved?.value, saved?.modRevision, await client.count()], [value, revision, 1]);
+    await openKey(page, name);
+  }
+
+  await page.fill('#editor-key', 'unsaved');
+  await page.click('#editor-close');
+  assert.equal(await page.textContent('#editor-close'), 'discard changes');
+  assert.equal(await page.isDisabled('#editor-delete'), true);
+  await page.fill('#editor-key', 'new');
+  assert.equal(await page.textContent('#editor-save'), 'save');
+
+  await client.delete('new');
+  await renameOpenKey(page, 'recreated');
+  await page.click('text=create with my value');
+  await waitForClosedEditor(page);
+  assert.deepEqual([await storedUnder(api, 'recreated'), await client.count()], ['xx', 1]);
+});
+
+test('a rename keeps the bytes of a value that is previewed or reformatted', inBrowser, async (t) => {
+  const values = { large: JSON.stringify(['x'.repeat(1_500_000)]), mixed: ' a\r\nb\n', json: '{"a": 1}' };
+  const api = await startWith(t, values);
+  const page = await openPage(t, api.url);
+  for (const [key, value] of Object.entries(values)) {
+    await openKey(page, key);
+    await renameOpenKey(page, `${key}2`);
+    await waitForClosedEditor(page);
+    assert.ok((await storedUnder(api, `${key}2`)) === value, key);
+  }
+});
+
+test('an unedited name keeps its bytes, even if a field cannot hold them', inBrowser, async (t) => {
+  const keys = ['%FFk', 'k%0A', '%20k%20', '%EF%BB%BFk'];
+  const api = await startWith(t, Object.fromEntries(keys.map((key) => [key, key])));
+  const page = await openPage(t, api.url);
+  for (const key of keys) {
+    await openKey(page, key);
+    await page.keyboard.type('!');
+    await page.click('#editor-save');
+    await waitForClosedEditor(page);
+    assert.equal(await storedUnder(api, key), `${key}!`);
+  }
+  await openKey(page, 'k%0A');
+  await renameOpenKey(page, 'k');
+  await waitForClosedEditor(page);
+  assert.deepEqual([await storedUnder(api, 'k'), (await api.request('/v1/kv/k%0A')).status], ['k%0A!', 404]);
+});
+
+test("a new key's late save does not close the next new key", inBrowser, async (t) => {
+  const page = await openPage(t, (await startWith(t, {})).url);
+  const held = Promise.withResolvers<Route>();
+  await page.route(/kv\?key=slow/, held.resolve);
+  await page.click('#new-key');
+  await page.fill('#editor-key', 'slow');
+  await page.click('#editor-save');
+  await page.click('#editor-close');
+  await page.click('#new-key');
+  await page.fill('#editor-value', 'typed');
+  await (await held.promise).continue();
+  await rowOf(page, 'slow').waitFor();
+  assert.equal(await page.isVisible('#editor'), true);
+});
+
+test('outer whitespace is marked, but never in a field', inBrowser, async (t) => {
+  const api = await startWith(t, { a: 'on', b: 'on', c: '\to n ', d: '  ', e: 'on\\x0a' });
+  await api.put('/v1/kv/b', 'on\n');
+  const page = await openPage(t, api.url);
+  const texts = (selector: string) => page.locator(selector).allTextContents();
+  await openKey(page, 'b');
+  assert.deepEqual(await texts('#key-rows .value'), ['on', 'on\\x0a', '\\x09o n\\x20', '\\x20\\x20', 'on\\x5cx0a']);
+  assert.equal(await page.inputValue('#editor-value'), 'on\n');
+  assert.equal(await page.textContent('#editor-hints'), 'The value ends with whitespace (\\x0a).');
+  await page.click('#history summary');
+  await page.getByLabel('compare').nth(1).check();
+  assert.deepEqual(await texts('#history-rows code'), ['on\\x0a', 'on']);
+  assert.deepEqual(await texts('#difference :is(del, ins)'), ['- on', '+ on\\x0a']);
+  await page.fill('#editor-value', 'on');
+  await page.fill('#editor-key', ' b');
+  assert.equal(await page.textContent('#editor-hints'), 'The name starts with whitespace (\\x20).');
 });
 
 test("Ctrl+Enter saves with a compressing proxy's ETag, and a login page is no success", inBrowser, async (t) => {
@@ -170,7 +257,7 @@ for (const removed of ['etag', 'x-quorate-']) {
     });
     await openKey(page, 'old');
     await renameOpenKey(page, 'renamed');
-    await page.locator('#editor-title', { hasText: 'renamed' }).waitFor();
+    await openKey(page, 'renamed');
     assert.equal(await page.inputValue('#editor-value'), 'old');
     await page.fill('#editor-value', 'new');
     await page.click('#editor-save');
@@ -178,35 +265,3 @@ for (const removed of ['etag', 'x-quorate-']) {
     assert.equal((await client.get('renamed'))?.lease, lease);
   });
 }
-
-test('a user who may only read sees why each change fails, and gets no Undo', inBrowser, async (t) => {
-  const etcd = await enableAuth(t);
-  await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: 'viewer', password: 'p' });
-  await etcd.asRoot('RoleAdd', 'AuthRoleAddRequest', { name: 'viewer' });
-  const perm = { permType: 0, key: Buffer.from('app/'), range_end: Buffer.from('app0') };
-  await etcd.asRoot('RoleGrantPermission', 'AuthRoleGrantPermissionRequest', { name: 'viewer', perm });
-  await etcd.asRoot('UserGrantRole', 'AuthUserGrantRoleRequest', { user: 'viewer', role: 'viewer' });
-  await etcd.asRootOf('KV/Put', 'PutRequest', { key: Buffer.from('app/a'), value: Buffer.from('kept') });
-  const page = await openPage(t, etcd.url, '#prefix=app/');
-  await page.fill('#user-name', 'viewer');
-  await page.fill('#password', 'p');
-  await page.press('#password', 'Enter');
-  for (const change of [
-    () => page.keyboard.press('Control+Enter'),
-    () => renameOpenKey(page, 'app/b'),
-    () => deleteOpenKey(page),
-  ]) {
-    await openKey(page, 'kept');
-    await change();
-    await editorErrorOf(page, 'lacks write permission');
-    await page.click('#editor-close');
-  }
-  page.on('dialog', (dialog) => void dialog.accept());
-  const [alert] = await Promise.all([
-    page.waitForEvent('dialog', (one) => one.type() === 'alert'),
-    page.click('#delete-folder'),
-  ]);
-  assert.match(alert.message(), /lacks write permission/);
-  await noteOf(page, '1 key, revision 2');
-  assert.equal(await page.textContent('#notices'), '');
-});

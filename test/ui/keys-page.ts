@@ -16,6 +16,8 @@ export const noteOf = (page: Page, hasText: string): Promise<void> => page.locat
 export const noticeOf = (page: Page, hasText: string): Promise<void> => page.locator('#notices', { hasText }).waitFor();
 export const editorErrorOf = (page: Page, hasText: string): Promise<void> =>
   page.locator('#editor-note.bad', { hasText }).waitFor();
+export const breadcrumbOf = (page: Page, name: string): Locator =>
+  page.locator('#breadcrumbs').getByText(name, { exact: true });
 export const storedUnder = async ({ request }: TestApi, key: string): Promise<string> =>
   (await request(`/v1/kv/${key}`)).text();
 export const rowTexts = (page: Page): Promise<string[]> => page.locator('#key-rows tr').allTextContents();
@@ -37,7 +39,6 @@ export async function deleteOpenKey(page: Page): Promise<void> {
 }
 
 export async function renameOpenKey(page: Page, name: string): Promise<void> {
-  if (await page.isHidden('#rename-form')) await page.click('#editor-rename');
-  await page.fill('#rename-key', name);
-  await page.press('#rename-key', 'Enter');
+  await page.fill('#editor-key', name);
+  await page.getByRole('button', { name: 'save and rename' }).click();
 }

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import test from 'node:test';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import {
+  breadcrumbOf,
   noteOf,
   noticeOf,
   openKey,
@@ -39,7 +40,7 @@ test('keys are the first tab, grouped by prefix, paginated, and rendered as text
   assert.equal(await page.locator('#next-page').isVisible(), false);
   await page.goBack();
   await rowOf(page, 'value 49').waitFor();
-  await page.click('#folder-above');
+  await breadcrumbOf(page, 'app/').click();
   await rowOf(page, 'us/').waitFor();
 });
 
@@ -304,7 +305,7 @@ test('a folder is deleted after a confirmation that counts all of its keys', inB
   await question.accept();
   await noticeOf(page, 'Deleted 62 keys under app/.');
   await noteOf(page, '0 keys');
-  await page.click('#folder-above');
+  await breadcrumbOf(page, 'all keys').click();
   await noteOf(page, '2 keys');
 });
 

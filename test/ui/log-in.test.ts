@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { createClient } from '../../client/client.ts';
 import { enableAuth } from '../../node/etcd/testing/enable-auth.ts';
-import { waitForClosedEditor } from './keys-page.ts';
+import { noteOf, rowTexts, waitForClosedEditor } from './keys-page.ts';
 import { inBrowser, openPage } from './open-page.ts';
 import { startProxy } from './start-proxy.ts';
 
@@ -38,19 +38,19 @@ test('a user logs in and out when authentication is enabled', inBrowser, async (
   await logIn('wrong');
   await page.locator('#log-in-note', { hasText: 'invalid user ID or password' }).waitFor();
   await logIn('p');
-  await note("user 'app' lacks read permission on the whole keyspace");
-  await page.locator('#grants').getByText('motd').click();
+  await note('You have access to');
+  await page.locator('#key-rows').getByText('motd').click();
   await page.locator('#editor[open] #editor-title', { hasText: 'motd' }).waitFor();
   await page.click('#editor-close');
   await waitForClosedEditor(page);
-  assert.deepEqual(await page.locator('#grants > *').allTextContents(), ['app/', '[b, d)', 'motd']);
-  await page.click('#grants a');
+  assert.deepEqual(await rowTexts(page), ['app/(read and write access)', '[b, d)(read access)', 'motd(read access)']);
+  await page.click('#key-rows a');
   await note('1 key,');
   await page.fill('#prefix', 'other/');
   await page.press('#prefix', 'Enter');
-  await note('lacks read permission');
-  assert.equal(await page.locator('#key-rows tr').count(), 0, 'the rows of the previous prefix are gone');
-  await page.click('#grants a');
+  await note('You cannot read other/');
+  assert.doesNotMatch((await rowTexts(page)).join(), /secret/, 'the rows of the previous prefix are gone');
+  await page.click('#key-rows a');
   await note('1 key,');
   assert.equal(await page.locator('#log-in').isVisible(), false);
 
@@ -96,7 +96,7 @@ test('a user with one prefix follows a link through a path prefix, and edits a l
   await page.fill('#user-name', 'app');
   await page.fill('#password', 'p');
   await page.press('#password', 'Enter');
-  await page.locator('#grants', { hasText: 'nothing' }).waitFor();
+  await noteOf(page, 'You cannot read any keys');
   const perm = { permType: READWRITE, key: Buffer.from('app/'), range_end: Buffer.from('app0') };
   await etcd.asRoot('RoleGrantPermission', 'AuthRoleGrantPermissionRequest', { name: 'app', perm });
   await page.click('#filter button[type=submit]');

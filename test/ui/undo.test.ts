@@ -9,7 +9,7 @@ import type { Page } from 'playwright-core';
 import { type Client, createClient, operation } from '../../client/index.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { CLI } from '../../tools/test-runner/programs-under-test.ts';
-import { deleteOpenKey, noteOf, noticeOf, openKey, waitForClosedEditor } from './keys-page.ts';
+import { breadcrumbOf, deleteOpenKey, noteOf, noticeOf, openKey, waitForClosedEditor } from './keys-page.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
 const undoButton = (page: Page) => page.getByRole('button', { name: 'Undo' });
@@ -34,6 +34,11 @@ async function deleteFolder(page: Page): Promise<void> {
   page.once('dialog', (question) => void question.accept());
   await page.click('#delete-folder');
   await noticeOf(page, 'Deleted');
+}
+
+async function runShownCommand(page: Page): Promise<void> {
+  const script = `quorate() { "$NODE" "$CLI" "$1" --yes "\${@:2}"; }; ${await page.textContent('#notices code')}`;
+  await promisify(execFile)('bash', ['-c', script], { env: { ...process.env, NODE: process.execPath, CLI } });
 }
 
 test('Undo is visible in a scrolled list, and restores only the deleted key', inBrowser, async (t) => {
@@ -71,12 +76,17 @@ test('Undo of a folder skips new keys, locks and ended leases', inBrowser, async
   await deleteFolder(page);
   await client.put('app/k1001', 'newer');
   await client.revokeLease(ended);
-  await page.click('#folder-above');
+  await breadcrumbOf(page, 'all keys').click();
   await undoButton(page).click();
   await noticeOf(page, 'Restored 7 keys. Skipped 1 key that exists again, 1 lock key, 1 key whose lease has ended.');
   assert.equal(await client.count(), 8);
   assert.equal((await client.get('app/k1001'))?.value, 'newer');
   assert.equal((await client.get('app/leased'))?.lease, live);
+
+  await noticeOf(page, 'Do not run it for real locks');
+  await runShownCommand(page);
+  assert.equal((await client.get(`app/lock/${live}`))?.lease, live);
+  assert.deepEqual([await client.count(), (await client.get('app/k1001'))?.value], [9, 'newer']);
 });
 
 test("Undo restores 1,000 keys within the member's limits", inBrowser, async (t) => {
@@ -100,8 +110,7 @@ test('a larger folder is restored by the command that the console shows', inBrow
     const page = await openPage(t, url, `#${new URLSearchParams({ prefix })}`);
     await deleteFolder(page);
     assert.equal(await undoButton(page).count(), 0);
-    const script = `quorate() { "$NODE" "$CLI" "$1" --yes "\${@:2}"; }; ${await page.textContent('#notices code')}`;
-    await promisify(execFile)('bash', ['-c', script], { env: { ...process.env, NODE: process.execPath, CLI } });
+    await runShownCommand(page);
     assert.equal(await client.count({ prefix }), 1001);
   }
 });
@@ -116,6 +125,7 @@ test('a failed Undo can be repeated, unless the revision is compacted', inBrowse
   await noticeOf(page, 'Undo failed');
   await undoButton(page).click();
   await noticeOf(page, 'Restored 3 keys.');
+  assert.equal(await page.textContent('#notices :focus'), 'Restored 3 keys.');
   await deleteFolder(page);
   await client.compact((await client.put('other', 'x')).revision);
   await undoButton(page).click();
