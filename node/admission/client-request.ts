@@ -125,6 +125,10 @@ export class ClientRequest implements Pacer {
     return this.outcome === null && this.#reservation().tryAdd(bytes);
   }
 
+  release(bytes: number): void {
+    if (this.outcome === null) this.#reservation().add(-bytes);
+  }
+
   /** Counts memory that is already in use. Returns false if the caller must discard it. */
   overdraw(bytes: number): boolean {
     return this.outcome === null && this.#reservation().overdraw(bytes);

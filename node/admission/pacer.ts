@@ -9,8 +9,10 @@ export interface Pacer {
    * @throws RequestError if the client is gone, its deadline has passed, or the memory can never be granted
    */
   pace(rows: number, bytes: number): Promise<void> | undefined;
-  /** Reserves memory if it is available now. A negative number frees it. */
+  /** Reserves memory if it is available now. */
   tryHold(bytes: number): boolean;
+  /** Frees reserved memory before the request ends. */
+  release(bytes: number): void;
   /** Call before waiting for anything slow, such as the client, so that other jobs can run meanwhile. */
   endTurn(): void;
   /** Calls the listener when the job's request ends, or at once if it has ended. */

@@ -22,7 +22,7 @@ const OPEN_SHARE = 5 / 4;
 export type AccountedWatch = {
   /** Frees the queued events, which are later read from history. */
   dropQueue(): void;
-  /** Starts to catch up, and returns the number of events that it has processed. */
+  /** Starts to catch up, and returns the cost in events, where a large event counts as several. */
   catchUp(): number;
 };
 

@@ -97,7 +97,14 @@ test('paced reads of RocksDB are confined, and queued reads end when the engine 
   const engine = reportingDamage(await openRocksDbEngine(directory.path), assert.fail);
   await engine.write(KEYS.map((key) => ({ kind: 'Put', key, value: key })));
   const snapshot = engine.snapshot();
-  const pacer: Pacer = { rowsScanned: 0, pace: () => undefined, tryHold: () => true, endTurn() {}, onEnd() {} };
+  const pacer: Pacer = {
+    rowsScanned: 0,
+    pace: () => undefined,
+    tryHold: () => true,
+    release() {},
+    endTurn() {},
+    onEnd() {},
+  };
   const confine = t.mock.method(ReadThreads.prototype, 'confine');
   const values = await pacedRead(
     pacer,

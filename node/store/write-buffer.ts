@@ -101,7 +101,7 @@ export class WriteBuffer {
     return this.#pending.bytes + this.#inFlight.bytes;
   }
 
-  /** Adds the changes of a batch that has just been applied. */
+  /** Adds the changes of a batch that has just been applied. The `unlisted` ones did not fit in its list of events. */
   applied({ operations, versions, storedResults, meta, unlisted }: AppliedBatch): void {
     const pending = this.#pending;
     for (const operation of operations) {

@@ -12,7 +12,14 @@ test('a list at a past revision does not read a row for each deleted key', async
   const { revision } = subject.store;
   const updates = Array.from({ length: 300 }, () => put('kz', 'new'));
   await subject.applyAll([del('j'), del('ky'), put('ky', 'new'), ...updates, ...churn('kb')]);
-  const request = { rowsScanned: 0, pace: () => undefined, tryHold: () => true, endTurn: () => {}, onEnd: () => {} };
+  const request = {
+    rowsScanned: 0,
+    pace: () => undefined,
+    tryHold: () => true,
+    release() {},
+    endTurn: () => {},
+    onEnd: () => {},
+  };
   const { items } = await subject.store.reads.range(range('k', 'l', { revision }), { request });
   assert.deepEqual(
     items.map(({ key, value }) => `${key}=${value}`),

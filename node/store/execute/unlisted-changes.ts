@@ -1,4 +1,7 @@
-/** The changes of an entry whose events do not fit in memory. Such an entry ends its batch. */
+/**
+ * A change is *unlisted* if its events do not fit in memory, and are therefore missing from the batch's list of events.
+ * That applies to large deletes, and to puts that keep many large values. An entry with such changes ends its batch.
+ */
 
 import type { RemovalCounts } from '../counts/removal-counts.ts';
 import type { EngineOperation } from '../engine.ts';

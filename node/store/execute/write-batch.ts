@@ -40,6 +40,7 @@ export const MAX_HELD_BYTES: number = 16 << 20;
 
 export class WriteBatch extends ReadSet {
   readonly storedResults: IdempotentResults;
+  /** The changes that are missing from `events`, because they do not fit in memory. */
   readonly unlisted: UnlistedChanges = new UnlistedChanges();
   /** The rows to write. Commands add those that belong to no key, lease or metadata. */
   readonly rows: EngineOperation[] = [];

@@ -58,13 +58,27 @@ class MemoryUnavailable extends Error {
   }
 }
 
+/**
+ * One run of a read. The read reports the memory that it *retains*, and the attempt *reserves* memory for it from the
+ * request's budget. Whenever an engine call starts:
+ *
+ *     resultBytes <= maxHeldBytes
+ *     resultBytes <= retainedBytes <= reservedBytes + SLICE_BYTES
+ *
+ * Each slice after the first starts with `reservedBytes >= retainedBytes + WORKING_BYTES`. At the end, the request *holds*
+ * the size of a large result until its response is sent, and the rest of the reservation is released.
+ */
 class Attempt {
   readonly #pacer: Pacer;
   readonly #maxSliceRows: number;
   readonly #maxHeldBytes: number;
+  /** The memory that the budget has granted. It only grows until the attempt ends. */
   #reservedBytes = 0;
+  /** The memory that the read keeps between engine calls, as reported to `EngineReader.retain`. */
   #retainedBytes = 0;
+  /** The part of `#retainedBytes` that grows with the result: its encoded pages, and the candidates of a sort. */
   #resultBytes = 0;
+  /** The work of the current slice, which decides when it ends. These two do not measure memory. */
   #sliceRows = 0;
   #sliceBytes = 0;
   /** The wait for the current slice, which concurrent engine calls share. */
@@ -82,15 +96,15 @@ class Attempt {
     read: (wrap: WrapReader) => Promise<T>,
     heldBytesOf: (result: T) => number,
   ): Promise<T> {
-    let keptBytes = 0;
+    let heldBytes = 0;
     try {
       await this.#pacer.pace(0, initialBytes);
       this.#reservedBytes = initialBytes;
       const result = await read((reader) => this.#wrap(reader.forClient?.() ?? reader));
-      const resultBytes = heldBytesOf(result);
-      if (resultBytes <= LARGE_RESPONSE_BYTES) return result;
-      if (!this.#tryReserve(resultBytes)) await this.#awaitTurn(resultBytes);
-      keptBytes = resultBytes;
+      const finalBytes = heldBytesOf(result);
+      if (finalBytes <= LARGE_RESPONSE_BYTES) return result;
+      if (!this.#tryReserve(finalBytes)) await this.#awaitTurn(finalBytes);
+      heldBytes = finalBytes;
       return result;
     } catch (error) {
       // The caller may hold the error while it waits to read again.
@@ -99,7 +113,7 @@ class Attempt {
     } finally {
       this.#isOver = true;
       this.#pacer.endTurn();
-      if (this.#reservedBytes > keptBytes) this.#pacer.tryHold(keptBytes - this.#reservedBytes);
+      if (this.#reservedBytes > heldBytes) this.#pacer.release(this.#reservedBytes - heldBytes);
     }
   }
 

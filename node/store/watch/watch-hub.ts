@@ -1,6 +1,15 @@
 /**
  * Manages all watches of a store. Synced watches receive events as they are applied. A watch that lags or starts in the
- * past catches up when its consumer asks for more: from memory if possible, otherwise from history.
+ * past catches up when its consumer asks for more. `catchUp` takes the first of six ways that applies:
+ *
+ * 1. Cached version: the watch has one key, whose newest version is older than the watch's position. It missed nothing.
+ * 2. Recent events (recent-events.ts): memory has all events since that position, or all those of the watch's one key.
+ * 3. Waiting (waiting-watches.ts): the watch needs events of a large delete that history does not have yet. It tries
+ *    again once they exist.
+ * 4. Key lookups (key-lookups.ts): the watch is at least `farRevisions` behind, or behind a large delete. If it has
+ *    missed too many events for a lookup, it continues with 5 or 6.
+ * 5. Near reader (history-reader.ts): the watch is less than `farRevisions` behind, and shares a scan of history.
+ * 6. Far reader: a second such scan serves the remaining watches, so that they do not delay those of the first.
  */
 
 import type { AppliedBatch, AppliedEvent } from '../applied-batch.ts';
@@ -21,6 +30,8 @@ import { type WatchedStore, Watcher, type WatchLimits } from './watcher.ts';
 
 /** If no value is larger than this, many events can be fetched at once, because they total only a few MiB. */
 const MAX_SMALL_VALUE_BYTES = 16 << 10;
+/** Queuing this many bytes counts as much toward a client's turn as processing one event. */
+const BYTES_PER_EVENT_COST = 4 << 10;
 
 /** The newest version of a key. Null: the key does not exist. Undefined: not cached. */
 type CachedVersion = (key: Buffer) => Version | null | undefined;
@@ -108,7 +119,10 @@ export class WatchHub implements WatchedStore, ReadStore {
     return watcher;
   }
 
-  /** Publishes a batch. Watches on the keys of its unlisted changes read the whole batch from history instead. */
+  /**
+   * Publishes a batch. Its `unlisted` changes were too large for its list of events, so the watches on their keys read
+   * the whole batch from history instead.
+   */
   applied({ events, unlisted, meta }: AppliedBatch): void {
     const { revision, compactedRevision } = meta.applied;
     if (unlisted !== null) this.#leaveToHistory(unlisted.ranges, revision);
@@ -213,7 +227,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     const alone = new WatchGroup(watcher.position);
     alone.add(watcher);
     this.#finish(alone, events);
-    return events.length + (watcher.queuedBytes >> 12);
+    return events.length + Math.floor(watcher.queuedBytes / BYTES_PER_EVENT_COST);
   }
 
   #keepUp(watcher: Watcher): void {

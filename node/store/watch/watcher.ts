@@ -38,7 +38,7 @@ export type WatchedStore = VersionSource & {
   readonly synced: Group;
   /** Fails the watch if its position is compacted, and returns whether it did. */
   endIfCompacted(watcher: Watcher): boolean;
-  /** Adds a watch to a group, now or later. Returns the number of events that it has processed. */
+  /** Adds a watch to a group, now or later. Returns the cost in events, where a large event counts as several. */
   catchUp(watcher: Watcher): number;
   forget(watcher: Watcher): void;
 };
