@@ -1,6 +1,7 @@
 /** Derives the options of the Raft core and the store from the member's options, converting milliseconds to ticks. */
 import type { MemberId, RaftOptions } from '../raft/types.ts';
 import type { StoreOptions } from '../store/store.ts';
+import { THRESHOLDS } from '../store/thresholds.ts';
 import type { MemberOptions } from './options.ts';
 
 const MAX_COMMITTED_BYTES_PER_OUTPUT = 4 << 20;
@@ -52,16 +53,29 @@ export function storeOptions(options: MemberOptions): StoreOptions {
     ...thresholds,
     maxQueuedBytesPerWatch: limits.watcherQueueBytes,
     tracksSize,
+    readCacheBytes: readCacheBytes(options),
     replacedSizesBytes: replacedSizesBytes(options),
   };
+}
+
+/** The part of the memory budget that the store's caches take. */
+export function budgetedCacheBytes(options: MemberOptions): number {
+  return readCacheBytes(options) + replacedSizesBytes(options);
+}
+
+const READ_CACHE_SHARE = 1 / 16;
+
+function readCacheBytes({ thresholds, admission }: MemberOptions): number {
+  const maxBytes = thresholds?.readCacheBytes ?? THRESHOLDS.readCacheBytes;
+  return Math.min(maxBytes, Math.floor(admission.budgetBytes * READ_CACHE_SHARE));
 }
 
 const REPLACED_SIZES_SHARE = 1 / 64;
 /** Enough for the ten minutes of history that kube-apiserver keeps, at 400 writes per second. */
 const MAX_REPLACED_SIZES_BYTES = 4 << 20;
 
-/** The part of the memory budget that store/history/replaced-sizes.ts takes. */
-export function replacedSizesBytes({ limits, admission }: MemberOptions): number {
+/** The memory of store/history/replaced-sizes.ts. */
+function replacedSizesBytes({ limits, admission }: MemberOptions): number {
   if (limits.backendQuotaBytes === null) return 0;
   return Math.min(MAX_REPLACED_SIZES_BYTES, Math.floor(admission.budgetBytes * REPLACED_SIZES_SHARE));
 }

@@ -44,7 +44,7 @@ import type {
   TxnResult,
 } from '../store/types.ts';
 import { Conditions } from './conditions.ts';
-import { replacedSizesBytes } from './core-options.ts';
+import { budgetedCacheBytes } from './core-options.ts';
 import { assertFormatSupports, formatTooOld } from './format-guard.ts';
 import { buildReadiness, findRefusal } from './health/effects.ts';
 import { listFaults } from './health/faults.ts';
@@ -125,7 +125,7 @@ export class LocalMember implements Member {
       batchAgeMs: () => this.replica?.state.batchAgeMs ?? 0,
       isLagging: () => this.replica?.backpressure.isLagging ?? false,
     });
-    this.admission.memory.setAside(replacedSizesBytes(dependencies.options));
+    this.admission.memory.setAside(budgetedCacheBytes(dependencies.options));
     const { limits, memory } = this.admission;
     limits.track('leases', () => ({
       used: this.replica?.state.store?.leaseCount ?? 0,

@@ -2,6 +2,7 @@
  * The store's caches of RocksDB data. They hold:
  * - a filter of rows (RocksDB key-value pairs) that do not exist;
  * - the newest versions of keys and ranges;
+ * - the large values and the encoded lists that clients read;
  * - the key counts of ranges;
  * - the keys attached to leases.
  *
@@ -12,29 +13,39 @@ import type { AppliedBatch } from './applied-batch.ts';
 import type { AbsentRows } from './caches/absent-rows.ts';
 import { CountCache } from './caches/count-cache.ts';
 import { CurrentVersions } from './caches/current-versions.ts';
-import type { CacheLimits } from './caches/version-cache.ts';
+import { EncodedLists } from './caches/encoded-lists.ts';
+import { LargeValues } from './caches/large-values.ts';
+import { MissedRanges } from './caches/missed-ranges.ts';
 import { type KnownKeys, LeaseKeys } from './leases/lease-keys.ts';
 import type { ReadCaches } from './reads/range-read.ts';
+import type { Thresholds } from './thresholds.ts';
 import type { LeaseId } from './types.ts';
 
-const RANGE_CACHE_BYTES = 4 << 20;
+/** The part of `Thresholds.readCacheBytes` for encoded lists. Large values get the rest. */
+const LISTS_SHARE = 1 / 3;
 
 export class EngineCache {
   readonly absent: AbsentRows;
+  readonly largeValues: LargeValues;
+  readonly lists: EncodedLists;
+  readonly missed: MissedRanges = new MissedRanges();
   versions: CurrentVersions;
   counts: CountCache;
   leaseKeys: LeaseKeys;
-  readonly #limits: CacheLimits;
+  readonly #thresholds: Thresholds;
   readonly #readLeaseKeys: (id: LeaseId) => Promise<KnownKeys>;
 
   constructor(
     absent: AbsentRows,
     revision: number,
-    limits: CacheLimits,
+    thresholds: Thresholds,
     readLeaseKeys: (id: LeaseId) => Promise<KnownKeys>,
   ) {
     this.absent = absent;
-    this.#limits = limits;
+    this.#thresholds = thresholds;
+    const listBytes = Math.floor(thresholds.readCacheBytes * LISTS_SHARE);
+    this.lists = new EncodedLists(listBytes);
+    this.largeValues = new LargeValues(thresholds.readCacheBytes - listBytes);
     this.#readLeaseKeys = readLeaseKeys;
     this.versions = this.#noVersions();
     this.counts = new CountCache(revision);
@@ -49,24 +60,27 @@ export class EngineCache {
       this.leaseKeys = new LeaseKeys(this.#readLeaseKeys);
     }
     for (const rowKeyText of storedResults.keys()) this.absent.added(rowKeyText);
-    for (const { keyText, version } of versions) this.versions.set(keyText, version);
+    for (const { keyText, version } of versions) {
+      this.versions.set(keyText, version);
+      if (version !== null) this.largeValues.written(keyText, version, this.versions.ranges);
+    }
     this.counts.changed(events);
     this.leaseKeys.changed(leases.withOtherKeys);
   }
 
   /** Runs a read that uses the caches and populates them with its results. */
   async filling<T>(read: (caches: ReadCaches) => Promise<T>): Promise<T> {
-    const { counts } = this;
+    const { counts, missed, largeValues } = this;
     const { ranges } = this.versions;
     const filling = ranges.beginFilling();
     try {
-      return await read({ counts, ranges, filling });
+      return await read({ counts, ranges, missed, largeValues, filling });
     } finally {
       ranges.endFilling(filling);
     }
   }
 
   #noVersions(): CurrentVersions {
-    return new CurrentVersions(this.#limits, RANGE_CACHE_BYTES, this.absent);
+    return new CurrentVersions(this.#thresholds.recentVersions, this.#thresholds.rangeCacheBytes, this.absent);
   }
 }

@@ -15,7 +15,7 @@ import { attachmentRange, attachmentTable } from './layout/row-keys.ts';
 import type { Version } from './layout/row-values.ts';
 import { countAttachedKeys } from './leases/attached-keys.ts';
 import { attachedKeyPages } from './leases/lease-keys.ts';
-import { cachedRange, cachedTxn, type Recent } from './reads/cached-read.ts';
+import { CachedRead } from './reads/cached-read.ts';
 import { DeferredPages } from './reads/deferred-pages.ts';
 import { type ReadContext, totalBytes } from './reads/encoded-pages.ts';
 import { type HistoryPage, historyBytes, type KeyHistory, readHistory } from './reads/key-history.ts';
@@ -65,7 +65,7 @@ type Dependencies = {
 
 /** A cached result up to this size is returned without waiting for a turn. */
 export const MAX_UNPACED_BYTES: number = 128 << 10;
-/** A cached result is encoded in one piece. Only a transaction that repeats ranges can exceed this size. */
+/** A cached result is encoded in one piece. A larger result is read from the engine, in pages. */
 const MAX_CACHED_BYTES = 4 << 20;
 
 export class StoreReads {
@@ -78,6 +78,7 @@ export class StoreReads {
       readAlone: (range, context) => this.#pacedRange(range, context),
       found: (key, version, index) => {
         if (index === this.#deps.meta().applied.index) this.#deps.cache.versions.set(key.toString('latin1'), version);
+        if (version?.value) this.#deps.cache.largeValues.add(version, version.value);
       },
     });
   }
@@ -88,7 +89,7 @@ export class StoreReads {
    * @throws StoreError with `compacted` or `future_revision`
    */
   async range(range: Range, context: ReadContext = {}): Promise<RangeResult> {
-    const recent = cachedRange(this.#recent, range, MAX_UNPACED_BYTES);
+    const recent = this.#cached(MAX_UNPACED_BYTES).range(range, context.encode);
     if (recent !== null && tryHoldResult(context.request, responseBytes(recent))) return recent;
     const isNewestOfOne = range.rangeEnd === null && range.revision === 0;
     return isNewestOfOne ? this.#pointReads.read(range, context) : this.#pacedRange(range, context);
@@ -101,11 +102,11 @@ export class StoreReads {
   txn(txn: Txn, context: ReadContext = {}): Promise<TxnResult | Failed> {
     invariant(isReadOnly(txn), 'only the log may carry a transaction that writes');
     const { maxResultBytes } = this.#deps.thresholds;
-    const recent = cachedTxn(this.#recent, txn, Math.min(MAX_UNPACED_BYTES, maxResultBytes));
+    const recent = this.#cached(Math.min(MAX_UNPACED_BYTES, maxResultBytes)).txn(txn);
     if (recent !== null && tryHoldResult(context.request, responseBytes(recent))) return Promise.resolve(recent);
     return this.#readResult<TxnResult | Failed>(
       context,
-      () => cachedTxn(this.#recent, txn, Math.min(MAX_CACHED_BYTES, maxResultBytes)),
+      () => this.#cached(Math.min(MAX_CACHED_BYTES, maxResultBytes)).txn(txn),
       async (view, caches) => readTxn(await this.#loadTxn(txn, view), txn, caches),
     );
   }
@@ -243,7 +244,7 @@ export class StoreReads {
   #pacedRange(range: Range, context: ReadContext): Promise<RangeResult> {
     return this.#readResult(
       context,
-      () => cachedRange(this.#recent, range, MAX_CACHED_BYTES),
+      () => this.#cached(MAX_CACHED_BYTES).range(range, context.encode),
       async (view, caches) => {
         assertReadable(range.revision, view.meta.applied);
         return readRange(rangeSourceOf(view, range), range, view.revision, caches);
@@ -251,10 +252,8 @@ export class StoreReads {
     );
   }
 
-  /** The current cached state. */
-  get #recent(): Recent {
-    const { versions, counts } = this.#deps.cache;
-    return { versions, counts, applied: this.#deps.meta().applied };
+  #cached(maxBytes: number): CachedRead {
+    return new CachedRead(this.#deps.cache, this.#deps.meta().applied, maxBytes);
   }
 
   /** The newest version of a key according to memory, or undefined if the engine must be read. */

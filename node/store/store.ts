@@ -3,7 +3,8 @@
  * functions decide, and publishes the results to readers, watchers and callers. Rows are written later in larger
  * batches (write-buffer.ts), because the log already makes them durable. A "large delete" is one whose events do not
  * fit in memory. It usually leaves a range tombstone, which hides the keys until background steps have converted them
- * to delete events (large-deletes/range-tombstones.ts). Every read of the engine goes through a view (store-view.ts).
+ * to delete events (large-deletes/range-tombstones.ts). Such changes are "unlisted": they are missing from the
+ * batch's list of events (execute/unlisted-changes.ts). Every read of the engine goes through a view (store-view.ts).
  *
  * Each entry is applied exactly once. Its index is written atomically with its effects, and `open` resumes from the
  * stored index (etcd issue 13766 shows what happens otherwise).
@@ -28,6 +29,7 @@ import { isPlan, loadedBytes, type Plan, rangesOf } from './execute/planned-resu
 import { prefetch, type RowSources } from './execute/prefetch.ts';
 import { asTxn, mayScanLong, namesRange } from './execute/prescan.ts';
 import {
+  cachedResponse,
   NO_CLIENTS,
   plannedResponse,
   storedResponse,
@@ -159,7 +161,7 @@ export class Store {
     this.#tombstones = new RangeTombstones(this.#engine, this.#writeBuffer, blocks, tombstones);
     this.#size = options.tracksSize === true ? new RetainedSize(revision, options.replacedSizesBytes ?? 0) : null;
     this.compaction = new Compaction(this.#engine, readView, loaded.compaction, this.#size);
-    this.#cache = new EngineCache(new AbsentRows(readView, meta.applied), revision, options.recentVersions, (id) =>
+    this.#cache = new EngineCache(new AbsentRows(readView, meta.applied), revision, options, (id) =>
       readView((view) => fewAttachedKeys(view, id)),
     );
     this.#hub = new WatchHub(readView, this.#tombstones, meta.applied, options, (key) =>
@@ -398,9 +400,13 @@ export class Store {
     );
   }
 
+  /** Call before the next entry executes. */
   async #responseTo({ command }: Proposal, result: Plan | StoredResult, batch: WriteBatch): Promise<UnreadResponse> {
     if (result.kind === 'StoredResult') return storedResponse(result, command, this.#writeBuffer.readView);
-    return plannedResponse(result, batch.changesIn(rangesOf(result)), await this.#writeBuffer.holdViewForBatch());
+    const changes = batch.changesIn(rangesOf(result));
+    // The caches still have the keys that a large delete of this batch has removed.
+    const cached = batch.unlisted.isEmpty ? cachedResponse(result, changes, this.#cache, this.#meta.applied) : null;
+    return cached ?? plannedResponse(result, changes, await this.#writeBuffer.holdViewForBatch(), this.#cache);
   }
 
   /**

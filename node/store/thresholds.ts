@@ -34,6 +34,10 @@ export type Thresholds = {
   readonly recentDeletes: number;
   /** The limits of the cache of newest versions (caches/version-cache.ts). */
   readonly recentVersions: { readonly keysPerGeneration: number; readonly valueBytes: number };
+  /** The memory that caches/large-values.ts and caches/encoded-lists.ts share. A small member lowers it. */
+  readonly readCacheBytes: number;
+  /** The memory of caches/range-cache.ts. */
+  readonly rangeCacheBytes: number;
   /** The sizes of the blocks of consecutive keys for which the store keeps counts (counts/key-blocks.ts). */
   readonly blockSizes: { readonly split: number; readonly full: number; readonly max: number };
 };
@@ -51,5 +55,7 @@ export const THRESHOLDS: Thresholds = {
   farRevisions: 50_000,
   recentDeletes: 1 << 18,
   recentVersions: { keysPerGeneration: 1 << 16, valueBytes: 4 << 20 },
+  readCacheBytes: 6 << 20,
+  rangeCacheBytes: 4 << 20,
   blockSizes: { split: 128, full: 512, max: 2048 },
 };

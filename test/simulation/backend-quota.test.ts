@@ -28,7 +28,11 @@ test('a write beyond the quota stops growth on all members until space is freed 
     const disarm: Command = { kind: 'MarkOverQuota', members: [id], isOver: false };
 
     const { memory } = follower.member!.admission;
-    assert.equal(memory.usedBytes, memory.limitBytes / 64, 'the sizes of replaced versions are charged to the budget');
+    assert.equal(
+      memory.usedBytes,
+      memory.limitBytes / 64 + memory.limitBytes / 16,
+      'the sizes of replaced versions and the read caches are charged to the budget',
+    );
 
     // The empty store counts 4,096 bytes, and each version 1,033.
     for (let n = 0; n < 15; n++) assert.equal(await put(follower, 1000), 'Put');

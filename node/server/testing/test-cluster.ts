@@ -47,7 +47,8 @@ export class TestMachine {
       version: '0.1.0',
       timing: { tickMs: 25, heartbeatIntervalMs: 100, electionTimeoutMs: 1000 },
       limits: { ...defaults, maxAwaitedLogBytes: 1 << 28, watcherQueueBytes: 1 << 20 },
-      thresholds,
+      // Only clients then use the memory budget, so that a test can wait for it to be empty.
+      thresholds: { readCacheBytes: 0, ...thresholds },
       admission: { budgetBytes, maxOversizedBytes: 128 << 20, maxConnections: 100_000 },
       autoCompaction: defaults.autoCompaction,
       forks: { listenMs: 0, tokenHash: '' },

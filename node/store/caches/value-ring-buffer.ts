@@ -10,9 +10,9 @@ export class ValueRingBuffer {
   readonly #slabs: (Buffer | undefined)[];
   #end = 0;
 
-  /** @param maxBytes the capacity, which must be a multiple of 64 KiB */
+  /** @param maxBytes the capacity, which is rounded to whole slabs */
   constructor(maxBytes: number) {
-    this.#slabs = Array.from({ length: maxBytes / SLAB_BYTES });
+    this.#slabs = Array.from({ length: Math.max(1, Math.floor(maxBytes / SLAB_BYTES)) });
   }
 
   /** Copies a value of at most 64 KiB into the buffer and returns its offset. */

@@ -14,7 +14,7 @@ import { ValueRingBuffer } from './value-ring-buffer.ts';
 export type CacheLimits = {
   /** The maximum number of keys per generation: a power of two. */
   readonly keysPerGeneration: number;
-  /** Memory for values: a multiple of 64 KiB. */
+  /** Memory for values. */
   readonly valueBytes: number;
 };
 
@@ -27,11 +27,14 @@ const MAX_KEY_BYTES = 4096;
 
 export class VersionCache {
   readonly #maxKeys: number;
+  readonly #maxValueBytes: number;
   readonly #values: ValueRingBuffer;
   #young: Generation;
   #old: Generation;
 
-  constructor({ keysPerGeneration, valueBytes }: CacheLimits) {
+  /** @param maxValueBytes larger values are not cached, because they would evict many small ones */
+  constructor({ keysPerGeneration, valueBytes }: CacheLimits, maxValueBytes: number = MAX_KEPT_VALUE_BYTES) {
+    this.#maxValueBytes = maxValueBytes;
     this.#values = new ValueRingBuffer(valueBytes);
     this.#maxKeys = keysPerGeneration;
     const firstKeys = Math.min(FIRST_KEYS, keysPerGeneration);
@@ -57,12 +60,15 @@ export class VersionCache {
     return this.#young.version(number, key, this.#values);
   }
 
+  has(keyText: string): boolean {
+    return this.#young.keys.find(keyText) !== -1 || this.#old.keys.find(keyText) !== -1;
+  }
+
   set(keyText: string, version: Version | null): void {
     const number = this.#numberOf(keyText);
     if (number === -1) return;
     const value = version?.value ?? null;
-    // Larger values are not cached, because they would evict many small ones.
-    const isKept = value !== null && value.length <= MAX_KEPT_VALUE_BYTES;
+    const isKept = value !== null && value.length <= this.#maxValueBytes;
     this.#young.set(number, version, isKept ? this.#values.add(value) : NOWHERE);
   }
 

@@ -8,7 +8,7 @@ import { KeyRanges } from '../key-ranges.ts';
 import { type Position, type StoredEvent, toVersion, type Version } from '../layout/row-values.ts';
 import { resultBytes } from '../reads/result-bytes.ts';
 import { withoutRanges } from '../sources/masked-source.ts';
-import type { RowSource } from '../sources/row-source.ts';
+import type { ChangedKey, RowSource } from '../sources/row-source.ts';
 import type { StoreView } from '../store-view.ts';
 import type { Keys, Range, Result, TxnResult } from '../types.ts';
 import { firstAtOrAfter } from './key-index.ts';
@@ -72,19 +72,26 @@ export type BatchChanges = {
 };
 
 /** @param view the store before the batch */
-export function sourceOf({ range, at }: PlannedRead, changes: BatchChanges, view: StoreView): RowSource {
-  const { events, byKey } = changes;
-  if (range.revision !== 0) return view.at(range.revision, events);
-  const isVisible = (revision: number, sub: number): boolean =>
-    revision < at.nextEvent.revision || sub < at.nextEvent.sub;
+export function sourceOf(read: PlannedRead, changes: BatchChanges, view: StoreView): RowSource {
+  const { range, at } = read;
+  if (range.revision !== 0) return view.at(range.revision, changes.events);
+  const tombstoned = changes.tombstoned.filter(({ first }) => isVisible(first, at)).map(({ keys }) => keys);
+  return withoutRanges(view.current(changedBefore(read, changes), at.keyCount), new KeyRanges(tombstoned));
+}
+
+function isVisible({ revision, sub }: Position, { nextEvent }: BatchPoint): boolean {
+  return revision < nextEvent.revision || sub < nextEvent.sub;
+}
+
+/** The keys of a read's range that its batch has changed before the read, except those under a range tombstone. */
+export function changedBefore({ range, at }: PlannedRead, { byKey }: BatchChanges): ChangedKey[] {
   const changed: { key: Buffer; row: Version | null; wasStored: boolean }[] = [];
   for (let n = firstAtOrAfter(byKey, range.key); n < byKey.length && includes(range, byKey[n]!.key); n += 1) {
-    const { revision, sub, key, row, existed } = byKey[n]!;
-    if (!isVisible(revision, sub)) continue;
+    const { key, row, existed } = byKey[n]!;
+    if (!isVisible(byKey[n]!, at)) continue;
     const last = changed.at(-1);
     if (last?.key.equals(key)) last.row = row;
     else changed.push({ key, row, wasStored: existed });
   }
-  const tombstoned = changes.tombstoned.filter(({ first }) => isVisible(first.revision, first.sub));
-  return withoutRanges(view.current(changed, at.keyCount), new KeyRanges(tombstoned.map(({ keys }) => keys)));
+  return changed;
 }

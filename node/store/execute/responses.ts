@@ -1,20 +1,35 @@
 /**
  * Completes the results of writes after their batch, so that their reads delay no other write. Only the member whose
- * client is waiting does this work.
+ * client is waiting does this work. A small result whose ranges are cached is completed at once instead.
  */
 
 import { LimitError } from '../../admission/limit-error.ts';
+import { LARGE_RESPONSE_BYTES } from '../../admission/transfer.ts';
+import type { LargeValues } from '../caches/large-values.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { readHead, readKeyValue } from '../codec/result-codec.ts';
+import type { EngineCache } from '../engine-cache.ts';
+import type { Applied } from '../layout/meta.ts';
+import { CachedRead } from '../reads/cached-read.ts';
 import type { ReadContext } from '../reads/encoded-pages.ts';
 import { pacedRead, tryHoldResult } from '../reads/paced-read.ts';
+import { cacheIfRepeated, type FillTarget, isCacheable } from '../reads/repeated-ranges.ts';
 import { responseBytes } from '../reads/result-bytes.ts';
 import { ResultItems } from '../reads/result-items.ts';
 import { selectAndCount } from '../reads/sorted-selection.ts';
 import { type HeldView, type ReadView, readAndRelease, type StoreView } from '../store-view.ts';
 import type { Command, DeleteRangeResult, Proposal, RangeResult, Result } from '../types.ts';
 import { FINGERPRINT_BYTES, NOT_STORED, type StoredResult } from './idempotent-results.ts';
-import { type BatchChanges, isPlan, loadedBytes, type OperationResult, type Plan, sourceOf } from './planned-result.ts';
+import {
+  type BatchChanges,
+  changedBefore,
+  isPlan,
+  loadedBytes,
+  type OperationResult,
+  type Plan,
+  rangesOf,
+  sourceOf,
+} from './planned-result.ts';
 
 const ITEMS_PER_SLICE = 500;
 
@@ -31,21 +46,77 @@ export interface WaitingClients {
 /** For replaying a log. */
 export const NO_CLIENTS: WaitingClients = { isWaitingFor: () => false, respond: () => {} };
 
-/** @param held the store before the batch */
-export function plannedResponse(plan: Plan, changes: BatchChanges, held: HeldView): UnreadResponse {
+/**
+ * Completes a plan from the caches, or returns null. Only a client gets this result: it is never stored. Call before the
+ * batch is published, and only if it has no unlisted changes.
+ *
+ * @param applied the state before the batch, which the caches still show
+ */
+export function cachedResponse(
+  plan: Plan,
+  changes: BatchChanges,
+  cache: EngineCache,
+  applied: Applied,
+): UnreadResponse | null {
+  // A larger response must be charged to its request.
+  const result = completeCached(
+    plan,
+    changes,
+    new CachedRead(cache, applied, LARGE_RESPONSE_BYTES - loadedBytes(plan)),
+  );
+  return result && { read: async () => result, discard: () => {} };
+}
+
+function completeCached(plan: Plan, changes: BatchChanges, cached: CachedRead): OperationResult | null {
+  const { revision } = plan;
+  if (plan.kind === 'PlannedRead') {
+    if (plan.isDelete || !isCacheable(plan.range)) return null;
+    const result = cached.wholeRange(plan.range, changedBefore(plan, changes));
+    return result && { ...result, revision };
+  }
+  const results: OperationResult[] = [];
+  for (const inner of plan.results) {
+    const result = isPlan(inner) ? completeCached(inner, changes, cached) : inner;
+    if (result === null) return null;
+    results.push(result);
+  }
+  return { kind: 'Txn', revision, succeeded: plan.succeeded, results };
+}
+
+/**
+ * Call before the batch is published. The response may fill the range cache from `before`, so its filling must record
+ * the batch's own changes too.
+ *
+ * @param before the store before the batch
+ */
+export function plannedResponse(
+  plan: Plan,
+  changes: BatchChanges,
+  before: HeldView,
+  cache: EngineCache,
+): UnreadResponse {
+  const { missed, largeValues } = cache;
+  const { ranges } = cache.versions;
+  // A filling slows down every write while it lasts, so begin one only if it will be used.
+  const isRepeated = rangesOf(plan).some((range) => isCacheable(range) && missed.has(range));
+  const caches = { ranges, missed, largeValues, filling: isRepeated ? ranges.beginFilling() : null };
+  const release = (): void => {
+    if (caches.filling !== null) ranges.endFilling(caches.filling);
+    before.release();
+  };
   return {
     read: ({ request, encode }) =>
-      readAndRelease(held, (view) => {
+      readAndRelease({ view: before.view, release }, (view) => {
         // Values that are already loaded cannot wait for memory, because more of them would pile up.
         if (!tryHoldResult(request, loadedBytes(plan)))
           throw new LimitError('overloaded', 'the memory budget for clients is spent (--memory-limit)', 'memory');
         return pacedRead(
           request,
-          (wrap) => complete(plan, changes, { view: view.through(wrap), encode }),
+          (wrap) => complete(plan, changes, caches, { view: view.through(wrap), encode }),
           responseBytes,
         );
       }),
-    discard: held.release,
+    discard: release,
   };
 }
 
@@ -68,20 +139,24 @@ export function storedResponse(
   };
 }
 
+type Caches = FillTarget & { readonly largeValues: LargeValues };
 type Reading = { readonly view: StoreView; readonly encode: ReadContext['encode'] };
 
-async function complete(plan: Plan, changes: BatchChanges, reading: Reading): Promise<OperationResult> {
+async function complete(plan: Plan, changes: BatchChanges, caches: Caches, reading: Reading): Promise<OperationResult> {
   const { revision } = plan;
   if (plan.kind === 'PlannedTxn') {
     const results: OperationResult[] = [];
-    for (const inner of plan.results) results.push(isPlan(inner) ? await complete(inner, changes, reading) : inner);
+    for (const inner of plan.results)
+      results.push(isPlan(inner) ? await complete(inner, changes, caches, reading) : inner);
     return { kind: 'Txn', revision, succeeded: plan.succeeded, results };
   }
-  const items = itemsFor(reading, plan.isDelete, plan.range.keysOnly);
+  const isNewest = !plan.isDelete && plan.range.revision === 0;
+  const items = itemsFor(reading, plan.isDelete, plan.range.keysOnly, isNewest ? caches.largeValues : null);
   if (changes.events.length > ITEMS_PER_SLICE) await reading.view.reader.yieldTurn();
   const source = sourceOf(plan, changes, reading.view);
   const { count, more } = await selectAndCount(source, plan.range, (versions) => items.add(versions));
   if (plan.isDelete) return withItems({ kind: 'DeleteRange', revision, deleted: count, previous: [] }, items);
+  await cacheIfRepeated(reading.view.current(), plan.range, count, caches);
   return withItems({ kind: 'Range', revision, count, more, items: [] }, items);
 }
 
@@ -95,7 +170,7 @@ async function decode(fields: ByteReader, command: Command | undefined, reading:
     while (results.length < length) results.push(await decode(fields, branch[results.length], reading));
     return { ...head, results };
   }
-  const items = itemsFor(reading, head.kind === 'DeleteRange', command?.kind === 'Range' && command.keysOnly);
+  const items = itemsFor(reading, head.kind === 'DeleteRange', command?.kind === 'Range' && command.keysOnly, null);
   for (let left = length; left > 0; left -= ITEMS_PER_SLICE) {
     if (length > 1) await reading.view.reader.yieldTurn();
     const slice = Array.from({ length: Math.min(left, ITEMS_PER_SLICE) }, () => readKeyValue(fields));
@@ -104,8 +179,18 @@ async function decode(fields: ByteReader, command: Command | undefined, reading:
   return withItems(head, items);
 }
 
-function itemsFor({ view, encode }: Reading, isDelete: boolean, keysOnly: boolean): ResultItems {
-  return new ResultItems(view.reader, keysOnly, encode && isDelete ? (items) => encode(items, 'Deleted') : encode);
+function itemsFor(
+  { view, encode }: Reading,
+  isDelete: boolean,
+  keysOnly: boolean,
+  largeValues: LargeValues | null,
+): ResultItems {
+  return new ResultItems(
+    view.reader,
+    keysOnly,
+    encode && isDelete ? (items) => encode(items, 'Deleted') : encode,
+    largeValues,
+  );
 }
 
 function withItems(

@@ -18,8 +18,8 @@ import type { Authorship, KeyValue, Lease, LeaseId } from '../types.ts';
 const MAX_INLINE_VALUE_BYTES = 512;
 
 /**
- * Larger values are not cached, and their events are always indexed, so that a historical read can skip them without
- * loading them.
+ * Larger values are cached only for clients' reads (caches/large-values.ts). Their events are always indexed, so that a
+ * historical read can skip them without loading them.
  */
 export const MAX_KEPT_VALUE_BYTES = 1024;
 

@@ -1,108 +1,167 @@
 /** Serves reads of the newest state synchronously from the caches. A null result means that the engine must be read. */
 
-import type { CountCache } from '../caches/count-cache.ts';
-import type { CurrentVersions } from '../caches/current-versions.ts';
+import type { Found } from '../caches/range-cache.ts';
 import { textSpan } from '../caches/text-span.ts';
+import type { EngineCache } from '../engine-cache.ts';
 import { coversAllKeys } from '../key-range.ts';
 import type { Applied } from '../layout/meta.ts';
-import { toKeyValue } from '../layout/row-values.ts';
-import type { Keys, Range, RangeResult, Txn, TxnResult } from '../types.ts';
+import { toKeyValue, type Version } from '../layout/row-values.ts';
+import { partitionPoint } from '../partition-point.ts';
+import type { Overlaid } from '../sources/overlay.ts';
+import type { HeldPage, Keys, KeyValue, Range, RangeResult, Txn, TxnResult } from '../types.ts';
 import { satisfies } from './compare.ts';
-import { PageBudget } from './page-budget.ts';
-import { isStreamable, pointResult } from './range-read.ts';
+import { type EncodeItems, encodePage } from './encoded-pages.ts';
+import { needsWholeRange, pointResult } from './range-read.ts';
+import { MAX_REPEATED_KEYS } from './repeated-ranges.ts';
 import { ITEM_OVERHEAD_BYTES, responseBytes } from './result-bytes.ts';
+import { orderOf, type Selection, selectInOrder, sortAndSelect } from './selection.ts';
 
-/** The cached state, consistent as of one point in time. */
-export type Recent = {
-  readonly versions: CurrentVersions;
-  readonly counts: CountCache;
-  readonly applied: Pick<Applied, 'revision' | 'keyCount'>;
-};
+/** Bounds the time of a request's sorts and filters, which run without a pause. */
+const MAX_EXAMINED_KEYS = 2 * MAX_REPEATED_KEYS;
+/** The lists whose encoding is cached. A smaller one is cheap to encode, and a larger one would evict too many. */
+const ENCODED_LIST_BYTES = { min: 8 << 10, max: 256 << 10 };
 
-/** @param maxBytes a larger response also returns null */
-export function cachedRange(recent: Recent, range: Range, maxBytes: number): RangeResult | null {
-  const { versions, applied } = recent;
-  const { revision } = applied;
-  if (range.revision !== 0 && range.revision !== revision) return null;
-  if (range.rangeEnd === null) {
-    const version = versions.get(range.key.toString('latin1'), range.key);
-    if (version === undefined) return null;
-    const needsValue = !range.keysOnly && !range.countOnly;
-    return needsValue && version !== null && version.value === null ? null : pointResult(range, version, revision);
+/** The reads of one request. Use it within one synchronous step, in which the caches match `applied`. */
+export class CachedRead {
+  readonly #cache: EngineCache;
+  readonly #applied: Applied;
+  #leftBytes: number;
+  #leftKeys = MAX_EXAMINED_KEYS;
+
+  /** @param maxBytes a larger response also returns null, because only the engine's read path computes the exact size */
+  constructor(cache: EngineCache, applied: Applied, maxBytes: number) {
+    this.#cache = cache;
+    this.#applied = applied;
+    this.#leftBytes = maxBytes;
   }
-  if (range.countOnly) {
-    const count = recentCount(recent, range);
-    return count === null ? null : { kind: 'Range', revision, items: [], count, more: false };
-  }
-  return isStreamable(range) && !range.sort?.descending ? recentPage(recent, range, maxBytes) : null;
-}
 
-/**
- * @returns the result, or null if the engine must be read. An oversized result also returns null, because only
- * the engine read path computes the exact size.
- */
-export function cachedTxn(recent: Recent, txn: Txn, maxBytes: number): TxnResult | null {
-  return runTxn(recent, txn, { leftBytes: maxBytes });
-}
-
-function recentPage({ versions, counts, applied }: Recent, range: Range, maxBytes: number): RangeResult | null {
-  const { revision } = applied;
-  const { from, to } = textSpan(range);
-  const found = versions.ranges.find(from, to, range.limit === null ? Number.POSITIVE_INFINITY : range.limit + 1);
-  if (found === null) return null;
-  const items: RangeResult['items'][number][] = [];
-  const budget = new PageBudget(range);
-  let leftBytes = maxBytes;
-  for (let n = found.start; n < found.end; n += 1) {
-    const version = found.versions[n]!;
-    if (budget.isFull) {
-      const count = recentCount({ versions, counts, applied }, range);
-      return count === null ? null : { kind: 'Range', revision, items, count, more: true };
+  range(range: Range, encode?: EncodeItems): RangeResult | null {
+    const { revision } = this.#applied;
+    if (range.revision !== 0 && range.revision !== revision) return null;
+    if (range.rangeEnd === null) return this.#point(range);
+    if (range.countOnly) {
+      const count = this.#count(range);
+      return count === null ? null : { kind: 'Range', revision, items: [], count, more: false };
     }
-    if (version.value === null && !range.keysOnly) return null;
-    leftBytes -= ITEM_OVERHEAD_BYTES + version.key.length + (range.keysOnly ? 0 : version.valueBytes);
-    if (leftBytes < 0) return null;
-    budget.take(version);
-    items.push(toKeyValue(version, range.keysOnly ? null : version.value));
+    return needsWholeRange(range) ? this.wholeRange(range, [], encode) : this.#firstKeys(range, encode);
   }
-  return { kind: 'Range', revision, items, count: items.length, more: false };
+
+  /**
+   * Selects from the newest versions of a range that is cached as a whole.
+   *
+   * @param changed the keys of the range that the batch in progress has changed
+   */
+  wholeRange(range: Range, changed: readonly Overlaid<Version>[], encode?: EncodeItems): RangeResult | null {
+    const found = range.sort?.target === 'Value' ? null : this.#find(range);
+    if (found === null) return null;
+    this.#leftKeys -= found.end - found.start + changed.length;
+    if (this.#leftKeys < 0) return null;
+    const versions = found.versions.slice(found.start, found.end);
+    for (const { key, row } of changed) {
+      const at = partitionPoint(versions, (version) => version.key.compare(key) < 0);
+      if (versions[at]?.key.equals(key)) versions.splice(at, 1);
+      if (row !== null) versions.splice(at, 0, row);
+    }
+    return this.#result(range, select(range.countOnly ? [] : versions, range), versions.length, encode);
+  }
+
+  txn(txn: Txn): TxnResult | null {
+    let succeeded = true;
+    for (const compare of txn.compares) {
+      const version = compare.rangeEnd === null ? this.#version(compare.key, compare.target === 'Value') : undefined;
+      if (version === undefined) return null;
+      succeeded &&= satisfies(compare, version);
+    }
+    const results: TxnResult['results'][number][] = [];
+    for (const operation of succeeded ? txn.success : txn.failure) {
+      if (operation.kind !== 'Txn' && operation.kind !== 'Range') return null;
+      const result = operation.kind === 'Txn' ? this.txn(operation) : this.range(operation);
+      if (result === null || this.#leftBytes < 0) return null;
+      results.push(result);
+    }
+    return { kind: 'Txn', revision: this.#applied.revision, succeeded, results };
+  }
+
+  #point(range: Range): RangeResult | null {
+    const version = this.#version(range.key, !range.keysOnly && !range.countOnly);
+    if (version === undefined) return null;
+    const result = pointResult(range, version, this.#applied.revision);
+    this.#leftBytes -= responseBytes(result);
+    return result;
+  }
+
+  /** Null: the key does not exist. Undefined: not cached. */
+  #version(key: Buffer, needsValue: boolean): Version | null | undefined {
+    const version = this.#cache.versions.get(key.toString('latin1'), key);
+    if (!needsValue || version?.value !== null) return version;
+    // Copying a large value takes about as long as examining a key per KiB. Comparisons have no other limit.
+    this.#leftKeys -= version.valueBytes >> 10;
+    const value = this.#leftKeys < 0 ? null : this.#cache.largeValues.get(version);
+    return value === null ? undefined : { ...version, value };
+  }
+
+  #firstKeys(range: Range, encode: EncodeItems | undefined): RangeResult | null {
+    const found = this.#find(range, range.limit === null ? undefined : range.limit + 1);
+    if (found === null) return null;
+    const selection = selectInOrder(found.versions.slice(found.start, found.end), range);
+    const count = selection.next === undefined ? selection.selected.length : this.#count(range);
+    return count === null ? null : this.#result(range, selection, count, encode);
+  }
+
+  #find(range: Keys, limit = Number.POSITIVE_INFINITY): Found | null {
+    const { from, to } = textSpan(range);
+    return this.#cache.versions.ranges.find(from, to, limit);
+  }
+
+  #count(range: Keys): number | null {
+    if (coversAllKeys(range)) return this.#applied.keyCount;
+    const found = this.#find(range);
+    return found === null ? this.#cache.counts.get(range, this.#applied.revision) : found.end - found.start;
+  }
+
+  #result(
+    range: Range,
+    { selected, next }: Selection,
+    count: number,
+    encode: EncodeItems | undefined,
+  ): RangeResult | null {
+    let bytes = 0;
+    for (const { key, valueBytes } of selected)
+      bytes += ITEM_OVERHEAD_BYTES + key.length + (range.keysOnly ? 0 : valueBytes);
+    this.#leftBytes -= bytes;
+    if (this.#leftBytes < 0) return null;
+    const { revision } = this.#applied;
+    const more = next !== undefined;
+    if (encode === undefined || bytes < ENCODED_LIST_BYTES.min || bytes > ENCODED_LIST_BYTES.max) {
+      const items = this.#items(range, selected);
+      return items && { kind: 'Range', revision, items, count, more };
+    }
+    const page = this.#cache.lists.get(range, selected, encode) ?? this.#encode(range, selected, encode);
+    return page && { kind: 'Range', revision, items: [], encoded: [page], count, more };
+  }
+
+  #encode(range: Range, versions: readonly Version[], encode: EncodeItems): HeldPage | null {
+    const items = this.#items(range, versions);
+    if (items === null) return null;
+    const page = encodePage(items, range.keysOnly ? 'Keys' : 'KeyValues', encode);
+    this.#cache.lists.set(range, versions, encode, page);
+    return page;
+  }
+
+  #items({ keysOnly }: Range, versions: readonly Version[]): KeyValue[] | null {
+    const items: KeyValue[] = [];
+    for (const version of versions) {
+      const value = keysOnly ? null : (version.value ?? this.#cache.largeValues.get(version));
+      if (value === null && !keysOnly) return null;
+      items.push(toKeyValue(version, value));
+    }
+    return items;
+  }
 }
 
-function recentCount({ versions, counts, applied }: Recent, range: Keys): number | null {
-  if (coversAllKeys(range)) return applied.keyCount;
-  const { from, to } = textSpan(range);
-  const found = versions.ranges.find(from, to, Number.POSITIVE_INFINITY);
-  return found === null ? counts.get(range, applied.revision) : found.end - found.start;
-}
-
-/** The remaining result size, shared by all reads of one transaction. */
-type TotalBudget = { leftBytes: number };
-
-function runTxn(recent: Recent, txn: Txn, total: TotalBudget): TxnResult | null {
-  let succeeded = true;
-  for (const compare of txn.compares) {
-    if (compare.rangeEnd !== null) return null;
-    const version = recent.versions.get(compare.key.toString('latin1'), compare.key);
-    if (version === undefined || (compare.target === 'Value' && version?.value === null)) return null;
-    succeeded &&= satisfies(compare, version);
-  }
-  const results: TxnResult['results'][number][] = [];
-  for (const operation of succeeded ? txn.success : txn.failure) {
-    const result = operation.kind === 'Txn' ? runTxn(recent, operation, total) : readStep(recent, operation, total);
-    if (result === null) return null;
-    results.push(result);
-  }
-  return { kind: 'Txn', revision: recent.applied.revision, succeeded, results };
-}
-
-function readStep(
-  recent: Recent,
-  operation: Exclude<Txn['success'][number], Txn>,
-  total: TotalBudget,
-): RangeResult | null {
-  if (operation.kind !== 'Range') return null;
-  const result = cachedRange(recent, operation, total.leftBytes);
-  if (result === null) return null;
-  total.leftBytes -= responseBytes(result);
-  return total.leftBytes < 0 ? null : result;
+/** @param versions in key order */
+function select(versions: readonly Version[], range: Range): Selection {
+  const { sort } = range;
+  if (sort !== null && sort.target !== 'Key') return sortAndSelect(versions, range, orderOf(sort));
+  return selectInOrder(sort?.descending ? versions.toReversed() : versions, range);
 }

@@ -1,29 +1,33 @@
 /** Reads a range from any `RowSource`, in the same order of steps as etcd: count, filter, sort, limit. */
 
 import type { CountCache } from '../caches/count-cache.ts';
-import { type Filling, type RangeCache, sizeOf } from '../caches/range-cache.ts';
+import type { LargeValues } from '../caches/large-values.ts';
+import type { MissedRanges } from '../caches/missed-ranges.ts';
+import type { Filling, RangeCache } from '../caches/range-cache.ts';
 import { textSpan } from '../caches/text-span.ts';
 import type { EngineReader } from '../engine.ts';
 import { StoreError } from '../errors.ts';
 import { coversAllKeys, keyAfter, rangeAfter, rangeBefore } from '../key-range.ts';
 import type { Applied } from '../layout/meta.ts';
-import { MAX_KEPT_VALUE_BYTES, toKeyValue, type Version } from '../layout/row-values.ts';
+import { toKeyValue, type Version } from '../layout/row-values.ts';
 import { type RowSource, withSmallValues } from '../sources/row-source.ts';
 import type { StoreView } from '../store-view.ts';
 import type { EncodedPage, Range, RangeResult } from '../types.ts';
 import type { EncodeItems } from './encoded-pages.ts';
 import { PageBudget } from './page-budget.ts';
+import { cachedBytes, cacheIfRepeated, ROW_OVERHEAD_BYTES } from './repeated-ranges.ts';
 import { ResultItems } from './result-items.ts';
-import { isWithinBounds, selectAndCount } from './sorted-selection.ts';
+import { isWithinBounds, selectInOrder } from './selection.ts';
+import { selectAndCount } from './sorted-selection.ts';
 
 const PAGE_ROWS = 1000;
-/** Until a version is cached, it keeps the engine's two native buffers for its row alive. */
-const ROW_OVERHEAD_BYTES = 800;
 
 /** The caches that reads populate, so that later reads can skip the engine. */
 export type ReadCaches = {
   readonly counts: CountCache;
   readonly ranges: RangeCache;
+  readonly missed: MissedRanges;
+  readonly largeValues: LargeValues;
   /** The changes made during this read. Recording must start before the engine snapshot is taken. */
   readonly filling: Filling;
   readonly encode?: EncodeItems | undefined;
@@ -33,8 +37,10 @@ export type ReadCaches = {
   };
 };
 
-export function resultItemsOf(reader: EngineReader, range: Range, { encode, deferred }: ReadCaches): ResultItems {
-  return new ResultItems(reader, range.keysOnly, encode, deferred?.defer.bind(deferred, reader, range));
+export function resultItemsOf(reader: EngineReader, range: Range, caches: ReadCaches): ResultItems {
+  const { encode, deferred, largeValues } = caches;
+  const defer = deferred?.defer.bind(deferred, reader, range);
+  return new ResultItems(reader, range.keysOnly, encode, range.revision === 0 ? largeValues : null, defer);
 }
 
 /**
@@ -58,6 +64,7 @@ export async function readRange(
   const { count, more } = await (isStreamable(range)
     ? selectInKeyOrder(source, range, revision, caches, emit)
     : selectAndCount(source, omitsValues ? { ...range, keysOnly: true } : range, emit));
+  if (needsWholeRange(range) && caches.deferred === undefined) await cacheIfRepeated(source, range, count, caches);
   return { kind: 'Range', revision, ...items.fields, count, more };
 }
 
@@ -122,14 +129,11 @@ async function selectInKeyOrder(
   let next: Version | undefined;
   for await (const page of source.pages(range, { descending, pageRows })) {
     const bytesBefore = heldBytes();
-    for (const version of page) {
-      if (budget.isFull) {
-        next = version;
-        break;
-      }
-      budget.take(version);
+    const selection = selectInOrder(page, range, budget);
+    next = selection.next;
+    for (const version of selection.selected) {
       withheld.push(version);
-      withheldBytes += cachedBytes(version, range);
+      withheldBytes += cachedBytes(version, range.keysOnly);
       selectedCount += 1;
       lastKey = version.key;
     }
@@ -155,12 +159,6 @@ async function selectInKeyOrder(
   caches.counts.set(rest, readRevision, count - selectedCount);
   if (isNewest(range, revision)) caches.counts.setNewest(range, revision, count);
   return { count, more: true };
-}
-
-/** The size of a version in the range cache, including a value that `remember` would load. */
-function cachedBytes(version: Version, { keysOnly }: Range): number {
-  const loadsValue = !keysOnly && version.value === null && version.valueBytes <= MAX_KEPT_VALUE_BYTES;
-  return sizeOf(version) + (loadsValue ? version.valueBytes : 0);
 }
 
 export function rangeSourceOf(view: StoreView, range: Range): RowSource {
@@ -189,6 +187,11 @@ async function remember(
   const { from, to } = textSpan(range);
   caches.ranges.fill(caches.filling, from, next === undefined ? to : keyAfter(next.key).toString('latin1'), kept);
   return kept.slice(0, versions.length);
+}
+
+/** Whether the range cache can serve a read only if it has all keys of the range, and not just the first ones. */
+export function needsWholeRange(range: Range): boolean {
+  return !isStreamable(range) || range.sort?.descending === true;
 }
 
 /**

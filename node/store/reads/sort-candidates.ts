@@ -7,27 +7,20 @@ import type { EngineReader } from '../engine.ts';
 import { appliedRowKey, decodeApplied } from '../layout/meta.ts';
 import { MAX_KEPT_VALUE_BYTES, type Version } from '../layout/row-values.ts';
 import { loadValues } from '../sources/row-source.ts';
-import type { Range, SortTarget } from '../types.ts';
+import type { Range } from '../types.ts';
 import { pagesOf } from './encoded-pages.ts';
 import { PageBudget } from './page-budget.ts';
+import { type Order, orderOf, sortAndSelect } from './selection.ts';
 import { SortedRun } from './sorted-run.ts';
 
 const BUFFER_BYTES = 1 << 20;
 /** The memory of a version and its two buffers, without their contents. */
 const VERSION_OVERHEAD_BYTES = 512;
 
-const ORDERS: Record<SortTarget, (a: Version, b: Version) => number> = {
-  Key: (a, b) => a.key.compare(b.key),
-  Version: (a, b) => a.version - b.version,
-  Create: (a, b) => a.createRevision - b.createRevision,
-  Mod: (a, b) => a.modRevision - b.modRevision,
-  Value: (a, b) => a.value!.compare(b.value!),
-};
-
 export class SortCandidates {
   readonly #reader: EngineReader;
   readonly #range: Range;
-  readonly #order: (a: Version, b: Version) => number;
+  readonly #order: Order;
   /** Oldest first. Each is more than twice as large as the next. */
   readonly #runs: SortedRun[] = [];
   #buffer: Version[] = [];
@@ -35,11 +28,10 @@ export class SortCandidates {
   #cutoff: Version | null = null;
   #reservedBytes = 0;
 
-  constructor(reader: EngineReader, range: Range, { target, descending }: NonNullable<Range['sort']>) {
+  constructor(reader: EngineReader, range: Range, sort: NonNullable<Range['sort']>) {
     this.#reader = reader;
     this.#range = range;
-    const order = ORDERS[target];
-    this.#order = descending ? (a, b) => order(b, a) : order;
+    this.#order = orderOf(sort);
   }
 
   get hasDropped(): boolean {
@@ -86,18 +78,13 @@ export class SortCandidates {
   }
 
   #sortBuffer(): void {
-    const budget = new PageBudget(this.#range);
-    const end = this.#buffer.sort(this.#order).findIndex((version) => !this.#admit(version, budget));
-    if (end !== -1) this.#buffer.length = end;
+    const { selected, next } = sortAndSelect(this.#buffer, this.#range, this.#order);
+    this.#buffer = selected;
+    if (next !== undefined) this.#dropFrom(next);
   }
 
-  #admit(version: Version, budget: PageBudget): boolean {
-    if (!budget.isFull) {
-      budget.take(version);
-      return true;
-    }
+  #dropFrom(version: Version): void {
     if (this.#cutoff === null || this.#order(version, this.#cutoff) < 0) this.#cutoff = version;
-    return false;
   }
 
   async #spill(): Promise<void> {
@@ -131,9 +118,15 @@ export class SortCandidates {
       const isLaterFirst =
         earlier.length === 0 || (later.length > 0 && this.#order(later.at(-1)!, earlier.at(-1)!) < 0);
       const version = (isLaterFirst ? later : earlier).pop();
-      if (version === undefined || !this.#admit(version, budget)) return merged.endPage();
+      if (version === undefined) break;
+      if (budget.isFull) {
+        this.#dropFrom(version);
+        break;
+      }
+      budget.take(version);
       merged.add(version);
     }
+    merged.endPage();
   }
 
   async #takeReversed(run: SortedRun): Promise<Version[]> {

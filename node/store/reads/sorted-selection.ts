@@ -4,6 +4,7 @@ import type { Version } from '../layout/row-values.ts';
 import type { RowSource } from '../sources/row-source.ts';
 import type { Range, RangeResult } from '../types.ts';
 import { PageBudget } from './page-budget.ts';
+import { isWithinBounds, selectInOrder } from './selection.ts';
 import { SortCandidates } from './sort-candidates.ts';
 
 const PAGE_ROWS = 1000;
@@ -46,20 +47,9 @@ async function visitInKeyOrder(source: RowSource, range: Range, visit: Visit): P
   let count = 0;
   for await (const page of source.pages(range, { descending: range.sort?.descending ?? false, pageRows })) {
     count += page.length;
-    const matching = page.filter((version) => isWithinBounds(range, version));
-    let taken = 0;
-    while (taken < matching.length && !budget.isFull) budget.take(matching[taken++]!);
-    await visit(matching.slice(0, taken));
-    if (taken < matching.length) return { count: null, more: true };
+    const { selected, next } = selectInOrder(page, range, budget);
+    await visit(selected);
+    if (next !== undefined) return { count: null, more: true };
   }
   return { count, more: false };
-}
-
-export function isWithinBounds(range: Range, { modRevision, createRevision }: Version): boolean {
-  return (
-    modRevision >= range.minModRevision &&
-    (range.maxModRevision === null || modRevision <= range.maxModRevision) &&
-    createRevision >= range.minCreateRevision &&
-    (range.maxCreateRevision === null || createRevision <= range.maxCreateRevision)
-  );
 }

@@ -113,7 +113,7 @@ test('every historical read matches a naive store, however sparse the index is',
           assert.deepEqual(await store.reads.range(range), expected);
           // Repeat the check across page boundaries.
           const source = new RevisionSource(engine, revision, [], rows % 2 === 0 ? undefined : deletes, rows);
-          const items = new ResultItems(engine, range.keysOnly, undefined);
+          const items = new ResultItems(engine, range.keysOnly, undefined, null);
           const totals = await selectAndCount(source, range, (versions) => items.add(versions));
           assert.deepEqual({ kind: 'Range', revision: model.revision, ...items.fields, ...totals }, expected);
           const events = await eventsOfKeys(engine, read, revision);

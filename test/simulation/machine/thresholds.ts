@@ -31,5 +31,7 @@ export function drawLocalThresholds(random: Random): LocalThresholds {
     blockSizes: shrunk('blockSizes', { split: 2, full: 3, max: 4 }, { split: 4, full: 8, max: 16 }),
     watcherQueueBytes: random.pick([300, 2_000, 2_000, 100_000]),
     enginePageBytes: random.pick([200, 1_000, Number.MAX_SAFE_INTEGER]),
+    rangeCacheBytes: shrunk('rangeCacheBytes', 8_000),
+    readCacheBytes: THRESHOLDS.readCacheBytes,
   };
 }
