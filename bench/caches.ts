@@ -6,13 +6,17 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openRocksDbEngine } from '../node/data-directory/rocksdb-engine.ts';
+import { encodeItems } from '../node/etcd/proto/page-encoders.ts';
 import { FORMAT } from '../node/formats/data-formats.ts';
 import { AbsentRows } from '../node/store/caches/absent-rows.ts';
 import { CountCache } from '../node/store/caches/count-cache.ts';
+import { EncodedLists } from '../node/store/caches/encoded-lists.ts';
+import { LargeValues } from '../node/store/caches/large-values.ts';
 import { RangeCache } from '../node/store/caches/range-cache.ts';
 import { RecentDeletes } from '../node/store/caches/recent-deletes.ts';
 import { VersionCache } from '../node/store/caches/version-cache.ts';
 import { BlockCounts } from '../node/store/counts/block-counts.ts';
+import { ReplacedSizes } from '../node/store/history/replaced-sizes.ts';
 import { bootstrapRows } from '../node/store/initial-state.ts';
 import { type KnownKeys, LeaseKeys } from '../node/store/leases/lease-keys.ts';
 import { Store } from '../node/store/store.ts';
@@ -43,6 +47,7 @@ type Case = {
 
 const KEYS = 20_000;
 const VALUE = 'v'.repeat(256);
+const LARGE_VALUE = 'v'.repeat(4000);
 const LEASE = 1n;
 const key = (n: number): string => `k/${200_000 + n}`;
 
@@ -67,6 +72,20 @@ const CASES: readonly Case[] = [
     operations: 50,
     disable: () => override(RangeCache.prototype, 'find', { value: () => null }),
     run: (store) => store.reads.range(range(key(0), key(100))),
+  },
+  {
+    cache: 'large-values',
+    load: 'get of the same 4 KB',
+    operations: 200,
+    disable: () => override(LargeValues.prototype, 'get', { value: () => null }),
+    run: (store) => store.reads.range(range('large')),
+  },
+  {
+    cache: 'encoded-lists',
+    load: 'encoded list of the same 100 keys',
+    operations: 500,
+    disable: () => override(EncodedLists.prototype, 'get', { value: () => null }),
+    run: (store) => store.reads.range(range(key(0), key(100)), { encode: encodeItems }),
   },
   {
     cache: 'count-cache',
@@ -119,6 +138,21 @@ const CASES: readonly Case[] = [
     disable: () => override(RecentDeletes.prototype, 'ofKeysAliveAt', { value: () => null }),
     run: (store) => store.reads.range(range('queue/', 'queue0', { revision: store.revision - 1 })),
   },
+  // This case comes last, because it erases the history that others read.
+  {
+    cache: 'replaced-sizes',
+    load: '500 overwrites and their compaction, with a backend quota',
+    operations: 2,
+    disable: () => override(ReplacedSizes.prototype, 'take', { value: () => null }),
+    run: async (store) => {
+      await apply(
+        store,
+        Array.from({ length: 500 }, (_, n) => put(key(n), LARGE_VALUE)),
+      );
+      await apply(store, [{ kind: 'Compact', revision: store.revision }]);
+      while (await store.compactStep(1000));
+    },
+  },
 ];
 
 function override<Cache>(prototype: Cache, name: keyof Cache, replacement: PropertyDescriptor): () => void {
@@ -132,7 +166,11 @@ export async function measureCaches(rounds: number): Promise<void> {
   const engine = await openRocksDbEngine(directory);
   try {
     await engine.write(bootstrapRows({ clusterId: '1', format: FORMAT, membership: INITIAL_MEMBERS }));
-    const store = await Store.open(engine, { maxQueuedBytesPerWatch: 1 << 20 });
+    const store = await Store.open(engine, {
+      maxQueuedBytesPerWatch: 1 << 20,
+      tracksSize: true,
+      replacedSizesBytes: 4 << 20,
+    });
     await fill(store);
     await engine.flush();
     const rows: string[][] = [];
@@ -149,7 +187,7 @@ async function fill(store: Store): Promise<void> {
   const queue = Array.from({ length: 5000 }, (_, n) => [put(`queue/${n}`, VALUE), del(`queue/${n}`)]).flat();
   const keys = Array.from({ length: KEYS }, (_, n) => put(key(n), VALUE));
   await apply(store, [{ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 60 }, put('leased', VALUE, { lease: LEASE })]);
-  await apply(store, [...queue, ...keys]);
+  await apply(store, [put('large', LARGE_VALUE), ...queue, ...keys]);
   while (await store.indexKeysStep(1000));
   await store.writeBack();
 }

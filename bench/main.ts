@@ -47,7 +47,7 @@ program
     '\nThe last step runs .ci/run, which installs packages and needs a disposable Kubernetes cluster.',
   )
   .action(async ({ out }: { out?: string }) => {
-    requirePrograms('benchmark', 'iptables', 'tc', 'strace', 'kube-apiserver', 'kube-controller-manager');
+    requirePrograms('benchmark', 'go', 'iptables', 'tc', 'strace', 'kube-apiserver', 'kube-controller-manager');
     if (out === undefined && changedFiles().length > 0)
       program.error('error: the checkout has changes, but results are kept by commit: commit them, or pass --out');
     const directory = out ?? join(cacheDirectory, 'benchmarks', readCommit().hash);
@@ -58,7 +58,9 @@ program
 
 program
   .command('etcd')
-  .description("Compare three-member Quorate and etcd clusters with etcd's benchmark tool and a Kubernetes load.")
+  .description(
+    "Compare three-member Quorate and etcd clusters with etcd's benchmark tool, its Go recipes and a Kubernetes load.",
+  )
   .option('--quick', 'run one short round as a smoke test', false)
   .option(
     '--rounds <n>',

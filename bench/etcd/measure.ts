@@ -13,6 +13,7 @@ import { residentMiB, waitUntilIdle } from '../large/members.ts';
 import { fillStore } from '../large/store/fill-store.ts';
 import { describeMachine } from '../report.ts';
 import { Acknowledged, assertComparable, sequentialKey } from './acknowledged.ts';
+import { APPLICATIONS, type Application, buildRecipes, measureApplication } from './applications.ts';
 import { table } from './comparison.ts';
 import { CONTROL_PLANE, prepareControlPlane } from './control-plane/run.ts';
 import { AFTER_DELETES, measureAfterDeletes } from './deleted-keys.ts';
@@ -59,8 +60,18 @@ export async function compareWithEtcd(options: Options): Promise<void> {
   const rounds = options.rounds ?? (options.quick ? 1 : 3);
   const isSelected = (name: string): boolean => options.only.split(',').some((prefix) => name.startsWith(prefix));
   const loads = loadsOf(options.quick).filter(({ name }) => isSelected(name));
-  if (loads.length === 0 && ![CONTROL_PLANE, LARGE_LISTS, AFTER_DELETES].some(isSelected)) {
-    const names = new Set([...loadsOf(false).map(({ name }) => name), CONTROL_PLANE, LARGE_LISTS, AFTER_DELETES]);
+  const applications = APPLICATIONS.filter(({ name }) => isSelected(name));
+  if (applications.length > 0 && !isInstalled('go')) {
+    console.error('bench:etcd: go not on PATH: install it for the application workloads, or select others with --only');
+    process.exit(2);
+  }
+  if (loads.length + applications.length === 0 && ![CONTROL_PLANE, LARGE_LISTS, AFTER_DELETES].some(isSelected)) {
+    const names = new Set([
+      ...[...loadsOf(false), ...APPLICATIONS].map(({ name }) => name),
+      CONTROL_PLANE,
+      LARGE_LISTS,
+      AFTER_DELETES,
+    ]);
     console.error(`bench:etcd: no workload matches --only '${options.only}'. Choose from: ${[...names].join('; ')}`);
     process.exit(2);
   }
@@ -78,6 +89,7 @@ export async function compareWithEtcd(options: Options): Promise<void> {
     for (const load of loads) if (load.setting === 'empty') await runSetting(session, system, [load], title);
   });
   await compareAfterPauses(session);
+  if (applications.length > 0) await compareApplications(session, applications);
   if (isSelected(CONTROL_PLANE)) await compareControlPlanes(session);
   if (isSelected(LARGE_LISTS)) await alternate(session, (system, title) => runLargeLists(session, system, title));
   if (isSelected(AFTER_DELETES)) await alternate(session, (system, title) => runAfterDeletes(session, system, title));
@@ -150,6 +162,22 @@ async function compareAfterPauses(session: Session): Promise<void> {
         record(session, system, title, titleOf(load), cost);
       }
     };
+  });
+}
+
+async function compareApplications(session: Session, applications: readonly Application[]): Promise<void> {
+  const program = await buildRecipes();
+  await alternate(session, async (system, title) => {
+    const cluster = await system.start();
+    try {
+      await runLoad(cluster, warmUp(session.isQuick));
+      for (const application of applications) {
+        const cost = await measureApplication(program, cluster, application, session.isQuick ? QUICK_SHARE : 1);
+        record(session, system, title, application.name, cost);
+      }
+    } finally {
+      await cluster.stop();
+    }
   });
 }
 

@@ -1,0 +1,61 @@
+/** The loads of applications: locks, a queue and configuration reads, with the recipes of etcd's Go client. */
+import { execFile, spawn } from 'node:child_process';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
+import { residentMiB } from '../large/members.ts';
+import type { RunningCluster } from './member-process.ts';
+import { type Cost, startCpuMeter } from './run-load.ts';
+
+export type Application = { readonly name: string; readonly workload: string; readonly workers: number };
+
+type Round = Pick<Cost, 'perSecond' | 'p50Ms' | 'p99Ms'> & { readonly operations: number };
+
+export const APPLICATIONS: readonly Application[] = [
+  { name: 'application: 32 uncontended locks', workload: 'free-locks', workers: 32 },
+  { name: 'application: new lock name and session, 32 clients', workload: 'new-locks', workers: 32 },
+  { name: 'application: 200 waiters on one lock', workload: 'one-lock', workers: 200 },
+  { name: 'application: queue of 1,000, 1 client', workload: 'queue', workers: 1 },
+  { name: 'application: list of 50 values of 2 KB, 8 clients', workload: 'list', workers: 8 },
+  { name: 'application: get of 4 KB with 10% puts, 8 clients', workload: 'hot-get', workers: 8 },
+];
+
+const SOURCE = join(import.meta.dirname, '../../test/etcd/clientv3/recipes');
+const ROUND_MS = 4000;
+
+/** Returns the path of the load generator. */
+export async function buildRecipes(): Promise<string> {
+  const program = join(tmpdir(), 'recipes');
+  await promisify(execFile)('go', ['build', '-o', program, '.'], { cwd: SOURCE });
+  return program;
+}
+
+/** Warms up for as long as it then measures. @param share the fraction of the usual duration */
+export async function measureApplication(
+  program: string,
+  cluster: RunningCluster,
+  { workload, workers }: Application,
+  share: number,
+): Promise<Cost> {
+  const endpoints = cluster.members.map(({ endpoint }) => endpoint).join(',');
+  const flags = [
+    `-endpoints=${endpoints}`,
+    `-workload=${workload}`,
+    `-workers=${workers}`,
+    `-round=${ROUND_MS * share}ms`,
+  ];
+  using child = spawn(program, flags, { stdio: ['pipe', 'pipe', 'inherit'] });
+  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
+  const runRound = async (): Promise<Round> => {
+    child.stdin.write('\n');
+    const { value, done } = await lines.next();
+    if (done) throw new Error(`the workload ${workload} failed: see its output above`);
+    return JSON.parse(value) as Round;
+  };
+  await runRound();
+  const readCpu = await startCpuMeter(cluster);
+  const { operations, ...round } = await runRound();
+  const residentBytes = residentMiB(cluster.members) * 2 ** 20;
+  return { ...round, ...readCpu(operations), failures: 0, watchP99Ms: null, residentBytes };
+}
