@@ -10,7 +10,6 @@ import { encodeItems } from '../node/etcd/proto/page-encoders.ts';
 import { FORMAT } from '../node/formats/data-formats.ts';
 import { AbsentRows } from '../node/store/caches/absent-rows.ts';
 import { CountCache } from '../node/store/caches/count-cache.ts';
-import { EncodedLists } from '../node/store/caches/encoded-lists.ts';
 import { LargeValues } from '../node/store/caches/large-values.ts';
 import { RangeCache } from '../node/store/caches/range-cache.ts';
 import { RecentDeletes } from '../node/store/caches/recent-deletes.ts';
@@ -19,6 +18,7 @@ import { BlockCounts } from '../node/store/counts/block-counts.ts';
 import { ReplacedSizes } from '../node/store/history/replaced-sizes.ts';
 import { bootstrapRows } from '../node/store/initial-state.ts';
 import { type KnownKeys, LeaseKeys } from '../node/store/leases/lease-keys.ts';
+import { EncodedLists } from '../node/store/reads/encoded-lists.ts';
 import { Store } from '../node/store/store.ts';
 import {
   applyAll,

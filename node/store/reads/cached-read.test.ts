@@ -164,7 +164,7 @@ test('a repeated list is encoded again only if its items or its encoding differ'
     const expected = (await subject.values(list)).join();
     encode.mock.resetCalls();
     const { encoded } = await subject.store.reads.range(list, { encode });
-    assert.deepEqual([String(encoded?.[0]?.bytes), encode.mock.callCount()], [expected, count]);
+    assert.deepEqual([encoded?.[0]?.bytes, encode.mock.callCount()], [Buffer.from(expected), count]);
   };
   await assertEncodings(under('k'), 1);
   await subject.apply(put('other', ''));
@@ -178,5 +178,5 @@ test('a repeated list is encoded again only if its items or its encoding differ'
     await assertEncodings(under('k'), 1);
   }
   const { encoded } = await subject.store.reads.range(under('k'), { encode: () => Buffer.from('other') });
-  assert.equal(String(encoded?.[0]?.bytes), 'other');
+  assert.deepEqual(encoded?.[0]?.bytes, Buffer.from('other'));
 });

@@ -3,10 +3,11 @@
  * selects its versions, and gets a page only if that has exactly their positions in history. The cache therefore needs no
  * invalidation.
  */
+
+import { hashText } from '../caches/text-hash.ts';
 import type { Version } from '../layout/row-values.ts';
-import type { EncodeItems } from '../reads/encoded-pages.ts';
 import type { HeldPage, Range } from '../types.ts';
-import { hashText } from './text-hash.ts';
+import type { EncodeItems } from './encoded-pages.ts';
 
 type List = {
   readonly encode: EncodeItems;
