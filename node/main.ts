@@ -6,7 +6,6 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { untilRemoved } from './bootstrap/member-exit.ts';
 import { openDirectory } from './bootstrap/open-data-directory.ts';
 import type { Config } from './config/config.ts';
@@ -19,7 +18,6 @@ import { systemDisk } from './data-directory/system-disk.ts';
 import { withSlowApplyLog } from './diagnostics/slow-log.ts';
 import { type HealthServer, startHealthServer } from './http-api/health-server.ts';
 import { Drain } from './http-api/server/drain.ts';
-import type { HttpServer } from './http-api/server/http-server.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
 import { metricsObserver } from './metrics/observer.ts';
 import type { Environment, Flags } from './process/configuration.ts';
@@ -34,7 +32,7 @@ import { LocalMember } from './server/member.ts';
 import { SeenClientUrls } from './server/peers/seen-client-urls.ts';
 import { type Addresses, peerEndpoints, resolveAddresses } from './startup/addresses.ts';
 import { authTokens, withRekeying } from './startup/auth-tokens.ts';
-import { startClientPort } from './startup/client-port.ts';
+import { type ClientPort, startClientPort } from './startup/client-port.ts';
 import { followMemoryLimit } from './startup/follow-memory-limit.ts';
 import { ImportProbes } from './startup/import-probes.ts';
 import { importSettings } from './startup/import-settings.ts';
@@ -42,9 +40,9 @@ import { lockOwnDirectory } from './startup/lock-own-directory.ts';
 import { memberOptions, RECONNECT } from './startup/member-options.ts';
 import { assertCanListen } from './startup/port-check.ts';
 import { registeredPeerAddress } from './startup/registered-address.ts';
+import { shutDown } from './startup/shut-down.ts';
 import { type Bootstrap, hasNoData, type StartContext, type StartMode, startModeOf } from './startup/start-mode.ts';
 import { loadTls, type MemberTls } from './startup/tls-files.ts';
-import { BY_MEMBER } from './store/auth/proposer.ts';
 import { unexpandedPathProblem } from './text/unexpanded-path.ts';
 import { documentText } from './text/utf8.ts';
 import { createTcpNetwork } from './transport/network.ts';
@@ -56,12 +54,6 @@ const HANDSHAKE_TIMEOUT_MS = 5000;
 const KEEP_ALIVE_MS = 1000;
 /** How long a Service may take to stop routing requests to a pod, on busy nodes. */
 const DRAIN_MS = 2000;
-/**
- * Timeout for the leadership transfer at shutdown. With a quorum it takes milliseconds; without one it cannot succeed.
- */
-const HAND_OVER_TIMEOUT_MS = 2000;
-/** How long a stopping member keeps serving accepted requests before it stops participating in the cluster. */
-const FINISH_REQUESTS_MS = 1000;
 const READY_POLL_MS = 20;
 
 /** Hooks through which a command, such as `quorate etcd`, customizes the member's startup. */
@@ -224,7 +216,7 @@ async function serve(site: Site, started: Started, hooks: MemberHooks): Promise<
   const { ending } = site.lifetime;
   const pressure = followMemoryLimit(config, member.admission, log);
   const tokens = withRekeying(started.tokens, member, config.requestTimeoutMs);
-  let server: Pick<HttpServer, 'close'> | null = null;
+  let port: ClientPort | null = null;
   try {
     if (config.membership.exitWhenRemoved) untilRemoved(member, log).then(() => ending.resolve(CLEAN_STOP), fail);
     const holdsCalls = bootstrap.port === 'Peer' && (importProbes.isOpen || hasNoData(member));
@@ -237,7 +229,7 @@ async function serve(site: Site, started: Started, hooks: MemberHooks): Promise<
       if (exitCode !== undefined) return exitCode;
     }
     await importProbes.close();
-    server = await startClientPort({
+    port = await startClientPort({
       ...site,
       ...site.tls,
       member,
@@ -260,24 +252,10 @@ async function serve(site: Site, started: Started, hooks: MemberHooks): Promise<
     void formed.then(() => whenReady(member, signal, onReady));
     return await ending.promise;
   } finally {
-    await shutDown(site, member, server).finally(() => pressure.cancel());
+    site.lifetime.stopping.abort();
+    site.drain.begin();
+    await shutDown(member, port, config.stopTimeoutMs).finally(() => pressure.cancel());
   }
-}
-
-async function shutDown(
-  { config, lifetime, drain }: Site,
-  member: LocalMember,
-  server: Pick<HttpServer, 'close'> | null,
-): Promise<void> {
-  lifetime.stopping.abort();
-  drain.begin();
-  await handOver(member);
-  const closed = server?.close(config.stopTimeoutMs);
-  // Let accepted requests finish while the member is still running. Stopping the member then ends requests that wait
-  // for other clients, such as lock requests.
-  await Promise.race([closed, sleep(FINISH_REQUESTS_MS, undefined, { ref: false })]);
-  await member.stop();
-  await closed;
 }
 
 function readText(file: string): string {
@@ -396,16 +374,6 @@ function whenReady(member: LocalMember, signal: AbortSignal, onReady: () => void
   if (signal.aborted) return;
   if (passesProbe(member.faults(), 'startup')) onReady();
   else setTimeout(whenReady, READY_POLL_MS, member, signal, onReady).unref();
-}
-
-/** Transfers leadership while all ports still serve, so that clients of a stopping leader see only a leader change. */
-async function handOver(member: LocalMember): Promise<void> {
-  const { replica } = member;
-  if (replica === null || !replica.leader.isSelf || (replica.state.membership?.voters.length ?? 0) < 2) return;
-  // Stop even if the transfer fails. `stop` tries once more in its remaining time.
-  await member
-    .transferLeader(null, { timeoutMs: HAND_OVER_TIMEOUT_MS, mayForward: false, proposer: BY_MEMBER })
-    .catch(() => undefined);
 }
 
 /** Writes detected data corruption to the termination log, so that Kubernetes shows it in the pod's status. */

@@ -19,8 +19,13 @@ const ETCD_CHECKS: Partial<Record<Probe, string>> = {
   'etcd.linearizableRead': '`linearizable_read`',
   'etcd.dataCorruption': '`data_corruption`',
 };
-const TRAFFIC: Record<Traffic, string> = { KeepAlives: 'keep-alives', Calls: 'calls', HttpStreams: 'HTTP streams' };
-const WAITING_CALLS = { Continue: 'Continue', Dequeue: 'Clean up, and fail', Fail: 'Fail, and stay queued' };
+const TRAFFIC: Record<Traffic, string> = {
+  KeepAlives: 'keep-alives',
+  Calls: 'calls',
+  HttpStreams: 'HTTP streams',
+  LockCalls: 'lock calls',
+};
+const WAITING_CALLS = { Continue: 'Continue', Fail: 'Fail when moved, and stay queued' };
 
 const TABLES: readonly Columns[] = [
   {
@@ -39,7 +44,7 @@ const TABLES: readonly Columns[] = [
   {
     Refuses: ({ refuses }) => refuses.map((traffic) => TRAFFIC[traffic]).join(', '),
     'Moves clients': formatMove,
-    'Moved lock calls': ({ move }) => (move === null ? '' : WAITING_CALLS[move.waitingCalls]),
+    'Waiting lock calls': formatWaitingCalls,
     Handover: ({ acceptsHandover }) => (acceptsHandover ? '' : 'Declines'),
   },
 ];
@@ -63,6 +68,11 @@ function formatHealth({ fails }: FaultPolicy, endpoint: HealthEndpoint): string 
   const modes = (['node', 'etcd'] as const).filter((mode) => fails.includes(`${mode}.${endpoint}`));
   if (modes.length === 0) return '';
   return modes.length === 1 ? `Fails (${modes[0]})` : 'Fails';
+}
+
+function formatWaitingCalls({ refuses, move }: FaultPolicy): string {
+  if (refuses.includes('LockCalls')) return 'Clean up, and fail';
+  return move === null ? '' : WAITING_CALLS[move.waitingCalls];
 }
 
 function formatMove({ move }: FaultPolicy): string {

@@ -7,7 +7,7 @@ import { RequestError } from '../runtime/request-error.ts';
 import { type AdminCredentials, AuthorizedMember } from '../server/auth/authorized-member.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
 import { type FailedCheck, listFailedChecks } from '../server/health/effects.ts';
-import type { Fault, HealthEndpoint } from '../server/health/policy.ts';
+import type { Fault, HealthEndpoint, Mode } from '../server/health/policy.ts';
 import type { Member, MemberInfo, MemberPosition } from '../server/types.ts';
 import type { EngineReader } from '../store/engine.ts';
 import { etcdClusterId, etcdMemberId, etcdTerm } from '../store/etcd-ids.ts';
@@ -15,6 +15,7 @@ import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
 import type { CallMeter } from './grpc/method.ts';
 import { Code, GrpcError } from './grpc/status.ts';
+import { LockCalls } from './lock-calls.ts';
 import { type Header, type Identity, identityOf } from './proto/header.ts';
 
 export type EtcdLimits = {
@@ -91,6 +92,7 @@ export class EtcdContext {
   /** Use `memberOf` for operations. */
   readonly member: MemberInfo;
   readonly mover: ClientMover;
+  readonly lockCalls: LockCalls;
   readonly limits: EtcdLimits;
   readonly policies: EtcdPolicies;
   readonly version: string;
@@ -124,6 +126,7 @@ export class EtcdContext {
     this.#unchecked = member;
     this.member = member;
     this.mover = mover;
+    this.lockCalls = new LockCalls(member);
     this.limits = limits;
     this.etcdSnapshotOf = etcdSnapshotOf;
     this.policies = policies;
@@ -136,6 +139,10 @@ export class EtcdContext {
   /** Whether the member runs as `quorate etcd`. */
   get hasEtcdFlags(): boolean {
     return this.reconfiguration !== undefined;
+  }
+
+  get mode(): Mode {
+    return this.hasEtcdFlags ? 'etcd' : 'node';
   }
 
   /** The version of etcd's storage schema, which changes only with minor versions. */
@@ -196,7 +203,7 @@ export class EtcdContext {
   }
 
   listFailedChecks(endpoint: HealthEndpoint, excludedAlarms?: readonly string[]): FailedCheck[] {
-    return listFailedChecks(this.#faults(), `${this.hasEtcdFlags ? 'etcd' : 'node'}.${endpoint}`, excludedAlarms);
+    return listFailedChecks(this.#faults(), `${this.mode}.${endpoint}`, excludedAlarms);
   }
 
   /**

@@ -14,47 +14,43 @@ import type { Method } from './grpc/method.ts';
 import { GrpcServer } from './grpc/server.ts';
 import { type Code, codeName } from './grpc/status.ts';
 import { holdCalls } from './hold-calls.ts';
-import { LeaderMonitor, requiresLeader } from './leader-monitor.ts';
+import { LeaderMonitor } from './leader-monitor.ts';
+import type { LockCalls } from './lock-calls.ts';
 import { allMethods } from './methods.ts';
 import { trackIfMovable } from './movable-calls.ts';
 
 /** How far a gRPC message may exceed the request size limit. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 
-export type EtcdApi = { readonly grpc: GrpcServer; readonly gateway: Gateway };
+export type EtcdApi = { readonly grpc: GrpcServer; readonly gateway: Gateway; readonly lockCalls: LockCalls };
 
 /** @param assertSameOrigin the HTTP API's cross-origin check, reused by the gateway */
 export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: IncomingHttpHeaders) => void): EtcdApi {
   const { limits, member, mover, meter, observe: onCall } = options;
   const etcd = new EtcdContext(options);
   const served = options.started === undefined ? allMethods(etcd) : holdCalls(allMethods(etcd), options.started);
-  const methods = meter?.attach(served) ?? served;
+  const leader = new LeaderMonitor(member, etcd.mode, limits.electionTimeoutMs, options.started);
+  const methods = leader.holdDuringElections(meter?.attach(served) ?? served);
   const log = (cause: unknown, path: string): void => options.log('error', 'etcd_request_failed', { err: cause, path });
   const onStart = meter?.started.bind(meter);
   const observe = (path: string, code: Code, seconds: number): void => {
     onCall?.(path, codeName(code), seconds);
     meter?.ended(path, code, seconds);
   };
-  const leader = new LeaderMonitor(member, limits.electionTimeoutMs, options.started);
-  const before = (call: Call, kind: Method['kind'], mayWait = kind !== 'Unary'): void => {
+  const before = (call: Call, kind: Method['kind']): void => {
     if (kind === 'Bidi' || kind === 'Pipelined') member.admission.clients.admitStream(call.request.client);
     if (kind !== 'Unary') trackIfMovable(call, mover);
-    if (!requiresLeader(call)) return;
-    // The clients of a stopping leader reopen their streams here while its successor is elected. After `no leader`,
-    // clientv3 would close them for good.
-    leader.assertLeader(call, { toleratesElection: mayWait && !etcd.hasEtcdFlags });
-    if (kind !== 'Unary') leader.watch(call);
+    leader.admit(call);
   };
   const grpc = new GrpcServer({
-    // The gateway's unary calls do not wait, because Quorate's client relies on a prompt refusal to try another member.
-    methods: etcd.hasEtcdFlags ? methods : leader.holdDuringElections(methods),
+    methods,
     admission: member.admission,
     limits: {
       maxMessageBytes: limits.maxRequestBytes + GRPC_OVERHEAD_BYTES,
       maxCalls: limits.maxCalls,
       maxTimeoutMs: limits.requestTimeoutMs,
     },
-    before: (call, kind) => before(call, kind, true),
+    before,
     errorOf: (error, call) => errorOf(error, call, log),
     onStart,
     observe,
@@ -62,5 +58,6 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
     tooMany: etcdError('tooManyRequests'),
     overloaded: etcdError('overloaded'),
   });
-  return { grpc, gateway: new Gateway({ etcd, methods, assertSameOrigin, before, onStart, observe, log }) };
+  const gateway = new Gateway({ etcd, methods, assertSameOrigin, before, onStart, observe, log });
+  return { grpc, gateway, lockCalls: etcd.lockCalls };
 }

@@ -8,6 +8,7 @@ import { ManualClock } from '../../test/harness/manual-clock.ts';
 import { until } from '../../test/harness/until.ts';
 import { testMover } from '../http2/testing/test-mover.ts';
 import type { FaultKind } from '../server/health/policy.ts';
+import { faultInjectors } from '../server/testing/inject-fault.ts';
 import { Code } from './grpc/status.ts';
 import type { GrpcStream, Message } from './testing/grpc-client.ts';
 import { startTestEtcd } from './testing/start-test-etcd.ts';
@@ -138,4 +139,16 @@ test('a waiting lock call outlasts a drain, but ends on a member that is cut off
   assert.match(await (await overJson).text(), /etcdserver: server stopped/);
   const queue = await post('/v3/kv/range', { key: btoa('k/'), range_end: btoa('k0') });
   assert.equal(((await queue.json()) as Message)['count'], '3');
+});
+
+test('a lock call that a stall ends closes its HTTP/1.1 connection, so that the retry can reach another member', async (t) => {
+  const { post, moveUntil, member } = await start(t);
+  for (const ID of [1, 2]) await post('/v3/lease/grant', { ID, TTL: 600 });
+  await post('/v3/lock/lock', { name: 'aw==', lease: 1 });
+  const waiting = post('/v3/lock/lock', { name: 'aw==', lease: 2 });
+  await until(() => member.watchesOpen === 2);
+  faultInjectors(t.mock, member.machine.member).noProgress();
+  await moveUntil('NoProgress', () => member.watchesOpen === 0);
+  const { status, headers } = await waiting;
+  assert.deepEqual([status, headers.get('connection')], [503, 'close']);
 });

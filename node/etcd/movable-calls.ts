@@ -1,6 +1,5 @@
 /** Selects the calls that end when the member moves its clients: watches, keep-alives and lock waiters. */
 import type { ClientMover, MovableStream } from '../http2/client-mover.ts';
-import type { MovePolicy } from '../http2/move-policy.ts';
 import { clientConnectionOf } from '../http2/port-sharing.ts';
 import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
@@ -18,9 +17,9 @@ export function trackIfMovable(call: Call, mover: ClientMover): void {
 }
 
 /** Tracks a queued `Lock` or `Campaign` call. If only its keep-alives moved, it would block the queue indefinitely. */
-export function trackWaitingCall(call: Call, mover: ClientMover, onMove: (policy: MovePolicy) => void): void {
-  const end = (policy: MovePolicy): void => {
-    onMove(policy);
+export function trackWaitingCall(call: Call, mover: ClientMover, onMove: () => void): void {
+  const end = (): void => {
+    onMove();
     call.cancel(MOVED);
   };
   track(call, mover, { expectsInterruption: true, isWaitingCall: true, end });

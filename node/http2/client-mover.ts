@@ -25,7 +25,7 @@ export type MovableStream = {
   readonly expectsInterruption: boolean;
   /** Whether it is a call that waits for a lock or an election. */
   readonly isWaitingCall?: boolean;
-  end(policy: MovePolicy): void;
+  end(): void;
 };
 
 type Http2Connection = Pick<Connection, 'phase' | 'goAway'>;
@@ -146,7 +146,7 @@ export class ClientMover {
         if (!endsAllWatches && !stream.expectsInterruption) continue;
         if (waitingCalls === 'Continue' && stream.isWaitingCall) continue;
         streams.delete(stream);
-        yield stream.end(policy);
+        yield stream.end();
       }
     }
   }

@@ -12,11 +12,10 @@ export type MovePolicy = {
   readonly endsAllWatches: boolean;
   /**
    * What happens to the calls that wait for a lock or an election:
-   * - `Continue`: they keep waiting, because the member can still grant them.
-   * - `Dequeue`: they ask the leader to delete their queue entries, and then fail.
+   * - `Continue`: the move spares them, because the member can still grant them or delete their queue entries.
    * - `Fail`: they fail at once. Their entries stay, because the member cannot delete them.
    */
-  readonly waitingCalls: 'Continue' | 'Dequeue' | 'Fail';
+  readonly waitingCalls: 'Continue' | 'Fail';
 };
 
 export type Move = { readonly cause: string; readonly policy: MovePolicy };

@@ -10,6 +10,7 @@ import { logRefusals } from '../diagnostics/refusal-log.ts';
 import { logSlowRequests } from '../diagnostics/slow-log.ts';
 import { type EtcdLimits, fixedLimits } from '../etcd/context.ts';
 import { createEtcdApi } from '../etcd/etcd-api.ts';
+import type { LockCalls } from '../etcd/lock-calls.ts';
 import type { HealthServer } from '../http-api/health-server.ts';
 import { createHttpApi } from '../http-api/http-api.ts';
 import { type AdminAuth, adminCredentialsOf } from '../http-api/server/admin-auth.ts';
@@ -57,6 +58,8 @@ export type ClientPortParts = {
   readonly started: Promise<void> | undefined;
 };
 
+export type ClientPort = { readonly server: Pick<HttpServer, 'close'>; readonly lockCalls: LockCalls };
+
 export async function startClientPort({
   config,
   mode,
@@ -70,7 +73,7 @@ export async function startClientPort({
   peerTls,
   clientTls,
   started,
-}: ClientPortParts): Promise<Pick<HttpServer, 'close'>> {
+}: ClientPortParts): Promise<ClientPort> {
   const { etcdAccess } = config;
   const rules = etcdAccess && (await import('./etcd-access.ts')).etcdRules(etcdAccess, member, config.requestTimeoutMs);
   const caFile = config.clientTls?.caFile ?? null;
@@ -121,7 +124,7 @@ export async function startClientPort({
     },
     rules?.authorize,
   );
-  const { grpc, gateway } = createEtcdApi(
+  const { grpc, gateway, lockCalls } = createEtcdApi(
     {
       member,
       mover,
@@ -150,7 +153,7 @@ export async function startClientPort({
   };
   const caFlag = config.clientTls?.flags?.ca ?? '--client-tls-ca';
   const optional = caFile === null ? 'None' : 'Request';
-  return startListeners(addresses.listeners, {
+  const server = await startListeners(addresses.listeners, {
     http: rules?.forClients(serve) ?? restrictBrowserHosts(config.browserHosts, serve),
     metrics: rules?.forMetrics(serve) ?? null,
     endStreams: () => {
@@ -174,6 +177,7 @@ export async function startClientPort({
         log('warn', 'client_tls_refused', { ...refusal, reason: refusal.reason.replace('--client-tls-ca', caFlag) }),
     },
   });
+  return { server, lockCalls };
 }
 
 function apiLimits(config: Config): ApiLimits {

@@ -111,7 +111,7 @@ export class Gateway {
       return true;
     }
     if (name === undefined) return false;
-    if (this.#options.etcd.mover.isMoving) response.setHeader('Connection', 'close');
+    this.#closeIfMoving(response);
     this.#respond(name, request, response).catch((error: unknown) => {
       this.#options.log(error, path);
       response.destroy();
@@ -123,6 +123,10 @@ export class Gateway {
   endStreams(): void {
     for (const output of this.#open) output.end(streamErrorDocument(etcdError('stopped')));
     this.#open.clear();
+  }
+
+  #closeIfMoving(response: ServerResponse): void {
+    if (!response.headersSent && this.#options.etcd.mover.isMoving) response.setHeader('Connection', 'close');
   }
 
   async #respond(name: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -186,6 +190,8 @@ export class Gateway {
       }
       const refusal = errorOf(error, call, log);
       code = refusal.code;
+      // The call may have waited since before the move, and its retry must not reuse the connection.
+      this.#closeIfMoving(response);
       if (output?.hasStarted) output.end(streamErrorDocument(refusal));
       else if (!response.headersSent) send(response, HTTP_STATUSES[refusal.code], errorBody(refusal));
       // Only a broken connection can signal that a single document is incomplete.

@@ -8,6 +8,7 @@ import type { FaultKind } from '../../server/health/policy.ts';
 import { PATIENT, type TestMachine } from '../../server/testing/test-cluster.ts';
 import { Call } from '../grpc/call.ts';
 import type { Method, Methods } from '../grpc/method.ts';
+import type { LockCalls } from '../lock-calls.ts';
 import { allMethods } from '../methods.ts';
 import { frame, type Message } from './grpc-client.ts';
 import { contextOf } from './start-test-etcd.ts';
@@ -26,9 +27,10 @@ export type Attempt = {
 
 export class QueueMember {
   readonly member: TestMember;
+  readonly lockCalls: LockCalls;
+  fault: FaultKind | null = null;
   readonly #clock = new ManualClock();
   readonly #methods: Methods;
-  #cause: FaultKind | null = null;
   #frozen: PromiseWithResolvers<void> | null = null;
   #pendingOperations = 0;
 
@@ -38,7 +40,10 @@ export class QueueMember {
     // A frozen write is already on its way, so the end of its call cannot withdraw it.
     this.member.propose = (command, options) => this.#track(propose(command, { ...options, isWanted: () => true }));
     this.member.range = (...args) => this.#track(range(...args));
-    this.#methods = allMethods(contextOf(this.member, testMover({ clock: this.#clock, cause: () => this.#cause })));
+    this.member.faults = () => (this.fault === null ? [] : [{ kind: this.fault, message: '' }]);
+    const etcd = contextOf(this.member, testMover({ clock: this.#clock, cause: () => this.fault }));
+    this.lockCalls = etcd.lockCalls;
+    this.#methods = allMethods(etcd);
   }
 
   /** Whether no read or write is in progress, including those of a call that has ended. */
@@ -89,8 +94,9 @@ export class QueueMember {
   }
 
   moveClients(cause: FaultKind = 'LeaderUnreachable'): void {
-    this.#cause = cause;
+    this.fault = cause;
+    this.lockCalls.checkFaults();
     for (let seconds = 0; seconds < 5; seconds++) this.#clock.advance(1000);
-    this.#cause = null;
+    this.fault = null;
   }
 }

@@ -39,8 +39,11 @@ export type Probe =
   /** The checks of `/readyz` on the client port of `quorate etcd`. */
   | `etcd.${'serializableRead' | 'linearizableRead' | 'dataCorruption'}`;
 
-/** The traffic that requires a leader: keep-alives with `hasleader`, other calls with it, and the HTTP API's streams. */
-export type Traffic = 'KeepAlives' | 'Calls' | 'HttpStreams';
+export type Traffic =
+  /** The traffic that requires a leader: keep-alives with `hasleader`, other calls with it, and the HTTP API's streams. */
+  | (typeof LEADER_TRAFFIC)[number]
+  /** `Lock` and `Campaign`, with or without `hasleader`. A waiting call deletes its queue entry before it fails. */
+  | 'LockCalls';
 
 export type FaultPolicy = {
   readonly description: string;
@@ -49,7 +52,7 @@ export type FaultPolicy = {
   readonly fails: readonly Probe[];
   /** The value of `/health?exclude=` that ignores the fault. */
   readonly alarm?: 'CORRUPT' | 'NOSPACE';
-  /** The member rejects new traffic of these kinds, and ends the open streams. */
+  /** The member rejects new traffic of these kinds, and ends the open streams and waiting calls. */
   readonly refuses: readonly Traffic[];
   /** Null if the clients stay. */
   readonly move: (MovePolicy & { readonly modes: readonly Mode[] }) | null;
@@ -66,7 +69,7 @@ const ETCD_READS = ['etcd.serializableRead', 'etcd.linearizableRead'] as const;
 /** Manifests for etcd also use its other health endpoints for liveness, and a restart would abort a snapshot transfer. */
 const PROGRESS = [...READINESS, ...NODE_HEALTH, 'etcd.linearizableRead'] as const;
 
-const ALL_TRAFFIC = ['KeepAlives', 'Calls', 'HttpStreams'] as const;
+const LEADER_TRAFFIC = ['KeepAlives', 'Calls', 'HttpStreams'] as const;
 
 const MOVE = {
   // etcd keeps the clients of a faulty member.
@@ -92,7 +95,7 @@ const TABLE = {
     description: 'The member was removed from its cluster.',
     check: 'member',
     fails: [...READINESS, ...HEALTH, ...LIVENESS],
-    refuses: ALL_TRAFFIC,
+    refuses: LEADER_TRAFFIC,
     // Every call fails here, so a client has nothing to lose.
     move: { ...MOVE, delayMs: 0, endsAllWatches: true, waitingCalls: 'Fail' },
     acceptsHandover: true,
@@ -101,7 +104,7 @@ const TABLE = {
     description: 'The member does not participate in a cluster.',
     check: 'state',
     fails: [...READINESS, ...HEALTH, ...LIVENESS, 'startup'],
-    refuses: ALL_TRAFFIC,
+    refuses: LEADER_TRAFFIC,
     move: { ...MOVE, needsQuorumReport: true, waitingCalls: 'Fail' },
     acceptsHandover: false,
   },
@@ -109,7 +112,7 @@ const TABLE = {
     description: 'The member waits for its first snapshot, or for entries that it had acknowledged.',
     check: 'caught_up',
     fails: [...READINESS, ...HEALTH, 'startup'],
-    refuses: ALL_TRAFFIC,
+    refuses: LEADER_TRAFFIC,
     move: null,
     acceptsHandover: true,
   },
@@ -125,7 +128,7 @@ const TABLE = {
     description: 'The member is cut off: it has known no leader for three election timeouts.',
     check: 'leader',
     fails: [...READINESS, ...HEALTH, 'startup'],
-    refuses: ALL_TRAFFIC,
+    refuses: LEADER_TRAFFIC,
     move: { ...MOVE, needsQuorumReport: true, waitingCalls: 'Fail' },
     acceptsHandover: true,
   },
@@ -133,7 +136,7 @@ const TABLE = {
     description: 'The member is cut off: it hears a leader, but could not send to one for three election timeouts.',
     check: 'leader',
     fails: [...READINESS, ...HEALTH],
-    refuses: ALL_TRAFFIC,
+    refuses: LEADER_TRAFFIC,
     move: { ...MOVE, waitingCalls: 'Fail' },
     acceptsHandover: true,
   },
@@ -150,8 +153,8 @@ const TABLE = {
     check: 'progress',
     fails: PROGRESS,
     // A renewal needs the leader, but not this member's data.
-    refuses: ['Calls', 'HttpStreams'],
-    move: { ...MOVE, waitingCalls: 'Dequeue' },
+    refuses: ['Calls', 'HttpStreams', 'LockCalls'],
+    move: { ...MOVE, waitingCalls: 'Continue' },
     acceptsHandover: true,
   },
   StorageStalled: {
@@ -159,8 +162,8 @@ const TABLE = {
     check: 'progress',
     fails: PROGRESS,
     // The disk may never recover. A lock waiter that kept its lease here would then block the lock forever.
-    refuses: ALL_TRAFFIC,
-    move: { ...MOVE, waitingCalls: 'Dequeue' },
+    refuses: [...LEADER_TRAFFIC, 'LockCalls'],
+    move: { ...MOVE, waitingCalls: 'Continue' },
     acceptsHandover: false,
   },
   WriteHung: {

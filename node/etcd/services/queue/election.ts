@@ -14,7 +14,8 @@ import { Code, GrpcError } from '../../grpc/status.ts';
 import { type HeaderMessage, headerMessage } from '../../proto/header.ts';
 import { reflected } from '../../proto/reflected.ts';
 import { write } from '../write.ts';
-import { acquire, dequeue, head, prefixOf, type QueueEntry, underPrefix } from './queue-entry.ts';
+import { acquire } from './acquire.ts';
+import { dequeue, head, prefixOf, type QueueEntry, underPrefix } from './queue-entry.ts';
 
 type HeaderOnly = { readonly header: HeaderMessage };
 type LeaderKey = {

@@ -9,7 +9,7 @@ import { Code, GrpcError } from '../../grpc/status.ts';
 import { type HeaderMessage, headerMessage } from '../../proto/header.ts';
 import { reflected } from '../../proto/reflected.ts';
 import { write } from '../write.ts';
-import { acquire } from './queue-entry.ts';
+import { acquire } from './acquire.ts';
 
 type LockRequest = { readonly name: Buffer; readonly lease: LeaseId };
 type LockResponse = { readonly header: HeaderMessage; readonly key: Buffer };

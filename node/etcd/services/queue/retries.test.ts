@@ -1,4 +1,4 @@
-/** Clients that repeat `Lock` and `Campaign` with the same lease, while members freeze and are cut off. */
+/** Clients that repeat `Lock` and `Campaign` with the same lease, while members freeze, stall, stop and are cut off. */
 import assert from 'node:assert/strict';
 import { after, afterEach, mock, test } from 'node:test';
 import fc from '../../../../test/fast-check.ts';
@@ -23,6 +23,7 @@ for (const id of LEASES) await propose({ kind: 'LeaseGrant', id, ttlSeconds: 360
 
 const partition = () => network.links.set(faulty.member.machine.id, 'Partitioned');
 const outcomeOf = (attempt: Attempt) => until('the call to end', () => attempt.state !== 'Running' && attempt.state);
+const countWrites = ({ member }: QueueMember) => member.calls.filter(([method]) => method === 'propose').length;
 
 function endFaults(): void {
   network.heal();
@@ -220,6 +221,55 @@ for (const rpc of ['Lock', 'Campaign'] as const) {
     network.heal();
     await release(1n);
     assert.equal(await outcomeOf(waiter), 'Granted');
+  });
+
+  for (const fault of ['NoProgress', 'StorageStalled'] as const) {
+    test(`${rpc}: under ${fault}, new calls write nothing, and only a waiter without a lease stays`, async () => {
+      const { call, wait, release, leases } = newQueue(rpc);
+      const stalled = new QueueMember(faulty.member.machine);
+      await outcomeOf(call(healthy, 1n));
+      const [leased, unleased] = [await wait(stalled, 2n), await wait(stalled, 0n)];
+      stalled.fault = fault;
+      assert.equal(await outcomeOf(leased), 'Failed');
+      assert.ok(!(await leases()).includes(2n));
+      const writeCount = countWrites(stalled);
+      for (const lease of [0n, 3n]) assert.equal(await outcomeOf(call(stalled, lease)), 'Failed');
+      assert.equal(countWrites(stalled), writeCount);
+      stalled.fault = null;
+      await release(1n);
+      assert.equal(await outcomeOf(unleased), 'Granted');
+    });
+  }
+
+  test(`${rpc}: a stopping member fails waiting and enqueuing calls after their cleanup, and grants a free lock`, async () => {
+    const { call, wait, leases } = newQueue(rpc);
+    const stopping = new QueueMember(faulty.member.machine);
+    await outcomeOf(call(healthy, 1n));
+    const waiters = [await wait(stopping, 2n), await wait(stopping, 0n)];
+    stopping.freeze();
+    waiters.push(call(stopping, 3n));
+    const free = newQueue(rpc).call(stopping, 3n);
+    stopping.lockCalls.endWaiters();
+    waiters.push(call(stopping, 0n));
+    const closed = stopping.lockCalls.close();
+    assert.equal(await outcomeOf(newQueue(rpc).call(stopping, 3n)), 'Failed');
+    for (const { state } of waiters) assert.equal(state, 'Running');
+    stopping.resume();
+    await closed;
+    assert.deepEqual(await leases(), [1n]);
+    for (const waiter of waiters) assert.equal(await outcomeOf(waiter), 'Failed');
+    assert.equal(await outcomeOf(free), 'Granted');
+  });
+
+  test(`${rpc}: a member that stops without a leader proposes no cleanup`, async () => {
+    const { call, wait } = newQueue(rpc);
+    const stopping = new QueueMember(faulty.member.machine);
+    await outcomeOf(call(healthy, 1n));
+    const waiter = await wait(stopping, 2n);
+    stopping.member.isLeaderLost = true;
+    stopping.lockCalls.endWaiters();
+    assert.equal(await outcomeOf(waiter), 'Failed');
+    assert.equal(countWrites(stopping), 1);
   });
 
   test(`${rpc}: concurrent calls with one lease all succeed, and write the key twice`, async () => {

@@ -1,0 +1,73 @@
+/**
+ * Removes the entry of a failed call, which would otherwise block later waiters until its lease ends.
+ *
+ * All calls with one lease share the entry, and the writes of an abandoned call can arrive after those of its retry. So
+ * a failed call deletes the entry only with proof that no other call holds the lock through it:
+ * - The call that created the key shows that it is unchanged. A call that finds the key takes it over by writing it.
+ * - Any other call shows that an older entry still exists.
+ */
+
+import { rangeOf } from '../../../store/reads/range-of.ts';
+import type { Range } from '../../../store/types.ts';
+import type { EtcdContext } from '../../context.ts';
+import type { Call } from '../../grpc/call.ts';
+import { dequeue, firstInOrder, type QueueEntry } from './queue-entry.ts';
+
+export type Enqueued = {
+  readonly entry: QueueEntry;
+  readonly isCreator: boolean;
+  /** Whether the client supplied the lease. Otherwise no retry shares the entry. */
+  readonly hasLease: boolean;
+};
+
+export type Ending =
+  /** The client gets the error after the cleanup, or has left. */
+  | 'AfterCleanup'
+  /** The client already has the error, because its deadline passed while the entry was being written. */
+  | 'BeforeCleanup'
+  /** The member has moved its clients for a fault that prevents deletes. */
+  | 'Moved';
+
+type Cleanup = { readonly target: 'Create' | 'Mod'; readonly sparesHead: boolean };
+
+/**
+ * A retry on a member before 0.7.0 holds the lock without taking the entry over. So a cleanup that the retry can
+ * overtake must spare the head.
+ *
+ * @returns null if the entry stays
+ */
+function chooseCleanup(
+  { isCreator, hasLease }: Enqueued,
+  ending: Ending,
+  isStoppingWithoutLeader: boolean,
+): Cleanup | null {
+  if (ending === 'Moved' || isStoppingWithoutLeader) return null;
+  if (!isCreator) return { target: 'Create', sparesHead: true };
+  return { target: 'Mod', sparesHead: hasLease && ending === 'BeforeCleanup' };
+}
+
+export async function cleanUp(etcd: EtcdContext, enqueued: Enqueued, ending: Ending, call: Call): Promise<void> {
+  const cleanup = chooseCleanup(enqueued, ending, etcd.lockCalls.isStopping && etcd.member.position().leader === 0);
+  if (cleanup === null) return;
+  await (cleanup.sparesHead ? dequeueUnlessHead : dequeue)(etcd, enqueued.entry, cleanup.target, call);
+}
+
+async function dequeueUnlessHead(
+  etcd: EtcdContext,
+  entry: QueueEntry,
+  target: 'Create' | 'Mod',
+  call: Call,
+): Promise<void> {
+  // A stalled member serves no linearizable read. A stale one is safe, because the transaction verifies its result.
+  const options = { timeoutMs: etcd.limits.requestTimeoutMs, consistency: 'serializable' } as const;
+  const read = async (range: Range) => (await etcd.memberOf(call).range(range, options)).items[0];
+  const compared = target === 'Mod' ? 'modRevision' : 'createRevision';
+  do {
+    const older = await read(firstInOrder(entry.prefix, { descending: false, maxCreateRevision: entry.revision - 1 }));
+    if (older === undefined) return;
+    const { succeeded } = await dequeue(etcd, entry, target, call, [
+      { key: older.key, rangeEnd: null, comparison: 'Equal', target: 'Create', number: older.createRevision },
+    ]);
+    if (succeeded) return;
+  } while ((await read(rangeOf({ key: entry.key, rangeEnd: null })))?.[compared] === entry.revision);
+}

@@ -1,0 +1,39 @@
+/** The order of a graceful stop. Every wait is bounded, so that a member also stops without a quorum. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { LocalMember } from '../server/member.ts';
+import { BY_MEMBER } from '../store/auth/proposer.ts';
+import type { ClientPort } from './client-port.ts';
+
+/** With a quorum, the transfer takes milliseconds. Without one, it cannot succeed. */
+const HAND_OVER_TIMEOUT_MS = 2000;
+/** How long a stopping member keeps serving accepted requests before it stops participating in the cluster. */
+const FINISH_REQUESTS_MS = 1000;
+/** How much longer it waits for lock calls, whose entries would otherwise stay in their queues. */
+const FINISH_LOCK_CALLS_MS = 3000;
+
+/** @param port null if it has not opened yet */
+export async function shutDown(member: LocalMember, port: ClientPort | null, stopTimeoutMs: number): Promise<void> {
+  await handOver(member);
+  if (port === null) return member.stop();
+  // GOAWAY comes first, so that the waiters retry on another member.
+  const closed = port.server.close(stopTimeoutMs);
+  port.lockCalls.endWaiters();
+  await waitAtMost(FINISH_REQUESTS_MS, closed);
+  await waitAtMost(Math.min(FINISH_LOCK_CALLS_MS, stopTimeoutMs), port.lockCalls.close());
+  await member.stop();
+  await closed;
+}
+
+/** Transfers leadership while all ports still serve, so that clients of a stopping leader see only a leader change. */
+async function handOver(member: LocalMember): Promise<void> {
+  const { replica } = member;
+  if (replica === null || !replica.leader.isSelf || (replica.state.membership?.voters.length ?? 0) < 2) return;
+  // Stop even if the transfer fails. `stop` tries once more in its remaining time.
+  await member
+    .transferLeader(null, { timeoutMs: HAND_OVER_TIMEOUT_MS, mayForward: false, proposer: BY_MEMBER })
+    .catch(() => undefined);
+}
+
+function waitAtMost(timeoutMs: number, work: Promise<void>): Promise<void> {
+  return Promise.race([work, sleep(timeoutMs, undefined, { ref: false })]);
+}
