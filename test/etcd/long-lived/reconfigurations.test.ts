@@ -1,0 +1,4 @@
+// @test {"needs": ["go"]}
+import { testLongLivedCalls } from './driver.ts';
+
+testLongLivedCalls(['removal', 'transfer']);

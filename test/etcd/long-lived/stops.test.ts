@@ -1,0 +1,4 @@
+// @test {"needs": ["go"], "alwaysRunsInCi": true}
+import { testLongLivedCalls } from './driver.ts';
+
+testLongLivedCalls(['SIGTERM', 'SIGKILL']);
