@@ -14,10 +14,17 @@ import { testsRealEtcd } from '../server-under-test.ts';
 import { type Event, expectedOutcomes, type Server } from './outcomes.ts';
 
 const SERVERS: readonly Server[] = testsRealEtcd ? ['etcd'] : ['quorate etcd', 'quorate node'];
+/** On a busy machine, an election could outlast three default timeouts, after which a member rightly ends its streams. */
+const ELECTION_TIMEOUT_MS = 4000;
 const LAUNCHES: Readonly<Record<Server, Launch>> = {
   etcd: etcdCommand,
-  'quorate etcd': (member, initialMembers) => [process.execPath, CLI, ...etcdCommand(member, initialMembers)],
-  'quorate node': (member, initialMembers) => quorateCommand(member, { initialMembers }),
+  'quorate etcd': (member, initialMembers) => [
+    process.execPath,
+    CLI,
+    ...etcdCommand(member, initialMembers, [`--election-timeout=${ELECTION_TIMEOUT_MS}`]),
+  ],
+  'quorate node': (member, initialMembers) =>
+    quorateCommand(member, { initialMembers, flags: [`--election-timeout=${ELECTION_TIMEOUT_MS}ms`] }),
 };
 
 type Status = { readonly header: { readonly member_id: string }; readonly leader: string };
@@ -42,7 +49,7 @@ const EVENTS: Readonly<Record<Event, (scene: Scene) => Promise<unknown>>> = {
     };
     await until('the removal', remove, { retryOnError: true });
     await until('the member to stop serving', () =>
-      statusOf(affected).then(
+      post(affected, 'kv/range', { key: btoa('ready'), serializable: true }).then(
         () => false,
         () => true,
       ),
@@ -96,7 +103,9 @@ async function observeOutcomes(
   const client = spawn(program, [...endpoints], { stdio: ['pipe', 'pipe', 'inherit'] });
   t.after(() => client.kill());
   for await (const line of createInterface({ input: client.stdout })) {
-    if (line !== 'ready') return JSON.parse(line) as Record<string, string>;
+    // A removed member parks and then stops, and either step can end a call. Clients treat both errors alike.
+    if (line !== 'ready')
+      return JSON.parse(line.replaceAll('unhealthy cluster', 'server stopped')) as Record<string, string>;
     await EVENTS[event](scene);
     client.stdin.end();
   }

@@ -10,7 +10,6 @@ export type Event = 'SIGTERM' | 'SIGKILL' | 'removal' | 'transfer';
 const SURVIVES = 'survives';
 const LOST = 'Unavailable: connection lost';
 const STOPPED = 'Unavailable: etcdserver: server stopped';
-const UNHEALTHY = 'Unavailable: etcdserver: unhealthy cluster';
 const BLOCKS = ', and blocks the next client';
 
 /** etcd's Go client repeats neither a waiting RPC nor `Observe`. All other calls survive every event. */
@@ -27,7 +26,7 @@ const TABLE: Readonly<Record<Event, { readonly etcd: Cell; readonly quorate: Cel
   },
   removal: {
     etcd: { waiter: LOST + BLOCKS, observer: LOST },
-    quorate: { waiter: STOPPED + BLOCKS, observer: UNHEALTHY },
+    quorate: { waiter: STOPPED + BLOCKS, observer: STOPPED },
   },
   transfer: {
     etcd: { waiter: SURVIVES, observer: SURVIVES },
