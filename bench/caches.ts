@@ -122,11 +122,15 @@ const CASES: readonly Case[] = [
   },
   {
     cache: 'recent-events',
-    load: 'a watch that resumes 100 revisions behind',
+    load: 'a range watch that resumes 100 revisions behind',
     operations: 50,
     disable: (store) => override(RecentEvents.prototype, 'firstRevision', { get: () => store.revision + 1 }),
     run: async (store) => {
-      const watch = store.watch({ ...span(key(0), null), startRevision: store.revision - 100, returnPrevious: false });
+      const watch = store.watch({
+        ...span(key(0), key(1)),
+        startRevision: store.revision - 100,
+        returnPrevious: false,
+      });
       await pull(watch, { through: store.revision });
       watch.close();
     },
@@ -147,7 +151,7 @@ const CASES: readonly Case[] = [
     run: async (store) => {
       await apply(
         store,
-        Array.from({ length: 500 }, (_, n) => put(key(n), LARGE_VALUE)),
+        Array.from({ length: 500 }, (_, n) => put(key(n), VALUE)),
       );
       await apply(store, [{ kind: 'Compact', revision: store.revision }]);
       while (await store.compactStep(1000));

@@ -3,6 +3,7 @@
 /** A wrong response can give a lock two holders. A wrong fill can make members diverge, because entries read the caches. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { inspect, isDeepStrictEqual } from 'node:util';
 import fc from '../../../test/fast-check.ts';
 import type { UnreadResponse } from '../execute/responses.ts';
 import type { StoreOptions } from '../store.ts';
@@ -22,6 +23,11 @@ type Step =
 const txn = (...success: Txn['success']): Txn => ({ kind: 'Txn', compares: [], success, failure: [] });
 const plain = (...commands: Command[]): Proposed[] => commands.map((command) => ({ command, idempotency: null }));
 const outcomeOf = (result: Result | null | undefined) => (result?.kind === 'Failed' ? result.code : result);
+
+/** `assert.deepEqual` would take minutes to describe how two large values differ. */
+function assertSame(actual: unknown, expected: unknown): void {
+  if (!isDeepStrictEqual(actual, expected)) assert.fail(inspect({ actual, expected }, { depth: null }));
+}
 
 const storeOptions: fc.Arbitrary<StoreOptions> = fc
   .record({
@@ -87,24 +93,24 @@ async function check(options: StoreOptions, steps: readonly Step[]): Promise<voi
         respond: (proposal, response) => unread.push({ response, expected: expected.get(proposal) }),
       });
       for (const [n, { proposal }] of entries.splice(0, results.length).entries())
-        if (results[n] !== null) assert.deepEqual(outcomeOf(results[n]), expected.get(proposal));
+        if (results[n] !== null) assertSame(outcomeOf(results[n]), expected.get(proposal));
     }
   }
 
   for (const step of steps) {
     if (step.kind === 'Apply') await apply(step.proposals);
-    else if (step.kind === 'Read') assert.deepEqual(await busy.store.reads.range(step.read), model.range(step.read));
+    else if (step.kind === 'Read') assertSame(await busy.store.reads.range(step.read), model.range(step.read));
     else if (step.kind === 'Settle') await busy.store.settleStep(1);
     else if (unread.length > 0) {
       const { response, expected } = unread.splice(step.choice % unread.length, 1)[0]!;
       if (step.kind === 'Discard') response.discard();
-      else assert.deepEqual(outcomeOf(await response.read({})), expected);
+      else assertSame(outcomeOf(await response.read({})), expected);
     }
   }
-  for (const { response, expected } of unread) assert.deepEqual(outcomeOf(await response.read({})), expected);
-  assert.deepEqual(await busy.store.reads.hash(0), await quiet.store.reads.hash(0));
+  for (const { response, expected } of unread) assertSame(outcomeOf(await response.read({})), expected);
+  assertSame(await busy.store.reads.hash(0), await quiet.store.reads.hash(0));
   // The rows include the stored results.
-  assert.deepEqual(rowsInCommon(busy.engine), rowsInCommon(quiet.engine));
+  assertSame(rowsInCommon(busy.engine), rowsInCommon(quiet.engine));
   assert.equal(busy.engine.openSnapshots, 0);
 }
 
