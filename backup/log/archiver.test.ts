@@ -7,6 +7,7 @@ import type { ApiStatus } from '../../client/api/status.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { encodeLogChunk } from '../../node/data-directory/log/chunk-codec.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { ArchivedLog } from '../catalog/archived-log.ts';
 import { Catalog } from '../catalog/catalog.ts';
@@ -99,10 +100,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
       },
       signal: ending.signal,
     });
-    const isHolding = async (): Promise<void> => {
-      while (!(await holds())) await new Promise(setImmediate);
-    };
-    await Promise.race([following, isHolding()]);
+    await Promise.race([following, spinUntil(holds)]);
     ending.abort();
     await following;
     assert.equal(openStreams, 0);
@@ -260,7 +258,7 @@ test('a base backup that completes while the archiver reconnects is not taken ag
   hooks.beforeConnect = async () => {
     if (takeBackup.mock.callCount() === 0) return;
     reconnecting.resolve();
-    while (!messages.some((line) => line.endsWith('is complete'))) await new Promise(setImmediate);
+    await spinUntil(() => messages.some((line) => line.endsWith('is complete')));
   };
   await followUntil(async () => messages.filter((line) => line.startsWith('archiving the log')).length > 1);
   assert.equal(takeBackup.mock.callCount(), 1);

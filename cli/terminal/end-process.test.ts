@@ -5,6 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 
 const MODULE = new URL('./end-process.ts', import.meta.url).href;
 
@@ -52,6 +53,6 @@ test('a signal that the program handles does not replace its exit code during th
     process.exitCode = 3;`);
   const exit = once(child, 'exit');
   await once(child.stdout, 'data');
-  while (child.kill('SIGINT')) await new Promise(setImmediate);
+  await spinUntil(() => !child.kill('SIGINT'));
   assert.deepEqual(await exit, [3, null]);
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import { UPLOAD_HEADER } from '../api/uploads.ts';
 import { createClient } from '../client.ts';
 import type { ClientOptions } from '../options.ts';
@@ -36,7 +37,10 @@ function connect(t: TestContext, link: Link, options: Partial<ClientOptions> = {
   });
   const settle = async <T>(call: Promise<T>): Promise<T> => {
     const ended = Promise.allSettled([call]);
-    while ((await Promise.race([ended, setImmediate()])) === undefined) time.advance(STEP_MS);
+    await spinUntil(
+      async () => (await Promise.race([ended, setImmediate()])) !== undefined,
+      () => time.advance(STEP_MS),
+    );
     return call;
   };
   return { client, settle, retriesAtMs };

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import { until } from '../../test/harness/until.ts';
 import { createClient } from '../client.ts';
 import { CompactedError } from '../errors.ts';
@@ -149,10 +150,13 @@ test('a watch fails over from a hung member', async (t) => {
   time.advance(6_000);
   await until('the liveness check', () => hanging.asked.length === 2);
   // Advance the clock only until the client has sent its request to the next member.
-  while (fetch.mock.callCount() < 3) {
-    time.advance(100);
-    await turn();
-  }
+  await spinUntil(
+    () => fetch.mock.callCount() >= 3,
+    async () => {
+      time.advance(100);
+      await turn();
+    },
+  );
   assert.deepEqual(await taken, [5]);
   assert.deepEqual(
     hanging.asked.map(({ path }) => path),
@@ -179,10 +183,13 @@ test('a watch backs off from unavailable members even with a very short call tim
   let nowMs = 0;
   t.mock.method(performance, 'now', () => (nowMs += 1_000));
   const next = watch[Symbol.asyncIterator]().next();
-  while (refusals === 0) {
-    t.mock.timers.tick(1_000);
-    await turn();
-  }
+  await spinUntil(
+    () => refusals > 0,
+    async () => {
+      t.mock.timers.tick(1_000);
+      await turn();
+    },
+  );
   for (let turns = 0; turns < 20; turns++) await turn();
   assert.equal(refusals, 1);
   ending.abort();

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { ApiTop } from '../../client/api/load.ts';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import { admissionLimits } from '../admission/admission-limits.ts';
 import { logRefusals } from '../diagnostics/refusal-log.ts';
 import { startTestEtcd, type TestEtcd } from './testing/start-test-etcd.ts';
@@ -35,7 +36,7 @@ async function assertBurstWaits(
     isOver = true;
   });
   done.catch(() => {});
-  while (memory.waitingCount < 10 && !isOver) await setImmediate();
+  await spinUntil(() => memory.waitingCount >= 10 || isOver);
   gate.resolve();
   assert.ok(memory.usedBytes <= budgetBytes);
   await done;
@@ -80,7 +81,7 @@ test('a connection is not read while its small writes fill the budget', async (t
   const gate = Promise.withResolvers<void>();
   member.gate = gate.promise;
   const puts = times(400, () => call('KV/Put', 'PutRequest', { key, value: Buffer.alloc(4096) }));
-  while (memory.usedBytes < MIB) await setImmediate();
+  await spinUntil(() => memory.usedBytes >= MIB);
   // Gives a member that keeps reading the time to overflow.
   for (let n = 0; n < 20; n += 1) await setImmediate();
   gate.resolve();
@@ -92,9 +93,9 @@ test('large requests that run for long do not hold up other large requests', asy
   const gate = Promise.withResolvers<void>();
   member.gate = gate.promise;
   const puts = times(4, () => call('KV/Put', 'PutRequest', { key, value: Buffer.alloc(1_400_000) }));
-  while (member.calls.length < 2) await setImmediate();
+  await spinUntil(() => member.calls.length >= 2);
   member.machine.aheadMs = 6000;
-  while (member.calls.length < 4) await setImmediate();
+  await spinUntil(() => member.calls.length >= 4);
   gate.resolve();
   await puts;
 });

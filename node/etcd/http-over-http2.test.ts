@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, type OutgoingHttpHeaders } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import test, { type TestContext } from 'node:test';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import { encodeHeaders } from '../http2/hpack/encode.ts';
 import { Flag, FrameType, PREFACE } from '../http2/protocol.ts';
 import { frameOf, RawClient } from '../http2/testing/raw-client.ts';
@@ -77,7 +78,7 @@ test('a watch delivers events immediately, and ends when its client disconnects'
   await put('/v1/kv/a', 'one');
   while (!received.includes('"value":"one"')) await once(watch, 'data');
   watch.close();
-  while (member.watchesOpen > 0) await new Promise(setImmediate);
+  await spinUntil(() => member.watchesOpen === 0);
 });
 
 test('a client that is too busy reading to acknowledge pings is not disconnected', async (t) => {
@@ -186,7 +187,7 @@ test('a graceful shutdown finishes accepted requests, ends streams and closes th
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
   const put = ask(client.session, '/v1/kv/a', { ':method': 'PUT' }, 'one');
-  while (!member.calls.some(([name]) => name === 'propose')) await new Promise(setImmediate);
+  await spinUntil(() => member.calls.some(([name]) => name === 'propose'));
   const closed = server.close(60_000);
   resolve();
   assert.equal((await put).status, 200);

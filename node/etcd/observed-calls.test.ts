@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import { startTestEtcd } from './testing/start-test-etcd.ts';
 
 test('the observer gets the status code of every call', async (t) => {
@@ -11,6 +12,6 @@ test('the observer gets the status code of every call', async (t) => {
   await watch.next();
   assert.deepEqual(calls, ['/etcdserverpb.KV/Put OK', '/etcdserverpb.KV/Put InvalidArgument']);
   watch.http2.close();
-  while (calls.length < 3) await new Promise(setImmediate);
+  await spinUntil(() => calls.length >= 3);
   assert.equal(calls[2], '/etcdserverpb.Watch/Watch OK');
 });

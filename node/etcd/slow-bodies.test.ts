@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import type { Writable } from 'node:stream';
 import test, { type TestContext } from 'node:test';
-import { setImmediate } from 'node:timers/promises';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import { Upload } from '../admission/upload.ts';
 import { startTestEtcd } from './testing/start-test-etcd.ts';
 
@@ -25,7 +25,7 @@ async function startUpload(t: TestContext, protocol: string, path: string, heade
     for (let sentMs = 0; sentMs < durationMs; sentMs += STEP_MS) {
       arrivals.resetCalls();
       body.write(' '.repeat(bytesPerStep));
-      while (arrivedBytes() < bytesPerStep && !body.destroyed) await setImmediate();
+      await spinUntil(() => arrivedBytes() >= bytesPerStep || body.destroyed);
       t.mock.timers.tick(STEP_MS);
     }
   };

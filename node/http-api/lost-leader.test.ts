@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import { type EventReader, readEvents } from './testing/read-events.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
@@ -32,7 +33,8 @@ test('a member without a leader sends heartbeats but no progress events', async 
   const events = await readEvents(t, `${url}/v1/watch?key=a`);
   await events.next();
   await put('/v1/kv/b', 'elsewhere');
-  for (const before = events.comments(); events.comments() < before + 3; ) await setImmediate();
+  const commentCount = events.comments();
+  await spinUntil(() => events.comments() >= commentCount + 3);
   await put('/v1/kv/c', 'elsewhere');
   member.position = position;
   assert.deepEqual(await nextOf(events, 'progress'), { revision: 3 });
@@ -75,7 +77,8 @@ test('the console event stream continues after the leader is lost', async (t) =>
   const { url, member } = await startTestApi(t, { limits });
   const events = await readEvents(t, `${url}/v1/events`);
   member.isLeaderLost = true;
-  for (const before = events.comments(); events.comments() < before + 3; ) await setImmediate();
+  const commentCount = events.comments();
+  await spinUntil(() => events.comments() >= commentCount + 3);
   member.emit({ kind: 'RoleChanged', role: 'Follower', term: 2, leader: 0 });
   await nextOf(events, 'member');
 });

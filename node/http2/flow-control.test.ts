@@ -1,6 +1,7 @@
 /** Flow control in both directions (RFC 9113, section 5.2). */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
 import { systemClock } from '../runtime/clock.ts';
 import { encodeHeaders } from './hpack/encode.ts';
@@ -212,7 +213,10 @@ test('unread responses share one budget across connections, and are aborted when
   read.send(WindowUpdate, 0, 1, uint32(150 * KIB));
   read.send(WindowUpdate, 0, 0, uint32(150 * KIB));
   await read.next(({ type, flags }) => type === Headers && (flags & Flag.EndStream) !== 0);
-  while (admission.memory.usedBytes > 0) await read.settled();
+  await spinUntil(
+    () => admission.memory.usedBytes === 0,
+    () => read.settled(),
+  );
 });
 
 test('an aborted response without status trailers is reset, so that it does not look complete', async (t) => {

@@ -4,6 +4,7 @@ import { connect as connectHttp2, createServer as createHttp2Server, type Server
 import { connect, type Socket } from 'node:net';
 import test, { type TestContext } from 'node:test';
 import { connect as connectTls } from 'node:tls';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import { startTestApi, type TestApiOptions } from '../http-api/testing/start-test-api.ts';
 import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
 import { ReloadingTls } from '../transport/tls.ts';
@@ -133,7 +134,7 @@ test('an HTTP/2 client that ends its connection is released immediately, with it
   const { url } = await api;
   const session = connectHttp2(url);
   session.request({ ':path': '/never' }).on('error', () => {});
-  while (acceptor.accepted.length === 0) await new Promise(setImmediate);
+  await spinUntil(() => acceptor.accepted.length > 0);
   const closed = once(acceptor.accepted[0]!, 'close');
   await new Promise((resolve) => session.ping(resolve));
   session.destroy();

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import { until } from '../../test/harness/until.ts';
 import { EXPRESS_FORMAT } from './messages.ts';
 import { call, callsFrom, startMember, startRelay, timing } from './testing/members.ts';
@@ -63,10 +64,13 @@ test('a peer that does not announce express connections gets none', async (t) =>
 
 test('a dead stream times out beside a working express connection, and the next stream gets a new one', async (t) => {
   const { one, two, relay, clock, sendUrgent } = await congest(t);
-  while (one.disconnected.length === 0) {
-    await sendUrgent(2);
-    clock.advance(KEEP_ALIVE_MS);
-  }
+  await spinUntil(
+    () => one.disconnected.length > 0,
+    async () => {
+      await sendUrgent(2);
+      clock.advance(KEEP_ALIVE_MS);
+    },
+  );
   clock.advance(timing.reconnect.maxMs);
   await until('a new stream', () => one.connected.length === 2);
   one.network.send(2, call(3, 'x'.repeat(BULK_BYTES)));

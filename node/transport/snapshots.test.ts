@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import fc from '../../test/fast-check.ts';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import { until } from '../../test/harness/until.ts';
 import { SnapshotRejected } from './snapshot-sender.ts';
 import { call, linkAll, startMember, startRelay, type TestMember, type TestMemberSettings } from './testing/members.ts';
@@ -135,12 +136,15 @@ test('a slow receiver applies backpressure to the sender', async (t) => {
   const source = new Source(30);
   let isDone = false;
   const sending = one.network.sendSnapshot(2, OFFER, source.chunks).then(() => (isDone = true));
-  while (!isDone) {
-    // Four chunks are in flight, and the sender holds one more.
-    assert.ok(source.pulled <= inbox.chunks.length + 5, `${source.pulled} sent, ${inbox.chunks.length} written`);
-    release();
-    await new Promise((resolve) => setImmediate(resolve));
-  }
+  await spinUntil(
+    () => isDone,
+    async () => {
+      // Four chunks are in flight, and the sender holds one more.
+      assert.ok(source.pulled <= inbox.chunks.length + 5, `${source.pulled} sent, ${inbox.chunks.length} written`);
+      release();
+      await new Promise((resolve) => setImmediate(resolve));
+    },
+  );
   await sending;
 });
 

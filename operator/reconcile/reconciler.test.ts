@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { mockTime } from '../../client/testing/mock-time.ts';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import { recordingMembers } from '../actions/testing/observed.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { Decision } from '../decide/types.ts';
@@ -275,7 +276,10 @@ async function evictHungMember(t: TestContext, readMs: number, writeMs: number):
     decide: () => ({ ...decisionOf({}, { mayApply: false }), action: { kind: 'EvictPod', pod: metadata } }),
   } as unknown as ReconcilerParts);
   const reconciling = reconciler.reconcile('apps/db');
-  while ((await Promise.race([reconciling, setImmediate(null)])) === null) time.advance(100);
+  await spinUntil(
+    async () => (await Promise.race([reconciling, setImmediate(null)])) !== null,
+    () => time.advance(100),
+  );
   return writes;
 }
 

@@ -36,7 +36,7 @@ test('restores any revision that was written while the log was archived', async 
     return stdout;
   };
   // A member sends new entries within 5 s, and a graceful stop archives everything received.
-  while (!(await restore('latest')).includes(`revision ${last}, `));
+  await until(async () => (await restore('latest')).includes(`revision ${last}, `));
   const taken = await cluster.run(['backup', 'run', '--to', backups]);
   assert.equal(taken.code, 0, taken.stderr);
   const verified = await until('the log to lead to the new backup', async () => {

@@ -147,7 +147,7 @@ test('up restarts a killed member, and its members exit when it is killed', asyn
   assert.notEqual(restarted, member);
   program.child.kill('SIGKILL');
   await program.ended;
-  while (isAlive(restarted!)) await new Promise((resolve) => setTimeout(resolve, 20));
+  await until(() => !isAlive(restarted!));
 });
 
 for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
@@ -163,7 +163,7 @@ for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
     const [up] = await childrenOf(npm.pid!);
     const [member] = await childrenOf(up!);
     npm.kill(signal);
-    while (isAlive(up!) || isAlive(member!)) await new Promise((resolve) => setTimeout(resolve, 20));
+    await until(() => !isAlive(up!) && !isAlive(member!));
   });
 }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import test, { type TestContext } from 'node:test';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { until } from '../../../test/harness/until.ts';
 import { testClient } from '../../admission/testing/test-admission.ts';
 import { Drain } from '../../http-api/server/drain.ts';
@@ -112,7 +113,7 @@ test('a watch streams lines and stays open after the request ends, but a keep-al
   const stopped = { message: 'etcdserver: server stopped', details: [] };
   const former = { grpc_code: 14, http_code: 503, http_status: 'Service Unavailable' };
   assert.deepEqual(await lines(), { error: { code: 14, ...stopped, ...former } });
-  while (member.watchesOpen > 0) await new Promise((resolve) => setImmediate(resolve));
+  await spinUntil(() => member.watchesOpen === 0);
   const { ID } = await json('/v3/lease/grant', { TTL: 60 });
   const kept = await post('/v3/lease/keepalive', { ID });
   assert.equal(((await kept.json()) as { result: Json }).result['TTL'], '60');

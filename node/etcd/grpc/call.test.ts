@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type { OutgoingHttpHeaders } from 'node:http2';
 import test, { type TestContext } from 'node:test';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { testAdmission } from '../../admission/testing/test-admission.ts';
 import { startTestApi, type TestApiOptions } from '../../http-api/testing/start-test-api.ts';
 import { Http2Server, http2Limits } from '../../http2/server.ts';
@@ -70,9 +71,9 @@ test('a call is aborted at its deadline and when the client disconnects', async 
   assert.equal(late.code, Code.DeadlineExceeded);
   const client = await GrpcClient.connect(t, url);
   client.open('/Look', types).send({});
-  while (begun.length < 2) await new Promise(setImmediate);
+  await spinUntil(() => begun.length >= 2);
   client.session.destroy();
-  while (reasons.length < 2) await new Promise(setImmediate);
+  await spinUntil(() => reasons.length >= 2);
   assert.deepEqual(reasons, ['context deadline exceeded', 'context canceled']);
 });
 

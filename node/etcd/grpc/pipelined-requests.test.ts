@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { constants } from 'node:http2';
 import test from 'node:test';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { frame } from '../testing/grpc-client.ts';
 import { startTestEtcd, type TestEtcd } from '../testing/start-test-etcd.ts';
 import { Code } from './status.ts';
@@ -46,7 +47,7 @@ test('concurrent messages per call are limited, and all eventually get a respons
   const stream = etcd.client.open(path, types);
   const ids = Array.from({ length: 3 * MAX_RUNNING }, (_, n) => BigInt(n + 1));
   stream.http2.end(Buffer.concat(ids.map((ID) => frame(types[0], { ID }))));
-  while (asked(etcd) < MAX_RUNNING) await new Promise(setImmediate);
+  await spinUntil(() => asked(etcd) >= MAX_RUNNING);
   await settled(etcd);
   assert.equal(asked(etcd), MAX_RUNNING);
   resolve();
@@ -74,7 +75,7 @@ test('a client that cancels before its response causes no internal error', async
   etcd.member.gate = promise;
   const stream = etcd.client.open(path, types);
   stream.send({ ID: 1n });
-  while (asked(etcd) < 1) await new Promise(setImmediate);
+  await spinUntil(() => asked(etcd) >= 1);
   stream.http2.close(constants.NGHTTP2_CANCEL);
   await once(stream.http2, 'close');
   resolve();

@@ -4,6 +4,7 @@ import { constants } from 'node:http2';
 import { connect } from 'node:net';
 import test from 'node:test';
 import { gzipSync } from 'node:zlib';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { frame, type Message, type Outcome } from '../testing/grpc-client.ts';
 import { startTestEtcd } from '../testing/start-test-etcd.ts';
 import { Code } from './status.ts';
@@ -121,7 +122,7 @@ test('a streaming call ends at its deadline, or when the client resets it', asyn
   await reset.next();
   assert.equal(member.watchesOpen, 1);
   reset.http2.close(constants.NGHTTP2_CANCEL);
-  while (member.watchesOpen > 0) await new Promise(setImmediate);
+  await spinUntil(() => member.watchesOpen === 0);
 });
 
 test('a client that cancels before its response causes no internal error', async (t) => {
@@ -130,7 +131,7 @@ test('a client that cancels before its response causes no internal error', async
   member.gate = promise;
   const stream = client.open(rangePath, range);
   stream.send(someKey);
-  while (member.calls.length < 1) await new Promise(setImmediate);
+  await spinUntil(() => member.calls.length >= 1);
   stream.http2.close(constants.NGHTTP2_CANCEL);
   await once(stream.http2, 'close');
   resolve();
@@ -157,7 +158,7 @@ test('calls over the limit are rejected immediately, and streams get a retryable
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
   const held = [client.outcome(rangePath, range, someKey), client.outcome(rangePath, range, someKey)];
-  while (member.calls.length < 2) await new Promise(setImmediate);
+  await spinUntil(() => member.calls.length >= 2);
   const refused = await client.outcome(rangePath, range, someKey);
   assert.deepEqual([refused.code, refused.message], [Code.ResourceExhausted, 'etcdserver: too many requests']);
   const stream = await client.outcome(watchPath, watch, { create_request: someKey });
@@ -173,20 +174,20 @@ test('partial messages cannot exceed the memory budget, and give way once they h
   const large = { ...someKey, value: Buffer.alloc(1_500_000) };
   const halves = Array.from({ length: 3 }, () => client.open('/etcdserverpb.KV/Put', put));
   for (const { http2 } of halves) http2.write(frame(put[0], large).subarray(0, 750_000));
-  while (memory.waitingCount < 1) await new Promise(setImmediate);
+  await spinUntil(() => memory.waitingCount >= 1);
   assert.ok(memory.usedBytes < 3_200_000);
   assert.equal((await client.outcome(rangePath, range, someKey)).code, Code.Ok);
   const late = await client.outcome('/etcdserverpb.KV/Put', put, large, { 'grpc-timeout': '20m' });
   assert.match(late.message, /too many requests: .*too many large requests wait/);
   const waiting = client.outcome('/etcdserverpb.KV/Put', put, large);
-  while (memory.waitingCount < 2) await new Promise(setImmediate);
+  await spinUntil(() => memory.waitingCount >= 2);
   member.machine.aheadMs = 60_000;
   const { code, message } = await Promise.race(halves.map(({ ended }) => ended));
   assert.equal(code, Code.Unavailable);
   assert.match(message, /too many requests: .*memory budget of 8000000 bytes/);
   assert.equal((await waiting).code, Code.Ok);
   client.session.destroy();
-  while (memory.usedBytes > 0) await new Promise(setImmediate);
+  await spinUntil(() => memory.usedBytes === 0);
   assert.equal(member.admission.requests.size, 0);
 });
 
@@ -215,7 +216,7 @@ test('shutdown ends streams, finishes accepted calls and rejects new ones', asyn
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
   const accepted = client.outcome(rangePath, range, someKey);
-  while (!member.calls.some(([name]) => name === 'range')) await new Promise(setImmediate);
+  await spinUntil(() => member.calls.some(([name]) => name === 'range'));
   const closed = server.close(60_000);
   const { code, message } = await stream.ended;
   assert.deepEqual([code, message], [Code.Unavailable, 'etcdserver: server stopped']);
@@ -228,7 +229,7 @@ test('shutdown aborts remaining calls at the deadline', async (t) => {
   const { client, member, server } = await startTestEtcd(t);
   member.gate = new Promise(() => undefined);
   const stuck = client.outcome(rangePath, range, someKey);
-  while (member.calls.length < 1) await new Promise(setImmediate);
+  await spinUntil(() => member.calls.length >= 1);
   await server.close(20);
   assert.notEqual((await stuck).code, Code.Ok);
 });

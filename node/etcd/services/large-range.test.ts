@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { constants } from 'node:http2';
 import test, { type TestContext } from 'node:test';
-import { setImmediate } from 'node:timers/promises';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { until } from '../../../test/harness/until.ts';
 import { testClient } from '../../admission/testing/test-admission.ts';
 import { Transfer } from '../../admission/transfer.ts';
@@ -72,10 +72,10 @@ test('a client that stops reading holds about one page, and nothing once it is g
   stream.http2.pause();
   stream.send(ALL);
   stream.end();
-  while (memory.bytesByUse.response === 0) await setImmediate();
+  await spinUntil(() => memory.bytesByUse.response > 0);
   assert.ok(memory.usedBytes < BUDGET_BYTES / 4, `${memory.usedBytes} bytes`);
   stream.http2.destroy();
-  while (memory.usedBytes > 0) await setImmediate();
+  await spinUntil(() => memory.usedBytes === 0);
   assert.deepEqual(etcd.faults, []);
 });
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { enableAuth } from '../testing/enable-auth.ts';
 import type { Message } from '../testing/grpc-client.ts';
@@ -62,7 +63,7 @@ test('a keep-alive response has the revision from before the renewal, despite co
   etcd.member.gate = renewal.promise;
   const stream = etcd.client.open('/etcdserverpb.Lease/LeaseKeepAlive', keepAlive);
   stream.send({ ID: 7n });
-  while (!etcd.member.calls.some(([name]) => name === 'keepAlive')) await new Promise(setImmediate);
+  await spinUntil(() => etcd.member.calls.some(([name]) => name === 'keepAlive'));
   etcd.member.gate = Promise.resolve();
   await etcd.call('KV/Put', 'PutRequest', { key: Buffer.from('a') });
   renewal.resolve();

@@ -4,6 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import test from 'node:test';
 import type { ApiClusterView, ApiStatus } from '../../../client/api/status.ts';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { changeAuth, ENABLE, rootUser } from '../../server/testing/test-users.ts';
 import { statusOverHttp } from '../server/status-over-http.ts';
 import { type Frame, readEvents } from '../testing/read-events.ts';
@@ -92,7 +93,7 @@ test('member events are sent immediately', async (t) => {
     ['member', { kind: 'StateChanged', state: 'Parked', reason: 'Removed' }],
   ]);
   events.close();
-  while (member.listenerCount > listenersAtRest) await new Promise(setImmediate);
+  await spinUntil(() => member.listenerCount <= listenersAtRest);
 });
 
 test('a new viewer receives earlier events', async (t) => {
@@ -123,10 +124,13 @@ test('other members are polled only while there is a viewer', async (t) => {
   assert.equal(asked, 0);
   const viewers = [await readEvents(t, `${url}/v1/events`), await readEvents(t, `${url}/v1/events`)];
   for (const viewer of viewers) {
-    while (membersOf(await viewer.next())[1]?.status === undefined) t.mock.timers.tick(viewIntervalMs);
+    await spinUntil(
+      async () => membersOf(await viewer.next())[1]?.status !== undefined,
+      () => t.mock.timers.tick(viewIntervalMs),
+    );
   }
   for (const viewer of viewers) viewer.close();
-  while (member.listenerCount > listenersAtRest) await new Promise(setImmediate);
+  await spinUntil(() => member.listenerCount <= listenersAtRest);
   const before = asked;
   t.mock.timers.tick(20 * viewIntervalMs);
   assert.equal(asked, before);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { request as httpRequest } from 'node:http';
 import test from 'node:test';
-import { setImmediate } from 'node:timers/promises';
 import type { ApiDeleteResponse, ApiPutResponse } from '../../../client/api/keys.ts';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import type { WriteOptions } from '../../server/types.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 
@@ -62,11 +62,11 @@ test('a queued put is abandoned when its client disconnects', async (t) => {
   member.gate = held.promise;
   const client = httpRequest({ host: '127.0.0.1', port, path: '/v1/kv/a', method: 'PUT' });
   client.on('error', () => undefined).end('1');
-  while (member.calls.length === 0) await setImmediate();
+  await spinUntil(() => member.calls.length > 0);
   const { options } = member.calls[0]![1] as { options: WriteOptions };
   assert.equal(options.isWanted?.(), true);
   client.destroy();
-  while (options.isWanted?.()) await setImmediate();
+  await spinUntil(() => !options.isWanted?.());
   held.resolve();
   assert.equal((await put('/v1/kv/a', '2')).status, 200);
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import test from 'node:test';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { changeAuth, ENABLE, rootUser } from '../../server/testing/test-users.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
@@ -31,8 +32,7 @@ test('a log reader holds its slot until it disconnects', async (t) => {
   const refused = await errorOf(await request('/v1/log?from=1'));
   assert.deepEqual([refused.status, refused.code], [429, 'overloaded']);
   first.destroy();
-  const isTaken = async (): Promise<boolean> => (await request('/v1/log?from=1', { method: 'HEAD' })).status !== 200;
-  while (await isTaken());
+  await spinUntil(async () => (await request('/v1/log?from=1', { method: 'HEAD' })).status === 200);
 });
 
 test('the log stream sends no chunk after its reader has lost access', async (t) => {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import test from 'node:test';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 
 test('compaction returns the compacted revision, and rejects compacted and future revisions', async (t) => {
@@ -53,7 +54,7 @@ test('a snapshot is closed when its client disconnects', async (t) => {
   await once(response, 'data');
   assert.equal(member.snapshotsOpen, 1);
   request.destroy();
-  while (member.snapshotsOpen > 0) await new Promise(setImmediate);
+  await spinUntil(() => member.snapshotsOpen === 0);
 });
 
 test('a snapshot is closed when its client stalls', async (t) => {
@@ -61,7 +62,7 @@ test('a snapshot is closed when its client stalls', async (t) => {
   member.snapshotChunks = Array.from({ length: 1000 }, () => Buffer.alloc(1_000_000));
   const request = httpRequest({ host: '127.0.0.1', port, path: '/v1/snapshot' }).end();
   const [response] = await once(request, 'response');
-  while (member.snapshotsOpen > 0) await new Promise(setImmediate);
+  await spinUntil(() => member.snapshotsOpen === 0);
   response.resume();
   await assert.rejects(once(response, 'end'), /aborted/);
 });
@@ -97,7 +98,7 @@ test('concurrent snapshots are limited', async (t) => {
   const refused = await errorOf(await request('/v1/snapshot'));
   assert.deepEqual([refused.status, refused.code], [429, 'overloaded']);
   first.destroy();
-  while (member.snapshotsOpen > 0) await new Promise(setImmediate);
+  await spinUntil(() => member.snapshotsOpen === 0);
   member.snapshotChunks = [];
   assert.equal((await request('/v1/snapshot')).status, 200);
 });

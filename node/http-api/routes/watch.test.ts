@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import test from 'node:test';
 import type { ApiWatchEvents } from '../../../client/api/watches.ts';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { nextBatch } from '../../store/watch/next-batch.ts';
 import { readEvents } from '../testing/read-events.ts';
@@ -124,7 +125,8 @@ test('a revision that spans several batches is one event, and is resent after a 
   const again = await readEvents(t, `${url}/v1/watch?prefix=a/`, { 'last-event-id': id! });
   await again.next();
   await second.promise;
-  for (const before = again.comments(); again.comments() < before + 3; ) await new Promise(setImmediate);
+  const commentCount = again.comments();
+  await spinUntil(() => again.comments() >= commentCount + 3);
   rest.resolve();
   const whole = await again.next();
   assert.deepEqual([whole.event, whole.id], ['events', '12']);
@@ -188,7 +190,7 @@ test('a watch ends when the client disconnects or the member closes it', async (
   await first.next();
   assert.equal(member.watchesOpen, 1);
   first.close();
-  while (member.watchesOpen > 0) await new Promise(setImmediate);
+  await spinUntil(() => member.watchesOpen === 0);
   const second = await readEvents(t, `${url}/v1/watch?prefix=`);
   await second.next();
   member.store.close();
@@ -209,7 +211,7 @@ test('HEAD does not open a watch', async (t) => {
   const { request, member } = await startTestApi(t);
   const response = await request('/v1/watch?prefix=', { method: 'HEAD' });
   assert.equal(response.status, 200);
-  while (member.watchesOpen > 0) await new Promise(setImmediate);
+  await spinUntil(() => member.watchesOpen === 0);
 });
 
 test('a client that does not read pauses its own watch without growing memory', async (t) => {
@@ -249,6 +251,6 @@ test('streams over the limit are rejected, and ending one frees its slot', async
   assert.deepEqual((await errorOf(refused)).code, 'overloaded');
   assert.equal(member.watchesOpen, 1);
   first.close();
-  while (member.watchesOpen > 0) await new Promise(setImmediate);
+  await spinUntil(() => member.watchesOpen === 0);
   await (await readEvents(t, `${url}/v1/watch?prefix=`)).next();
 });

@@ -5,6 +5,7 @@ import { Agent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import test from 'node:test';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { until } from '../../../test/harness/until.ts';
 import { readEvents } from '../testing/read-events.ts';
 import { startTestApi } from '../testing/start-test-api.ts';
@@ -17,7 +18,7 @@ test('shutdown finishes an accepted request and closes its connection with the r
   const agent = new Agent({ keepAlive: true });
   t.after(() => agent.destroy());
   const request = httpRequest({ host: '127.0.0.1', port, path: '/v1/kv/a', method: 'PUT', agent }).end('v');
-  while (member.calls.length < 1) await new Promise(setImmediate);
+  await spinUntil(() => member.calls.length >= 1);
   let isClosed = false;
   const closed = server.close(60_000).then(() => {
     isClosed = true;
@@ -96,7 +97,7 @@ test('shutdown aborts remaining requests at the deadline', async (t) => {
   member.gate = new Promise(() => undefined);
   const request = httpRequest({ host: '127.0.0.1', port, path: '/v1/kv/a' }).end();
   const failed = once(request, 'error');
-  while (member.calls.length < 1) await new Promise(setImmediate);
+  await spinUntil(() => member.calls.length >= 1);
   await server.close(20);
   await assert.rejects(
     failed.then(([error]) => Promise.reject(error)),

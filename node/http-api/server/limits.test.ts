@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import test, { type TestContext } from 'node:test';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
+import { until } from '../../../test/harness/until.ts';
 import { testClient } from '../../admission/testing/test-admission.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 
@@ -99,7 +101,7 @@ test('requests over the in-flight limit are rejected immediately, but health che
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
   const waiting = [put('/v1/kv/a', '1'), put('/v1/kv/b', '2')];
-  while (member.calls.length < 2) await new Promise(setImmediate);
+  await spinUntil(() => member.calls.length >= 2);
   const refused = await put('/v1/kv/c', '3');
   assert.equal(refused.headers.get('retry-after'), '1');
   const error = await errorOf(refused);
@@ -120,7 +122,7 @@ test('a body waits for memory before it is read, and is refused only if it canno
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
   const puts = ['a', 'b', 'c'].map((key) => put(`/v1/kv/${key}`, 'x'.repeat(1_400_000)));
-  while (member.calls.length < 2 || memory.waitingCount < 1) await new Promise(setImmediate);
+  await spinUntil(() => member.calls.length >= 2 && memory.waitingCount >= 1);
   const other = memory.reserve(testClient(admission), 'request');
   other.add(memory.limitBytes);
   assert.equal((await errorOf(await put('/v1/kv/d', 'x'.repeat(600_000)))).code, 'overloaded');
@@ -136,11 +138,11 @@ test('a client that disconnects during its body releases its reservation', async
   const socket = connect(port, '127.0.0.1');
   await once(socket, 'connect');
   socket.write('PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nhalf');
-  while (member.admission.memory.usedBytes === 0) await new Promise(setImmediate);
-  let { status } = await put('/v1/kv/b', 'v');
+  await spinUntil(() => member.admission.memory.usedBytes > 0);
+  const { status } = await put('/v1/kv/b', 'v');
   assert.equal(status, 429);
   socket.destroy();
-  while (status !== 200) status = (await put('/v1/kv/b', 'x'.repeat(1000))).status;
+  await until(async () => (await put('/v1/kv/b', 'x'.repeat(1000))).status === 200);
   const values = member.calls.map(([, what]) => String((what as { command: { value: Buffer } }).command.value));
   assert.ok(values.every((value) => !value.startsWith('half')));
   assert.equal(member.admission.memory.usedBytes, 0);
@@ -151,18 +153,18 @@ test('unread responses count toward the memory budget until their client disconn
   const { memory } = member.admission;
   // The client does not read. The kernel buffers part of the first page, and the member holds the rest.
   socket.write('GET /v1/kv HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(2));
-  while (memory.bytesByUse.response < 4_600_000) await new Promise(setImmediate);
+  await spinUntil(() => memory.bytesByUse.response >= 4_600_000);
   assert.equal((await put('/v1/kv/small', 'x'.repeat(100_000))).status, 200);
   assert.equal((await (await request('/v1/kv/small')).text()).length, 100_000);
   socket.destroy();
-  while (memory.usedBytes > 0) await new Promise(setImmediate);
+  await spinUntil(() => memory.usedBytes === 0);
 });
 
 test('a stalled response is aborted when its memory is needed', async (t) => {
   const { member, socket } = await startWithLargePage(t);
   const { memory } = member.admission;
   socket.write('GET /v1/kv HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(2));
-  while (memory.bytesByUse.response < 4_600_000) await new Promise(setImmediate);
+  await spinUntil(() => memory.bytesByUse.response >= 4_600_000);
   const other = memory.reserve(testClient(member.admission), 'request');
   const neededBytes = memory.limitBytes - memory.bytesByUse.request;
   assert.equal(other.tryAdd(neededBytes), false);

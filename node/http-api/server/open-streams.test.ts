@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import { OpenStreams } from './open-streams.ts';
 
@@ -22,10 +23,13 @@ test('ending thousands of streams after a leader loss yields to the event loop',
     });
   }
   let most = 0;
-  while (open > 0) {
-    endedInTurn = 0;
-    await setImmediate();
-    most = Math.max(most, endedInTurn);
-  }
+  await spinUntil(
+    () => open === 0,
+    async () => {
+      endedInTurn = 0;
+      await setImmediate();
+      most = Math.max(most, endedInTurn);
+    },
+  );
   assert.ok(most <= 300, `${most} were ended in one turn`);
 });

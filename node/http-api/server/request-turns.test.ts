@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import test, { type TestContext } from 'node:test';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { until } from '../../../test/harness/until.ts';
 import { testAdmission } from '../../admission/testing/test-admission.ts';
 import { systemClock } from '../../runtime/clock.ts';
@@ -94,7 +95,7 @@ test('a busy server accepts a burst of connections without a full iteration for 
   await until('the load to start', () => served.paths.length > 0);
   const servedBefore = served.paths.length;
   for (let n = 0; n < 120; n += 1) open();
-  while (admission.clients.size <= 120 && served.paths.length < 20_000) await new Promise(setImmediate);
+  await spinUntil(() => admission.clients.size > 120 || served.paths.length >= 20_000);
   const servedMeanwhile = served.paths.length - servedBefore;
   assert.ok(servedMeanwhile > 15 && servedMeanwhile < 400, `${servedMeanwhile} requests during the burst`);
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { readLogChunks } from '../../data-directory/log/chunk-codec.ts';
 import { type Entry, EntryKind, type RaftStatus } from '../../raft/types.ts';
 import { CommittedLog } from './committed-log.ts';
@@ -38,7 +39,13 @@ function startLog() {
         () => (isThere = true),
         () => (isThere = true),
       );
-      for (; !isThere; await setImmediate()) clock.advance(100);
+      await spinUntil(
+        () => isThere,
+        async () => {
+          clock.advance(100);
+          await setImmediate();
+        },
+      );
       const { done, value } = await next;
       return done ? 'Over' : value.map(({ index }) => index);
     };

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import type { DataDirectory, DurableConfiguration, RaftLog } from '../../data-directory/types.ts';
 import { type Entry, EntryKind } from '../../raft/types.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
@@ -147,7 +148,7 @@ test('the state is stalled after the engine blocks applying for the limit, and r
   assert.equal(ticksUntilStalled(state, 100), LIMIT_TICKS);
   stalled.resolve();
   await store.writeBack();
-  while (store.appliedIndex < 6) await new Promise((resolve) => setImmediate(resolve));
+  await spinUntil(() => store.appliedIndex >= 6);
   assert.equal(state.tick(LIMIT_TICKS), false);
   await state.stop();
 });
@@ -158,13 +159,13 @@ test('a large write has a longer stall limit than a small one', async () => {
   engine.beforeWrite = () => stalled.promise;
   const size = 9 << 20;
   state.apply([logged(2, size)]);
-  while (store.appliedIndex < 2) await new Promise((resolve) => setImmediate(resolve));
+  await spinUntil(() => store.appliedIndex >= 2);
   state.writeBack();
   state.apply([logged(3, size), logged(4, 1), logged(5, 1)]);
   for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
   assert.ok(ticksUntilStalled(state, 1000) >= 3 * LIMIT_TICKS);
   stalled.resolve();
-  while (store.appliedIndex < 5) await new Promise((resolve) => setImmediate(resolve));
+  await spinUntil(() => store.appliedIndex >= 5);
   await state.stop();
 });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { EntryKind } from '../../raft/types.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
@@ -60,7 +60,7 @@ test('the results of a batch are limited in size, and the remaining entries foll
   });
   applier.apply(Array.from({ length: 5 }, (_, n) => ({ index: first + n, term: 1, kind: EntryKind.Normal, data })));
   await applier.between(async () => {});
-  while (applier.isApplying) await setImmediate();
+  await spinUntil(() => !applier.isApplying);
   assert.deepEqual(batches, [[first, first + 1], [first + 2, first + 3], [first + 4]]);
   const older = await Store.open(await bootstrappedEngine(), STORE_OPTIONS);
   assert.throws(() => applier.replaceStore(older), /snapshot 1 is older/);

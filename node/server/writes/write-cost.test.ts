@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { setImmediate } from 'node:timers/promises';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import type { Client } from '../../admission/client.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
@@ -41,7 +41,7 @@ for (const [name, flood, admitted] of floods) {
     send(testClient(admission), small);
     assert.equal(log[admitted]?.command, small);
     for (const { resolve } of log) resolve({ kind: 'Put', revision: 2, previous: null });
-    while (log.length === admitted + 1) await setImmediate();
+    await spinUntil(() => log.length !== admitted + 1);
     assert.equal(log[admitted + 2]?.command, large);
   });
 }

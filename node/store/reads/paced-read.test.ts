@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { collectGarbage } from '../../../test/harness/collect-garbage.ts';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import type { Admission } from '../../admission/admission.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
@@ -58,7 +59,10 @@ for (const [name, read] of Object.entries(largeReads)) {
     while (admission.largeReads.tryAcquire());
     const request = admission.begin(testClient(admission), 'read');
     const ended = assert.rejects(read({ request, encode }), /canceled/);
-    while (admission.largeReads.waitingCount === 0) await Promise.race([ended, setImmediate()]);
+    await spinUntil(
+      () => admission.largeReads.waitingCount > 0,
+      () => Promise.race([ended, setImmediate()]),
+    );
     const small = await run(
       admission,
       (context) => subject.store.reads.range(range('small/', 'small0'), context),
@@ -95,7 +99,7 @@ test('lists that exceed the budget all succeed, and hold no snapshot while they 
     return Object.assign(snapshot, { close: async () => void openSnapshots-- });
   });
   const lists = Array.from({ length: 4 }, () => run(admission, list(), client));
-  while (admission.memory.waitingCount < lists.length) await setImmediate();
+  await spinUntil(() => admission.memory.waitingCount >= lists.length);
   assert.equal(openSnapshots, 0);
   other.end('OK');
   for (const { encoded } of await Promise.all(lists))

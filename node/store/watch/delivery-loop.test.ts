@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import type { Watch } from '../types.ts';
@@ -33,6 +34,6 @@ test('a client with one stream gets as much time as a client with many', async (
   const { sent, open } = setUp();
   for (let n = 0; n < 50; n += 1) open('127.0.0.1', BATCH);
   open('127.0.0.2', BATCH);
-  while (sent.length < 125) await setImmediate();
+  await spinUntil(() => sent.length >= 125);
   assert.equal(sent.slice(25, 125).filter((address) => address === '127.0.0.2').length, 50);
 });

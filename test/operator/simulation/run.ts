@@ -18,6 +18,7 @@ import { podTemplate, templateHash } from '../../../operator/resources/pod-templ
 import { statusOf as realStatusOf } from '../../../operator/status/status-of.ts';
 import type { Log } from '../../../operator/telemetry/logging.ts';
 import { createOperatorMetrics } from '../../../operator/telemetry/metrics.ts';
+import { spinUntil } from '../../harness/spin-until.ts';
 import { prepareForNodeLoss } from './administrator/node-loss.ts';
 import type { AdminStage } from './administrator/stage.ts';
 import { type TaskName, taskNames, tasks } from './administrator/tasks.ts';
@@ -683,7 +684,7 @@ class Run {
     void passing.then(() => {
       isDone = true;
     });
-    while (!isDone && injector.paused === null) await new Promise((resolve) => setImmediate(resolve));
+    await spinUntil(() => isDone || injector.paused !== null);
     return !isDone;
   }
 

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
+import { spinUntil } from '../../../../test/harness/spin-until.ts';
 import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
 import { certificatesNeedRoot } from '../../../store/auth/token-key.ts';
 import { issue, makeCa, makeTlsPaths } from '../../../transport/testing/certificates.ts';
@@ -145,9 +146,7 @@ test('a write is not applied if its permission changed after it was authorized',
   const gate = Promise.withResolvers<void>();
   etcd.member.gate = gate.promise;
   const late = etcd.as(token, 'KV/Put', 'PutRequest', { key: bytes('b'), value: bytes('late') });
-  while (!etcd.member.calls.some(([name, what]) => name === 'propose' && isPut(what))) {
-    await new Promise((resolve) => setImmediate(resolve));
-  }
+  await spinUntil(() => etcd.member.calls.some(([name, what]) => name === 'propose' && isPut(what)));
   etcd.member.gate = Promise.resolve();
   await etcd.asRoot('UserRevokeRole', 'AuthUserRevokeRoleRequest', { name: 'app', role: 'r' });
   gate.resolve();

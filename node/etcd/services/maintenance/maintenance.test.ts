@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import test from 'node:test';
+import { spinUntil } from '../../../../test/harness/spin-until.ts';
 import { NEWEST_FORMAT } from '../../../formats/data-formats.ts';
 import { WITH_LEARNER } from '../../../http-api/testing/test-member.ts';
 import { RequestError } from '../../../runtime/request-error.ts';
@@ -189,8 +190,8 @@ test('a snapshot is closed when its client stalls', async (t) => {
   stream.http2.pause();
   stream.send({});
   stream.end();
-  while (member.snapshotsOpen === 0) await new Promise(setImmediate);
-  while (member.snapshotsOpen > 0) await new Promise(setImmediate);
+  await spinUntil(() => member.snapshotsOpen > 0);
+  await spinUntil(() => member.snapshotsOpen === 0);
   stream.http2.resume();
   assert.match((await stream.ended).message, /^the client read no data for /);
 });

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
+import { spinUntil } from '../../../../test/harness/spin-until.ts';
 import type { GrpcStream, Message } from '../../testing/grpc-client.ts';
 import { startTestEtcd, type TestEtcd } from '../../testing/start-test-etcd.ts';
 
@@ -363,7 +364,7 @@ test('a half-closed stream still gets events, and its watches end on disconnect'
   await put(etcd, 'a');
   assert.deepEqual(reported(await stream.next()), ['put a=v@2']);
   stream.http2.close();
-  while (etcd.member.watchesOpen > 0) await new Promise(setImmediate);
+  await spinUntil(() => etcd.member.watchesOpen === 0);
   const idle = open(etcd);
   await create(idle, { key: bytes('a'), watch_id: 1 });
   idle.send({ cancel_request: { watch_id: 1 } });
