@@ -1,4 +1,4 @@
-/** Bugs that the core once had, or that its tests once missed. Each is injected into the model and into the core. */
+/** Bugs that the directed runs must find. Each is injected into the model and into the core. */
 export type Edit = { readonly find: string; readonly replace: string };
 
 export type InjectedBug = {

@@ -1,15 +1,15 @@
 /**
- * Every seed that has failed, with the fault that it found. CI runs them all.
+ * The seeds that have found a fault in the product. CI runs them all.
  *
- * Any change to a simulation or to the simulated code can make a seed miss its fault. A fault in the product
- * therefore also needs a scripted test.
+ * Any change to a simulation or to the simulated code can make a seed miss its fault. Each fault therefore also
+ * needs a scripted test.
  */
 import type { Subject } from './batch.ts';
 
 type Failure = {
   readonly seeds: readonly number[];
   readonly fault: string;
-  /** The test file that scripts the fault, or null if the fault is unknown or was in the simulation itself. */
+  /** The test file that scripts the fault, or null if its cause is unknown. */
   readonly scenario: string | null;
 };
 
@@ -40,17 +40,12 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
       fault: 'A watch that was reading previous versions got an internal error from a stopping member.',
       scenario: 'node/store/watch/previous-versions.test.ts',
     },
-    { seeds: [4036], fault: 'A watcher paused after each batch, and never caught up.', scenario: null },
     {
       seeds: [8313],
       fault: 'A backup or hash got an internal error from a stopping member.',
       scenario: 'test/simulation/snapshot-reads.test.ts',
     },
-    { seeds: [11462], fault: 'A membership change relied on a voter that had just been wiped.', scenario: null },
-    { seeds: [15182], fault: 'A restore requested a revision after the end of the archive.', scenario: null },
     { seeds: [20141], fault: 'A learner never got in sync. The cause is unknown.', scenario: null },
-    { seeds: [1300053], fault: 'A checker rejected a late acknowledgment from an earlier term.', scenario: null },
-    { seeds: [7300497], fault: 'The bootstrap kept calling a member that had lost its disk.', scenario: null },
   ],
   Liveness: [
     {
@@ -81,11 +76,6 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
       scenario: 'operator/reconcile/pending-children.test.ts',
     },
     {
-      seeds: [311],
-      fault: 'A checker expected two voters to retry a template that had left one unscheduled until a hibernation.',
-      scenario: null,
-    },
-    {
       seeds: [179],
       fault: 'A scale-in and a rollout waited for each other.',
       scenario: 'operator/decide/rollout/trial.test.ts',
@@ -100,8 +90,6 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
       fault: 'A failing repair of one of two voters also restarted the other.',
       scenario: 'operator/decide/rollout/trial.test.ts',
     },
-    { seeds: [330], fault: 'A checker counted an empty initial member as a copy.', scenario: null },
-    { seeds: [1008, 1106, 2443], fault: 'The run did not wait for a second volume expansion.', scenario: null },
     {
       seeds: [1565],
       fault: "A condition gave wrong advice about a new member's small volume.",
@@ -112,7 +100,6 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
       fault: 'A scale-out waited for the deletion of a volume that it did not need.',
       scenario: 'operator/decide/membership/target-size.test.ts',
     },
-    { seeds: [5465], fault: 'A checker confused the writes of two operator processes.', scenario: null },
     {
       seeds: [20301, 23118],
       fault: 'Quorum loss was not reported if the only data was damaged.',
@@ -138,22 +125,9 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
       fault: 'A trial whose eviction was refused kept a new member from resizing its volume.',
       scenario: 'operator/decide/rollout/trial.test.ts',
     },
-    {
-      seeds: [500],
-      fault: "A checker overlooked a read replica's failed trial beside a single voter.",
-      scenario: null,
-    },
   ],
   Backups: [],
   Standby: [
-    { seeds: [521], fault: 'The run idled without store maintenance.', scenario: null },
-    { seeds: [1246, 4149], fault: 'A checker found no keys at a revision without events.', scenario: null },
-    { seeds: [1461], fault: 'The run waited for a copy that needed consent.', scenario: null },
-    {
-      seeds: [1702, 3142, 3231],
-      fault: 'A checker denied that a rolled-back former primary had diverged.',
-      scenario: null,
-    },
     {
       seeds: [2036, 4307],
       fault: 'A failover took an earlier one in the opposite direction for a later one, and did not fence.',

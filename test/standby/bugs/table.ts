@@ -1,4 +1,4 @@
-/** Injected bugs that the standby simulation must find. Most of them were real bugs of release 0.1.0. */
+/** Injected bugs that the standby simulation must find. */
 import type { Bug } from '../../simulation/bugs/table.ts';
 
 export const bugs: readonly Bug[] = [
