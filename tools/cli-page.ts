@@ -103,9 +103,11 @@ function section(command: Command, shared: ReadonlyMap<string, Option>): string[
   const own = options.filter((option) => !shared.has(optionRow(option)) && !inherited.includes(option));
   const described = command.registeredArguments.filter(({ description }) => description !== '');
   const help = command.createHelp();
+  // Without arguments, the usage line would only repeat the heading.
+  const usage = command.registeredArguments.length === 0 ? '' : `${path} ${command.usage()}`;
   return [
     ...intro,
-    block([`${path} ${command.usage()}`, extraHelp(command)].join('\n\n')),
+    block([usage, extraHelp(command)].join('\n\n')),
     described.map((one) => `- \`${one.name()}\`: ${sentence(help.argumentDescription(one))}`).join('\n'),
     own.length === 0 ? '' : optionTable(own),
     inherited.length === 0 ? '' : `Accepts these [group flags](${anchorOf(command.parent!)}): ${flagList(inherited)}.`,
@@ -159,7 +161,7 @@ function optionRow({
   return `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
 }
 
-const block = (text: string): string => (text === '' ? '' : `\`\`\`text\n${text.trim()}\n\`\`\``);
+const block = (text: string): string => (text.trim() === '' ? '' : `\`\`\`text\n${text.trim()}\n\`\`\``);
 /** Help is plain text, in which Markdown must not find tags or emphasis. */
 const prose = (text: string): string => text.replace(/[<*]/g, '\\$&');
 const sentence = (text: string): string =>

@@ -32,6 +32,20 @@ type Field = {
   readonly sameAs: string | undefined;
 };
 
+/** The status objects from which the operator resumes its work. Users have no need for their fields. */
+const OPERATOR_STATE = [
+  'status.founding',
+  'status.hibernation',
+  'status.lastMove',
+  'status.leaving',
+  'status.members[].noContact',
+  'status.operator.other',
+  'status.replacing',
+  'status.rollout.failedRepair',
+  'status.rollout.trial',
+  'status.target',
+];
+
 /** @param manifests the YAML text of each CRD */
 export function crdReferencePage(manifests: readonly string[]): string {
   const crds = manifests.map((text) => parse(text) as Crd);
@@ -40,8 +54,9 @@ export function crdReferencePage(manifests: readonly string[]): string {
 
 # CRD reference
 
-This page lists every field of the operator's custom resources: ${links.join(', ')}.
-\`kubectl explain\` shows the same descriptions. A required field is required only if its parent is present.
+This page lists the fields of the operator's custom resources: ${links.join(', ')}.
+\`kubectl explain\` shows the same descriptions, and also the fields inside the operator's own records, such as \`status.replacing\`.
+A required field is required only if its parent is present. Times in a status follow RFC 3339.
 
 ${crds.map(section).join('\n')}`;
 }
@@ -82,7 +97,7 @@ function fieldsOf(parent: Schema, prefix: string, listed: Map<string, string>): 
     const element = schema.items ?? schema;
     const structure = JSON.stringify([element.properties, element.required]);
     const field = { path, schema, isRequired: parent.required?.includes(name) ?? false, sameAs: listed.get(structure) };
-    if (field.sameAs !== undefined) return [field];
+    if (field.sameAs !== undefined || OPERATOR_STATE.includes(path)) return [field];
     // One field is easier to read than a reference to it.
     if (Object.keys(element.properties ?? {}).length > 1) listed.set(structure, path);
     return [field, ...fieldsOf(element, schema.items === undefined ? `${path}.` : `${path}[].`, listed)];
@@ -99,22 +114,25 @@ function specRow(field: Field): string[] {
   const fallback = defaultOf(schema) ?? (isRequired ? 'Required' : '');
   // The description repeats the default for `kubectl explain`, which has no column for it.
   const description = descriptionOf(field).replace(` Defaults to ${fallback.replaceAll('`', '')}.`, '');
-  return [`\`${path}\``, typeOf(schema), fallback, description];
+  return [`\`${path}\``, typeOf(schema) + rangeOf(schema), fallback, description];
 }
 
 function statusRow(field: Field): string[] {
-  return [`\`${field.path}\``, typeOf(field.schema), descriptionOf(field)];
+  return [`\`${field.path}\``, typeOf(field.schema), descriptionOf(field).replace(' (RFC 3339)', '')];
 }
 
 function typeOf(schema: Schema): string {
-  const { type, items, additionalProperties, minimum, maximum } = schema;
+  const { type, items, additionalProperties } = schema;
   if (schema.enum !== undefined) return schema.enum.map((value) => `\`${value}\``).join(', ');
   if (schema['x-kubernetes-int-or-string'] === true) return 'integer or string';
   if (items !== undefined) return `list of ${typeOf(items)}`;
   if (additionalProperties !== undefined) return `map of ${typeOf(additionalProperties)}`;
-  if (minimum !== undefined && maximum !== undefined) return `${type}, ${minimum} to ${maximum}`;
-  if (minimum !== undefined) return `${type}, at least ${minimum}`;
   return type ?? 'any';
+}
+
+function rangeOf({ minimum, maximum }: Schema): string {
+  if (minimum === undefined) return '';
+  return maximum === undefined ? `, at least ${minimum}` : `, ${minimum} to ${maximum}`;
 }
 
 function defaultOf({ default: value, properties }: Schema): string | null {

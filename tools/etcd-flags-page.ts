@@ -24,11 +24,8 @@ Each flag is [mapped](#mapped-flags), [refused](#refused-flags) or [ignored](#ig
 | Container without a command | The image starts as etcd if \`ETCD_LISTEN_CLIENT_URLS\` or \`ETCD_CONFIG_FILE\` is set. It starts \`quorate node\` instead if that command's addresses or data are present. |
 | systemd | Start that link, or \`quorate-etcd\`. \`Type=notify\` works with the Node.js version that npm installs with Quorate on Linux with glibc. Elsewhere, use \`Type=exec\`. |
 
-The [etcd-compatible image](images.md) replaces etcd's or Bitnami's image as it is. The default image differs in these ways:
-
-- It runs as user 65532. To use a volume that etcd wrote as root, change its owner, or run the container as root.
-- Its working directory is \`/data\`. Set \`--data-dir\` to the path on your volume.
-- It has no shell, and none of Bitnami's startup scripts. If \`/bitnami/etcd\` exists, a new member requires \`--data-dir\`.
+The [etcd-compatible image](images.md) replaces etcd's or Bitnami's image as it is. The default image [needs some changes](../migration/in-place.md#a-single-member).
+If \`/bitnami/etcd\` exists there, a new member requires \`--data-dir\`.
 
 If \`ETCD_ROOT_PASSWORD\` or \`ETCD_ROOT_PASSWORD_FILE\` is set and authentication is disabled, the member sets the password of \`root\` and enables
 authentication before it opens its client port. As in Bitnami's image, changing the variable later does not change the password.
@@ -73,14 +70,7 @@ ${ownVariables.map(code).join(', ')}.
 | 2 | A flag is unknown, or its value is malformed. |
 | 70 | The disk failed, or the member found an internal error. |
 
-| Warning in the log | Meaning |
-|---|---|
-| \`etcd_flag_ignored\` | A flag, variable or key has no effect. The line gives the reason. |
-| \`etcd_flag_capped\` | A limit is above Quorate's maximum, which applies instead. |
-| \`etcd_variables_unrecognized\` | These \`ETCD_*\` variables match no flag. |
-| \`listener_without_tls\` | Certificate checks are configured, but these URLs do not use TLS. |
-| \`peer_certificate_invalid\` | The member's peer certificate is unusable, or fails the member's own checks. The line gives the reason. |
-| \`data_dir_not_set\` | The data is in the default directory. In a container, check that it is on a volume. |
+[Log events](log-events.md) explains the warnings about settings, such as \`etcd_flag_capped\` and \`listener_without_tls\`.
 
 ## Mapped flags
 
