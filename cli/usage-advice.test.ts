@@ -36,7 +36,7 @@ for (const [line, advice] of [
     program.hook('preAction', () => assert.fail('the command was accepted'));
     const words = resolveWords(program, line.split(' '));
     t.mock.method(process.stderr, 'write', () => true);
-    await assert.rejects(program.parseAsync(words.args, { from: 'user' }));
+    await assert.rejects(program.parseAsync(words.args, { from: 'user' }), { name: 'CommanderError' });
     assert.match(addUsageAdvice(error, words), advice);
   });
 }

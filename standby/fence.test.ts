@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { QuorateError } from '../client/errors.ts';
 import type { ClusterAdmin } from './cluster.ts';
+import { FollowError } from './error.ts';
 import { etcdFence, quorateFence } from './fence.ts';
 import type { Source, SourceConnection } from './source.ts';
 
@@ -20,7 +21,7 @@ async function requestsAfter(error: QuorateError, clusterId = target.sourceId) {
     },
   };
   const fence = quorateFence(admin as unknown as ClusterAdmin, target);
-  await assert.rejects(fence.raise());
+  await assert.rejects(fence.raise(), (thrown) => thrown === error || thrown instanceof FollowError);
   await fence.lift().catch(() => undefined);
   return sources;
 }

@@ -254,7 +254,9 @@ test('when no member responds, a call fails within seconds unless it has an expl
   };
   const secondsOf = async (options: { timeoutMs?: number }, fetch: typeof globalThis.fetch) => {
     const startMs = nowMs;
-    await assert.rejects(createClient({ endpoints: ['http://a', 'http://b'], fetch, ...options }).get('a'));
+    await assert.rejects(createClient({ endpoints: ['http://a', 'http://b'], fetch, ...options }).get('a'), {
+      code: fetch === refuse ? 'unreachable' : 'not_ready',
+    });
     return (nowMs - startMs) / 1_000;
   };
   assert.equal(await secondsOf({}, refuse), 10);

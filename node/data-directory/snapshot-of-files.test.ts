@@ -220,7 +220,10 @@ test('no file snapshot is opened without disk space for a second copy, or withou
   assert.equal(await leader.directory.openSnapshotOfFiles(headerOf), null);
   freeBytes = 2 ** 30;
   assert.equal(await leader.directory.openSnapshotOfFiles(async () => null), null);
-  await assert.rejects(leader.directory.openSnapshotOfFiles(() => Promise.reject(new Error('unreadable'))));
+  await assert.rejects(
+    leader.directory.openSnapshotOfFiles(() => Promise.reject(new Error('unreadable'))),
+    /unreadable/,
+  );
   assert.deepEqual(await statesIn(leader), ['state-1']);
 });
 

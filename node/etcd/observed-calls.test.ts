@@ -6,7 +6,7 @@ import { startTestEtcd } from './testing/start-test-etcd.ts';
 test('the observer gets the status code of every call', async (t) => {
   const { call, calls, client } = await startTestEtcd(t);
   await call('KV/Put', 'PutRequest', { key: Buffer.from('a') });
-  await assert.rejects(call('KV/Put', 'PutRequest', {}));
+  await assert.rejects(call('KV/Put', 'PutRequest', {}), /key is not provided/);
   const watch = client.open('/etcdserverpb.Watch/Watch', ['etcdserverpb.WatchRequest', 'etcdserverpb.WatchResponse']);
   watch.send({ create_request: { key: Buffer.from('a') } });
   await watch.next();

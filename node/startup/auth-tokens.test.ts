@@ -48,7 +48,9 @@ test('keys are loaded from the file formats that other tools write', () => {
   for (const [issuer, verifier] of given) {
     const token = tokensOf(`jwt,ttl=1m,sign-method=${issuer}`).issue(state, user, 0);
     assert.equal(tokensOf(`jwt,sign-method=${verifier}`).userOf(state, token!, 59_999, true), user);
-    assert.throws(() => tokensOf(`jwt,sign-method=${verifier}`).userOf(state, token!, 60_000, true));
+    assert.throws(() => tokensOf(`jwt,sign-method=${verifier}`).userOf(state, token!, 60_000, true), {
+      code: 'unauthenticated',
+    });
   }
   assert.equal(tokensOf(`jwt,sign-method=RS256,pub-key=${rsa.pub}`).issue(state, user, 0), null);
 });

@@ -328,7 +328,7 @@ test('an HTTPS server requests and validates client certificates, and reloads re
   const renewed = await makeCa('renewed');
   await issue(renewed, files, ['127.0.0.1']);
   assert.equal(await get(port, { ca: renewed.pem, ...pair }), 'false');
-  await assert.rejects(get(port, { ca: issuingCa.pem }));
+  await assert.rejects(get(port, { ca: issuingCa.pem }), { code: 'SELF_SIGNED_CERT_IN_CHAIN' });
 });
 
 test('a client cannot renegotiate, also after a reload', async (t) => {

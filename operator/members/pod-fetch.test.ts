@@ -6,6 +6,7 @@ import { after, describe, type TestContext, test } from 'node:test';
 import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import { Agent } from 'undici';
 import { describeConnectionFailure } from '../../client/calls/connection-errors.ts';
+import { causedBy } from '../../test/harness/caused-by.ts';
 import { archiverHealth } from '../backups/controller/archiver-health.ts';
 import { type BasicFetch, basicFetch } from './basic-fetch.ts';
 import type { Fetch } from './connections.ts';
@@ -102,12 +103,12 @@ function testRequests(fetch: BasicFetch): void {
 
   test('a response with too many encodings is refused', async (t) => {
     const url = await serve(t, (_, response) => response.setHeader('content-encoding', Array(6).fill('gzip')).end());
-    await assert.rejects(podFetch(fetch)(url));
+    await assert.rejects(podFetch(fetch)(url), causedBy(/content.encodings/));
   });
 
   test('a damaged compressed response fails its reader', async (t) => {
     const url = await serve(t, (_, response) => response.setHeader('content-encoding', 'gzip').end('plain text'));
-    await assert.rejects(read(podFetch(fetch), url));
+    await assert.rejects(read(podFetch(fetch), url), causedBy(/incorrect header check/));
   });
 
   test('a response that is canceled, aborted or too large releases its connection', { timeout: 60_000 }, async (t) => {

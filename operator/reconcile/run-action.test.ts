@@ -58,7 +58,7 @@ test('a refused action is forgotten once the spec no longer asks for it', async 
   const { memory, next, attempt, clock } = expanding(() =>
     Promise.reject(new KubeError('Forbidden', 'exceeded quota')),
   );
-  await assert.rejects(attempt());
+  await assert.rejects(attempt(), /exceeded quota/);
   assert.equal(forgetObsoleteActions(memory, next().decision), false);
   assert.equal(forgetObsoleteActions(memory, decideAgain(settledOf({}, {}), memory, { decide, clock }).decision), true);
   assert.deepEqual(memory.blockedActions.all, []);

@@ -8,12 +8,16 @@ import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { type Program, start } from '../cli/testing/program.ts';
+import { causedBy } from '../harness/caused-by.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { etcdctl } from './etcdctl.ts';
 
 const ca = await makeCa('test CA');
+/** With TLS 1.3, the client may see the closed connection before the alert. */
+const TLS_REFUSED = causedBy(/alert|socket hang up|ECONNRESET|EPIPE/);
+const NO_GRPC = /code = Unimplemented .* 404/;
 
 /** The first name is also the common name. */
 async function certificate(t: TestContext, ...names: string[]) {
@@ -95,9 +99,9 @@ test('one member serves plaintext, TLS and Unix sockets, and its metrics URLs se
 
   for (const url of [secure, secureMetrics]) {
     assert.equal(await statusOf(`${url}/health`, own.tls), 200);
-    await assert.rejects(call(`${url}/health`, { ca: ca.pem }), 'a CA makes certificates mandatory');
+    await assert.rejects(call(`${url}/health`, { ca: ca.pem }), TLS_REFUSED, 'a CA makes certificates mandatory');
   }
-  await assert.rejects(call(`${secureMetrics}/health`, (await certificate(t, '192.0.2.7')).tls));
+  await assert.rejects(call(`${secureMetrics}/health`, (await certificate(t, '192.0.2.7')).tls), TLS_REFUSED);
 
   for (const url of [plain, metrics]) {
     assert.match((await call(`${url}/metrics`)).body, /^etcd_server_has_leader 1$|^quorate_/m);
@@ -114,7 +118,7 @@ test('one member serves plaintext, TLS and Unix sockets, and its metrics URLs se
     assert.equal(await statusOf(metrics + path), 404, path);
   }
   assert.equal(await statusOf(`${metrics}/v3/kv/range`, {}, { key: 'aw==' }), 404);
-  await assert.rejects(etcdctl(metrics, 'get', 'k'));
+  await assert.rejects(etcdctl(metrics, 'get', 'k'), NO_GRPC);
 
   const rebound = { headers: { host: 'other.example:2379' } };
   for (const path of ['/version', '/v1/kv/k']) assert.equal(await statusOf(plain + path, rebound), 421);
@@ -153,7 +157,7 @@ test('a certificate grants only the permissions of its user, and names a user on
     await using member = startAlone(directory.path, port + 2, [...flags, '--client-cert-auth']);
     await ready(member);
     assert.equal(await statusOf(`${grpc}/version`, own.tls), 404);
-    await assert.rejects(etcdctl(http, ...own.etcdctlFlags, 'get', 'k'));
+    await assert.rejects(etcdctl(http, ...own.etcdctlFlags, 'get', 'k'), NO_GRPC);
     assert.deepEqual(await statuses('/v1/hash?revision=1'), [200, 200, 200]);
     for (const path of ['/v1/bootstrap', '/v1/join', '/v1/recover']) {
       assert.match((await call(http + path, root.tls, {})).body, /is disabled on a member that was started as etcd/);

@@ -232,7 +232,7 @@ async function readKey(member: Container, ...flags: readonly string[]): Promise<
 
 async function assertRefused(spec: ContainerSpec, message: RegExp): Promise<void> {
   await using member = run(spec);
-  await assert.rejects(member.ready());
+  await assert.rejects(member.ready(), { code: 'ERR_ASSERTION', actual: 1 });
   assert.equal(await member.exited, 1);
   assert.match(member.output, message);
 }

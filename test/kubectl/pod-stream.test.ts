@@ -4,6 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { memberFetch } from '../../kubectl/access/member-fetch.ts';
+import { causedBy } from '../harness/caused-by.ts';
 import { FakeApiServer } from './fake-api-server.ts';
 
 const HOST = 'db-0.db-peers.apps.svc';
@@ -60,6 +61,6 @@ test('a connection that the API server leaves open after a rejection is closed, 
     await members.close();
   });
   const closed = once(api, 'connection').then(([socket]) => once(socket, 'end'));
-  await assert.rejects(members.fetch(`http://${HOST}:2379/`));
+  await assert.rejects(members.fetch(`http://${HOST}:2379/`), causedBy(/forward port 2379 of Pod/));
   await closed;
 });

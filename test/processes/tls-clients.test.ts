@@ -16,6 +16,7 @@ import { oidcToken } from '../../operator/kube/oidc.ts';
 import { MemberConnections } from '../../operator/members/connections.ts';
 import { GrpcConnection } from '../../standby/grpc-connection.ts';
 import { startTimeAt } from '../../standby/start-time.ts';
+import { causedBy } from '../harness/caused-by.ts';
 
 const host = '127.0.0.1';
 const root = await makeCa('root');
@@ -35,7 +36,8 @@ const CLIENTS: Record<string, (target: Target) => Promise<unknown>> = {
   'a member that reads a status': ({ url, files }) =>
     statusOverHttp(() => new ReloadingTls(files, () => {}).requestOptions())(url, 60_000),
   'the gRPC client of a standby': ({ url, pem }) => GrpcConnection.open(url, pem, { detectsSilence: false }),
-  'the metrics client of a standby': async ({ url, pem }) => assert.equal(await startTimeAt(url, pem), '7'),
+  'the metrics client of a standby': async ({ url, pem }) =>
+    assert.equal(await startTimeAt(url, pem), '7', 'got no start time'),
   'the operator': ({ url, pem }) => new MemberConnections(() => null).fetchFor('cluster', 'pod', pem)(url, {}),
   'the plugin': ({ port, pem }) => startTls(connect(port, host), 'localhost', pem),
   'the Kubernetes client': async ({ url, port, files }) => {
@@ -47,7 +49,8 @@ const CLIENTS: Record<string, (target: Target) => Promise<unknown>> = {
     const issuer = { 'idp-issuer-url': url, 'idp-certificate-authority': files.caPath };
     const config = { ...issuer, 'client-id': 'c', 'refresh-token': 'r' };
     // The server is no issuer, so the refresh fails after its first request.
-    await assert.rejects(oidcToken({ name: 'u', file: `${files.caPath}.kubeconfig` }, config));
+    const refresh = oidcToken({ name: 'u', file: `${files.caPath}.kubeconfig` }, config);
+    await assert.rejects(refresh, /"issuer" property must be a string/);
     assert.deepEqual(paths, ['/.well-known/openid-configuration']);
   },
 };
@@ -56,7 +59,10 @@ for (const [name, call] of Object.entries(CLIENTS)) {
   test(`${name} trusts a server by its root or intermediate CA, and by no other`, async (t) => {
     await call(await startServer(t, root.pem));
     await call(await startServer(t, intermediate.pem));
-    await assert.rejects(call(await startServer(t, sibling.pem)));
+    await assert.rejects(
+      call(await startServer(t, sibling.pem)),
+      causedBy(/unable to get local issuer certificate|got no start time/),
+    );
   });
 }
 

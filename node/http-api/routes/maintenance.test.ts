@@ -82,7 +82,7 @@ test('a failed snapshot aborts the response, so that it cannot look complete', a
   };
   const response = await request('/v1/snapshot');
   assert.equal(response.status, 200);
-  await assert.rejects(response.arrayBuffer());
+  await assert.rejects(response.arrayBuffer(), /terminated/);
   assert.deepEqual(
     logged.map(({ event }) => event),
     ['api_request_failed'],

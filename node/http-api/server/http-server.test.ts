@@ -5,6 +5,7 @@ import { Agent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import test from 'node:test';
+import { causedBy } from '../../../test/harness/caused-by.ts';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { until } from '../../../test/harness/until.ts';
 import { readEvents } from '../testing/read-events.ts';
@@ -23,7 +24,7 @@ test('shutdown finishes an accepted request and closes its connection with the r
   const closed = server.close(60_000).then(() => {
     isClosed = true;
   });
-  await assert.rejects(fetch(`http://127.0.0.1:${port}/livez`), 'nothing new is accepted');
+  await assert.rejects(fetch(`http://127.0.0.1:${port}/livez`), causedBy(/ECONNREFUSED/), 'nothing new is accepted');
   assert.equal(isClosed, false);
   resolve();
   const [response] = (await once(request, 'response')) as [IncomingMessage];

@@ -137,7 +137,7 @@ test('calls are counted by status code, and timed only at the extensive level', 
   for (const level of ['basic', 'extensive'] as const) {
     const { call, url, scrape } = await start(t, { level });
     await call('KV/Put', 'PutRequest', { key });
-    await assert.rejects(call('KV/Put', 'PutRequest', {}));
+    await assert.rejects(call('KV/Put', 'PutRequest', {}), /key is not provided/);
     await (await fetch(`${url}/v3/kv/put`, { method: 'POST', body: '{"key":"YQ=="}' })).text();
     assertValues(await scrape(), {
       [`grpc_server_started_total{${PUT}}`]: 3,

@@ -253,7 +253,7 @@ test('a result that a limit keeps from being read fails with that limit, and not
   const { pending, outcome } = add();
   const refused = Promise.reject(overloaded('memory', 'too many large reads are queued'));
   proposals.respond(proposalOf(ORIGIN, pending.sequence), { read: () => refused, discard() {} });
-  await assert.rejects(refused);
+  await assert.rejects(refused, LimitError);
   assert.ok(outcome.error instanceof LimitError);
   assert.equal(outcome.error.code, 'outcome_unknown');
   assert.match(outcome.error.message, /was applied.*too many large reads/);

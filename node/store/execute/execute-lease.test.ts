@@ -182,7 +182,7 @@ async function crashAfterBatch(engine: MemoryEngine, apply: () => Promise<unknow
     if (hasBatch) throw new Error('the process ends here');
     hasBatch = true;
   };
-  await assert.rejects(apply());
+  await assert.rejects(apply(), /the process ends here/);
   return copyOf(engine);
 }
 

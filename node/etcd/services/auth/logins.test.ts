@@ -41,7 +41,7 @@ test('failed logins and rejected tokens are logged at a limited rate, without se
   const lines: Record<string, unknown>[] = [];
   logAuthFailures(etcd.member.admission, (_level, event, fields) => void lines.push({ event, ...fields }));
   const token = `${await etcd.tokenOf('app', 'right')}secret`;
-  await assert.rejects(etcd.client.call(PATH, TYPES, { ...APP, password: 'secret' }));
+  await assert.rejects(etcd.client.call(PATH, TYPES, { ...APP, password: 'secret' }), /invalid user ID or password/);
   await etcd.request('/v1/kv/a', { headers: { authorization: `Bearer ${token}` } });
   await until(() => lines.length === 2);
   for (let n = 0; n < 10; n += 1) await etcd.as(token, 'KV/Range', 'RangeRequest', { key: Buffer.from('a') });

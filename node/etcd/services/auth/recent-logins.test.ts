@@ -21,6 +21,9 @@ test('a success applies for a minute, to the same user, password and stored hash
 test('rejections and errors are not retained', async () => {
   const logins = new RecentLogins();
   await logins.verify(LOGIN, reject);
-  await assert.rejects(logins.verify(LOGIN, () => Promise.reject(new Error('out of memory'))));
+  await assert.rejects(
+    logins.verify(LOGIN, () => Promise.reject(new Error('out of memory'))),
+    /out of memory/,
+  );
   assert.equal(await logins.verify(LOGIN, accept), true);
 });

@@ -76,7 +76,7 @@ function newQueue(rpc: QueueRpc) {
       // This write fails once the member has noticed that the time has passed.
       const other = machine.member.propose(GRANT, { timeoutMs, proposer: BY_MEMBER });
       machine.aheadMs += timeoutMs;
-      await assert.rejects(other);
+      await assert.rejects(other, { code: /^(?:outcome_unknown|timeout)$/ });
       assert.equal(await outcomeOf(attempt), 'Failed');
     },
     release: (lease: bigint) =>
