@@ -90,7 +90,7 @@ test('no empty piece is sent without a leader', async () => {
   at.leader = 0;
   const beforeMs = clock.nowMs();
   const piece = next();
-  while (clock.nowMs() < beforeMs + 20_000) await setImmediate();
+  await spinUntil(() => clock.nowMs() >= beforeMs + 20_000);
   at.leader = 1;
   assert.deepEqual(await piece, []);
   assert.ok(clock.nowMs() >= beforeMs + 20_000);
