@@ -111,7 +111,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
 
   /** Owns the stream for the duration of one iteration. */
   async *#iterate(signal: AbortSignal): AsyncGenerator<WatchBatch, void, void> {
-    if (signal.aborted) return await this.#leaveStream();
+    if (signal.aborted) return this.#leaveStream();
     const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve));
     const previous = this.#lastIteration;
     let finish = (): void => {};
