@@ -11,11 +11,10 @@ import type { Call } from './grpc/call.ts';
 const UNAVAILABLE = etcdError('stopped');
 const CHECK_INTERVAL_MS = 100;
 
-type Waiter = { readonly call: Call; readonly hasLease: boolean };
-
 export class LockCalls {
   readonly #member: MemberInfo;
-  readonly #waiters = new Set<Waiter>();
+  readonly #waiters = new Set<Call>();
+  readonly #endedByStall = new Set<Call>();
   readonly #running = new Set<Promise<unknown>>();
   /** A `Stopping` member still grants free locks. */
   #phase: 'Serving' | 'Stopping' | 'Closed' = 'Serving';
@@ -40,31 +39,33 @@ export class LockCalls {
     return work.finally(() => this.#running.delete(work));
   }
 
-  /** Runs a wait for another client, during which the call may be canceled. */
-  async whileWaiting(waiter: Waiter, wait: () => Promise<void>): Promise<void> {
+  /** Runs a wait for another client, during which a stop cancels the call. */
+  async whileWaiting(call: Call, wait: () => Promise<void>): Promise<void> {
     if (this.isStopping) throw UNAVAILABLE;
-    this.#waiters.add(waiter);
-    this.#timer ??= setInterval(() => this.checkFaults(), CHECK_INTERVAL_MS).unref();
-    try {
-      await wait();
-    } finally {
-      this.#waiters.delete(waiter);
-      if (this.#waiters.size === 0) {
-        clearInterval(this.#timer);
-        this.#timer = null;
-      }
-    }
+    this.#waiters.add(call);
+    await wait().finally(() => this.#waiters.delete(call));
   }
 
-  /** Spares a waiter without a lease. Its entry expires anyway, and its retry could not take the entry over. */
+  /** Covers the rest of the call, because a stall also blocks its reads of the queue. */
+  endOnStall(call: Call): void {
+    this.#endedByStall.add(call);
+    this.#timer ??= setInterval(() => this.checkFaults(), CHECK_INTERVAL_MS).unref();
+    call.onAbort(() => {
+      this.#endedByStall.delete(call);
+      if (this.#endedByStall.size > 0 || this.#timer === null) return;
+      clearInterval(this.#timer);
+      this.#timer = null;
+    });
+  }
+
   checkFaults(): void {
-    if (this.#isStalled()) for (const { call, hasLease } of this.#waiters) if (hasLease) call.cancel(UNAVAILABLE);
+    if (this.#isStalled()) for (const call of this.#endedByStall) call.cancel(UNAVAILABLE);
   }
 
   /** Ends current and future waiters. Canceled one by one, each would wake its successor, which reads the whole queue. */
   endWaiters(): void {
     this.#phase = 'Stopping';
-    for (const { call } of this.#waiters) call.cancel(UNAVAILABLE);
+    for (const call of this.#waiters) call.cancel(UNAVAILABLE);
   }
 
   /** Follows `endWaiters`. Refuses new calls, and resolves when the others and their cleanups have finished. */

@@ -43,11 +43,12 @@ async function enqueueAndWait(etcd: EtcdContext, request: QueueRequest, call: Ca
   try {
     // The retry of a call without a lease could not take the entry over, and would wait behind it.
     if (enqueued.hasLease) {
+      etcd.lockCalls.endOnStall(call);
       trackWaitingCall(call, etcd.mover, () => {
         ending = 'Moved';
       });
     }
-    const headRevision = await untilAborted(waitForHead(etcd, enqueued, call), call);
+    const headRevision = await untilAborted(waitForHead(etcd, enqueued.entry, call), call);
     return headRevision === null ? null : { entry: enqueued.entry, headRevision };
   } catch (error) {
     await cleanUp(etcd, enqueued, ending, call).catch(() => undefined);
@@ -117,7 +118,7 @@ async function enqueue(
  */
 async function waitForHead(
   etcd: EtcdContext,
-  { entry: { prefix, key, revision }, hasLease }: Enqueued,
+  { prefix, key, revision }: QueueEntry,
   call: Call,
 ): Promise<number | null> {
   for (;;) {
@@ -128,9 +129,7 @@ async function waitForHead(
     if (own.items[0]?.createRevision !== revision) return null;
     const next = older.items[0];
     if (next === undefined) return own.revision;
-    await etcd.lockCalls.whileWaiting({ call, hasLease }, () =>
-      waitUntilAnyDeleted(etcd, [next.key, key], older.revision, call),
-    );
+    await etcd.lockCalls.whileWaiting(call, () => waitUntilAnyDeleted(etcd, [next.key, key], older.revision, call));
   }
 }
 

@@ -7,11 +7,15 @@
  * - Any other call shows that an older entry still exists.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RequestError } from '../../../runtime/request-error.ts';
 import { rangeOf } from '../../../store/reads/range-of.ts';
 import type { Range } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';
 import type { Call } from '../../grpc/call.ts';
 import { dequeue, firstInOrder, type QueueEntry } from './queue-entry.ts';
+
+const OVERLOAD_PAUSE_MS = 100;
 
 export type Enqueued = {
   readonly entry: QueueEntry;
@@ -46,10 +50,24 @@ function chooseCleanup(
   return { target: 'Mod', sparesHead: hasLease && ending === 'BeforeCleanup' };
 }
 
+/**
+ * A stop can end more calls at once than `--max-writes-in-flight` allows. A refused cleanup is repeated only while its
+ * client waits, so that the client's retry cannot overtake it.
+ */
 export async function cleanUp(etcd: EtcdContext, enqueued: Enqueued, ending: Ending, call: Call): Promise<void> {
-  const cleanup = chooseCleanup(enqueued, ending, etcd.lockCalls.isStopping && etcd.member.position().leader === 0);
-  if (cleanup === null) return;
-  await (cleanup.sparesHead ? dequeueUnlessHead : dequeue)(etcd, enqueued.entry, cleanup.target, call);
+  // Only the pauses count, because the other cleanups can keep a slow member busy for the whole timeout.
+  for (let pausedMs = 0; pausedMs < etcd.limits.requestTimeoutMs; pausedMs += OVERLOAD_PAUSE_MS) {
+    const cleanup = chooseCleanup(enqueued, ending, etcd.lockCalls.isStopping && etcd.member.position().leader === 0);
+    if (cleanup === null) return;
+    try {
+      await (cleanup.sparesHead ? dequeueUnlessHead : dequeue)(etcd, enqueued.entry, cleanup.target, call);
+      return;
+    } catch (error) {
+      if (!(error instanceof RequestError) || error.code !== 'overloaded') throw error;
+    }
+    await sleep(OVERLOAD_PAUSE_MS);
+    if (call.isOver || call.isPastDeadline) return;
+  }
 }
 
 async function dequeueUnlessHead(

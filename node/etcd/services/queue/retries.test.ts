@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, mock, test } from 'node:test';
 import fc from '../../../../test/fast-check.ts';
 import { until } from '../../../../test/harness/until.ts';
+import { RequestError } from '../../../runtime/request-error.ts';
 import { PATIENT, startTestCluster } from '../../../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../../../store/auth/proposer.ts';
 import { rangeOf } from '../../../store/reads/range-of.ts';
@@ -259,6 +260,32 @@ for (const rpc of ['Lock', 'Campaign'] as const) {
     assert.deepEqual(await leases(), [1n]);
     for (const waiter of waiters) assert.equal(await outcomeOf(waiter), 'Failed');
     assert.equal(await outcomeOf(free), 'Granted');
+  });
+
+  test(`${rpc}: a stall also ends a waiter that is reading its queue`, async (t) => {
+    const { call, leases } = newQueue(rpc);
+    const stalled = new QueueMember(faulty.member.machine);
+    await outcomeOf(call(healthy, 1n));
+    const read = t.mock.method(stalled.member, 'range', () => new Promise<never>(() => undefined));
+    const waiter = call(stalled, 2n);
+    await until('the read', () => read.mock.callCount() > 0);
+    stalled.fault = 'NoProgress';
+    assert.equal(await outcomeOf(waiter), 'Failed');
+    assert.deepEqual(await leases(), [1n]);
+  });
+
+  test(`${rpc}: an overloaded member repeats a cleanup, unless the client has left`, async (t) => {
+    const { call, wait, leases } = newQueue(rpc);
+    const stopping = new QueueMember(faulty.member.machine);
+    await outcomeOf(call(healthy, 1n));
+    const [staying, leaving] = [await wait(stopping, 2n), await wait(stopping, 3n)];
+    const refusal = t.mock.method(stopping.member, 'propose', () => Promise.reject(new RequestError('overloaded', '')));
+    stopping.lockCalls.endWaiters();
+    await until('both refusals', () => refusal.mock.callCount() >= 2);
+    leaving.abandon();
+    refusal.mock.restore();
+    await Promise.all([staying, leaving].map(outcomeOf));
+    assert.deepEqual(await leases(), [1n, 3n]);
   });
 
   test(`${rpc}: a member that stops without a leader proposes no cleanup`, async () => {
