@@ -2,7 +2,7 @@
 import http from 'node:http';
 import { Agent, type Dispatcher, fetch, getGlobalDispatcher, type RequestInit } from 'undici';
 import { isExemptFromProxy } from '../../node/runtime/proxy/no-proxy.ts';
-import { readFirstVariable } from '../../node/runtime/proxy/variables.ts';
+import { PROXY_URL_ADVICE, readFirstVariable } from '../../node/runtime/proxy/variables.ts';
 import { UserError } from '../../node/text/user-error.ts';
 
 export class ProxyRouter {
@@ -44,7 +44,6 @@ function createProxyDispatcher(): Dispatcher {
     return dispatcher;
   } catch {
     // Node's message may quote the password.
-    const advice = 'write http://HOST:PORT, and percent-encode special characters in a password';
-    throw new UserError(`cannot use the proxy in HTTP_PROXY or HTTPS_PROXY: ${advice}`);
+    throw new UserError(`cannot use the proxy in HTTP_PROXY or HTTPS_PROXY: ${PROXY_URL_ADVICE}`);
   }
 }

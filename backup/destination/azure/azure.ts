@@ -2,7 +2,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type { BlobDownloadResponseParsed, BlockBlobClient, ContainerClient, RestError } from '@azure/storage-blob';
-import { describeFailedRequest } from '../../../node/runtime/proxy/variables.ts';
+import { describeFailedRequest, findProxyProblem } from '../../../node/runtime/proxy/variables.ts';
 import { BackupError } from '../../error.ts';
 import { inParts } from '../../streams/in-parts.ts';
 import { partBytesFor } from '../part-size.ts';
@@ -18,7 +18,7 @@ import {
   StoreUnavailable,
 } from '../types.ts';
 import { IdleTimeout } from './idle-timeout.ts';
-import { chooseProxy } from './proxy.ts';
+import { chooseProxy, readProxy } from './proxy.ts';
 
 export type AzureOptions = {
   readonly container: ContainerClient;
@@ -192,12 +192,17 @@ function toBackupError(error: unknown, address: string): BackupError {
   if (code === 'BlobNotFound') return new ObjectMissing(address, options);
   if (code === 'BlobArchived' || code === 'BlobBeingRehydrated') return new ObjectOffline(address, options);
   const [what] = error.message.split('\n');
-  const detail = /^Credential|Authentication/.test(error.name) ? HINT : code;
+  const detail = findAdvice(error) ?? code;
   const proxy = request === undefined ? null : chooseProxy(request.url);
   const message = describeFailedRequest(`${address}: ${what} (${detail})`, proxy, status);
   // No status means a network error.
   const isRetryable = status === undefined || status === 408 || status === 429 || status >= 500;
   return isRetryable ? new StoreUnavailable(message, options) : new BackupError(message, options);
+}
+
+function findAdvice(error: Error): string | null {
+  if (error instanceof URIError) return findProxyProblem(readProxy());
+  return /^Credential|Authentication/.test(error.name) ? HINT : null;
 }
 
 const HINT = 'set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, or configure a managed or workload identity';

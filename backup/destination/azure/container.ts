@@ -3,8 +3,9 @@
  * workload identity.
  */
 import { BlobServiceClient, type ContainerClient, StorageSharedKeyCredential } from '@azure/storage-blob';
+import { findProxyProblem } from '../../../node/runtime/proxy/variables.ts';
 import { PermanentError } from '../../error.ts';
-import { bypassOptions } from './proxy.ts';
+import { bypassOptions, readProxy } from './proxy.ts';
 
 /** The SDK retries only briefly. Longer retries follow the caller's retry policy. */
 const retryOptions = { maxTries: 3, retryDelayInMs: 100, maxRetryDelayInMs: 2000, tryTimeoutInMs: 300_000 };
@@ -19,7 +20,8 @@ export async function openContainer(name: string): Promise<ContainerClient> {
     const service = connectionString ? openConnectionString(connectionString) : await openAccount(account!);
     return service.getContainerClient(name);
   } catch (error) {
-    const message = `azure://${name}: ${(error as Error).message} (check the AZURE_STORAGE_* environment variables)`;
+    const advice = findProxyProblem(readProxy()) ?? 'check the AZURE_STORAGE_* environment variables';
+    const message = `azure://${name}: ${(error as Error).message} (${advice})`;
     throw new PermanentError(message, { cause: error });
   }
 }

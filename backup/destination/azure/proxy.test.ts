@@ -25,3 +25,13 @@ test('a CIDR range in NO_PROXY exempts the account, also with a connection strin
   t.after(() => delete process.env['AZURE_STORAGE_CONNECTION_STRING']);
   assert.equal((await contentOf(await open(), 'a')).toString(), 'content');
 });
+
+for (const prefix of ['', 'http://me:100%secret@']) {
+  test(`the error for the malformed proxy ${prefix}HOST:PORT says how to write it`, async (t) => {
+    await using _store = await startAzureStore();
+    setProxyVariables(t, { HTTPS_PROXY: `${prefix}${(await startRefusingProxy(t)).host}` });
+    await assert.rejects(async () => (await open()).list(''), {
+      message: /^(?!.*secret).*the proxy URL is malformed: write http:\/\/HOST:PORT/,
+    });
+  });
+}

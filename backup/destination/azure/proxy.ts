@@ -4,9 +4,13 @@ import { Agent as HttpsAgent } from 'node:https';
 import { isExemptFromProxy } from '../../../node/runtime/proxy/no-proxy.ts';
 import { readFirstVariable } from '../../../node/runtime/proxy/variables.ts';
 
-/** The proxy for a URL of the storage account, from the SDK's variables in the SDK's order. */
+/** The proxy for a URL of the storage account. */
 export function chooseProxy(url: string): string | null {
-  if (isExempt(url)) return null;
+  return isExempt(url) ? null : readProxy();
+}
+
+/** Reads the SDK's variables in the SDK's order. */
+export function readProxy(): string | null {
   return readFirstVariable('HTTPS_PROXY', 'https_proxy', 'ALL_PROXY', 'all_proxy', 'HTTP_PROXY', 'http_proxy');
 }
 

@@ -1,5 +1,5 @@
 /** Translates SDK errors, which name neither the object nor the setting to change. */
-import { describeFailedRequest } from '../../../node/runtime/proxy/variables.ts';
+import { describeFailedRequest, findProxyProblem } from '../../../node/runtime/proxy/variables.ts';
 import { BackupError, PermanentError } from '../../error.ts';
 import { ObjectExists, ObjectMissing, ObjectOffline, StoreUnavailable } from '../types.ts';
 import { proxyOf } from './proxy.ts';
@@ -21,7 +21,9 @@ export function toBackupError(error: unknown, address: string): BackupError {
   const { httpStatusCode: status } = (error as { $metadata?: { httpStatusCode?: number } }).$metadata ?? {};
   // For a response that is not XML, such as a proxy's error page, the SDK adds a line of advice for programmers.
   const what = error.message.replace(/\s*Deserialization error:.*/s, '') || code;
-  const message = describeFailedRequest(`${address}: ${what} (${HINTS.get(code) ?? code})`, proxyOf(error), status);
+  const proxy = proxyOf(error);
+  const detail = findProxyProblem(proxy) ?? HINTS.get(code) ?? code;
+  const message = describeFailedRequest(`${address}: ${what} (${detail})`, proxy, status);
   return isRetryable(status, code) ? new StoreUnavailable(message, options) : new BackupError(message, options);
 }
 

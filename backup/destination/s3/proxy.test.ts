@@ -79,6 +79,12 @@ test('an invalid proxy URL fails the request, without its password', async (t) =
   await assert.rejects(listAt('https://store.invalid'), { message: /^(?!.*secret).*Invalid proxy URL/ });
 });
 
+test('the error for a malformed proxy password says how to write it', async (t) => {
+  const { host } = await startRefusingProxy(t);
+  setProxyVariables(t, { HTTP_PROXY: `http://me:100%secret@${host}` });
+  await assert.rejects(listAt(`http://${host}`), { message: /^(?!.*secret).*percent-encode/ });
+});
+
 for (const code of ['SecondLevelDomainForbidden', 'PathStyleDomainForbidden', 'InvalidPathAccess']) {
   test(`switches to virtual-hosted addressing after ${code}`, async (t) => {
     await using store = await startS3Store({
