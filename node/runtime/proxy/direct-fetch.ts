@@ -6,7 +6,7 @@ let dispatcher: Agent | undefined;
 /** A `fetch` that never uses a proxy. The global one does with `NODE_USE_ENV_PROXY=1`, even for loopback. */
 export const directFetch: typeof fetch = (url, init) =>
   // A second copy of undici costs startup time and memory, so it loads only if there is a proxy to avoid.
-  hasProxyVariable() ? fetchWithOwnAgent(url as string, init as RequestInit) : fetch(url, init);
+  hasProxyVariable() ? fetchWithOwnAgent(url as string, init as unknown as RequestInit) : fetch(url, init);
 
 async function fetchWithOwnAgent(url: string, init: RequestInit): Promise<Response> {
   const undici = await import('undici');
