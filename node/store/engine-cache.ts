@@ -28,7 +28,7 @@ export class EngineCache {
   readonly absent: AbsentRows;
   readonly largeValues: LargeValues;
   readonly lists: EncodedLists;
-  readonly missed: MissedRanges = new MissedRanges();
+  missed: MissedRanges = new MissedRanges();
   versions: CurrentVersions;
   counts: CountCache;
   leaseKeys: LeaseKeys;
@@ -56,6 +56,7 @@ export class EngineCache {
     if (unlisted !== null) {
       // The filter of absent rows stays valid, because it may include keys that do not exist.
       this.versions = this.#noVersions();
+      this.missed = new MissedRanges();
       this.counts = new CountCache(meta.applied.revision);
       this.leaseKeys = new LeaseKeys(this.#readLeaseKeys);
     }

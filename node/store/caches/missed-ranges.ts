@@ -1,6 +1,9 @@
 /**
  * The ranges that recently missed the range cache, for reads that fill it only on their second miss
  * (reads/repeated-ranges.ts). Ranges are identified by a hash, since a collision only caches a range early.
+ *
+ * A fill can cost a hundred times as much as its read, and is wasted if ranges evict each other. A token bucket therefore
+ * limits the keys that fills scan.
  */
 import type { Keys } from '../types.ts';
 import { hashText } from './text-hash.ts';
@@ -8,12 +11,17 @@ import { textSpan } from './text-span.ts';
 
 /** About the capacity of the range cache. A range that recurs after more keys than this would be evicted before its use. */
 const WINDOW_KEYS = 8192;
+/** The refill rate of the bucket. Caching this many keys costs a fraction of the cheapest miss. */
+const FILL_KEYS_PER_MISS = 4;
 
 export class MissedRanges {
   readonly #hashes = new Set<number>();
   #keyCount = 0;
+  /** May be negative, so that small ranges cannot starve a large one. */
+  #leftFillKeys = WINDOW_KEYS;
 
   add(range: Keys, keyCount: number): void {
+    this.#leftFillKeys = Math.min(WINDOW_KEYS, this.#leftFillKeys + FILL_KEYS_PER_MISS);
     const hash = hashOf(range);
     if (this.#hashes.has(hash)) return;
     if (this.#keyCount >= WINDOW_KEYS) {
@@ -24,13 +32,13 @@ export class MissedRanges {
     this.#keyCount += 1 + keyCount;
   }
 
-  has(range: Keys): boolean {
-    return this.#hashes.has(hashOf(range));
+  /** Whether the caller should cache the range. Only one caller per recorded miss gets true. */
+  take(range: Keys): boolean {
+    return this.#leftFillKeys > 0 && this.#hashes.delete(hashOf(range));
   }
 
-  /** Like `has`, but also forgets the range. */
-  take(range: Keys): boolean {
-    return this.#hashes.delete(hashOf(range));
+  chargeFill(keyCount: number): void {
+    this.#leftFillKeys -= keyCount;
   }
 }
 

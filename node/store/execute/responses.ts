@@ -18,7 +18,7 @@ import { responseBytes } from '../reads/result-bytes.ts';
 import { ResultItems } from '../reads/result-items.ts';
 import { selectAndCount } from '../reads/sorted-selection.ts';
 import { type HeldView, type ReadView, readAndRelease, type StoreView } from '../store-view.ts';
-import type { Command, DeleteRangeResult, Proposal, RangeResult, Result } from '../types.ts';
+import type { Command, DeleteRangeResult, Proposal, Range, RangeResult, Result } from '../types.ts';
 import { FINGERPRINT_BYTES, NOT_STORED, type StoredResult } from './idempotent-results.ts';
 import {
   type BatchChanges,
@@ -97,11 +97,14 @@ export function plannedResponse(
 ): UnreadResponse {
   const { missed, largeValues } = cache;
   const { ranges } = cache.versions;
-  // A filling slows down every write while it lasts, so begin one only if it will be used.
-  const isRepeated = rangesOf(plan).some((range) => isCacheable(range) && missed.has(range));
-  const caches = { ranges, missed, largeValues, filling: isRepeated ? ranges.beginFilling() : null };
+  // A filling slows down every write while it lasts, so only one of the responses for a range begins one.
+  const repeated = new Set(rangesOf(plan).filter((range) => isCacheable(range) && missed.take(range)));
+  const filling = repeated.size > 0 ? ranges.beginFilling() : null;
+  // A read that starts again for lack of memory skips the fill.
+  const takeFilling = (range: Range) => (repeated.delete(range) ? filling : null);
+  const caches = { ranges, missed, largeValues, takeFilling };
   const release = (): void => {
-    if (caches.filling !== null) ranges.endFilling(caches.filling);
+    if (filling !== null) ranges.endFilling(filling);
     before.release();
   };
   return {

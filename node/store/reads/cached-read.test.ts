@@ -105,6 +105,28 @@ test('a large sorted range is not cached', async (t) => {
   assert.equal(fills.mock.callCount(), 0);
 });
 
+test('ranges that evict each other are rarely cached, and one that stays in use is cached in the end', async (t) => {
+  const subject = await storeWith(1000, 0, { ...STORE_OPTIONS, rangeCacheBytes: 300_000 });
+  const lastKey = { limit: 1, sort: { target: 'Key', descending: true } } as const;
+  const halves = [range('k/0', 'k/5', lastKey), range('k/6', 'k0', lastKey)];
+  const fills = t.mock.method(RangeCache.prototype, 'fill');
+  for (let n = 0; n < 400; n += 1) await subject.values(halves[n % 2]!);
+  assert.ok(fills.mock.callCount() < 25, `${fills.mock.callCount()} fills`);
+  const other = range('k/5', 'k/6', lastKey);
+  for (let n = 0; n < 200; n += 1) await subject.values(other);
+  const calls = countEngineCalls(t, subject);
+  await subject.values(other);
+  assert.equal(calls(), 0);
+});
+
+test('a burst of waiters for an uncached lock begins one filling', async (t) => {
+  const subject = await storeWith(0, 0);
+  await subject.applyAll(lock('k'));
+  const fillings = t.mock.method(RangeCache.prototype, 'beginFilling');
+  await subject.applyAll(Array.from({ length: 50 }, (_, n) => txn(put(`k/${n}`, ''), ownerOf('k'))));
+  assert.equal(fillings.mock.callCount(), 1);
+});
+
 test('the rows of a fill are charged to its request', async () => {
   const { store } = await storeWith(2000, 500);
   const lastKey = under('k', { limit: 1, sort: { target: 'Key', descending: true } });

@@ -64,7 +64,11 @@ export async function readRange(
   const { count, more } = await (isStreamable(range)
     ? selectInKeyOrder(source, range, revision, caches, emit)
     : selectAndCount(source, omitsValues ? { ...range, keysOnly: true } : range, emit));
-  if (needsWholeRange(range) && caches.deferred === undefined) await cacheIfRepeated(source, range, count, caches);
+  if (needsWholeRange(range) && caches.deferred === undefined) {
+    const { ranges, missed, filling } = caches;
+    const takeFilling = () => (missed.take(range) ? filling : null);
+    await cacheIfRepeated(source, range, count, { ranges, missed, takeFilling });
+  }
   return { kind: 'Range', revision, ...items.fields, count, more };
 }
 

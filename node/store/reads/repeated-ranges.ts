@@ -18,8 +18,8 @@ const PAGE_ROWS = 500;
 export type FillTarget = {
   readonly ranges: RangeCache;
   readonly missed: MissedRanges;
-  /** The changes that the read's source lacks, or null if the read may not fill the cache. */
-  readonly filling: Filling | null;
+  /** Returns the changes that the read's source lacks, or null if this read should not cache the range. */
+  takeFilling(range: Range): Filling | null;
 };
 
 /** Whether a read can select from the range cache, which lacks history and may lack the values to sort by. */
@@ -39,12 +39,13 @@ export async function cacheIfRepeated(
   caches: FillTarget,
 ): Promise<void> {
   if (!isCacheable(range) || keyCount > MAX_REPEATED_KEYS) return;
-  const { ranges, missed, filling } = caches;
+  const { ranges, missed } = caches;
   const { from, to } = textSpan(range);
-  const isRepeated = filling !== null && missed.take(range);
+  const filling = caches.takeFilling(range);
   // A cached range also misses if it lacks a large value, or if the response is too large.
   if (ranges.find(from, to, Number.POSITIVE_INFINITY) !== null) return;
-  if (!isRepeated) return missed.add(range, keyCount);
+  if (filling === null) return missed.add(range, keyCount);
+  missed.chargeFill(keyCount);
   const { reader } = source;
   const versions: Version[] = [];
   let bytes = 0;
