@@ -15,7 +15,7 @@ import { attachmentRange, attachmentTable } from './layout/row-keys.ts';
 import type { Version } from './layout/row-values.ts';
 import { countAttachedKeys } from './leases/attached-keys.ts';
 import { attachedKeyPages } from './leases/lease-keys.ts';
-import { CachedRead } from './reads/cached-read.ts';
+import { CachedRead, type Pacing } from './reads/cached-read.ts';
 import { DeferredPages } from './reads/deferred-pages.ts';
 import { type ReadContext, totalBytes } from './reads/encoded-pages.ts';
 import { type HistoryPage, historyBytes, type KeyHistory, readHistory } from './reads/key-history.ts';
@@ -89,7 +89,7 @@ export class StoreReads {
    * @throws StoreError with `compacted` or `future_revision`
    */
   async range(range: Range, context: ReadContext = {}): Promise<RangeResult> {
-    const recent = this.#cached(MAX_UNPACED_BYTES).range(range, context.encode);
+    const recent = this.#cached('Unpaced', MAX_UNPACED_BYTES).range(range, context.encode);
     if (recent !== null && tryHoldResult(context.request, responseBytes(recent))) return recent;
     const isNewestOfOne = range.rangeEnd === null && range.revision === 0;
     return isNewestOfOne ? this.#pointReads.read(range, context) : this.#pacedRange(range, context);
@@ -102,11 +102,11 @@ export class StoreReads {
   txn(txn: Txn, context: ReadContext = {}): Promise<TxnResult | Failed> {
     invariant(isReadOnly(txn), 'only the log may carry a transaction that writes');
     const { maxResultBytes } = this.#deps.thresholds;
-    const recent = this.#cached(Math.min(MAX_UNPACED_BYTES, maxResultBytes)).txn(txn);
+    const recent = this.#cached('Unpaced', Math.min(MAX_UNPACED_BYTES, maxResultBytes)).txn(txn);
     if (recent !== null && tryHoldResult(context.request, responseBytes(recent))) return Promise.resolve(recent);
     return this.#readResult<TxnResult | Failed>(
       context,
-      () => this.#cached(Math.min(MAX_CACHED_BYTES, maxResultBytes)).txn(txn),
+      () => this.#cached('Paced', Math.min(MAX_CACHED_BYTES, maxResultBytes)).txn(txn),
       async (view, caches) => readTxn(await this.#loadTxn(txn, view), txn, caches),
     );
   }
@@ -244,7 +244,7 @@ export class StoreReads {
   #pacedRange(range: Range, context: ReadContext): Promise<RangeResult> {
     return this.#readResult(
       context,
-      () => this.#cached(MAX_CACHED_BYTES).range(range, context.encode),
+      () => this.#cached('Paced', MAX_CACHED_BYTES).range(range, context.encode),
       async (view, caches) => {
         assertReadable(range.revision, view.meta.applied);
         return readRange(rangeSourceOf(view, range), range, view.revision, caches);
@@ -252,8 +252,8 @@ export class StoreReads {
     );
   }
 
-  #cached(maxBytes: number): CachedRead {
-    return new CachedRead(this.#deps.cache, this.#deps.meta().applied, maxBytes);
+  #cached(pacing: Pacing, maxBytes: number): CachedRead {
+    return new CachedRead(this.#deps.cache, this.#deps.meta().applied, pacing, maxBytes);
   }
 
   /** The newest version of a key according to memory, or undefined if the engine must be read. */

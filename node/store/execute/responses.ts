@@ -62,7 +62,7 @@ export function cachedResponse(
   const result = completeCached(
     plan,
     changes,
-    new CachedRead(cache, applied, LARGE_RESPONSE_BYTES - loadedBytes(plan)),
+    new CachedRead(cache, applied, 'Unpaced', LARGE_RESPONSE_BYTES - loadedBytes(plan)),
   );
   return result && { read: async () => result, discard: () => {} };
 }

@@ -127,6 +127,23 @@ test('a burst of waiters for an uncached lock begins one filling', async (t) => 
   assert.equal(fillings.mock.callCount(), 1);
 });
 
+test('a long sort of cached keys waits for its turn, also in a write', async (t) => {
+  const subject = await storeWith(1000, 0);
+  const { store } = subject;
+  await subject.values(under('k'));
+  const pace = t.mock.fn(() => undefined);
+  const context = { request: { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd() {} } };
+  const calls = countEngineCalls(t, subject);
+  await store.reads.range(ownerOf('k'), context);
+  assert.equal(pace.mock.callCount(), 0);
+  const firstTen = { ...ownerOf('k'), limit: 10 };
+  await store.reads.range(firstTen, context);
+  await store.reads.txn(txn(firstTen), context);
+  assert.deepEqual([pace.mock.callCount(), calls()], [2, 0]);
+  await subject.apply(txn(put('other', ''), firstTen));
+  assert.notEqual(calls(), 0);
+});
+
 test('the rows of a fill are charged to its request', async () => {
   const { store } = await storeWith(2000, 500);
   const lastKey = under('k', { limit: 1, sort: { target: 'Key', descending: true } });

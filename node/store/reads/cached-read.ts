@@ -14,25 +14,31 @@ import { type EncodeItems, encodePage } from './encoded-pages.ts';
 import { needsWholeRange, pointResult } from './range-read.ts';
 import { MAX_REPEATED_KEYS } from './repeated-ranges.ts';
 import { ITEM_OVERHEAD_BYTES, responseBytes } from './result-bytes.ts';
-import { orderOf, type Selection, selectInOrder, sortAndSelect } from './selection.ts';
+import { orderOf, type Selection, selectInOrder, selectionSteps, sortAndSelect } from './selection.ts';
 
-/** Bounds the time of a request's sorts and filters, which run without a pause. */
-const MAX_EXAMINED_KEYS = 2 * MAX_REPEATED_KEYS;
+/**
+ * Bounds the time of a request's sorts and filters, which run without a pause. A paced read has waited for its turn,
+ * whereas hundreds of unpaced ones can run in a row.
+ */
+const MAX_STEPS = { Unpaced: 2 * MAX_REPEATED_KEYS, Paced: 16 * MAX_REPEATED_KEYS };
 /** The lists whose encoding is cached. A smaller one is cheap to encode, and a larger one would evict too many. */
 const ENCODED_LIST_BYTES = { min: 8 << 10, max: 256 << 10 };
+
+export type Pacing = 'Unpaced' | 'Paced';
 
 /** The reads of one request. Use it within one synchronous step, in which the caches match `applied`. */
 export class CachedRead {
   readonly #cache: EngineCache;
   readonly #applied: Applied;
   #leftBytes: number;
-  #leftKeys = MAX_EXAMINED_KEYS;
+  #leftSteps: number;
 
   /** @param maxBytes a larger response also returns null, because only the engine's read path computes the exact size */
-  constructor(cache: EngineCache, applied: Applied, maxBytes: number) {
+  constructor(cache: EngineCache, applied: Applied, pacing: Pacing, maxBytes: number) {
     this.#cache = cache;
     this.#applied = applied;
     this.#leftBytes = maxBytes;
+    this.#leftSteps = MAX_STEPS[pacing];
   }
 
   range(range: Range, encode?: EncodeItems): RangeResult | null {
@@ -54,8 +60,8 @@ export class CachedRead {
   wholeRange(range: Range, changed: readonly Overlaid<Version>[], encode?: EncodeItems): RangeResult | null {
     const found = range.sort?.target === 'Value' ? null : this.#find(range);
     if (found === null) return null;
-    this.#leftKeys -= found.end - found.start + changed.length;
-    if (this.#leftKeys < 0) return null;
+    this.#leftSteps -= selectionSteps(range, found.end - found.start + changed.length);
+    if (this.#leftSteps < 0) return null;
     const versions = found.versions.slice(found.start, found.end);
     for (const { key, row } of changed) {
       const at = partitionPoint(versions, (version) => version.key.compare(key) < 0);
@@ -94,9 +100,9 @@ export class CachedRead {
   #version(key: Buffer, needsValue: boolean): Version | null | undefined {
     const version = this.#cache.versions.get(key.toString('latin1'), key);
     if (!needsValue || version?.value !== null) return version;
-    // Copying a large value takes about as long as examining a key per KiB. Comparisons have no other limit.
-    this.#leftKeys -= version.valueBytes >> 10;
-    const value = this.#leftKeys < 0 ? null : this.#cache.largeValues.get(version);
+    // Copying a large value takes about a step per KiB. Comparisons have no other limit.
+    this.#leftSteps -= version.valueBytes >> 10;
+    const value = this.#leftSteps < 0 ? null : this.#cache.largeValues.get(version);
     return value === null ? undefined : { ...version, value };
   }
 

@@ -63,6 +63,12 @@ export function sortAndSelect(versions: readonly Version[], range: Range, order:
   return selectInOrder(first, range);
 }
 
+/** The approximate number of steps to select from `count` versions in key order. A step examines or compares a version. */
+export function selectionSteps({ sort, limit }: Range, count: number): number {
+  const isOnePass = sort === null || sort.target === 'Key' || (limit !== null && limit <= MAX_ONE_PASS_LIMIT);
+  return isOnePass ? count : count * Math.log2(count + 1);
+}
+
 export function isWithinBounds(range: Range, { modRevision, createRevision }: Version): boolean {
   return (
     modRevision >= range.minModRevision &&
