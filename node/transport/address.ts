@@ -20,6 +20,13 @@ export function formatAddress(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
+/** Compares host:port addresses, whose IPv6 hosts may be spelled differently. */
+export function isSameAddress(a: string, b: string): boolean {
+  // The URL parser writes each IPv6 address in one way. It rejects an address with a zone.
+  const normalize = (address: string): string => URL.parse(`tcp://${address}`)?.href ?? address;
+  return normalize(a) === normalize(b);
+}
+
 /** Advice for a member that advertises a different address than the one in the cluster's membership. */
 export function addressRemedy(etcdId: string, address: string): string {
   const command = `etcdctl member update ${etcdId} --peer-urls=http://${address}`;

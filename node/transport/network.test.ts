@@ -76,6 +76,16 @@ test('a member that has moved is reached at its advertised address, and both add
   assert.match(String(entry?.fields['remedy']), /member update 2 --peer-urls=http:\/\/127\.0\.0\.1:/);
 });
 
+test('another spelling of the listed IPv6 address is not a move', async (t) => {
+  const one = await startMember(t, 1);
+  const port = await freePorts(1);
+  const two = await startMember(t, 2, { hello: { peerAddress: `[::1]:${port}` } });
+  one.network.setPeers([{ ...two.peer(), address: `[0::01]:${port}` }], 2);
+  two.network.setPeers([one.peer()], 2);
+  await until(() => two.isConnectedTo(1));
+  assert.ok(!one.logged.some(({ event }) => event === 'peer_address_differs'));
+});
+
 test('clock skew is measured and logged on both sides', async (t) => {
   const withClockAt = (wallMs: number) => ({
     options: { keepAliveMs: 200, clock: { ...timing.clock, nowMs: () => 0, wallMs: () => wallMs } },

@@ -1,7 +1,7 @@
 /** Maintains the outgoing stream to a peer, reconnecting with backoff. */
 
 import { backoffMs } from '../runtime/backoff.ts';
-import { addressRemedy } from './address.ts';
+import { addressRemedy, isSameAddress } from './address.ts';
 import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
 import { type DialAttempt, type DialHandler, dial } from './dial.ts';
 import { ExpressSender } from './express-sender.ts';
@@ -94,7 +94,7 @@ export class OutgoingStream {
    */
   reconnectNow(calledFrom: string | null, advertised: string): void {
     const state = this.#state;
-    if (this.#listed.includes(advertised)) this.#otherAddress = null;
+    if (this.#listed.some((listed) => isSameAddress(listed, advertised))) this.#otherAddress = null;
     else if (advertised !== this.#otherAddress) this.#noticeMove(advertised);
     this.#isOtherNext = true;
     if (state.kind === 'Waiting') state.timer.cancel();

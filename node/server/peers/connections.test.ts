@@ -41,10 +41,11 @@ const idle: ConnectionsDependencies = {
   schedule: ignore,
 };
 
-async function warningsOf(listed: string): Promise<unknown[]> {
+async function warningsOf(listed: string, peerAddress = idle.options.peerAddress): Promise<unknown[]> {
   const logged: unknown[] = [];
   const connections = new Connections({
     ...idle,
+    options: { ...idle.options, peerAddress },
     observer: { ...silentObserver, log: (_level, event, fields) => void logged.push({ event, ...fields }) },
   });
   const members = [{ id: 2, name: 'm2', peerAddress: listed, incarnation: 'i' }];
@@ -57,6 +58,12 @@ test("a member logs a warning if its address differs from the membership's", asy
   const [{ event, listed, advertised, remedy }] = (await warningsOf('10.0.0.2:2380')) as [Record<string, string>];
   assert.deepEqual([event, listed, advertised], ['own_address_differs', '10.0.0.2:2380', '10.0.0.3:2380']);
   assert.match(remedy!, /member update 2 --peer-urls=http:\/\/10\.0\.0\.3:2380/);
+});
+
+test('another spelling of the listed IPv6 address causes no warning', async () => {
+  assert.deepEqual(await warningsOf('[FD00:0::0e5f]:2380', '[fd00::e5f]:2380'), []);
+  assert.equal((await warningsOf('[fd00::0e5f]:2381', '[fd00::e5f]:2380')).length, 1);
+  assert.equal((await warningsOf('[fe80::1%eth0]:2380', '[fe80::1%eth1]:2380')).length, 1);
 });
 
 /** A started member and the campaigns that it begins, none of which succeeds. */

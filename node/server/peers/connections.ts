@@ -6,7 +6,7 @@ import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { etcdMemberId } from '../../store/etcd-ids.ts';
 import type { Membership } from '../../store/types.ts';
-import { addressRemedy } from '../../transport/address.ts';
+import { addressRemedy, isSameAddress } from '../../transport/address.ts';
 import { MESSAGE_FORMAT } from '../../transport/messages.ts';
 import type { Network, NetworkEvents, RefusedHandshake } from '../../transport/types.ts';
 import type { ForkGuard } from '../forks/fork-guard.ts';
@@ -111,7 +111,7 @@ export class Connections {
     const { self, options, observer } = this.#deps;
     const listed = membership?.members.find(({ id }) => id === self)?.peerAddress;
     const { peerAddress: advertised } = options;
-    if (listed === undefined || listed === advertised) return;
+    if (listed === undefined || isSameAddress(listed, advertised)) return;
     observer.log('warn', 'own_address_differs', {
       listed,
       advertised,
