@@ -95,6 +95,12 @@ test('a CIDR range in NO_PROXY exempts a server, but not the target of its redir
   });
 });
 
+test('a malformed proxy does not affect an exempt server', async (t) => {
+  const { url, directory } = await serve(t, (_, response) => response.end('content'));
+  setProxyVariables(t, { HTTP_PROXY: 'not a URL', NO_PROXY: '127.0.0.0/8' });
+  assert.equal(await fetchSnapshot(url, join(directory, 'a'), good), true);
+});
+
 test('a rejected proxy password is reported with the status, with and without a tunnel', async (t) => {
   const { directory } = await serve(t, () => {});
   const proxy = await startRefusingProxy(t, 407);

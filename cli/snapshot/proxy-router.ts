@@ -3,11 +3,11 @@ import http from 'node:http';
 import { Agent, type Dispatcher, fetch, getGlobalDispatcher, type RequestInit } from 'undici';
 import { isExemptFromProxy } from '../../node/runtime/proxy/no-proxy.ts';
 import { PROXY_URL_ADVICE, readFirstVariable } from '../../node/runtime/proxy/variables.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { RequestError } from '../../node/runtime/request-error.ts';
 
 export class ProxyRouter {
   readonly #direct = new Agent();
-  readonly #proxied = createProxyDispatcher();
+  #proxied: Dispatcher | undefined;
   #lastProxy: string | null = null;
 
   /** The proxy of the latest request, or null if it was direct. */
@@ -16,12 +16,23 @@ export class ProxyRouter {
   }
 
   async fetch(url: URL, init: globalThis.RequestInit): Promise<Response> {
-    const dispatch: Dispatcher['dispatch'] = (request, handler) => {
-      this.#lastProxy = chooseProxy(new URL(request.origin!));
-      return (this.#lastProxy === null ? this.#direct : this.#proxied).dispatch(request, handler);
-    };
-    // Node's types and undici's both declare fetch, and TypeScript treats the declarations as incompatible.
-    return (await fetch(url, { ...init, dispatcher: { dispatch } } as RequestInit)) as unknown as Response;
+    const dispatch: Dispatcher['dispatch'] = (request, handler) =>
+      this.#route(new URL(request.origin!)).dispatch(request, handler);
+    try {
+      // Node's types and undici's both declare fetch, and TypeScript treats the declarations as incompatible.
+      return (await fetch(url, { ...init, dispatcher: { dispatch } } as RequestInit)) as unknown as Response;
+    } catch (error) {
+      // `fetch` wraps a routing error as a network error, which the download would retry.
+      const { cause } = error as Error;
+      throw cause instanceof RequestError ? cause : error;
+    }
+  }
+
+  #route(url: URL): Dispatcher {
+    const proxy = chooseProxy(url);
+    if (proxy !== null) this.#proxied ??= createProxyDispatcher();
+    this.#lastProxy = proxy;
+    return proxy === null ? this.#direct : this.#proxied!;
   }
 }
 
@@ -33,8 +44,8 @@ function chooseProxy(url: URL): string | null {
 
 /**
  * Node's own dispatcher supports more proxies than that of undici 7, such as one that takes a user without a password.
- * Node.js exposes it only as the global dispatcher.
- * @throws UserError
+ * Node.js exposes it only as the global dispatcher, which is restored before any other code runs.
+ * @throws RequestError
  */
 function createProxyDispatcher(): Dispatcher {
   try {
@@ -44,6 +55,6 @@ function createProxyDispatcher(): Dispatcher {
     return dispatcher;
   } catch {
     // Node's message may quote the password.
-    throw new UserError(`cannot use the proxy in HTTP_PROXY or HTTPS_PROXY: ${PROXY_URL_ADVICE}`);
+    throw new RequestError('invalid_request', `cannot use the proxy in HTTP_PROXY or HTTPS_PROXY: ${PROXY_URL_ADVICE}`);
   }
 }
