@@ -42,7 +42,8 @@ test("only macOS falls back to the user's Node if the pinned one does not start"
   const checkout = createCheckout(t, { [MAC_NODE]: BROKEN, [linuxNode]: BROKEN });
   assert.equal(runAs('darwin', 24, checkout), '0: own\n');
   assert.match(runAs('darwin', 22, checkout), /^1: .*needs 24 or newer/);
-  assert.equal(runAs('linux', 24, checkout), '1: broken\n');
+  // The launcher looks for glibc's loader, which only a real Linux has.
+  if (process.platform === 'linux') assert.equal(runAs('linux', 24, checkout), '1: broken\n');
 });
 
 test('on macOS, only a checkout can install a missing pinned Node', (t) => {
