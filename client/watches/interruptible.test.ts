@@ -137,3 +137,15 @@ for (const isStartFirst of [true, false]) {
     },
   );
 }
+
+test('destroying an unread Readable closes a started watch, which can resume', DEADLINE, async (t) => {
+  const { client, untilStreams } = await connect(t);
+  const watch = client.watch({ key: 'a' });
+  await watch.start();
+  const { revision } = await client.put('a', '2');
+  await once(Readable.from(watch).destroy(), 'close');
+  await untilStreams(0);
+  const [batch] = await Readable.from(watch).take(1).toArray();
+  assert.equal(batch.revision, revision);
+  await untilStreams(0);
+});

@@ -106,7 +106,11 @@ export class Watch implements AsyncIterable<WatchBatch> {
    *   was recreated or rolled back; {QuorateError} another permanent error
    */
   [Symbol.asyncIterator](): AsyncGenerator<WatchBatch, void, void> {
-    return interruptible(this.#options, (signal) => this.#iterate(signal));
+    return interruptible(this.#options, (signal) => {
+      // If the iterator ends before its first `next()`, its body never runs, but `start()` may have opened a stream.
+      signal.addEventListener('abort', () => void this.#leaveUnreadStream(null));
+      return this.#iterate(signal);
+    });
   }
 
   /** Owns the stream for the duration of one iteration. */
@@ -118,7 +122,8 @@ export class Watch implements AsyncIterable<WatchBatch> {
     const done = new Promise<void>((resolve) => {
       finish = resolve;
     });
-    this.#lastIteration = { signal, done };
+    const iteration = { signal, done };
+    this.#lastIteration = iteration;
     this.#isClosed = false;
     try {
       // An interrupted iteration may still be closing its stream.
@@ -136,11 +141,14 @@ export class Watch implements AsyncIterable<WatchBatch> {
     } finally {
       await this.#leaveStream();
       finish();
-      // A pending `start()` outlasts the iteration, and opens a stream that has no reader.
-      void Promise.allSettled([this.#started, this.#firstConnection?.done]).then(async () => {
-        if (this.#lastIteration?.done === done) await this.#leaveStream();
-      });
+      void this.#leaveUnreadStream(iteration);
     }
+  }
+
+  /** Waits for a pending `start()`, and closes its stream unless an iteration has begun since `ended`. */
+  async #leaveUnreadStream(ended: Task<void> | null): Promise<void> {
+    await Promise.allSettled([this.#started, this.#firstConnection?.done]);
+    if (this.#lastIteration === ended) await this.#leaveStream();
   }
 
   /** `start()` and the iterations share the first connection. If its initiator cancels it, the next caller repeats it. */
