@@ -19,3 +19,10 @@ test('a stable message keeps the subject of the error', () => {
 test('a timeout remains a sentence', () => {
   assert.equal(stableMessage(new Error('no response within 1999 ms')), 'no response before the timeout');
 });
+
+test('an HTTP status and a URL keep their numbers', () => {
+  assert.equal(
+    stableMessage('http://db-0:2379/2026?at=1234 returned HTTP 503 after 4096 bytes'),
+    'http://db-0:2379/2026?at=N returned HTTP 503 after N bytes',
+  );
+});

@@ -4,15 +4,25 @@
  * https://github.com/kubernetes/community. Pure.
  */
 
+/** An HTTP status, or a URL with a host name, up to its query string. Their numbers identify the failure. */
+const QUOTED_VERBATIM = /(\bHTTP \d{3}\b|\bhttps?:\/\/[a-z][^\s?]*)/;
+
 /** The message for the status. The reconciliation logs the full message. */
 export function stableMessage(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error);
   return message
+    .split(QUOTED_VERBATIM)
+    .map((part, index) => (index % 2 === 0 ? maskVaryingParts(part) : part))
+    .join('')
+    .slice(0, 500);
+}
+
+function maskVaryingParts(text: string): string {
+  return text
     .replace(/\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b/g, 'UID')
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z?/g, 'TIME')
     .replace(/\b\d{1,3}(\.\d{1,3}){3}(:\d+)?\b/g, 'ADDRESS')
     .replace(/\bwithin \d+(\.\d+)? ?(ms|s)\b/g, 'before the timeout')
     .replace(/\b\d+(\.\d+)? ?(ms|s)\b/g, 'DURATION')
-    .replace(/\b\d{3,}\b/g, 'N')
-    .slice(0, 500);
+    .replace(/\b\d{3,}\b/g, 'N');
 }

@@ -51,7 +51,7 @@ export const skip: Outcome = { kind: 'Skip' };
 
 /** The polling interval for an expected change in the members, which send no events to the operator. */
 export const SOON_MS = 1_000;
-const LATER_MS = 5_000;
+export const LATER_MS = 5_000;
 
 export function action(what: Action, subject: string, reason: string, first: Outcome | null = null): Outcome {
   return { kind: 'Action', action: what, subject, reason, ...(first === null ? {} : { first }) };

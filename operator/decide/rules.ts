@@ -32,6 +32,7 @@ import { restoreArchive } from './recovery/restore-archive.ts';
 import { restoreConflict } from './recovery/restore-conflict.ts';
 import { awaitRestoredData, awaitRestoredObjects, markCluster } from './recovery/restored-objects.ts';
 import { stuckPods } from './recovery/stuck-pods.ts';
+import { unreachableMembers } from './recovery/unreachable-members.ts';
 import { unreadyPods } from './recovery/unready-pods.ts';
 import { beginUpgrade } from './rollout/begin-upgrade.ts';
 import { replaceBrokenPods } from './rollout/replace-broken-pods.ts';
@@ -96,6 +97,7 @@ export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
   skippable(continueReplacement),
   skippable(finishJoins),
   skippable(heal),
+  skippable(unreachableMembers),
   skippable(wipeStaleVolumes),
   skippable(unblockTerminatingVolumes),
   skippable(releaseDeadNodes),

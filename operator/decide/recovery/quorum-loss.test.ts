@@ -46,6 +46,26 @@ test('members that are unresponsive beyond the threshold are declared lost', () 
   assert.equal(isOffered(afterMinutes(6, { report: null })), true);
 });
 
+test('silent voters get an offer as soon as their pods turn unready, and not before', () => {
+  const silent = (isReady: boolean) => ({
+    report: null,
+    pod: podOf(1, { isReady, createdMs: 0, readyChangedMs: startMs }),
+  });
+  assert.match(afterMinutes(600, silent(true)).plan.reason, /cannot reach port 2379 of db-1 and db-2/);
+  assert.equal(isOffered(afterMinutes(6, silent(false))), true);
+});
+
+test('an offer is withdrawn when a silent voter is ready, even if it has just been acknowledged', () => {
+  const offer = { step: 'Offered' as const, nonce: 'n', survivors: ['db-0'], lost: ['db-1', 'db-2'], since: '' };
+  const slots = [slotOf(0), slotOf(1, { report: null }), slotOf(2, { report: null })];
+  const observed = settledOf(
+    { quorumRecovery: { acknowledge: 'n' } },
+    { quorumRecovery: offer },
+    { slots, configuration: null },
+  );
+  assert.partialDeepStrictEqual(decide(viewOf(observed)).action, { event: { reason: 'OfferWithdrawn' } });
+});
+
 function unscheduled(message: string | null): Partial<Slot> {
   const unschedulable = message === null ? null : classifyUnschedulable(message);
   return { pod: podOf(1, { isReady: false, createdMs: 0, phase: 'Pending', node: null, unschedulable }), report: null };

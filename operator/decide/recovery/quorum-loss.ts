@@ -16,10 +16,18 @@ import {
   type ConfiguredView,
   type Instance,
   instanceNamed,
+  instancesOf,
   isoTime,
   quorumOf,
 } from '../view/cluster-view.ts';
-import { certificateAdvice, hasCertificateError, isElectionStuck } from '../view/connectivity.ts';
+import {
+  certificateAdvice,
+  describeUnreachable,
+  hasCertificateError,
+  isElectionStuck,
+  isReadyButUnreachable,
+  unreachableAdvice,
+} from '../view/connectivity.ts';
 import { diagnose } from '../view/diagnosis.ts';
 import { digest } from '../view/digest.ts';
 import { isTemplateRuledOut } from '../view/failed-template.ts';
@@ -48,6 +56,8 @@ export const quorumLoss: Rule = (view) => {
   // stopped pod cannot respond.
   const starting = mayStartAll(view) ? startMembersWithData(view) : null;
   if (starting !== null) return starting;
+  const unreachable = instancesOf(view, 'Voters').filter(isReadyButUnreachable);
+  if (unreachable.length > 0) return awaitContact(view, unreachable);
   const reason = `a linearizable read failed: ${observed.configurationError ?? 'no member responds'}`;
   const { voters, halves } = knownVoters(view);
   const lost = voters.filter((voter) => !isAlive(view, voter));
@@ -107,6 +117,18 @@ export const quorumLoss: Rule = (view) => {
       `spec.quorumRecovery.acknowledge to ${offered.nonce}`,
   ]);
 };
+
+/** A member is ready only while it has a leader, so even one ready voter contradicts a quorum loss. */
+function awaitContact(view: ClusterView, unreachable: readonly Instance[]): Outcome {
+  const reason = describeUnreachable(unreachable);
+  if (view.status.quorumRecovery?.step === 'Offered') return withdrawOffer(view, reason);
+  const unready = view.instances.filter(({ pod }) => pod?.isReady !== true).map(({ name }) => name);
+  return wait(reason, [
+    ...unreachableAdvice(unreachable),
+    ...view.instances.filter(hasCertificateError).map(certificateAdvice),
+    ...problemsOf(view, unready),
+  ]);
+}
 
 function peerAdvice(view: ClusterView): readonly string[] {
   if (!view.instances.some((instance) => isElectionStuck(view, instance))) return [];

@@ -120,6 +120,7 @@ const table: Readonly<Record<Cause, Row>> = {
     'Never',
     'Silent',
   ],
+  ReadyButUnreachable: [{ pod: { isReady: true } }, 'Never', 'Never', 'Silent'],
   NoQuorum: [
     { ...reporting(), pod: { readyChangedMs: startMs }, observed: { configuration: null } },
     'Never',
@@ -192,3 +193,14 @@ for (const [cause, [observation, replacement, recovery, start]] of Object.entrie
     assert.deepEqual(permitted, verdicts[replacement]);
   });
 }
+
+function findCause(observation: Observation): Cause {
+  const view = observe(observation, DAY_MS);
+  return diagnose(view, view.instances[2]!).cause;
+}
+
+test('a certificate error, a deletion and a lost node take precedence over the readiness of a silent pod', () => {
+  assert.equal(findCause({ ...table.CertificateError[0], pod: { isReady: true } }), 'CertificateError');
+  assert.equal(findCause({ pod: { isReady: true, deletionDueMs: 0 } }), 'StopUnconfirmed');
+  assert.equal(findCause({ pod: { isReady: true, node: deadNode } }), 'NodeLost');
+});

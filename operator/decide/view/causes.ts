@@ -138,6 +138,12 @@ export const causes = {
     recovery: 'Never',
     start: 'Silent',
   },
+  ReadyButUnreachable: {
+    description: 'The pod is ready, but the operator cannot reach the member, as behind a NetworkPolicy or a mesh.',
+    replacement: 'Never',
+    recovery: 'Never',
+    start: 'Silent',
+  },
   NoQuorum: {
     description: 'The member waits for other voters or for an election.',
     replacement: 'Never',

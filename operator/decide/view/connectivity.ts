@@ -1,6 +1,9 @@
 /** Recognizes members that run, but cannot reach each other or be reached by the operator. Needs no quorum. */
 
 import type { ApiMember } from '../../../client/api/membership.ts';
+import { ports } from '../../api/names.ts';
+import { listed, verb } from '../../api/sentence.ts';
+import { stableMessage } from '../../api/stable-message.ts';
 import { type ClusterView, type Instance, instancesOf, quorumOf, reportOfLeader } from './cluster-view.ts';
 import { isOnLostNode, runnableSinceMs } from './lost-members.ts';
 
@@ -48,6 +51,30 @@ export function hasCertificateError({ tlsFailure, pod }: Instance): boolean {
 
 export function certificateAdvice({ name, error }: Instance): string {
   return `the TLS handshake with ${name} fails (${error}): renew the certificate in its Secret, or correct spec.tls.client`;
+}
+
+/**
+ * Whether the kubelet reports that the member serves, although it does not respond to the operator. Such silence is no
+ * evidence of a loss. The healing timer runs anyway, so that a real loss waits only until Kubernetes notices it.
+ */
+export function isReadyButUnreachable(instance: Instance): boolean {
+  const { pod, status } = instance;
+  if (status !== null || hasCertificateError(instance)) return false;
+  return pod?.isReady === true && pod.deletionDueMs === null && !isOnLostNode(instance);
+}
+
+/** Omits the errors, which may alternate: a change of the plan's reason resets the progress deadline. */
+export function describeUnreachable(unreachable: readonly Pick<Instance, 'name'>[]): string {
+  const names = unreachable.map(({ name }) => name);
+  return `the operator cannot reach port ${ports.client} of ${listed(names)}, whose ${verb(names, 'pod is', 'pods are')} ready`;
+}
+
+export function unreachableAdvice(unreachable: readonly Instance[]): readonly string[] {
+  return [
+    ...unreachable.map(({ name, error }) => `the request to ${name} fails: ${stableMessage(error ?? 'no response')}`),
+    `if this persists, check whether a NetworkPolicy or a service mesh blocks the operator from ports ${ports.client} and ${ports.health}`,
+    'if the fix changes spec.podTemplate and no rollout starts, set spec.updateStrategy.type to Manual, and delete one pod at a time, each when all pods are ready',
+  ];
 }
 
 export function isHeardByLeader({ leader }: ClusterView, { id }: ApiMember): boolean {

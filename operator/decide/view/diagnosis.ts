@@ -8,7 +8,13 @@ import type { ApiStatus } from '../../../client/api/status.ts';
 import type { PodView, Unschedulable } from '../../observe/types.ts';
 import { type Cause, type CausePolicy, causes } from './causes.ts';
 import { bootstrapRecordOf, type ClusterView, type Instance, isDirectoryDeleted } from './cluster-view.ts';
-import { hasCertificateError, isElectionStuck, isIsolated, toleratesRestart } from './connectivity.ts';
+import {
+  hasCertificateError,
+  isElectionStuck,
+  isIsolated,
+  isReadyButUnreachable,
+  toleratesRestart,
+} from './connectivity.ts';
 import { isOnLostNode } from './lost-members.ts';
 import { isDiskAtFault } from './mount-failure.ts';
 import { awaitsScheduler, fileRestoreBlocker, lacksObject } from './pod-diagnosis.ts';
@@ -58,6 +64,7 @@ function findCause(view: ClusterView, instance: Instance): Cause {
   if (status?.state === 'Parked') return parkedCauses[status.reason ?? 'NoData'] ?? 'NoData';
   if (isReceivingSnapshot(view, instance)) return 'ReceivingSnapshot';
   if (isKnownToRun(instance)) return classifyRunning(view, instance, pod);
+  if (isReadyButUnreachable(instance)) return 'ReadyButUnreachable';
   if (isOnLostNode(instance)) return pod.node === null ? 'LocalDiskGone' : 'NodeLost';
   const cause = classifyPod(view, instance, pod);
   if (pod.deletionDueMs === null) return cause;

@@ -3,7 +3,7 @@
 import type { SetName } from '../../api/names.ts';
 import { startTimeouts } from './causes.ts';
 import { type ClusterView, type Instance, instancesOf } from './cluster-view.ts';
-import { hasCertificateError, isElectionStuck, toleratesRestart } from './connectivity.ts';
+import { hasCertificateError, isElectionStuck, isReadyButUnreachable, toleratesRestart } from './connectivity.ts';
 import { isOnLostNode } from './lost-members.ts';
 import { awaitsDisk } from './mount-failure.ts';
 import { fileRestoreBlocker, lacksCapacity } from './pod-diagnosis.ts';
@@ -66,8 +66,8 @@ function isRepairable(view: ClusterView, instance: Instance): boolean {
   const { name, pod, set, isOutdated, isHealthy, isOpening } = instance;
   if (isHealthy || isOpening || !needsTrials(view, set)) return false;
   if (pod !== null && !isOutdated) return false;
-  // A ready pod that only the operator cannot reach, as behind a NetworkPolicy, needs no restart.
-  if (pod?.isReady === true && !hasCertificateError(instance)) return false;
+  // The member serves, and the operator may be unable to tell whether the others can spare it.
+  if (isReadyButUnreachable(instance)) return false;
   // A scale-down or a replacement is about to delete the pod.
   if (!isNeeded(view, instance) || view.status.replacing?.name === name) return false;
   // No template fixes a disk, and a restart would abort a restore of its files.

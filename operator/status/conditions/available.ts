@@ -1,9 +1,11 @@
 /** Available: whether a quorum of voters is serving. */
 
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
+import { quorumOf } from '../../decide/view/cluster-view.ts';
+import { isReadyButUnreachable, presumeVoters } from '../../decide/view/connectivity.ts';
 import { endangeredData } from '../../decide/view/last-copy.ts';
 import { problemsOf } from '../../decide/view/pod-diagnosis.ts';
-import { type Finder, no, unknown, yes } from './finding.ts';
+import { type Finder, type Finding, no, unknown, yes } from './finding.ts';
 
 export const available: Finder = ({ view, observed, cluster, voters, previous, members }) => {
   if (cluster.spec.replicas === 0 && endangeredData(view) === null) {
@@ -18,16 +20,15 @@ export const available: Finder = ({ view, observed, cluster, voters, previous, m
     }
     return yes('QuorumServes', 'A quorum of voters serves reads and writes.');
   }
+  // After a loss of the status, or a hibernation, the operator may never have reached these voters.
+  const presumed = presumeVoters(view);
+  const unreachable = presumed.filter(isReadyButUnreachable).map(({ name }) => name);
+  if (unreachable.length >= quorumOf(presumed.length)) return noAnswer(unreachable);
   if (previous.hibernation !== undefined && cluster.spec.replicas > 0)
     return no('Waking', 'The members are starting on existing volumes, and have no quorum yet.');
   if (previous.hasFormed !== true) return no('NotFormed', 'The cluster is not bootstrapped yet.');
   const { names, ready, quorum } = voters;
-  if (names.length > 0 && ready.length >= quorum) {
-    return unknown(
-      'NoAnswer',
-      `${listed(ready)} ${verb(ready, 'is', 'are')} ready but did not respond to the operator.`,
-    );
-  }
+  if (names.length > 0 && ready.length >= quorum) return noAnswer(ready);
   const unavailable = names.filter((name) => members.some((member) => member.name === name && !member.ready));
   const who =
     unavailable.length === 0 ? 'too few respond' : `${listed(unavailable)} ${verb(unavailable, 'is', 'are')} not ready`;
@@ -35,3 +36,7 @@ export const available: Finder = ({ view, observed, cluster, voters, previous, m
   const why = problem === undefined ? '' : ` ${wholeSentence(problem)}`;
   return no('NoQuorum', `Quorum requires ${quorum} of ${names.length} voters, but ${who}.${why}`);
 };
+
+function noAnswer(names: readonly string[]): Finding {
+  return unknown('NoAnswer', `${listed(names)} ${verb(names, 'is', 'are')} ready but did not respond to the operator.`);
+}

@@ -3,7 +3,8 @@
 import { isLeaving } from '../../api/deletion.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import type { MemberStatus } from '../../api/types.ts';
-import type { Instance } from '../../decide/view/cluster-view.ts';
+import { type Instance, instanceNamed } from '../../decide/view/cluster-view.ts';
+import { describeUnreachable, hasCertificateError, isReadyButUnreachable } from '../../decide/view/connectivity.ts';
 import { endangeredData } from '../../decide/view/last-copy.ts';
 import { whyUnresponsive } from '../../decide/view/pod-diagnosis.ts';
 import type { Facts } from '../facts.ts';
@@ -85,14 +86,21 @@ export function lastCopy({ view, cluster }: Facts): Finding | null {
   return danger === null ? null : yes('VolumeTerminating', wholeSentence(danger));
 }
 
-function brokenMembers({ members, observed }: Facts): Finding | null {
-  const broken = members.filter((member) => isBroken(member, observed.nowMs));
+function brokenMembers({ members, view }: Facts): Finding | null {
+  const broken = members.filter((member) => isBroken(member, view.nowMs));
   if (broken.length === 0) return null;
-  return yes(
-    'MembersBroken',
-    `${listed(broken.map(({ name, reason }) => `${name} (${reason ?? 'Lost'})`))} ${verb(broken, 'is', 'are')} ` +
-      'not participating.',
-  );
+  const unreachable = broken.filter(({ name, ready }) => {
+    const instance = instanceNamed(view, name)!;
+    return isReadyButUnreachable(instance) || (ready && hasCertificateError(instance));
+  });
+  const down = broken
+    .filter((member) => !unreachable.includes(member))
+    .map(({ name, reason }) => `${name} (${reason ?? 'Lost'})`);
+  const sentences = [
+    ...(down.length === 0 ? [] : [`${listed(down)} ${verb(down, 'is', 'are')} not participating.`]),
+    ...(unreachable.length === 0 ? [] : [wholeSentence(describeUnreachable(unreachable))]),
+  ];
+  return yes('MembersBroken', sentences.join(' '));
 }
 
 /** A removed member is no longer broken, but the redundancy is lost until its successor runs. */

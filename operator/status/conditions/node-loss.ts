@@ -5,7 +5,8 @@ import { type Finder, no, unknown, yes } from './finding.ts';
 
 export const survivesNodeLoss: Finder = ({ cluster, observed: { configuration, criticalNode }, voters }) => {
   if (cluster.spec.replicas === 0) return no('Hibernating', 'There are no pods.');
-  if (configuration === null) return unknown('NoQuorum', 'The voters are unknown without a quorum.');
+  if (configuration === null)
+    return unknown('NoQuorum', 'The voters are unknown until a quorum responds to the operator.');
   if (voters.names.length <= 2)
     return no('TooFewVoters', "With fewer than three voters, losing a voter's node loses quorum.");
   if (criticalNode === null) return yes('VotersApart', 'The cluster keeps quorum if any one node is lost.');

@@ -38,6 +38,8 @@ export function drawFeatures(seed: number) {
     combinesDisruptions: draw('disruptions', 1 / 2),
     /** The run continues with a new cluster, which has a node cut off. */
     hasPartition: draw('partition', 1 / 3),
+    /** The run continues with a new cluster, from which only the operator is cut off. */
+    cutsOffOperator: draw('operator cut off', 1 / 4),
     /** The run continues with a new cluster, whose faults never end on their own. */
     hasLastingFaults: draw('lasting faults', 1 / 2),
   };

@@ -5,10 +5,12 @@ import { annotations, argoCdProtection, labels, volumeName } from '../../../oper
 import type { RaftClusterSpec, RaftClusterStatus } from '../../../operator/api/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
 import { checkForcedDeletion, isForfeited } from './dead-node.ts';
+import { isDestructiveAdvice } from './destructive-advice.ts';
 import { asksForLess, capacityOf, wrongSize } from './disk-growth.ts';
 import { BROKEN } from './images.ts';
 import { nodeOf, QUARANTINE_MS } from './nodes.ts';
 import type { Live } from './object-store.ts';
+import { isPodReady } from './pods.ts';
 import { hasQuorumOfData } from './progress/obstacles.ts';
 import { FORMER, NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts';
 import type { World } from './world.ts';
@@ -77,6 +79,20 @@ export class InvariantChecker {
     if (alive !== spec.replicas) members.problems.push(`Ready is True with ${alive} of ${spec.replicas} voters`);
     if (spec.authentication === 'Enabled' && members.rafts.get(clusterID)?.isAuthEnabled !== true)
       members.problems.push('Ready is True while authentication is disabled');
+  }
+
+  /** Checks that nothing reports a quorum loss, or suggests a recovery or a restore, while a quorum serves in ready pods. */
+  checkAdvice(listTexts: () => readonly string[]): void {
+    const { members, store } = this.#world;
+    const { clusterID = members.clusterId(), quorumRecovery } = this.#cluster.status();
+    // An acknowledged recovery reports its progress, also once the survivor serves.
+    if (!['Offered', 'Done', undefined].includes(quorumRecovery?.step)) return;
+    const voters = members.votersOf(clusterID);
+    const serving = voters.filter(
+      (voter) => members.isAlive(clusterID, voter) && isPodReady(store.get('Pod', NAMESPACE, voter.name)),
+    );
+    const advice = serving.length > voters.length / 2 ? listTexts().find(isDestructiveAdvice) : undefined;
+    if (advice !== undefined) members.problems.push(`a quorum serves, but the operator reports "${advice}"`);
   }
 
   /** Checks that an intact member is replaced only after the node with its disk has been gone for a while. */

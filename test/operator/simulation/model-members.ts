@@ -49,6 +49,8 @@ export class ModelMembers {
   withOldImage: ReadonlySet<string> = new Set();
   /** The names of the pods that their peer certificates cut off from the others. */
   isolated: ReadonlySet<string> = new Set();
+  /** The names of the pods that only the operator cannot reach, as behind a NetworkPolicy. */
+  hidden: ReadonlySet<string> = new Set();
   hasLostDirectory = false;
   /** The cluster that a standby follows. */
   sourceClusterId: string | null = null;
@@ -221,7 +223,11 @@ export class ModelMembers {
     const read = async <T>(what: () => T): Promise<T> => what();
     return {
       isOpening: async () => false,
-      status: (name) => read(() => this.statusOf(name)),
+      status: (name) =>
+        read(() => {
+          this.#connect(name);
+          return this.statusOf(name);
+        }),
       cluster: (names) =>
         read((): ApiCluster => {
           const { id, raft } = this.#agreed(names);
@@ -372,6 +378,7 @@ export class ModelMembers {
 
   #agreed(names: readonly string[]): { readonly id: string; readonly raft: Raft } {
     for (const name of names) {
+      if (this.hidden.has(name)) continue;
       const id = this.directoryOf(name)?.grant?.clusterId;
       const raft = id === undefined ? undefined : this.rafts.get(id);
       if (id !== undefined && raft !== undefined && this.isServing(name)) return { id, raft };
@@ -379,7 +386,12 @@ export class ModelMembers {
     throw new QuorateError('unreachable', 'no response');
   }
 
+  #connect(name: string): void {
+    if (this.hidden.has(name)) throw new QuorateError('unreachable', 'connection timed out');
+  }
+
   #runningDirectory(name: string): Directory {
+    this.#connect(name);
     const directory = this.directoryOf(name);
     if (directory === null) throw new QuorateError('unreachable', `${name} does not answer`);
     return directory;

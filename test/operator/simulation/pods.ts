@@ -15,6 +15,11 @@ export function podStatus(pod: Live): NonNullable<Pod['status']> {
   return pod['status'] ?? {};
 }
 
+export function isPodReady(pod: Live | null): boolean {
+  if (pod === null || pod.metadata.deletionTimestamp !== undefined) return false;
+  return podStatus(pod).conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
+}
+
 export function podImage(pod: Fields): string {
   return podSpec(pod).containers[0]?.image ?? '';
 }

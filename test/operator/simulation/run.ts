@@ -25,6 +25,7 @@ import { type TaskName, taskNames, tasks } from './administrator/tasks.ts';
 import { Consequences } from './consequences.ts';
 import { Controllers } from './controllers.ts';
 import { CutOffProcesses } from './cut-off-processes.ts';
+import { describeStatus } from './destructive-advice.ts';
 import { DiskDelays } from './disk-delays.ts';
 import {
   bytesOf,
@@ -146,6 +147,10 @@ export async function simulate(
     if (decide === realDecide && features.hasPartition) {
       trace.push('a new cluster starts');
       await new Run(seed, { ...options, infrastructure }).administer('cutOffNode');
+    }
+    if (decide === realDecide && features.cutsOffOperator) {
+      trace.push('a new cluster starts');
+      await new Run(seed, options).administer('cutOffOperator');
     }
     if (decide === realDecide) await simulateNodeLoss(seed, { ...options, infrastructure });
     return end;
@@ -763,6 +768,7 @@ class Run {
       events: {
         record: (_, { type, reason, message }) => {
           audit.events += 1;
+          if (leadership.isLeader) this.#checker.checkAdvice(() => [`${reason}: ${message}`]);
           this.#trace.push(`  event: ${type} ${reason}: ${message}`);
         },
       },
@@ -790,7 +796,10 @@ class Run {
       statusOf: (view, decision, previous) => {
         const status = this.#statusOf(view, decision, previous);
         // A process that was paused or slow reports the past.
-        if (leadership.isLeader && view.nowMs === clock.wallMs()) this.#checker.checkReady(view.spec, status);
+        if (leadership.isLeader && view.nowMs === clock.wallMs()) {
+          this.#checker.checkReady(view.spec, status);
+          this.#checker.checkAdvice(() => describeStatus({ ...view.cluster, status }, view.nowMs));
+        }
         return status;
       },
       memories,

@@ -1,6 +1,7 @@
 /** The administrator's tasks. Each starts with a healthy cluster, and leaves one that the operator can make healthy. */
 
 import { endureLastingFaults } from '../progress/lasting-faults.ts';
+import { cutOffOperator } from './cut-off-operator.ts';
 import { deleteInForeground, reuseClaimName } from './deletions.ts';
 import { damageMajority, rollBackOneDisk } from './disks.ts';
 import { abandonBadEdit, combineDisruptions } from './disruptions.ts';
@@ -30,8 +31,8 @@ export const taskNames = [
   'cutOffNode',
 ] as const;
 
-/** `loseNodes` needs a cluster of its own. */
-export type TaskName = (typeof taskNames)[number] | 'loseNodes';
+/** `loseNodes` and `cutOffOperator` each need a cluster of their own. */
+export type TaskName = (typeof taskNames)[number] | 'loseNodes' | 'cutOffOperator';
 
 export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<void>>> = {
   restoreNamespace,
@@ -51,4 +52,5 @@ export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<voi
   holdPods,
   cutOffNode,
   loseNodes,
+  cutOffOperator,
 };
