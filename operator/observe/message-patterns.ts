@@ -36,6 +36,12 @@ const patterns = {
 
   // The error codes of the operating system in a container's termination message.
   FileAccessDenied: /EACCES|EPERM/,
+
+  // Node.js, before it runs any code of Quorate. It resolves an `--import` from a directory, and other imports from a file.
+  PreloadFailed:
+    /(?:internal\/preload|loadPreloadModules|ERR_MODULE_NOT_FOUND.* imported from \S*\/\n)[\s\S]*\nNode\.js v\S+\s*$/,
+  NodeOptionsRejected: /^\S*node: (?:.*NODE_OPTIONS|invalid value for --|--\S+ requires an argument)/m,
+  OpenSslMisconfigured: /OpenSSL configuration error/,
 } as const;
 
 export type Phrase = keyof typeof patterns;

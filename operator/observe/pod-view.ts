@@ -7,10 +7,12 @@ import { controllerOf } from '../kube/controller-of.ts';
 import type { Node, Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
 import { containerProblemOf } from './container-problem.ts';
+import { findFetchError } from './fetch-error.ts';
 import { fetchedSnapshot } from './fetched-snapshot.ts';
 import { says } from './message-patterns.ts';
 import { classifyUnschedulable } from './pod-causes.ts';
 import { advancedMsOf } from './pod-start.ts';
+import { findRuntimeError } from './runtime-error.ts';
 import type { NodeView, PodView } from './types.ts';
 
 /** A Node object. `NotKnown`: the operator may not read nodes. */
@@ -39,7 +41,10 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
   const terminated = containerStatus?.state?.terminated ?? containerStatus?.lastState?.terminated;
   const oomKilledMs = terminated?.reason === 'OOMKilled' ? timeOf(terminated.finishedAt) : null;
   const memoryLimit = container?.resources?.limits?.['memory'];
-  const exitMessage = containerStatus?.state?.running === undefined ? errorIn(terminated?.message ?? '') : '';
+  const logTail = terminated?.message ?? '';
+  const runtimeError = findRuntimeError(logTail);
+  const exitMessage = containerStatus?.state?.running === undefined ? (runtimeError ?? errorIn(logTail)) : '';
+  const fetchError = findFetchError(pod);
   const containerProblem = containerProblemOf(pod);
   const madeForUid = metadata.annotations?.[annotations.ownerUid];
   const foreignInitContainer = foreignInitContainerOf(pod);
@@ -59,6 +64,8 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     ...(oomKilledMs === null ? {} : { oomKilledMs }),
     ...(memoryLimit === undefined ? {} : { memoryLimit }),
     ...(exitMessage === '' ? {} : { exitMessage }),
+    ...(runtimeError === null ? {} : { runtimeFailedMs: timeOf(terminated?.finishedAt) ?? 0 }),
+    ...(fetchError === null ? {} : { fetchError }),
     ...(says(exitMessage, 'FileAccessDenied') ? { lacksFileAccess: true } : {}),
     ...(containerProblem === undefined ? {} : { containerProblem }),
     phase: phaseOf(status?.phase),

@@ -324,6 +324,10 @@ export type PodView = {
   readonly exitMessage?: string;
   /** Set if that error is a lack of file permissions. */
   readonly lacksFileAccess?: true;
+  /** When Node.js failed to start in the member's container, if that is how it last terminated. */
+  readonly runtimeFailedMs?: number;
+  /** Why the last download of the bootstrap snapshot failed. It explains the pod's state, and permits nothing. */
+  readonly fetchError?: string;
   /** How another container keeps the pod from starting or from becoming ready. */
   readonly containerProblem?: ContainerProblem;
   readonly phase: 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown';

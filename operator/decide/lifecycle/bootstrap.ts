@@ -30,7 +30,7 @@ import {
   ref,
 } from '../view/cluster-view.ts';
 import { digest } from '../view/digest.ts';
-import { whyUnresponsive } from '../view/pod-diagnosis.ts';
+import { problemsOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
 import { bootstrapBlocker } from '../view/refused-writes.ts';
 import { sizeText } from '../view/size-text.ts';
 import { deletePodOfTerminatingVolume } from '../volumes/terminating-volumes.ts';
@@ -184,7 +184,7 @@ function readSnapshotFirst(view: ClusterView, record: ApiBootstrap, ready: reado
   if (first === undefined || !ready.includes(first)) {
     return wait(
       'the first initial member must read the snapshot before the others',
-      [`${first?.name} is not responding`],
+      [`${first?.name} is not responding`, ...problemsOf(view, first === undefined ? [] : [first.name])],
       {
         requeueAfterMs: SOON_MS,
       },
@@ -209,6 +209,7 @@ function snapshotSha256(
 }
 
 function describeInitialMember(instance: Instance | null, name: string): string {
+  if (instance?.pod?.fetchError !== undefined) return whyUnresponsive(instance);
   if (instance?.status === undefined || instance.status === null) return `${name} is not responding`;
   return (
     `the data directory of ${name} was replaced after bootstrap began: if a quorum of the initial members does ` +

@@ -204,3 +204,14 @@ test('a certificate error, a deletion and a lost node take precedence over the r
   assert.equal(findCause({ pod: { isReady: true, deletionDueMs: 0 } }), 'StopUnconfirmed');
   assert.equal(findCause({ pod: { isReady: true, node: deadNode } }), 'NodeLost');
 });
+
+test('a startup error of Node.js protects the volume throughout its crash loop, but not long after it', () => {
+  assert.equal(findCause({ pod: { runtimeFailedMs: 0, exitMessage: 'no agent' } }), 'ContainerError');
+  assert.equal(findCause({ pod: { runtimeFailedMs: startMs - 300_000 } }), 'UnresponsiveImpeded');
+  assert.equal(findCause({ pod: { runtimeFailedMs: startMs - DAY_MS } }), 'Unresponsive');
+});
+
+test('the error of a download changes no cause', () => {
+  for (const pod of [fetching, { ...fetching, waitingReason: 'CrashLoopBackOff' }])
+    assert.equal(findCause({ pod: { ...pod, fetchError: 'HTTP 403' } }), findCause({ pod }));
+});

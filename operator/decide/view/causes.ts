@@ -240,7 +240,8 @@ export const causes = {
 
   // The pod has not started the member.
   ContainerError: {
-    description: 'An image, a Secret, memory or another container keeps the member from running.',
+    description:
+      'An image, a Secret, memory, a startup error of Node.js or another container keeps the member from running.',
     replacement: 'Never',
     recovery: 'Never',
     start: 'Error',
@@ -296,7 +297,8 @@ export const causes = {
     start: 'Loading',
   },
   OpeningImpeded: {
-    description: 'The member is opening its data after an OOM kill, or beside an unready container.',
+    description:
+      'The member is opening its data after an OOM kill or a startup error of Node.js, or beside an unready container.',
     replacement: 'Never',
     recovery: 'Never',
     start: 'Loading',
@@ -308,7 +310,8 @@ export const causes = {
     start: 'Silent',
   },
   UnresponsiveImpeded: {
-    description: 'The member does not respond after an OOM kill, or beside an unready container.',
+    description:
+      'The member does not respond after an OOM kill or a startup error of Node.js, or beside an unready container.',
     replacement: 'Never',
     recovery: 'Never',
     start: 'Silent',

@@ -24,7 +24,7 @@ import { isReceivingSnapshot } from './snapshot-transfer.ts';
 export type Diagnosis = CausePolicy & { readonly cause: Cause };
 
 /** The maximum interval between terminations in a crash loop. The kubelet backs off for up to five minutes. */
-const OOM_LOOP_MS = 600_000;
+const CRASH_LOOP_MS = 600_000;
 
 export function diagnose(view: ClusterView, instance: Instance): Diagnosis {
   const cause = findDataLoss(view, instance) ?? findCause(view, instance);
@@ -152,16 +152,22 @@ function isVolumeUntried(view: ClusterView, instance: Instance, { node, phase, s
   return phase === 'Pending' && snapshot === null && !isDiskAtFault(view, instance);
 }
 
-/** Whether something other than its volume keeps the member from running: an image, a Secret, memory or a container. */
+/** Whether an image, a Secret, memory, Node.js or another container keeps the member from running. */
 function isKeptFromRunning({ nowMs }: ClusterView, instance: Instance): boolean {
   const { pod } = instance;
   if (pod === null) return false;
   return (
     pod.containerProblem !== undefined ||
     (pod.waitingReason !== null && pod.waitingReason !== 'CrashLoopBackOff') ||
-    (pod.oomKilledMs !== undefined && nowMs - pod.oomKilledMs < OOM_LOOP_MS) ||
+    (pod.oomKilledMs !== undefined && nowMs - pod.oomKilledMs < CRASH_LOOP_MS) ||
+    isRuntimeFailing(pod, nowMs) ||
     lacksObject(instance)
   );
+}
+
+/** In a crash loop, the container briefly runs without an exit message. */
+function isRuntimeFailing({ runtimeFailedMs, exitMessage }: PodView, nowMs: number): boolean {
+  return runtimeFailedMs !== undefined && (exitMessage !== undefined || nowMs - runtimeFailedMs < CRASH_LOOP_MS);
 }
 
 function hasStrandedDisk({ volume }: Instance): boolean {

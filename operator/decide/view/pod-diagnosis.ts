@@ -53,8 +53,11 @@ function causeIn(pod: PodView): string | null {
   return problemOf(pod) ?? pod.containerProblem?.message ?? exitOf(pod);
 }
 
-function exitOf({ name, exitMessage }: PodView): string | null {
-  return exitMessage === undefined ? null : `container ${memberContainer} of pod ${name} exits: ${exitMessage}`;
+function exitOf({ name, exitMessage, runtimeFailedMs, fetchError }: PodView): string | null {
+  if (fetchError !== undefined) return `pod ${name} cannot fetch the snapshot: ${fetchError}`;
+  if (exitMessage === undefined) return null;
+  if (runtimeFailedMs === undefined) return `container ${memberContainer} of pod ${name} exits: ${exitMessage}`;
+  return `Node.js cannot start in pod ${name} (${exitMessage}): fix the injector or the configuration that causes this, and then delete the pod`;
 }
 
 /** The reason that Kubernetes gives for a pod not running, with the relevant spec fields; null if it gives none. */

@@ -1,16 +1,29 @@
-/**
- * Whether a new cluster is waiting for an archive that cannot be restored, for example due to a wrong key or bucket.
- */
+/** Whether a new cluster is waiting for a backup that cannot be restored. */
 import { needsArchive } from '../../api/restore.ts';
-import { wholeSentence } from '../../api/sentence.ts';
+import { sentence, wholeSentence } from '../../api/sentence.ts';
 import type { Facts } from '../facts.ts';
 import { type Finding, yes } from './finding.ts';
 
-export function restoreFailed({ cluster: { spec }, previous, observed: { restorer } }: Facts): Finding | null {
+export function restoreFailed(facts: Facts): Finding | null {
+  return archiveFailed(facts) ?? fetchFailed(facts);
+}
+
+/** The restore pod keeps failing, for example due to a wrong key or bucket. */
+export function archiveFailed({ cluster: { spec }, previous, observed: { restorer } }: Facts): Finding | null {
   if (restorer?.kind !== 'Failed' || !needsArchive({ spec, status: previous })) return null;
   const { problem } = restorer;
   return yes(
     'RestoreFailed',
     `The archive cannot be restored, and the operator keeps retrying: ${wholeSentence(problem)}`,
+  );
+}
+
+/** An initial member cannot download the snapshot. That may be transient, so it does not set Stalled. */
+function fetchFailed({ previous, view }: Facts): Finding | null {
+  const pod = view.instances.find((one) => one.pod?.fetchError !== undefined && one.pod.deletionDueMs === null)?.pod;
+  if (previous.hasFormed === true || pod == null) return null;
+  return yes(
+    'RestoreFailed',
+    sentence(`Pod ${pod.name} cannot fetch the snapshot, and keeps retrying: ${pod.fetchError}`),
   );
 }

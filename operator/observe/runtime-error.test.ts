@@ -1,0 +1,53 @@
+/** Uses the output of the real Node.js, so that a release that rewords an error fails here. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { problemOf } from '../decide/view/pod-diagnosis.ts';
+import { podView } from './pod-view.ts';
+import type { PodView } from './types.ts';
+
+const cwd = mkdtempSync(join(tmpdir(), 'quorate-runtime-error-'));
+after(() => rmSync(cwd, { recursive: true }));
+const files = {
+  'crash.cjs': 'throw new Error("EIO: i/o error")',
+  'exit.cjs': 'process.exit(1)',
+  'import.mjs': 'import "./missing.mjs"',
+  'agent.cjs': 'throw new TypeError("no license")',
+  'noisy-agent.cjs': 'console.trace("no collector")',
+  'openssl.cnf': '[broken',
+};
+for (const [name, content] of Object.entries(files)) writeFileSync(join(cwd, name), content);
+
+function crashWith(env: NodeJS.ProcessEnv, program = 'crash.cjs'): PodView {
+  const { stderr } = spawnSync(process.execPath, [program], { cwd, env: { ...process.env, ...env }, encoding: 'utf8' });
+  const state = { waiting: { reason: 'CrashLoopBackOff' } };
+  const containerStatuses = [{ name: 'member', state, lastState: { terminated: { message: stderr } } }];
+  return podView({ metadata: { name: 'db-2' }, status: { containerStatuses } } as never, 'NotKnown');
+}
+
+for (const [env, quote] of [
+  [{ NODE_OPTIONS: '--require=./missing.js' }, /Cannot find module '.\/missing.js'/],
+  [{ NODE_OPTIONS: '--require=./agent.cjs' }, /TypeError: no license/],
+  [{ NODE_OPTIONS: '--import=missing-agent' }, /Cannot find package 'missing-agent'/],
+  [{ NODE_OPTIONS: '--unknown' }, /--unknown is not allowed/],
+  [{ NODE_OPTIONS: '--require' }, /requires an argument/],
+  [{ OPENSSL_CONF: 'openssl.cnf' }, /OpenSSL configuration error: error:.*square bracket/],
+] as const) {
+  test(`with ${JSON.stringify(env)}, the plan quotes Node.js, and says to delete the pod`, () => {
+    const problem = problemOf(crashWith(env))!;
+    assert.match(problem, /^Node.js cannot start in pod db-2 .*then delete the pod$/);
+    assert.match(problem, quote);
+  });
+}
+
+test("the program's own crashes are no startup errors, even beside an agent that logs a stack trace", () => {
+  for (const pod of [
+    crashWith({}),
+    crashWith({}, 'import.mjs'),
+    crashWith({ NODE_OPTIONS: '--require=./noisy-agent.cjs' }, 'exit.cjs'),
+  ])
+    assert.equal(pod.runtimeFailedMs, undefined, pod.exitMessage);
+});

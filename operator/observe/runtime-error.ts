@@ -1,0 +1,16 @@
+/** Recognizes that Node.js itself could not start, typically because of an agent that a webhook has injected. */
+import { stableMessage } from '../api/stable-message.ts';
+import { says } from './message-patterns.ts';
+
+/** Returns the error without its stack trace; null for any other exit. */
+export function findRuntimeError(terminationMessage: string): string | null {
+  if (says(terminationMessage, 'PreloadFailed')) {
+    const [error = 'see the log'] = /^\w*Error\b.*/m.exec(terminationMessage) ?? [];
+    return `a preloaded module fails: ${stableMessage(error)}`;
+  }
+  if (!says(terminationMessage, 'NodeOptionsRejected') && !says(terminationMessage, 'OpenSslMisconfigured'))
+    return null;
+  // OpenSSL begins each line with a thread ID, which differs after every restart.
+  const lines = terminationMessage.trim().replace(/^(?:\S*node: |[0-9A-F]+:)/gm, '');
+  return stableMessage(lines.replaceAll('\n', ' '));
+}
