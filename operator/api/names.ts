@@ -174,3 +174,6 @@ export const podHost = (peerServiceName: string, namespace: string, pod: string)
 export const podSelector = (cluster: string, set: SetName): string =>
   `${labels.cluster}=${cluster},${labels.set}=${setLabel(set)}`;
 export const setLabel = (set: SetName): 'voters' | 'readers' => (set === 'Voters' ? 'voters' : 'readers');
+
+/** The annotation with which a provisioner signs the PersistentVolumes that it creates. */
+export const provisionedByAnnotation = 'pv.kubernetes.io/provisioned-by';

@@ -1,6 +1,6 @@
 /** A KubeApi for caching large objects. It drops unused fields on arrival. */
 
-import { clientTlsVolume } from '../api/names.ts';
+import { clientTlsVolume, provisionedByAnnotation } from '../api/names.ts';
 import { isReloaderVariable } from '../api/restart-request.ts';
 import type { Node, PersistentVolume, Pod } from '../kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, ObjectList, Stored, WatchEvent } from '../kube/types.ts';
@@ -50,11 +50,17 @@ export const trimNode: Trim<Node> = ({ apiVersion, kind, metadata, spec, status 
   },
 });
 
-/** Keeps the disk's location and, while the volume is Available, the fields by which a claim selects it. */
+/** Keeps the disk's location, its provisioner and, while the volume is Available, the fields by which a claim selects it. */
 export const trimPersistentVolume: Trim<PersistentVolume> = ({ apiVersion, kind, metadata, spec = {}, status }) => {
   const { name, uid, resourceVersion, deletionTimestamp } = metadata;
   const { nodeAffinity, storageClassName, capacity, accessModes, volumeMode, claimRef } = spec;
-  const identity = { apiVersion, kind, metadata: { name, uid, resourceVersion, ...definedOf({ deletionTimestamp }) } };
+  const provisioner = metadata.annotations?.[provisionedByAnnotation];
+  const annotations = provisioner === undefined ? undefined : { [provisionedByAnnotation]: provisioner };
+  const identity = {
+    apiVersion,
+    kind,
+    metadata: { name, uid, resourceVersion, ...definedOf({ deletionTimestamp, annotations }) },
+  };
   if (status?.phase !== 'Available') return { ...identity, spec: definedOf({ nodeAffinity }) };
   return {
     ...identity,

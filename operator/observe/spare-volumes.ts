@@ -1,4 +1,5 @@
 /** Predicts on which nodes a member's new claim would get a volume. A provisioner is assumed to have capacity. */
+import { provisionedByAnnotation } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
 import type { Node, PersistentVolume, StorageClass } from '../kube/kinds.ts';
 import type { ObjectName, Stored } from '../kube/types.ts';
@@ -45,7 +46,7 @@ export function countSpareVolumes(
 ): number | 'Misplaced' {
   const storageClass = classes.find(({ metadata }) => metadata.name === claim.className);
   const bindsAtOnce = storageClass === undefined || storageClass.volumeBindingMode === 'Immediate';
-  if (storageClass !== undefined && storageClass.provisioner !== NO_PROVISIONER) {
+  if (storageClass !== undefined && hasProvisioner(storageClass, volumes)) {
     const served = nodes.filter((node) => isAllowedTopology(storageClass, node));
     if (!spares.some((spare) => served.includes(spare))) return 0;
     return bindsAtOnce && !coversDomains(spares, served, claim) ? 'Misplaced' : Number.POSITIVE_INFINITY;
@@ -59,6 +60,15 @@ export function countSpareVolumes(
   if (reserved.length > 0) return reserved.every(isUsable) ? Number.POSITIVE_INFINITY : 'Misplaced';
   const usable = matching.filter(isUsable);
   return bindsAtOnce && usable.length < matching.length ? 'Misplaced' : usable.length;
+}
+
+/** Classes of static volumes often name a placeholder, such as `manual`. Real provisioners rarely have a bare name. */
+function hasProvisioner({ provisioner }: StorageClass, volumes: Storage['volumes']): boolean {
+  if (provisioner === NO_PROVISIONER) return false;
+  return (
+    /[./]/.test(provisioner) ||
+    volumes.some(({ metadata }) => metadata.annotations?.[provisionedByAnnotation] === provisioner)
+  );
 }
 
 /** Whether a spare node exists wherever a provisioner that serves these nodes may put the disk. */

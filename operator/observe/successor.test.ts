@@ -36,6 +36,12 @@ const staticClass: Stored<StorageClass> = {
   volumeBindingMode: 'WaitForFirstConsumer',
 };
 const dynamicClass = { ...staticClass, provisioner: 'topolvm.io' };
+const withProvisioner = (provisioner: string) => ({ classes: [{ ...staticClass, provisioner }] });
+
+function createBoundVolume(provisioner: string): Inventory['volumes'][number] {
+  const metadata = { ...meta('bound'), annotations: { 'pv.kubernetes.io/provisioned-by': provisioner } };
+  return { ...createVolume('n1'), metadata, status: { phase: 'Bound' } };
+}
 
 type Situation = Partial<Inventory> & {
   /** One character for the zone of each node, or `-` for none. The voters' nodes precede the space. */
@@ -139,6 +145,13 @@ const cases: Readonly<Record<string, readonly [Situation, SuccessorNeed | null]>
     null,
   ],
   'a spare without the driver': [{ classes: [dynamicClass], volumes: [createVolume('n0', {}, DRIVER)] }, 'Volume'],
+  'a placeholder provisioner': [{ ...withProvisioner('manual'), spares: [createBoundVolume('nfs')] }, 'Volume'],
+  'a placeholder provisioner and a spare volume': [withProvisioner('manual'), null],
+  'a bare provisioner that has created a volume': [
+    { ...withProvisioner('nfs'), spares: [createBoundVolume('nfs')] },
+    null,
+  ],
+  'a provisioner with a slash': [{ ...withProvisioner('example/nfs'), spares: [] }, null],
   'no default class': [{ classes: [{ ...dynamicClass, metadata: meta('local') }] }, 'Volume'],
   "a volume only on a voter's node": [{ spares: [createVolume('n1')] }, 'Volume'],
   'a volume only in an unsafe zone': [{ zones: 'abc ba' }, 'Volume'],
