@@ -90,6 +90,7 @@ export const trimPod: Trim<Pod> = ({ apiVersion, kind, metadata, spec, status })
   status: definedOf({
     phase: status?.phase,
     podIP: status?.podIP,
+    podIPs: status?.podIPs,
     conditions: status?.conditions?.map(withoutHeartbeat),
     containerStatuses: status?.containerStatuses,
     initContainerStatuses: status?.initContainerStatuses,

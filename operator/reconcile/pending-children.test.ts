@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { objectOf } from '../actions/resource-writes.ts';
 import { finalizer, orphanFinalizer, type RaftClusterSpecInput } from '../api/types.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
+import { trimPod } from '../cache/trim-objects.ts';
 import { serviceKind } from '../kube/kinds.ts';
 import { childMeta } from '../resources/child-meta.ts';
 import { templateTestJob } from '../resources/template-test-job.ts';
@@ -58,4 +59,23 @@ test('an orphaned test Job is deleted only by a RaftCluster of the same name', (
     .filter(({ verb }) => verb === 'Delete')
     .map(({ object }) => object.metadata.name);
   assert.deepEqual(deleted, ['db-test']);
+});
+
+test("the leader's EndpointSlice has the address family of its Service", () => {
+  const status = { podIP: '10.0.0.1', podIPs: [{ ip: '10.0.0.1' }, { ip: 'fd00::1' }] };
+  const pod = trimPod({ metadata: { name: 'db-0' }, status } as never);
+  for (const [service, addressType, address] of [
+    [{ spec: { ipFamilies: ['IPv6'] } }, 'IPv6', 'fd00::1'],
+    [{ spec: { ipFamilies: ['IPv4'] } }, 'IPv4', '10.0.0.1'],
+    [null, 'IPv4', '10.0.0.1'],
+  ] as const) {
+    const caches = {
+      pods: { get: () => pod },
+      services: { list: () => [], get: (_: string, name: string) => (name === 'db-leader' ? service : null) },
+      monitoring: [],
+    } as unknown as OperatorCaches;
+    const writes = pendingChildren(observedOf(), decisionOf().desired, [], caches, 'quorate-system');
+    const slice = writes.find(({ object }) => object.kind === 'EndpointSlice')?.object;
+    assert.partialDeepStrictEqual(slice, { addressType, endpoints: [{ addresses: [address] }] });
+  }
 });

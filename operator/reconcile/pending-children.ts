@@ -1,8 +1,9 @@
 /** Compares the desired and live child objects of a RaftCluster. */
 
+import { isIP } from 'node:net';
 import { type ChildWrite, childWrites, type OwnedChild } from '../actions/children.ts';
 import type { ResourceWrite } from '../actions/resource-writes.ts';
-import { annotations, deletionMarker, type SetName, setName, templateTestLabels } from '../api/names.ts';
+import { annotations, deletionMarker, leaderService, type SetName, setName, templateTestLabels } from '../api/names.ts';
 import { readSavedTemplate } from '../api/saved-template.ts';
 import { finalizer, orphanFinalizer, type RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
@@ -150,12 +151,14 @@ function liveSet(cluster: RaftCluster, sets: readonly Stored<StatefulSet>[], set
 }
 
 function leaderAddress(
-  { metadata: { namespace } }: RaftCluster,
+  { metadata: { namespace, name } }: RaftCluster,
   leaderPod: string | null,
-  { pods }: OperatorCaches,
+  { pods, services }: OperatorCaches,
 ): LeaderAddress | null {
   const pod = leaderPod === null ? null : pods.get(namespace, leaderPod);
-  const ip = pod?.status?.podIP;
-  if (pod === null || ip === undefined) return null;
+  if (pod?.status?.podIP === undefined) return null;
+  // On a dual-stack cluster, pods and Services can have different primary families.
+  const family = services.get(namespace, leaderService(name))?.spec?.ipFamilies?.[0];
+  const ip = pod.status.podIPs?.find((one) => `IPv${isIP(one.ip)}` === family)?.ip ?? pod.status.podIP;
   return { podName: pod.metadata.name, podUid: pod.metadata.uid, ip, nodeName: pod.spec?.nodeName ?? null };
 }
