@@ -59,6 +59,8 @@ podDisruptionBudget:
 # spec.omitUserIDs in the RaftCluster.
 omitUserIDs: false
 
+# Labels for all objects of the chart, and for the operator's pods. No selector uses them.
+commonLabels: {}
 podLabels: {}
 podAnnotations: {}
 nodeSelector: {}

@@ -35,6 +35,27 @@ describe('the chart', () => {
     assert.equal(render('crds.install=false').filter(({ kind }) => kind === 'CustomResourceDefinition').length, 0);
   });
 
+  test('adds commonLabels to every object and pod, and changes nothing else', () => {
+    const labeled = render(...everything, 'commonLabels.team=db', 'commonLabels.app\\.kubernetes\\.io/name=other');
+    const expected = render(...everything);
+    for (const { metadata } of [...expected, only(expected, 'Deployment')['spec'].template])
+      metadata.labels = { ...metadata.labels, team: 'db' };
+    assert.deepEqual(labeled, expected);
+  });
+
+  test("prefers an object's own labels to commonLabels, without a duplicate key", () => {
+    const own = ['podLabels', 'metrics.podMonitor.labels', 'prometheusRule.labels', 'dashboards.labels'];
+    const { output } = helm('template', [
+      ...everything,
+      'commonLabels.team=db',
+      ...own.map((key) => `${key}.team=own`),
+    ]);
+    const manifests = output.split(/^---$/m).flatMap((document) => (parse(document) as Manifest | null) ?? []);
+    const monitoring = manifests.filter(({ kind }) => ['PodMonitor', 'PrometheusRule', 'ConfigMap'].includes(kind));
+    for (const { metadata } of [...monitoring, only(manifests, 'Deployment')['spec'].template])
+      assert.equal(metadata.labels.team, 'own');
+  });
+
   test('runs two operator replicas under the restricted Pod Security Standard, with valid flags', () => {
     const { spec } = only(render(), 'Deployment');
     assert.equal(spec.replicas, 2);

@@ -22,11 +22,33 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/component: operator
 {{- end }}
 
-{{- define "quorate.labels" -}}
+{{- define "quorate.standardLabels" -}}
 {{ include "quorate.selectorLabels" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- end }}
+
+{{- /* Takes the root context and an object's own labels. Adds the common labels that replace no other label. */ -}}
+{{- define "quorate.withCommonLabels" -}}
+{{- $root := first . }}
+{{- $labels := deepCopy (last . | default dict) }}
+{{- $standard := include "quorate.standardLabels" $root | fromYaml }}
+{{- range $key, $value := $root.Values.commonLabels }}
+{{- if not (or (hasKey $standard $key) (hasKey $labels $key)) }}
+{{- $_ := set $labels $key $value }}
+{{- end }}
+{{- end }}
+{{- with $labels }}
+{{- toYaml . }}
+{{- end }}
+{{- end }}
+
+{{- define "quorate.labels" -}}
+{{ include "quorate.standardLabels" . }}
+{{- with include "quorate.withCommonLabels" (list . dict) }}
+{{ . }}
+{{- end }}
 {{- end }}
 
 {{- define "quorate.serviceAccountName" -}}

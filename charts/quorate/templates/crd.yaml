@@ -1,7 +1,11 @@
 {{- if .Values.crds.install }}
-{{ .Files.Get "files/quorate.dev_raftclusters.yaml" }}
+{{- $metadata := "\nmetadata:" }}
+{{- with include "quorate.withCommonLabels" (list . dict) }}
+{{- $metadata = printf "\nmetadata:\n  labels:%s" (nindent 4 .) }}
+{{- end }}
+{{ .Files.Get "files/quorate.dev_raftclusters.yaml" | replace "\nmetadata:" $metadata }}
 ---
-{{ .Files.Get "files/quorate.dev_raftbackups.yaml" }}
+{{ .Files.Get "files/quorate.dev_raftbackups.yaml" | replace "\nmetadata:" $metadata }}
 ---
-{{ .Files.Get "files/quorate.dev_raftusers.yaml" }}
+{{ .Files.Get "files/quorate.dev_raftusers.yaml" | replace "\nmetadata:" $metadata }}
 {{- end }}

@@ -11,9 +11,9 @@ metadata:
   name: {{ include "quorate.fullname" $ }}-dashboard-{{ base $path | trimSuffix ".json" }}
   namespace: {{ $.Release.Namespace }}
   labels:
-    {{- include "quorate.labels" $ | nindent 4 }}
-    {{- with $.Values.dashboards.labels }}
-    {{- toYaml . | nindent 4 }}
+    {{- include "quorate.standardLabels" $ | nindent 4 }}
+    {{- with include "quorate.withCommonLabels" (list $ $.Values.dashboards.labels) }}
+    {{- . | nindent 4 }}
     {{- end }}
   {{- with $.Values.dashboards.annotations }}
   annotations:

@@ -14,8 +14,8 @@ spec:
     metadata:
       labels:
         {{- include "quorate.selectorLabels" . | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
+        {{- with include "quorate.withCommonLabels" (list $ .Values.podLabels) }}
+        {{- . | nindent 8 }}
         {{- end }}
       annotations:
         kubectl.kubernetes.io/default-container: operator

@@ -27,9 +27,9 @@ metadata:
   name: {{ include "quorate.fullname" . }}
   namespace: {{ .Release.Namespace }}
   labels:
-    {{- include "quorate.labels" . | nindent 4 }}
-    {{- with .Values.metrics.podMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
+    {{- include "quorate.standardLabels" . | nindent 4 }}
+    {{- with include "quorate.withCommonLabels" (list $ .Values.metrics.podMonitor.labels) }}
+    {{- . | nindent 4 }}
     {{- end }}
 spec:
   selector:

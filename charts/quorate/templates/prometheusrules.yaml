@@ -12,9 +12,9 @@ metadata:
   name: {{ include "quorate.fullname" . }}
   namespace: {{ .Release.Namespace }}
   labels:
-    {{- include "quorate.labels" . | nindent 4 }}
-    {{- with .Values.prometheusRule.labels }}
-    {{- toYaml . | nindent 4 }}
+    {{- include "quorate.standardLabels" . | nindent 4 }}
+    {{- with include "quorate.withCommonLabels" (list $ .Values.prometheusRule.labels) }}
+    {{- . | nindent 4 }}
     {{- end }}
 spec:
   groups:
