@@ -11,16 +11,16 @@ const QUOTED_VERBATIM = /(\bHTTP \d{3}\b|\bhttps?:\/\/[a-z][^\s?]*)/;
 export function stableMessage(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error);
   return message
+    .replace(/\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b/g, 'UID')
+    .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z?/g, 'TIME')
     .split(QUOTED_VERBATIM)
-    .map((part, index) => (index % 2 === 0 ? maskVaryingParts(part) : part))
+    .map((part, index) => (index % 2 === 0 ? maskNumbers(part) : part))
     .join('')
     .slice(0, 500);
 }
 
-function maskVaryingParts(text: string): string {
+function maskNumbers(text: string): string {
   return text
-    .replace(/\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b/g, 'UID')
-    .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z?/g, 'TIME')
     .replace(/\b\d{1,3}(\.\d{1,3}){3}(:\d+)?\b/g, 'ADDRESS')
     .replace(/\bwithin \d+(\.\d+)? ?(ms|s)\b/g, 'before the timeout')
     .replace(/\b\d+(\.\d+)? ?(ms|s)\b/g, 'DURATION')

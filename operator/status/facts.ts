@@ -5,6 +5,7 @@ import type { MemberStatus, RaftCluster, RaftClusterStatus } from '../api/types.
 import { type ClosedWindow, closedWindow } from '../decide/rollout/begin-upgrade.ts';
 import type { Decision } from '../decide/types.ts';
 import { type ClusterView, quorumOf } from '../decide/view/cluster-view.ts';
+import { listUnreachableVoters } from '../decide/view/connectivity.ts';
 import { failedTemplateOf } from '../decide/view/failed-template.ts';
 import { findStoredRollout, type RolloutState, readRollout } from '../decide/view/rollout-state.ts';
 import type { Observed, Slot } from '../observe/types.ts';
@@ -25,6 +26,8 @@ export type Facts = {
    */
   readonly wantedSlots: readonly Slot[];
   readonly voters: Voters;
+  /** The quorum recovery that is on offer or in progress. */
+  readonly recovery: RaftClusterStatus['quorumRecovery'];
   /** Names of the pods with an outdated template; pods that are being deleted do not count. */
   readonly outdated: readonly string[];
   readonly rollout: RolloutState;
@@ -67,12 +70,20 @@ export function factsOf(
     members,
     wantedSlots: cluster.spec.replicas === 0 ? [] : observed.slots.filter(({ set, ordinal }) => ordinal < size[set]),
     voters: votersOf(view, previous, members),
+    recovery: findRecovery(view, previous),
     outdated: outdatedIn(view, previous),
     rollout: readRollout(recorded),
     storedRollout: findStoredRollout(recorded),
     failedTemplate: failedTemplateOf(recorded),
     closedWindow: closedWindow(view),
   };
+}
+
+function findRecovery(view: ClusterView, { quorumRecovery }: RaftClusterStatus): Facts['recovery'] {
+  // An obsolete offer stays in the status while the cluster is paused, or while other actions take precedence.
+  const isObsolete =
+    quorumRecovery?.step === 'Offered' && (view.configuration !== null || listUnreachableVoters(view).length > 0);
+  return isObsolete || quorumRecovery?.step === 'Done' ? undefined : quorumRecovery;
 }
 
 function votersOf(

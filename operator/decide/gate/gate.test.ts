@@ -236,6 +236,7 @@ test('a member that only the operator cannot reach is not replaced', () => {
   const unreachable = (
     contactMs: number,
     failure: { error: string; tlsFailure?: 'Certificate' } = { error: 'timed out' },
+    isReady = false,
   ) => {
     const status = reportedStatusOf(0, {
       peers: [peerOf(2), { ...peerOf(3), last_contact_ms: contactMs }],
@@ -243,7 +244,7 @@ test('a member that only the operator cannot reach is not replaced', () => {
     });
     const changes: Changes = {
       0: { report: { kind: 'Answered', status } },
-      2: { pod: podOf(2, { createdMs: 0 }), report: { kind: 'Unreachable', ...failure } },
+      2: { pod: podOf(2, { createdMs: 0, isReady }), report: { kind: 'Unreachable', ...failure } },
     };
     return cluster(
       3,
@@ -253,6 +254,7 @@ test('a member that only the operator cannot reach is not replaced', () => {
     );
   };
   assert.match(verdict(unreachable(9_999), remove(2)), /a new volume would not help/);
+  assert.match(verdict(unreachable(10_000, undefined, true), remove(2)), /a new volume would not help/);
   assert.equal(verdict(unreachable(10_000), remove(2)), 'allowed');
   assert.match(
     verdict(unreachable(10_000, { error: 'certificate has expired', tlsFailure: 'Certificate' }), remove(2)),

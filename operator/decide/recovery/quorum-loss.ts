@@ -16,7 +16,6 @@ import {
   type ConfiguredView,
   type Instance,
   instanceNamed,
-  instancesOf,
   isoTime,
   quorumOf,
 } from '../view/cluster-view.ts';
@@ -25,7 +24,7 @@ import {
   describeUnreachable,
   hasCertificateError,
   isElectionStuck,
-  isReadyButUnreachable,
+  listUnreachableVoters,
   unreachableAdvice,
 } from '../view/connectivity.ts';
 import { diagnose } from '../view/diagnosis.ts';
@@ -56,7 +55,7 @@ export const quorumLoss: Rule = (view) => {
   // stopped pod cannot respond.
   const starting = mayStartAll(view) ? startMembersWithData(view) : null;
   if (starting !== null) return starting;
-  const unreachable = instancesOf(view, 'Voters').filter(isReadyButUnreachable);
+  const unreachable = listUnreachableVoters(view);
   if (unreachable.length > 0) return awaitContact(view, unreachable);
   const reason = `a linearizable read failed: ${observed.configurationError ?? 'no member responds'}`;
   const { voters, halves } = knownVoters(view);
@@ -118,7 +117,6 @@ export const quorumLoss: Rule = (view) => {
   ]);
 };
 
-/** A member is ready only while it has a leader, so even one ready voter contradicts a quorum loss. */
 function awaitContact(view: ClusterView, unreachable: readonly Instance[]): Outcome {
   const reason = describeUnreachable(unreachable);
   if (view.status.quorumRecovery?.step === 'Offered') return withdrawOffer(view, reason);

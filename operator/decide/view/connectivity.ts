@@ -63,6 +63,11 @@ export function isReadyButUnreachable(instance: Instance): boolean {
   return pod?.isReady === true && pod.deletionDueMs === null && !isOnLostNode(instance);
 }
 
+/** A member is ready only while it has a leader, so even one of these voters contradicts a quorum loss. */
+export function listUnreachableVoters(view: ClusterView): readonly Instance[] {
+  return instancesOf(view, 'Voters').filter(isReadyButUnreachable);
+}
+
 /** Omits the errors, which may alternate: a change of the plan's reason resets the progress deadline. */
 export function describeUnreachable(unreachable: readonly Pick<Instance, 'name'>[]): string {
   const names = unreachable.map(({ name }) => name);

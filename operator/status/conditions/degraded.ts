@@ -65,17 +65,17 @@ function lesserProblem(facts: Facts): Finding {
 
 /** Reports quorum loss, including before the user has acknowledged a recovery. */
 export function quorumLost(facts: Facts): Finding | null {
-  const { quorumRecovery } = facts.previous;
-  if (quorumRecovery !== undefined && quorumRecovery.step !== 'Done') {
-    const { survivors, nonce, step } = quorumRecovery;
+  const { recovery } = facts;
+  if (recovery !== undefined) {
+    const { survivors, nonce, step } = recovery;
     return yes(
       'QuorumLost',
       step === 'Offered'
         ? `Quorum is lost; ${survivors.length === 0 ? 'no member' : listed(survivors)} survived. To recover from ` +
             `the surviving data, set spec.quorumRecovery.acknowledge to ${nonce}.`
         : step === 'Withdrawing'
-          ? 'Quorum is lost; the members that were stopped for a recovery are starting again.'
-          : `Quorum was lost; the cluster is being recovered from ${quorumRecovery.survivor ?? 'a survivor'}.`,
+          ? 'The recovery is canceled; the members that were stopped for it are starting again.'
+          : `Quorum was lost; the cluster is being recovered from ${recovery.survivor ?? 'a survivor'}.`,
     );
   }
   return becauseOf(available(facts), ['NoQuorum']);

@@ -62,10 +62,9 @@ function forming(facts: Facts): Finding | null {
   return no('Forming', `The cluster is bootstrapping: ${reasonOf(facts.decision.plan)}.`);
 }
 
-function recovering({ previous }: Facts): Finding | null {
-  const { quorumRecovery } = previous;
-  if (quorumRecovery === undefined || quorumRecovery.step === 'Done') return null;
-  return quorumRecovery.step === 'Offered'
+function recovering({ recovery }: Facts): Finding | null {
+  if (recovery === undefined) return null;
+  return recovery.step === 'Offered'
     ? no('QuorumLost', 'Quorum is lost. See the Degraded condition.')
     : no('Recovering', 'The cluster is being recovered from a surviving member.');
 }

@@ -40,7 +40,7 @@ function reconcile(
 
 const findCondition = ({ conditions }: RaftClusterStatus, type: string) => conditions!.find((one) => one.type === type);
 
-for (const restore of [{ url }, { archive: { volume: { claimName: 'backups' } } }]) {
+for (const restore of [{ url }, { archive: { destination: { volume: { claimName: 'backups' } } } }]) {
   test(`a failed download of restore.${Object.keys(restore)} is quoted at once, and stalls only at the deadline`, () => {
     const spec = { bootstrap: { restore }, progressDeadlineSeconds: 600 };
     const first = reconcile(spec, {}, 0, 'CrashLoopBackOff');

@@ -4,7 +4,7 @@ import type { Condition } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
 import { viewOf } from '../../decide/view/cluster-view.ts';
 import { statusOf } from '../status-of.ts';
-import { settledOf, startMs } from '../testing/healthy.ts';
+import { settledOf, slotOf, startMs } from '../testing/healthy.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -27,4 +27,13 @@ test('a deleted RaftCluster with deletion protection stays healthy and is Stalle
   ]);
   const { message } = conditions.find(({ type }) => type === 'Stalled')!;
   assert.match(message, /kubectl delete raftcluster db --cascade=orphan/);
+});
+
+test('no condition repeats the offer of a recovery once a paused cluster serves again', () => {
+  const quorumRecovery = { step: 'Offered' as const, nonce: 'n', survivors: ['db-0'], lost: ['db-1'], since: '' };
+  const unreachable = { configuration: null, slots: [0, 1, 2].map((ordinal) => slotOf(ordinal, { report: null })) };
+  for (const change of [{}, unreachable]) {
+    const view = viewOf(settledOf({ paused: true }, { quorumRecovery }, change));
+    assert.doesNotMatch(JSON.stringify(statusOf(view, decide(view), view.status).conditions), /QuorumLost/);
+  }
 });

@@ -16,9 +16,9 @@ import { storageReady } from './storage-ready.ts';
 import { membersUpToDate, versionReasons } from './up-to-date.ts';
 
 export const stalled: Finder = (facts) => {
-  const { cluster, previous } = facts;
+  const { cluster, recovery } = facts;
   const isOnPurpose = isLeaving(cluster) || cluster.spec.replicas === 0;
-  const isOffered = previous.quorumRecovery?.step === 'Offered';
+  const isOffered = recovery?.step === 'Offered';
   const cause = isOnPurpose
     ? null
     : ((isOffered ? quorumLost(facts) : null) ??

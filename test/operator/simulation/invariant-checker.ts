@@ -3,6 +3,8 @@
 import type { ApiMember } from '../../../client/api/membership.ts';
 import { annotations, argoCdProtection, labels, volumeName } from '../../../operator/api/names.ts';
 import type { RaftClusterSpec, RaftClusterStatus } from '../../../operator/api/types.ts';
+import type { Pod } from '../../../operator/kube/kinds.ts';
+import type { Cache } from '../../../operator/kube/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
 import { checkForcedDeletion, isForfeited } from './dead-node.ts';
 import { isDestructiveAdvice } from './destructive-advice.ts';
@@ -81,16 +83,20 @@ export class InvariantChecker {
       members.problems.push('Ready is True while authentication is disabled');
   }
 
-  /** Checks that nothing reports a quorum loss, or suggests a recovery or a restore, while a quorum serves in ready pods. */
-  checkAdvice(listTexts: () => readonly string[]): void {
+  /**
+   * Checks that nothing reports a quorum loss, or suggests a recovery or a restore, while a quorum serves in ready pods.
+   *
+   * @param pods the operator's cache, because it cannot know of a readiness that it has not received
+   */
+  checkAdvice(pods: Pick<Cache<Pod>, 'get'>, status: RaftClusterStatus, listTexts: () => readonly string[]): void {
     const { members, store } = this.#world;
-    const { clusterID = members.clusterId(), quorumRecovery } = this.#cluster.status();
+    const { clusterID = members.clusterId(), quorumRecovery } = status;
     // An acknowledged recovery reports its progress, also once the survivor serves.
     if (!['Offered', 'Done', undefined].includes(quorumRecovery?.step)) return;
     const voters = members.votersOf(clusterID);
-    const serving = voters.filter(
-      (voter) => members.isAlive(clusterID, voter) && isPodReady(store.get('Pod', NAMESPACE, voter.name)),
-    );
+    const isReady = ({ name }: ApiMember): boolean =>
+      [store.get('Pod', NAMESPACE, name), pods.get(NAMESPACE, name) as Live | null].every(isPodReady);
+    const serving = voters.filter((voter) => members.isAlive(clusterID, voter) && isReady(voter));
     const advice = serving.length > voters.length / 2 ? listTexts().find(isDestructiveAdvice) : undefined;
     if (advice !== undefined) members.problems.push(`a quorum serves, but the operator reports "${advice}"`);
   }

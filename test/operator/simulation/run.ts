@@ -768,7 +768,8 @@ class Run {
       events: {
         record: (_, { type, reason, message }) => {
           audit.events += 1;
-          if (leadership.isLeader) this.#checker.checkAdvice(() => [`${reason}: ${message}`]);
+          if (leadership.isLeader)
+            this.#checker.checkAdvice(caches.pods, this.#cluster.status(), () => [`${reason}: ${message}`]);
           this.#trace.push(`  event: ${type} ${reason}: ${message}`);
         },
       },
@@ -798,7 +799,7 @@ class Run {
         // A process that was paused or slow reports the past.
         if (leadership.isLeader && view.nowMs === clock.wallMs()) {
           this.#checker.checkReady(view.spec, status);
-          this.#checker.checkAdvice(() => describeStatus({ ...view.cluster, status }, view.nowMs));
+          this.#checker.checkAdvice(caches.pods, status, () => describeStatus({ ...view.cluster, status }, view.nowMs));
         }
         return status;
       },

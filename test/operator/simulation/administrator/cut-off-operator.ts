@@ -1,5 +1,6 @@
 /** A NetworkPolicy or a mesh hides voters from the operator. Their peers, clients and kubelets still reach them. */
 import assert from 'node:assert/strict';
+import { reasonOf } from '../../../../operator/api/plan-text.ts';
 import { memberPods } from '../pods.ts';
 import { type AdminStage, LONG_MS } from './stage.ts';
 
@@ -24,7 +25,7 @@ export async function hideVoters(stage: AdminStage, count: number, first: 'Leade
   await stage.settleUnattended(LONG_MS);
 
   const { plan, conditions, leader } = cluster.status();
-  assert.match(JSON.stringify(plan), /port 2379.*connection timed out.*NetworkPolicy.*Manual/);
+  assert.match(reasonOf(plan!), /port 2379.*connection timed out.*NetworkPolicy.*Manual/);
   const degraded = conditions!.find(({ type }) => type === 'Degraded')!;
   assert.equal(degraded.status, 'True');
   assert.match(degraded.message, /^The operator cannot reach/);
