@@ -26,8 +26,8 @@ export const memberAlerts: readonly Alert[] = [
       or max by (${CLUSTER_LABELS}) (${processSeries('up', labels)}) == 0`,
     summary: '{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has no leader',
     description:
-      'No member is reachable, or none has a leader, so writes and linearizable reads time out. Either a quorum of ' +
-      'voters is not running, or the voters cannot reach each other.',
+      'No member reports a leader. Unless only Prometheus is cut off, writes and linearizable reads time out: either ' +
+      'a quorum of voters is not running, or the voters cannot reach each other.',
   },
   /**
    * The cluster would lose quorum if one more voter failed. Excludes clusters of one or two voters, for which this is

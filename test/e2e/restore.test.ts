@@ -5,6 +5,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from './kubectl.ts';
 import {
+  changeSpec,
+  conditionOf,
   createCluster,
   isSettled,
   manifest,
@@ -12,6 +14,7 @@ import {
   type RaftClusterUnderTest,
   readCluster,
   runInMember,
+  untilCluster,
   useNamespace,
   volumeClaim,
 } from './raft-cluster.ts';
@@ -29,12 +32,18 @@ test('new clusters are bootstrapped from a backup at a URL and on a volume', asy
   await serveBackup(cluster);
 
   const fromUrl = { ...cluster, name: 'from-url' };
+  const url = `http://backup.${kubectl.namespace}.svc:8080/`;
   await kubectl.apply(
     manifest('from-url', {
       replicas: 3,
-      bootstrap: { restore: { url: `http://backup.${kubectl.namespace}.svc:8080/` } },
+      bootstrap: { restore: { url: `${url}expired?signature=secret` } },
     }),
   );
+  await untilCluster(fromUrl, 'the error of the download', (object) => {
+    const ready = conditionOf(object, 'Ready');
+    return ready?.reason === 'RestoreFailed' && ready.message.includes(`${url}expired returned HTTP 403`);
+  });
+  await changeSpec(fromUrl, { bootstrap: { restore: { url } } });
   await isSettled(fromUrl);
   for (const ordinal of [0, 1, 2]) assert.equal(await keptIn(fromUrl, `from-url-${ordinal}`), 'yes');
 
@@ -65,7 +74,10 @@ async function serveBackup({ kubectl, environment }: RaftClusterUnderTest): Prom
       const answer = await fetch('http://db.${kubectl.namespace}.svc:2379/v1/snapshot', { headers });
       if (!answer.ok) throw new Error(await answer.text());
       await pipeline(answer.body, fs.createWriteStream('/backup/backup.snapshot'));
-      require('node:http').createServer((_, response) => fs.createReadStream('/backup/backup.snapshot').pipe(response)).listen(8080);
+      require('node:http').createServer((request, response) => {
+        if (request.url === '/') fs.createReadStream('/backup/backup.snapshot').pipe(response);
+        else response.writeHead(403).end();
+      }).listen(8080);
       console.log('serving');
     })();`;
   await kubectl.apply(

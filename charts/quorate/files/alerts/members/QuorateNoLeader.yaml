@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has no
             leader"
-          description: No member is reachable, or none has a leader, so writes and
-            linearizable reads time out. Either a quorum of voters is not
-            running, or the voters cannot reach each other.
+          description: "No member reports a leader. Unless only Prometheus is cut off,
+            writes and linearizable reads time out: either a quorum of voters is
+            not running, or the voters cannot reach each other."
           runbook: docs/runbooks/QuorateNoLeader.md
