@@ -40,8 +40,9 @@ const patterns = {
   // Node.js, before it runs any code of Quorate. It resolves an `--import` from a directory, and other imports from a file.
   PreloadFailed:
     /(?:internal\/preload|loadPreloadModules|ERR_MODULE_NOT_FOUND.* imported from \S*\/\n)[\s\S]*\nNode\.js v\S+\s*$/,
-  NodeOptionsRejected: /^\S*node: (?:.*NODE_OPTIONS|invalid value for --|--\S+ requires an argument)/m,
-  OpenSslMisconfigured: /OpenSSL configuration error/,
+  NodeOptionsRejected: /^\S*node: (?:.*NODE_OPTIONS|(?:.* )?--[a-z])/m,
+  OpenSslMisconfigured: /OpenSSL (?:configuration error|error when trying to enable FIPS)/,
+  OpenSslLacksProvider: /Assertion failed: ncrypto::CSPRNG\(nullptr, 0\)/,
 } as const;
 
 export type Phrase = keyof typeof patterns;

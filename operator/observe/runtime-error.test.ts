@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { problemOf } from '../decide/view/pod-diagnosis.ts';
 import { podView } from './pod-view.ts';
+import { findRuntimeError } from './runtime-error.ts';
 import type { PodView } from './types.ts';
 
 const cwd = mkdtempSync(join(tmpdir(), 'quorate-runtime-error-'));
@@ -34,6 +35,8 @@ for (const [env, quote] of [
   [{ NODE_OPTIONS: '--import=missing-agent' }, /Cannot find package 'missing-agent'/],
   [{ NODE_OPTIONS: '--unknown' }, /--unknown is not allowed/],
   [{ NODE_OPTIONS: '--require' }, /requires an argument/],
+  [{ NODE_OPTIONS: '--max-old-space-size=4G' }, /bad option: --max-old-space-size=4G/],
+  [{ NODE_OPTIONS: '--use-openssl-ca --use-bundled-ca' }, /not both/],
   [{ OPENSSL_CONF: 'openssl.cnf' }, /OpenSSL configuration error: error:.*square bracket/],
 ] as const) {
   test(`with ${JSON.stringify(env)}, the plan quotes Node.js, and says to delete the pod`, () => {
@@ -42,6 +45,18 @@ for (const [env, quote] of [
     assert.match(problem, quote);
   });
 }
+
+// The output depends on the build of Node.js, and an abort would dump core.
+test('--enable-fips without a working provider is a startup error', () => {
+  const abort =
+    '  #  node[7]: at ../src/node.cc:1325\n  #  Assertion failed: ncrypto::CSPRNG(nullptr, 0)\n\n 1: 0x55ab';
+  assert.match(findRuntimeError(abort)!, /^OpenSSL has no random number generator\D*$/);
+  assert.equal(
+    findRuntimeError('node: OpenSSL error when trying to enable FIPS:\n40EC6CFC:error:missing config data\n'),
+    'OpenSSL error when trying to enable FIPS: error:missing config data',
+  );
+  assert.equal(findRuntimeError("node: db/version_set.cc:12: void Apply(): Assertion `level > 0' failed.\n"), null);
+});
 
 test("the program's own crashes are no startup errors, even beside an agent that logs a stack trace", () => {
   for (const pod of [

@@ -8,6 +8,8 @@ export function findRuntimeError(terminationMessage: string): string | null {
     const [error = 'see the log'] = /^\w*Error\b.*/m.exec(terminationMessage) ?? [];
     return `a preloaded module fails: ${stableMessage(error)}`;
   }
+  if (says(terminationMessage, 'OpenSslLacksProvider'))
+    return 'OpenSSL has no random number generator, as with --enable-fips but no FIPS provider';
   if (!says(terminationMessage, 'NodeOptionsRejected') && !says(terminationMessage, 'OpenSslMisconfigured'))
     return null;
   // OpenSSL begins each line with a thread ID, which differs after every restart.
