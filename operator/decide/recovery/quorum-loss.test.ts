@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import type { ParkedReason } from '../../../client/api/status.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { classifyUnschedulable } from '../../observe/pod-causes.ts';
-import type { Disk, Slot } from '../../observe/types.ts';
+import type { Disk, Slot, TlsFailure } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import {
   clusterId,
@@ -53,6 +53,13 @@ test('silent voters get an offer as soon as their pods turn unready, and not bef
   });
   assert.match(afterMinutes(600, silent(true)).plan.reason, /cannot reach port 2379 of db-1 and db-2/);
   assert.equal(isOffered(afterMinutes(6, silent(false))), true);
+});
+
+test('the plan suspects a mesh if a TLS connection is closed, but not if a certificate is invalid', () => {
+  const advise = (tlsFailure: TlsFailure): string =>
+    afterMinutes(6, { pod: podOf(1), report: { kind: 'Unreachable', error: '', tlsFailure } }).plan.blockers.join();
+  assert.match(advise('Closed'), /service mesh .* port 2379.*renew the certificate/);
+  assert.doesNotMatch(advise('Certificate'), /mesh/);
 });
 
 test('an offer is withdrawn when a silent voter is ready, even if it has just been acknowledged', () => {

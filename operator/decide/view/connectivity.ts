@@ -49,8 +49,11 @@ export function hasCertificateError({ tlsFailure, pod }: Instance): boolean {
   return pod.isReady || tlsFailure === 'Certificate';
 }
 
-export function certificateAdvice({ name, error }: Instance): string {
-  return `the TLS handshake with ${name} fails (${error}): renew the certificate in its Secret, or correct spec.tls.client`;
+export function certificateAdvice({ name, error, tlsFailure }: Instance): string {
+  // A mesh that denies the operator accepts the connection and closes it, like a member that rejects a certificate.
+  const meshAdvice =
+    tlsFailure === 'Closed' ? `check whether a service mesh blocks the operator from port ${ports.client}, ` : '';
+  return `the TLS handshake with ${name} fails (${error}): ${meshAdvice}renew the certificate in its Secret, or correct spec.tls.client`;
 }
 
 /**
