@@ -96,8 +96,9 @@ export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
   skippable(updateTargetSize),
   skippable(continueReplacement),
   skippable(finishJoins),
-  skippable(heal),
+  // Only a reachable leader can report that an unready follower still participates.
   skippable(unreachableMembers),
+  skippable(heal),
   skippable(wipeStaleVolumes),
   skippable(unblockTerminatingVolumes),
   skippable(releaseDeadNodes),
