@@ -25,3 +25,16 @@ test('credentials in the URL are sent as basic authentication, and appear in no 
   for (const start of ['http://me:s3cret%', 'HTTP://me:s3cret', 'http://me:s3cret/', 'ftp://me:s3cret'])
     await assert.rejects(download(start), { code: 'invalid_request', message: /^(?!.*s3cret)/ });
 });
+
+test('the error has a cause if all addresses of the server fail', async () => {
+  await using directory = await temporaryDirectory();
+  const cause = new AggregateError([1, 2].map((host) => new Error(`connect ETIMEDOUT 127.0.0.${host}:443`)));
+  const download = downloadSnapshot({
+    source: 'https://backups.invalid/db',
+    downloadTo: join(directory.path, 'snapshot'),
+    signal: AbortSignal.abort(), // skips the retries
+    log: () => undefined,
+    fetch: () => Promise.reject(new TypeError('fetch failed', { cause })),
+  });
+  await assert.rejects(download, /db: connect ETIMEDOUT 127.0.0.1:443$/);
+});

@@ -159,6 +159,8 @@ function hasUnknownCa(error: unknown): boolean {
 
 function causeOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
+  // A name with several addresses fails with an AggregateError, whose own message is empty.
+  if (error instanceof AggregateError) return causeOf(error.errors[0]);
   // `fetch` wraps a proxy's refusal twice.
   return error.cause instanceof Error ? causeOf(error.cause) : error.message;
 }
