@@ -26,3 +26,16 @@ test('an HTTP status and a URL keep their numbers', () => {
     'http://db-0:2379/2026?at=N returned HTTP 503 after N bytes',
   );
 });
+
+test("OpenSSL's thread ID and IPv6 addresses are removed", () => {
+  assert.equal(stableMessage('db: 00631EB0BF7F0000:error:0A00010B:SSL routines'), 'db: error:0A00010B:SSL routines');
+  for (const address of [
+    '2001:db8::a1:443',
+    '2001:db8:1:2:3:4:5:f:443',
+    '2001:db8:::443',
+    '::1:2379',
+    '[fd00::a]:2379',
+  ])
+    assert.equal(stableMessage(`connect ETIMEDOUT ${address}`), 'connect ETIMEDOUT ADDRESS');
+  for (const text of ['std::bad_alloc', 'arn:aws:s3:::db', 'main.js:12:34']) assert.equal(stableMessage(text), text);
+});
