@@ -1,7 +1,7 @@
 /** Uses the output of the real Node.js, so that a release that rewords an error fails here. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -13,16 +13,18 @@ import type { PodView } from './types.ts';
 const cwd = mkdtempSync(join(tmpdir(), 'quorate-runtime-error-'));
 after(() => rmSync(cwd, { recursive: true }));
 const files = {
-  'crash.cjs': 'throw new Error("EIO: i/o error")',
+  'app/crash.cjs': 'throw new Error("EIO: i/o error")',
   'exit.cjs': 'process.exit(1)',
   'import.mjs': 'import "./missing.mjs"',
   'agent.cjs': 'throw new TypeError("no license")',
+  'nested-agent.cjs': '(function start(depth) { if (depth === 5) throw new Error("no key"); start(depth + 1); })(0)',
   'noisy-agent.cjs': 'console.trace("no collector")',
   'openssl.cnf': '[broken',
 };
+mkdirSync(join(cwd, 'app'));
 for (const [name, content] of Object.entries(files)) writeFileSync(join(cwd, name), content);
 
-function crashWith(env: NodeJS.ProcessEnv, program = 'crash.cjs'): PodView {
+function crashWith(env: NodeJS.ProcessEnv, program = 'app/crash.cjs'): PodView {
   const { stderr } = spawnSync(process.execPath, [program], { cwd, env: { ...process.env, ...env }, encoding: 'utf8' });
   const state = { waiting: { reason: 'CrashLoopBackOff' } };
   const containerStatuses = [{ name: 'member', state, lastState: { terminated: { message: stderr } } }];
@@ -32,6 +34,7 @@ function crashWith(env: NodeJS.ProcessEnv, program = 'crash.cjs'): PodView {
 for (const [env, quote] of [
   [{ NODE_OPTIONS: '--require=./missing.js' }, /Cannot find module '.\/missing.js'/],
   [{ NODE_OPTIONS: '--require=./agent.cjs' }, /TypeError: no license/],
+  [{ NODE_OPTIONS: '--require=./nested-agent.cjs' }, /Error: no key/],
   [{ NODE_OPTIONS: '--import=missing-agent' }, /Cannot find package 'missing-agent'/],
   [{ NODE_OPTIONS: '--unknown' }, /--unknown is not allowed/],
   [{ NODE_OPTIONS: '--require' }, /requires an argument/],
@@ -63,6 +66,7 @@ test("the program's own crashes are no startup errors, even beside an agent that
     crashWith({}),
     crashWith({}, 'import.mjs'),
     crashWith({ NODE_OPTIONS: '--require=./noisy-agent.cjs' }, 'exit.cjs'),
+    crashWith({ NODE_OPTIONS: '--require=./noisy-agent.cjs' }),
   ])
     assert.equal(pod.runtimeFailedMs, undefined, pod.exitMessage);
 });

@@ -4,7 +4,7 @@ import { says } from './message-patterns.ts';
 
 /** Returns the error without its stack trace; null for any other exit. */
 export function findRuntimeError(terminationMessage: string): string | null {
-  if (says(terminationMessage, 'PreloadFailed')) {
+  if (says(terminationMessage, 'PreloadFailed') || says(terminationMessage, 'ForeignModuleFailed')) {
     const [error = 'see the log'] = /^\w*Error\b.*/m.exec(terminationMessage) ?? [];
     return `a preloaded module fails: ${stableMessage(error)}`;
   }
@@ -12,7 +12,6 @@ export function findRuntimeError(terminationMessage: string): string | null {
     return 'OpenSSL has no random number generator, as with --enable-fips but no FIPS provider';
   if (!says(terminationMessage, 'NodeOptionsRejected') && !says(terminationMessage, 'OpenSslMisconfigured'))
     return null;
-  // OpenSSL begins each line with a thread ID, which differs after every restart.
-  const lines = terminationMessage.trim().replace(/^(?:\S*node: |[0-9A-F]+:)/gm, '');
+  const lines = terminationMessage.trim().replace(/^\S*node: /gm, '');
   return stableMessage(lines.replaceAll('\n', ' '));
 }
