@@ -16,7 +16,7 @@ export type TestFile = Duration & {
 /** Keeps the expensive files out of `npm test`. */
 const MAX_CORE_CPU_SECONDS = 2;
 /** For the files outside the core suite. It is calibrated against the recorded durations, so review it after a full `--record`. */
-const CI_BUDGET_CORE_SECONDS = 2270;
+const CI_BUDGET_CORE_SECONDS = 2380;
 
 const UNRECORDED: Duration = { seconds: 1, cpuSeconds: 1 };
 /** Files that need these install packages on their first run, which a recorded duration may not include. */
