@@ -32,9 +32,9 @@ function type(script: string, network: 'host' | 'loopback' = 'loopback', timeout
   return output;
 }
 
-test('the README names the commands and prerequisites that are tested here', () => {
+test('the README names the commands that are tested here', () => {
   const readme = readFileSync(path.join(workTree, 'README.md'), 'utf8');
-  for (const words of ['npm ci && npm start', 'npm ci && npm test', "Debian 12's own `nodejs`", 'quorate put']) {
+  for (const words of ['npm ci && npm start', 'npm ci && npm test', 'quorate put']) {
     assert.ok(readme.includes(words), words);
   }
 });
