@@ -52,6 +52,7 @@ test('an explicit address is used as is, and an IPv6 one is advertised in bracke
 });
 
 test('a template that cannot be expanded is a configuration error that names the flag', () => {
+  const publicIp6 = interfaceOf('IPv6', '2001:db8::7');
   for (const [flag, value] of [
     ['name', '{{nothing}}'],
     ['name', '{{interface nope0}}'],
@@ -61,6 +62,6 @@ test('a template that cannot be expanded is a configuration error that names the
     ['join', 'http://{{private}}:2379'],
   ] as const) {
     const start = new RegExp(`^--${flag}: '.*\\{\\{.*\\}\\}.*': \\{\\{`);
-    assert.throws(() => resolved({ [flag]: value }, ip6), { name: 'ConfigError', message: start });
+    assert.throws(() => resolved({ [flag]: value }, publicIp6), { name: 'ConfigError', message: start });
   }
 });
