@@ -10,17 +10,19 @@ const HAND_OVER_TIMEOUT_MS = 2000;
 const FINISH_REQUESTS_MS = 1000;
 /** How much longer it waits for lock calls, whose entries would otherwise stay in their queues. */
 const FINISH_LOCK_CALLS_MS = 3000;
+/** Beyond the stop timeout, the time after which an idle process counts as stuck, and exits with an error. */
+const STUCK_AFTER_MS = 10_000;
 
 /** @param port null if it has not opened yet */
 export async function shutDown(member: LocalMember, port: ClientPort | null, stopTimeoutMs: number): Promise<void> {
   await handOver(member);
-  if (port === null) return member.stop();
+  if (port === null) return stopMember(member, stopTimeoutMs);
   // GOAWAY comes first, so that the waiters retry on another member.
   const closed = port.server.close(stopTimeoutMs);
   port.lockCalls.endWaiters();
   await waitAtMost(FINISH_REQUESTS_MS, closed);
   await waitAtMost(Math.min(FINISH_LOCK_CALLS_MS, stopTimeoutMs), port.lockCalls.close());
-  await member.stop();
+  await stopMember(member, stopTimeoutMs);
   await closed;
 }
 
@@ -32,6 +34,15 @@ async function handOver(member: LocalMember): Promise<void> {
   await member
     .transferLeader(null, { timeoutMs: HAND_OVER_TIMEOUT_MS, mayForward: false, proposer: BY_MEMBER })
     .catch(() => undefined);
+}
+
+/**
+ * The timers of a member's clock do not keep the process alive. Once its sockets are closed, background work that waits
+ * for such a timer would let the process exit before the last flush.
+ */
+function stopMember(member: LocalMember, stopTimeoutMs: number): Promise<void> {
+  const keepAlive = setTimeout(() => undefined, stopTimeoutMs + STUCK_AFTER_MS);
+  return member.stop().finally(() => clearTimeout(keepAlive));
 }
 
 function waitAtMost(timeoutMs: number, work: Promise<void>): Promise<void> {
