@@ -8,12 +8,20 @@ import { residentMiB } from '../large/members.ts';
 import type { RunningCluster } from './member-process.ts';
 import { type Cost, startCpuMeter } from './run-load.ts';
 
-export type Application = { readonly name: string; readonly workload: string; readonly workers: number };
+export type Application = {
+  readonly name: string;
+  readonly workload: string;
+  readonly workers: number;
+  /** The default is 1. */
+  readonly warmUpRounds?: number;
+};
 
 type Round = Pick<Cost, 'perSecond' | 'p50Ms' | 'p99Ms'> & { readonly operations: number };
 
 export const APPLICATIONS: readonly Application[] = [
-  { name: 'application: 32 uncontended locks', workload: 'free-locks', workers: 32 },
+  { name: 'application: 32 uncontended locks, on new members', workload: 'free-locks', workers: 32 },
+  // On shared cores, V8 takes about half a minute to optimize the code of transactions.
+  { name: 'application: 32 uncontended locks', workload: 'free-locks', workers: 32, warmUpRounds: 8 },
   { name: 'application: new lock name and session, 32 clients', workload: 'new-locks', workers: 32 },
   { name: 'application: 200 waiters on one lock', workload: 'one-lock', workers: 200 },
   { name: 'application: queue of 1,000, 1 client', workload: 'queue', workers: 1 },
@@ -31,11 +39,11 @@ export async function buildRecipes(): Promise<string> {
   return program;
 }
 
-/** Warms up for as long as it then measures. @param share the fraction of the usual duration */
+/** Warms up, and then measures one round. @param share the fraction of the usual duration */
 export async function measureApplication(
   program: string,
   cluster: RunningCluster,
-  { workload, workers }: Application,
+  { workload, workers, warmUpRounds = 1 }: Application,
   share: number,
 ): Promise<Cost> {
   const endpoints = cluster.members.map(({ endpoint }) => endpoint).join(',');
@@ -53,7 +61,7 @@ export async function measureApplication(
     if (done) throw new Error(`the workload ${workload} failed: see its output above`);
     return JSON.parse(value) as Round;
   };
-  await runRound();
+  for (let count = 0; count < warmUpRounds; count++) await runRound();
   const readCpu = await startCpuMeter(cluster);
   const { operations, ...round } = await runRound();
   const residentBytes = residentMiB(cluster.members) * 2 ** 20;
