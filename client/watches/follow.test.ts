@@ -42,6 +42,15 @@ test('follow tracks a key through creation and deletion', async (t) => {
   }
 });
 
+test('follow accepts an inherited key or prefix, such as a getter of a class', async (t) => {
+  const client = await start(t);
+  await client.put('a', 'other');
+  await client.put('b', 'mine');
+  const inherit = <T extends object>(options: T): T => Object.create(options);
+  assert.equal((await client.follow(inherit({ key: 'b' })).next()).value?.value, 'mine');
+  assert.deepEqual(values((await client.follow(inherit({ prefix: 'b' })).next()).value!), ['b=mine']);
+});
+
 test('follow keeps binary keys distinct', async (t) => {
   const client = await start(t);
   const keys = [Uint8Array.of(255), Uint8Array.of(254), '\ufffd', '/w=='];

@@ -49,7 +49,9 @@ export function follow(
     // Reject an undefined key or prefix, which would select all keys.
     if ('key' in options) checkArgument('key', options.key, textOrBytes);
     else checkArgument('prefix', options.prefix, textOrBytes);
-    for await (const items of states(caller, { ...options, signal })) {
+    // A spread would drop an inherited key or prefix.
+    const keys = 'key' in options ? { key: options.key } : { prefix: options.prefix };
+    for await (const items of states(caller, { ...keys, signal })) {
       yield 'key' in options ? (items.values().next().value ?? null) : items;
     }
   });
