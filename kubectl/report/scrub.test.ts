@@ -66,6 +66,11 @@ test("secrets are collected from free-form fields, excluding Quorate's own names
   ]);
 });
 
+test('a password that the URL parser takes for a port is redacted', () => {
+  const url = 'https://user:123#x@backups/db';
+  assert.equal(scrubber(secretsIn({ url }))(`${url} or https://user:123/`), `${REMOVED} or ${REMOVED}/`);
+});
+
 test("Quorate log lines are kept without a member's quoted text, and other lines keep only code locations", () => {
   const clean = (text: string, source: 'Member' | 'Operator' = 'Member') =>
     cleanLogLine(`T ${text}`, source, nothingKnown);

@@ -26,6 +26,22 @@ test('credentials in the URL are sent as basic authentication, and appear in no 
     await assert.rejects(download(start), { code: 'invalid_request', message: /^(?!.*s3cret)/ });
 });
 
+test('a password that the URL parser takes for a port appears in no error', async () => {
+  await using directory = await temporaryDirectory();
+  for (const delimiter of '#?/\\') {
+    for (const status of [404, 503]) {
+      const download = downloadSnapshot({
+        source: `https://user:123${delimiter}x@backups.invalid/db`,
+        downloadTo: join(directory.path, 'snapshot'),
+        signal: AbortSignal.abort(), // skips the retries
+        log: () => undefined,
+        fetch: async () => new Response(null, { status }),
+      });
+      await assert.rejects(download, { message: /^(?!.*123).*percent-encode/ });
+    }
+  }
+});
+
 test('the error has a cause if all addresses of the server fail', async () => {
   await using directory = await temporaryDirectory();
   const cause = new AggregateError([1, 2].map((host) => new Error(`connect ETIMEDOUT 127.0.0.${host}:443`)));

@@ -4,7 +4,7 @@ import querystring from 'node:querystring';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
-import { withoutSecrets } from '../server/snapshots/snapshot-source-name.ts';
+import { describeSource } from '../server/snapshots/snapshot-source-name.ts';
 
 export type DownloadOptions = {
   /** An HTTP or HTTPS URL. A user and password in it are sent as basic authentication. */
@@ -42,7 +42,7 @@ export async function downloadSnapshot(options: DownloadOptions): Promise<void> 
       if (problem === null) break;
       if (progress.sizeBytes > before) attempt = 0;
       if (attempt >= MAX_ATTEMPTS || signal.aborted) {
-        throw new RequestError('not_ready', `cannot fetch the snapshot from ${withoutSecrets(source)}: ${problem}`);
+        throw new RequestError('not_ready', `cannot fetch the snapshot from ${describeSource(source)}: ${problem}`);
       }
       options.log('warn', 'snapshot_download_interrupted', { received_bytes: progress.sizeBytes, reason: problem });
       await delay(RETRY_MS, undefined, { signal }).catch(() => undefined);
@@ -82,7 +82,7 @@ async function receive(
         return `the server returned HTTP ${status}`;
       throw new RequestError(
         'invalid_request',
-        `${withoutSecrets(source)} returned HTTP ${status} ${response.statusText}`,
+        `${describeSource(source)} returned HTTP ${status} ${response.statusText}`,
       );
     }
     if (status !== 206) progress.sizeBytes = 0;
@@ -101,7 +101,7 @@ async function receive(
   } catch (error) {
     if (error instanceof RequestError || (error instanceof Error && 'syscall' in error)) throw error; // a local disk error
     if (hasUnknownCa(error)) {
-      const name = withoutSecrets(source);
+      const name = describeSource(source);
       const advice = 'set NODE_EXTRA_CA_CERTS to a file that contains the CA certificate';
       throw new RequestError('invalid_request', `${name} has a certificate from an unknown CA: ${advice}`);
     }

@@ -42,6 +42,13 @@ test('credentials and query strings are removed', () => {
   }
 });
 
+test('a password that the URL parser takes for a port is removed, also from a shortened URL', () => {
+  for (const source of ['https://user:123#x@backups/db', 'https://user:123?x@backups/db']) {
+    for (const printed of [source, 'https://user:123/'])
+      assert.equal(readError({ state: failed(`quorate: cannot fetch ${printed}`) }, source), 'cannot fetch the URL');
+  }
+});
+
 test('a truncated line and a progress line are not quoted', () => {
   for (const log of ['ature=secret returned HTTP 403', 'quorate: snapshot downloading: {"received_bytes":7}\n'])
     assert.equal(readError({ state: failed(log) }), 'container quorate-restore exits with code 1: check its log');

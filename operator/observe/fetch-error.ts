@@ -1,4 +1,5 @@
 /** Extracts the error of `quorate snapshot fetch` in an initial member's pod, which may run another Quorate version. */
+import { mayHaveSplitPassword } from '../../node/runtime/url-password.ts';
 import { annotations } from '../api/names.ts';
 import { fetchContainer } from '../api/restore.ts';
 import { stableMessage } from '../api/stable-message.ts';
@@ -28,12 +29,16 @@ export function findFetchError({ metadata, status }: Pod): string | null {
  * @param source the snapshot's location, which no pattern could delimit if it contains spaces
  */
 function redactUrls(log: string, source = ''): string {
-  const withoutSource = /^https?:/i.test(source) ? log.replaceAll(source, redactUrl) : log;
-  return withoutSource.replace(/\bhttps?:\/\/\S*[^\s:,]/gi, redactUrl);
+  const secretOrigin = mayHaveSplitPassword(source) ? URL.parse(source)?.origin : undefined;
+  const redact = (text: string): string => redactUrl(text, secretOrigin);
+  const withoutSource = /^https?:/i.test(source) ? log.replaceAll(source, redact) : log;
+  return withoutSource.replace(/\bhttps?:\/\/\S*[^\s:,]/gi, redact);
 }
 
-function redactUrl(text: string): string {
+function redactUrl(text: string, secretOrigin: string | undefined): string {
   const url = URL.parse(text);
   // A slash in a password moves the rest of it into the path.
-  return url === null || url.pathname.includes('@') ? 'the URL' : url.origin + url.pathname;
+  return url === null || url.origin === secretOrigin || url.pathname.includes('@')
+    ? 'the URL'
+    : url.origin + url.pathname;
 }

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { BootstrapRecord } from '../../data-directory/types.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import type { InitialSnapshot } from '../types.ts';
-import { withoutSecrets } from './snapshot-source-name.ts';
+import { describeSource, withoutSecrets } from './snapshot-source-name.ts';
 
 /** Fetches a snapshot into a local file. */
 export type FetchSnapshot = (source: string, signal: AbortSignal) => Promise<InitialSnapshot>;
@@ -53,7 +53,7 @@ export class SnapshotBootstrap {
   async #take(given: BootstrapRecord, source: string): Promise<BootstrapRecord> {
     const { fetch, initialize, show } = this.#deps;
     const snapshotPath = withoutSecrets(source);
-    show(`reading the initial snapshot ${snapshotPath}`);
+    show(`reading the initial snapshot ${describeSource(source)}`);
     try {
       const { path, sha256, release } = await fetch(source, this.#stopping.signal);
       try {
