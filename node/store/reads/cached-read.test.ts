@@ -219,3 +219,15 @@ test('a repeated list is encoded again only if its items or its encoding differ'
   const { encoded } = await subject.store.reads.range(under('k'), { encode: () => Buffer.from('other') });
   assert.deepEqual(encoded?.[0]?.bytes, Buffer.from('other'));
 });
+
+test('a long list of cached large values is encoded in pages, also in a transaction', async () => {
+  const subject = await storeWith(40, 30_000);
+  const { reads } = subject.store;
+  await subject.values(under('k'));
+  for (let n = 0; n < 40; n += 1) await subject.values(range(`k/${n}`));
+  const context = { encode: (items: readonly KeyValue[]) => Buffer.concat(items.map(({ value }) => value)) };
+  assert.equal((await reads.range(under('k'), context)).encoded?.length, 5);
+  const result = await reads.txn(txn(under('k')), context);
+  assert.ok(result.kind === 'Txn' && result.results[0]?.kind === 'Range');
+  assert.equal(result.results[0].encoded?.length, 5);
+});

@@ -23,6 +23,8 @@ import { orderOf, type Selection, selectInOrder, selectionSteps, sortAndSelect }
 const MAX_STEPS = { Unpaced: 2 * MAX_REPEATED_KEYS, Paced: 16 * MAX_REPEATED_KEYS };
 /** The lists whose encoding is cached. A smaller one is cheap to encode, and a larger one would evict too many. */
 const ENCODED_LIST_BYTES = { min: 8 << 10, max: 256 << 10 };
+/** Large values are copied before their memory is reserved. A request that needs more reads the engine, in pages. */
+const MAX_COPIED_BYTES = ENCODED_LIST_BYTES.max;
 
 export type Pacing = 'Unpaced' | 'Paced';
 
@@ -32,6 +34,7 @@ export class CachedRead {
   readonly #applied: Applied;
   #leftBytes: number;
   #leftSteps: number;
+  #copiedBytes = 0;
 
   /** @param maxBytes a larger response also returns null, because only the engine's read path computes the exact size */
   constructor(cache: EngineCache, applied: Applied, pacing: Pacing, maxBytes: number) {
@@ -100,10 +103,13 @@ export class CachedRead {
   #version(key: Buffer, needsValue: boolean): Version | null | undefined {
     const version = this.#cache.versions.get(key.toString('latin1'), key);
     if (!needsValue || version?.value !== null) return version;
-    // Copying a large value takes about a step per KiB. Comparisons have no other limit.
-    this.#leftSteps -= version.valueBytes >> 10;
-    const value = this.#leftSteps < 0 ? null : this.#cache.largeValues.get(version);
+    const value = this.#largeValue(version);
     return value === null ? undefined : { ...version, value };
+  }
+
+  #largeValue(version: Version): Buffer | null {
+    this.#copiedBytes += version.valueBytes;
+    return this.#copiedBytes > MAX_COPIED_BYTES ? null : this.#cache.largeValues.get(version);
   }
 
   #firstKeys(range: Range, encode: EncodeItems | undefined): RangeResult | null {
@@ -157,7 +163,7 @@ export class CachedRead {
   #items({ keysOnly }: Range, versions: readonly Version[]): KeyValue[] | null {
     const items: KeyValue[] = [];
     for (const version of versions) {
-      const value = keysOnly ? null : (version.value ?? this.#cache.largeValues.get(version));
+      const value = keysOnly ? null : (version.value ?? this.#largeValue(version));
       if (value === null && !keysOnly) return null;
       items.push(toKeyValue(version, value));
     }
