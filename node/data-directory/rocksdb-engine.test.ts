@@ -18,6 +18,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import RocksDB from 'rocksdb-native';
+import { spinUntil } from '../../test/harness/spin-until.ts';
 import type { Engine } from '../store/engine.ts';
 import { allRows } from './all-rows.ts';
 import { DataDamaged } from './errors.ts';
@@ -178,7 +179,10 @@ test('losing older unflushed batches but not newer ones leaves no gap in the sta
       for (; last < 3; last++) await write(last);
       await engine.flush();
       // Two write-ahead log files exist only while a write buffer is being flushed.
-      while (!copyWithTwoLogs(directory, crashed)) await write(last++);
+      await spinUntil(
+        () => copyWithTwoLogs(directory, crashed),
+        () => write(last++),
+      );
       const again = await openRocksDbEngine(crashed);
       const found = Number(await again.get(applied));
       assert.ok(found >= 2, `flushed batches survive: ${found}`);

@@ -120,7 +120,12 @@ test('a watch above the limit is canceled alone, and is counted, logged and show
   };
   await create('k');
   let reply = await create('other');
-  while (!reply['canceled']) reply = await create('other');
+  await spinUntil(
+    () => reply['canceled'],
+    async () => {
+      reply = await create('other');
+    },
+  );
   assert.match(reply['cancel_reason'], /open watches have reached their limit/);
   assert.ok((await create('other'))['canceled']);
   await call('KV/Put', 'PutRequest', { key });

@@ -9,10 +9,14 @@ const limits = { heartbeatIntervalMs: 20 };
 
 /** Returns the next event with this name, skipping heartbeats. */
 async function nextOf(events: EventReader, name: string): Promise<unknown> {
-  for (;;) {
-    const { event, data } = await events.next();
-    if (event === name) return data;
-  }
+  let frame = await events.next();
+  await spinUntil(
+    () => frame.event === name,
+    async () => {
+      frame = await events.next();
+    },
+  );
+  return frame.data;
 }
 
 test('a watch fails with a retryable error when the member loses its leader', async (t) => {

@@ -44,7 +44,7 @@ test('a cluster fails over, loses its quorum, and restarts with its data', async
   await assert.rejects(cluster.leader(), /no quorum.*: restart m1, m2, m3$/);
   await first.restart();
   await assert.rejects(cluster.leader(), /no quorum/);
-  await assert.rejects(fetch(second.endpoint));
+  await assert.rejects(fetch(second.endpoint), /fetch failed/);
   const [, leader] = await Promise.all([second.restart(), cluster.leader()]);
   assert.equal(leader, second);
   assert.equal((await client.at(first.endpoint).get('a'))?.value, '2');

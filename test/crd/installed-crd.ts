@@ -5,7 +5,6 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { after, before } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { systemClock } from '../../node/runtime/clock.ts';
 import type { RaftClusterSpec, RaftClusterStatus } from '../../operator/api/types.ts';
@@ -22,6 +21,7 @@ import { backupCrdFile } from '../../tools/backup-crd.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { userCrdFile } from '../../tools/user-crd.ts';
 import { e2eSetting } from '../e2e/environment.ts';
+import { until } from '../harness/until.ts';
 import { DryRun } from './dry-run.ts';
 
 export type Written = KubeObject & { readonly spec?: unknown; readonly status?: unknown };
@@ -139,17 +139,17 @@ export class InstalledCrd {
         spec: { ...spec, group: this.#group, names: { ...spec.names, shortNames: [], categories: [] } },
       });
     }
-    for (;;) {
+    await until('the API server to serve the CRDs', async () => {
       try {
         await this.dryRun('served', {});
         await this.dryRunBackup('served', { clusterName: 'any' });
         await this.dryRunUser('served', { clusterName: 'any' });
-        return;
+        return true;
       } catch (error) {
         if (!isKubeError(error, 'KindNotServed', 'NotFound')) throw error;
-        await delay(50);
+        return false;
       }
-    }
+    });
   }
 }
 

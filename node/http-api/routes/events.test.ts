@@ -50,13 +50,18 @@ test('the cluster view includes every member, even an unreachable one', async (t
     ],
   );
   let members = first;
-  while (members[1]?.status === undefined || members[2]?.error === undefined) members = membersOf(await events.next());
+  await spinUntil(
+    () => members[1]?.status !== undefined && members[2]?.error !== undefined,
+    async () => {
+      members = membersOf(await events.next());
+    },
+  );
   assert.deepEqual(
-    [members[1]?.status.name, members[1]?.status.role, members[1]?.error],
+    [members[1]?.status?.name, members[1]?.status?.role, members[1]?.error],
     ['m2', 'Follower', undefined],
   );
   assert.deepEqual([members[2]?.status, members[2]?.client_url], [undefined, gone]);
-  assert.match(members[2].error, /ECONNREFUSED/);
+  assert.match(members[2]?.error ?? '', /ECONNREFUSED/);
   assert.equal(members[3]?.error, 'not connected yet');
 });
 
@@ -71,8 +76,13 @@ test('the cluster view marks a member that denies access to its status', async (
   introduce(member, { 1: undefined, 2: `http://127.0.0.1:${(denying.address() as AddressInfo).port}` });
   const events = await readEvents(t, `${url}/v1/events`);
   let members = membersOf(await events.next());
-  while (members[1]?.error === undefined) members = membersOf(await events.next());
-  assert.equal(members[1].is_denied, true);
+  await spinUntil(
+    () => members[1]?.error !== undefined,
+    async () => {
+      members = membersOf(await events.next());
+    },
+  );
+  assert.equal(members[1]?.is_denied, true);
 });
 
 test('member events are sent immediately', async (t) => {

@@ -180,7 +180,12 @@ test('an idle watch gets progress events with the revision to resume from', asyn
   await events.next();
   await put('/v1/kv/b', 'elsewhere');
   let frame = await events.next();
-  while (frame.id === '1') frame = await events.next();
+  await spinUntil(
+    () => frame.id !== '1',
+    async () => {
+      frame = await events.next();
+    },
+  );
   assert.deepEqual(frame, { event: 'progress', id: '2', data: { revision: 2 } });
 });
 

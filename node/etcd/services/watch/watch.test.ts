@@ -217,11 +217,11 @@ test('an idle watch gets the progress notifications that it requested', async (t
   await create(stream, { key: bytes('a'), watch_id: 4 });
   await create(stream, { key: bytes('a'), watch_id: 3, progress_notify: true });
   await put(etcd, 'b');
-  for (;;) {
+  await spinUntil(async () => {
     const { watch_id, header, events } = await stream.next();
     assert.deepEqual([watch_id, events], [3n, []]);
-    if (header.revision === 2n) break;
-  }
+    return header.revision === 2n;
+  });
 });
 
 /** clientv3 resumes after the last revision that it received, regardless of the requested start revision. */
@@ -234,7 +234,7 @@ test('a watch at a future revision gets no progress notifications before that re
   for (let revision = 2; revision <= 9; revision += 1) {
     await put(etcd, 'a', String(revision));
     // A notification on an ordinary watch shows that the progress interval has passed.
-    while ((await quiet.next()).header.revision < BigInt(revision));
+    await spinUntil(async () => (await quiet.next()).header.revision >= BigInt(revision));
   }
   assert.deepEqual(reported(await stream.next()), ['put a=9@9']);
 });
