@@ -21,7 +21,7 @@ const SLOW_MS = 20;
 const UPGRADED_FROM = releases.find(({ newestFormat }) => newestFormat === 4)!;
 /**
  * That release sends progress notifications below the start revision of a future watch, and etcd's client resumes from
- * there after a restart (docs/guides/upgrading.md). The checker would fail on this old bug, so those members send no
+ * there after a restart (CHANGELOG/0.1.0-third.md). The checker would fail on this old bug, so those members send no
  * progress notifications.
  */
 const NO_PROGRESS = '--watch-progress-notify-interval=1h';
