@@ -40,8 +40,10 @@ const patterns = {
   // Node.js, before it runs any code of Quorate. It resolves an `--import` from a directory, and other imports from a file.
   PreloadFailed:
     /(?:internal\/preload|loadPreloadModules|ERR_MODULE_NOT_FOUND.* imported from \S*\/(?=\n)).*(?:\n.+)*\n\nNode\.js v\S+\s*$/,
-  // A stack trace has ten frames, so it may not reach the preloader. Quorate's own modules are under /app.
-  ForeignModuleFailed: /^(?![\s\S]*\/app\/)[\s\S]*Module\._compile.*(?:\n.+)*\n\nNode\.js v\S+\s*$/,
+  // The preloader is missing from deep and asynchronous traces. They name files, but none of Quorate's, which are
+  // under /app, or in its npm package in a custom image.
+  ForeignModuleFailed:
+    /^(?![\s\S]*\/(?:app|quorate)\/)[\s\S]*\n +at (?:.* \()?(?:file:)?\/.*(?:\n.+)*\n\nNode\.js v\S+\s*$/,
   NodeOptionsRejected: /^\S*node: (?:.*NODE_OPTIONS|(?:.* )?--[a-z])/m,
   OpenSslMisconfigured: /OpenSSL (?:configuration error|error when trying to enable FIPS)/,
   OpenSslLacksProvider: /Assertion failed: ncrypto::CSPRNG\(nullptr, 0\)/,

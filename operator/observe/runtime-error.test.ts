@@ -14,14 +14,17 @@ const cwd = mkdtempSync(join(tmpdir(), 'quorate-runtime-error-'));
 after(() => rmSync(cwd, { recursive: true }));
 const files = {
   'app/crash.cjs': 'throw new Error("EIO: i/o error")',
+  'quorate/crash.mjs': 'throw new Error("EIO: i/o error")',
+  'app/late-crash.cjs': 'require("node:fs").createReadStream("missing")',
   'exit.cjs': 'process.exit(1)',
   'import.mjs': 'import "./missing.mjs"',
   'agent.cjs': 'throw new TypeError("no license")',
-  'nested-agent.cjs': '(function start(depth) { if (depth === 5) throw new Error("no key"); start(depth + 1); })(0)',
+  'agent.mjs': 'await 0; throw new TypeError("no license")',
+  'nested-agent.cjs': '(function start(depth) { if (depth === 15) throw new Error("no key"); start(depth + 1); })(0)',
   'noisy-agent.cjs': 'console.trace("no collector")',
   'openssl.cnf': '[broken',
 };
-mkdirSync(join(cwd, 'app'));
+for (const directory of ['app', 'quorate']) mkdirSync(join(cwd, directory));
 for (const [name, content] of Object.entries(files)) writeFileSync(join(cwd, name), content);
 
 function crashWith(env: NodeJS.ProcessEnv, program = 'app/crash.cjs'): PodView {
@@ -36,6 +39,7 @@ for (const [env, quote] of [
   [{ NODE_OPTIONS: '--require=./agent.cjs' }, /TypeError: no license/],
   [{ NODE_OPTIONS: '--require=./nested-agent.cjs' }, /Error: no key/],
   [{ NODE_OPTIONS: '--import=missing-agent' }, /Cannot find package 'missing-agent'/],
+  [{ NODE_OPTIONS: '--import=./agent.mjs' }, /TypeError: no license/],
   [{ NODE_OPTIONS: '--unknown' }, /--unknown is not allowed/],
   [{ NODE_OPTIONS: '--require' }, /requires an argument/],
   [{ NODE_OPTIONS: '--max-old-space-size=4G' }, /bad option: --max-old-space-size=4G/],
@@ -64,6 +68,8 @@ test('--enable-fips without a working provider is a startup error', () => {
 test("the program's own crashes are no startup errors, even beside an agent that logs a stack trace", () => {
   for (const pod of [
     crashWith({}),
+    crashWith({}, 'quorate/crash.mjs'),
+    crashWith({}, 'app/late-crash.cjs'),
     crashWith({}, 'import.mjs'),
     crashWith({ NODE_OPTIONS: '--require=./noisy-agent.cjs' }, 'exit.cjs'),
     crashWith({ NODE_OPTIONS: '--require=./noisy-agent.cjs' }),
