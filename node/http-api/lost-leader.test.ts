@@ -9,14 +9,7 @@ const limits = { heartbeatIntervalMs: 20 };
 
 /** Returns the next event with this name, skipping heartbeats. */
 async function nextOf(events: EventReader, name: string): Promise<unknown> {
-  let frame = await events.next();
-  await spinUntil(
-    () => frame.event === name,
-    async () => {
-      frame = await events.next();
-    },
-  );
-  return frame.data;
+  return (await events.find(({ event }) => event === name)).data;
 }
 
 test('a watch fails with a retryable error when the member loses its leader', async (t) => {

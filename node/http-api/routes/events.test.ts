@@ -49,13 +49,8 @@ test('the cluster view includes every member, even an unreachable one', async (t
       [4, false, undefined],
     ],
   );
-  let members = first;
-  await spinUntil(
-    () => members[1]?.status !== undefined && members[2]?.error !== undefined,
-    async () => {
-      members = membersOf(await events.next());
-    },
-  );
+  const isComplete = ([, second, third]: typeof first) => second?.status !== undefined && third?.error !== undefined;
+  const members = membersOf(await events.find((frame) => isComplete(membersOf(frame))));
   assert.deepEqual(
     [members[1]?.status?.name, members[1]?.status?.role, members[1]?.error],
     ['m2', 'Follower', undefined],
@@ -75,13 +70,7 @@ test('the cluster view marks a member that denies access to its status', async (
   });
   introduce(member, { 1: undefined, 2: `http://127.0.0.1:${(denying.address() as AddressInfo).port}` });
   const events = await readEvents(t, `${url}/v1/events`);
-  let members = membersOf(await events.next());
-  await spinUntil(
-    () => members[1]?.error !== undefined,
-    async () => {
-      members = membersOf(await events.next());
-    },
-  );
+  const members = membersOf(await events.find((frame) => membersOf(frame)[1]?.error !== undefined));
   assert.equal(members[1]?.is_denied, true);
 });
 

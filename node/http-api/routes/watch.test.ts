@@ -179,13 +179,7 @@ test('an idle watch gets progress events with the revision to resume from', asyn
   const events = await readEvents(t, `${url}/v1/watch?key=a`);
   await events.next();
   await put('/v1/kv/b', 'elsewhere');
-  let frame = await events.next();
-  await spinUntil(
-    () => frame.id !== '1',
-    async () => {
-      frame = await events.next();
-    },
-  );
+  const frame = await events.find(({ id }) => id !== '1');
   assert.deepEqual(frame, { event: 'progress', id: '2', data: { revision: 2 } });
 });
 

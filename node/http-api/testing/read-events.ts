@@ -1,12 +1,15 @@
 /** Reads Server-Sent Events one at a time, for tests. */
 import type { TestContext } from 'node:test';
 import { createParser } from 'eventsource-parser';
+import { spinUntil } from '../../../test/harness/spin-until.ts';
 
 export type Frame = { readonly event: string; readonly id: string | undefined; readonly data: unknown };
 
 export type EventReader = {
   readonly response: Response;
   next(): Promise<Frame>;
+  /** Skips frames, such as heartbeats, until one matches. */
+  find(matches: (frame: Frame) => boolean): Promise<Frame>;
   comments(): number;
   /** Resolves if the server ends the stream cleanly, and rejects if the stream breaks. */
   readonly ended: Promise<void>;
@@ -48,19 +51,30 @@ export async function readEvents(
       isOver = true;
     },
   );
+  const next = async (): Promise<Frame> => {
+    while (frames.length === 0) {
+      if (isOver) throw new Error('the stream has ended');
+      await new Promise<void>((resolve) => {
+        wake = resolve;
+      });
+    }
+    return frames.shift()!;
+  };
   return {
     response,
     comments: () => comments,
     ended,
     close: () => controller.abort(),
-    next: async () => {
-      while (frames.length === 0) {
-        if (isOver) throw new Error('the stream has ended');
-        await new Promise<void>((resolve) => {
-          wake = resolve;
-        });
-      }
-      return frames.shift()!;
+    next,
+    find: async (matches) => {
+      let frame = await next();
+      const skip = async (): Promise<void> => {
+        frame = await next();
+      };
+      await spinUntil(() => matches(frame), skip).catch((cause: unknown) => {
+        throw new Error(`no frame matches ${String(matches)}; the last was ${JSON.stringify(frame)}`, { cause });
+      });
+      return frame;
     },
   };
 }
