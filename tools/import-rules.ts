@@ -157,7 +157,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/config/config.ts',
       'node/config/settings.ts',
       'node/runtime/clock.ts',
-      'node/runtime/url-password.ts',
+      'node/runtime/url-secrets.ts',
       'operator/api/',
       'operator/kube/',
       'operator/members/types.ts',

@@ -2,7 +2,7 @@
  * Finds possible secrets in Kubernetes objects, so that `kubectl quorate report` can also redact them from logs and
  * messages. Pure.
  */
-import { mayHaveSplitPassword } from '../../node/runtime/url-password.ts';
+import { findPasswordFragments } from '../../node/runtime/url-secrets.ts';
 
 /** Environment variables whose values are not secret, and which a useful report needs. */
 const PLAIN_VARIABLES: ReadonlySet<string> = new Set(['POD_NAME', 'POD_NAMESPACE', 'MALLOC_ARENA_MAX']);
@@ -49,9 +49,9 @@ function valueOfArgument(argument: string): string[] {
 
 function partsOfUrl(text: string): string[] {
   if (!URL.canParse(text)) return [text];
-  const { origin, username, password, pathname, search, searchParams } = new URL(text);
-  const split = mayHaveSplitPassword(text) ? [text, origin] : [];
-  return [...split, username, password, pathname, search, ...searchParams.values()].filter((part) => part.length > 1);
+  const { username, password, pathname, search, searchParams } = new URL(text);
+  const parts = [...findPasswordFragments(text), username, password, pathname, search, ...searchParams.values()];
+  return parts.filter((part) => part.length > 1);
 }
 
 function textsIn(value: unknown): string[] {

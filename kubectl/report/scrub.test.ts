@@ -71,6 +71,11 @@ test('a password that the URL parser takes for a port is redacted', () => {
   assert.equal(scrubber(secretsIn({ url }))(`${url} or https://user:123/`), `${REMOVED} or ${REMOVED}/`);
 });
 
+test('a password that the URL parser takes for a host is redacted in a DNS error', () => {
+  const url = 'https://user:my@Sesame-seed#x@backups/db';
+  assert.equal(scrubber(secretsIn({ url }))('ENOTFOUND sesame-seed'), `ENOTFOUND ${REMOVED}`);
+});
+
 test("Quorate log lines are kept without a member's quoted text, and other lines keep only code locations", () => {
   const clean = (text: string, source: 'Member' | 'Operator' = 'Member') =>
     cleanLogLine(`T ${text}`, source, nothingKnown);

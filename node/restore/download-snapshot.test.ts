@@ -42,6 +42,24 @@ test('a password that the URL parser takes for a port appears in no error', asyn
   }
 });
 
+test('a connection error hides the host only if it may be part of a password', async () => {
+  await using directory = await temporaryDirectory();
+  for (const [source, cause, shown] of [
+    ['https://user:my@Secret#x@backups.invalid/db', 'getaddrinfo ENOTFOUND secret', /ENOTFOUND \*\*\*$/],
+    ['https://user:123#x@backups.invalid/db', 'connect ECONNREFUSED 127.0.0.1:123', /127.0.0.1:\*\*\*$/],
+    ['https://user:123@backups.invalid/db', 'getaddrinfo ENOTFOUND backups.invalid', /ENOTFOUND backups.invalid$/],
+  ] as const) {
+    const download = downloadSnapshot({
+      source,
+      downloadTo: join(directory.path, 'snapshot'),
+      signal: AbortSignal.abort(), // skips the retries
+      log: () => undefined,
+      fetch: () => Promise.reject(new TypeError('fetch failed', { cause: new Error(cause) })),
+    });
+    await assert.rejects(download, { message: shown });
+  }
+});
+
 test('the error has a cause if all addresses of the server fail', async () => {
   await using directory = await temporaryDirectory();
   const cause = new AggregateError([1, 2].map((host) => new Error(`connect ETIMEDOUT 127.0.0.${host}:443`)));

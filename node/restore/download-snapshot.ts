@@ -4,7 +4,7 @@ import querystring from 'node:querystring';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
-import { describeSource } from '../server/snapshots/snapshot-source-name.ts';
+import { describeSource, redactUrls } from '../runtime/url-secrets.ts';
 
 export type DownloadOptions = {
   /** An HTTP or HTTPS URL. A user and password in it are sent as basic authentication. */
@@ -105,7 +105,7 @@ async function receive(
       const advice = 'set NODE_EXTRA_CA_CERTS to a file that contains the CA certificate';
       throw new RequestError('invalid_request', `${name} has a certificate from an unknown CA: ${advice}`);
     }
-    return causeOf(error);
+    return redactUrls(causeOf(error), source);
   } finally {
     clearTimeout(timer);
   }

@@ -20,6 +20,7 @@ import { EntriesLost, HistoryDiverged } from '../raft/invariant.ts';
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { RequestError } from '../runtime/request-error.ts';
+import { withoutSecrets } from '../runtime/url-secrets.ts';
 import { UnknownEntry } from '../store/errors.ts';
 import { Mutex } from '../store/mutex.ts';
 import type { Network } from '../transport/types.ts';
@@ -37,7 +38,6 @@ import { type Phase, parked, parkedError } from './phase.ts';
 import { assertMayRecover } from './recovery-checks.ts';
 import { type Replica, startReplica } from './replica.ts';
 import { type FetchSnapshot, SnapshotBootstrap } from './snapshots/snapshot-bootstrap.ts';
-import { withoutSecrets } from './snapshots/snapshot-source-name.ts';
 import type { MemberEvent } from './types.ts';
 
 export type LifecycleDependencies = {

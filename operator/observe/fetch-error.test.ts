@@ -49,6 +49,11 @@ test('a password that the URL parser takes for a port is removed, also from a sh
   }
 });
 
+test('a password that the URL parser takes for a host is removed from a DNS error', () => {
+  const state = failed('quorate: getaddrinfo ENOTFOUND secret');
+  assert.equal(readError({ state }, 'https://user:my@Secret#x@backups/db'), 'getaddrinfo ENOTFOUND ***');
+});
+
 test('a truncated line and a progress line are not quoted', () => {
   for (const log of ['ature=secret returned HTTP 403', 'quorate: snapshot downloading: {"received_bytes":7}\n'])
     assert.equal(readError({ state: failed(log) }), 'container quorate-restore exits with code 1: check its log');

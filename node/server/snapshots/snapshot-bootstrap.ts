@@ -5,8 +5,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { BootstrapRecord } from '../../data-directory/types.ts';
 import { RequestError } from '../../runtime/request-error.ts';
+import { describeSource, withoutSecrets } from '../../runtime/url-secrets.ts';
 import type { InitialSnapshot } from '../types.ts';
-import { describeSource, withoutSecrets } from './snapshot-source-name.ts';
 
 /** Fetches a snapshot into a local file. */
 export type FetchSnapshot = (source: string, signal: AbortSignal) => Promise<InitialSnapshot>;

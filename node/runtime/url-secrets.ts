@@ -1,0 +1,52 @@
+/**
+ * Decides which parts of a snapshot's URL are safe to show. Credentials are not, nor is the query string, which holds the
+ * secret of a presigned URL: access to a status or a log must not give access to the backups.
+ */
+
+/** Strips the credentials and the query string from a URL. Returns a path unchanged. */
+export function withoutSecrets(source: string): string {
+  if (!isUrl(source)) return source;
+  const url = URL.parse(source);
+  return url === null ? 'an invalid URL' : url.origin + url.pathname;
+}
+
+/** Like `withoutSecrets`, for a source that may be mistyped because no download from it has succeeded. */
+export function describeSource(source: string): string {
+  return mayHaveSplitPassword(source)
+    ? 'the URL (if it has a password, percent-encode its special characters)'
+    : withoutSecrets(source);
+}
+
+/**
+ * Removes the secrets of all URLs from another program's message.
+ *
+ * @param source the snapshot's location, which no pattern could delimit if it contains spaces
+ */
+export function redactUrls(message: string, source: string): string {
+  const fragments = findPasswordFragments(source);
+  const redact = (text: string): string => {
+    const url = URL.parse(text);
+    // A slash in a password moves the rest of it into the path.
+    const isUnsafe = url === null || fragments.includes(url.origin) || url.pathname.includes('@');
+    return isUnsafe ? 'the URL' : withoutSecrets(text);
+  };
+  const withoutSource = isUrl(source) ? message.replaceAll(source, redact) : message;
+  return withoutSource
+    .replace(/\bhttps?:\/\/\S*[^\s:,]/gi, redact)
+    .replace(/[^\s:]+/g, (word) => (fragments.includes(word) ? '***' : word));
+}
+
+/** Returns the parts of a URL's address that may belong to its password. Connection errors quote them. */
+export function findPasswordFragments(source: string): string[] {
+  const url = mayHaveSplitPassword(source) ? URL.parse(source) : null;
+  return url === null ? [] : [source, url.origin, url.hostname, url.port];
+}
+
+/** An unencoded delimiter splits a password: `https://user:123#x@host` is valid, with the origin `https://user:123`. */
+function mayHaveSplitPassword(source: string): boolean {
+  return /^https?:\/\/[^:/\\?#]*:[^/\\?#]*[/\\?#].*@/is.test(source);
+}
+
+function isUrl(source: string): boolean {
+  return /^https?:/i.test(source);
+}
