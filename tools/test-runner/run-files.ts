@@ -21,8 +21,6 @@ export type Totals = {
 const MAX_ERROR_LINES = 40;
 const MAX_ERROR_CHARACTERS = 4_000;
 const TEST_TIMEOUT_MS = 15 * 60_000;
-/** Stops a file whose process never exits. */
-const FILE_TIMEOUT_MS = 60 * 60_000;
 
 type Setup = { globalSetup(): Promise<void>; globalTeardown(): Promise<void> };
 
@@ -56,9 +54,8 @@ export async function runFile(
   const trust = needs.length > 0 ? {} : { NODE_USE_SYSTEM_CA: '0', NODE_EXTRA_CA_CERTS: undefined };
   const env = { ...process.env, ...trust, ...variables };
   const stuck = new AbortController();
-  const signal = AbortSignal.any([stuck.signal, AbortSignal.timeout(FILE_TIMEOUT_MS)]);
-  const stream = run({ files: [file], env, timeout: TEST_TIMEOUT_MS, signal });
-  stopWhenStuck(stream, file, () => stuck.abort(new Error('the process did not exit after its last test')));
+  const stream = run({ files: [file], env, timeout: TEST_TIMEOUT_MS, signal: stuck.signal });
+  stopWhenStuck(stream, file, () => stuck.abort(new Error('the process neither exited nor finished another test')));
   const lastOutput = new LastOutput();
   stream.on('test:stdout', (event) => lastOutput.add(event));
   stream.on('test:stderr', (event) => lastOutput.add(event));

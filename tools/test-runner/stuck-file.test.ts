@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
-import { EXIT_TIMEOUT_MS, stopWhenStuck } from './stuck-file.ts';
+import { EXIT_TIMEOUT_MS, PROGRESS_TIMEOUT_MS, stopWhenStuck } from './stuck-file.ts';
 
-test('a file is stopped only after a failure, and never during a later test', (t) => {
+test('a file is stopped early only after a failure, and never during a later test', (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const events = new EventEmitter();
   const stop = t.mock.fn();
@@ -17,3 +17,20 @@ test('a file is stopped only after a failure, and never during a later test', (t
   assert.equal(isStoppedAfter('dequeue two', 'fail two', 'dequeue slow'), false);
   assert.equal(isStoppedAfter('pass slow'), true);
 });
+
+for (const testCount of [0, 10]) {
+  test(`a file with ${testCount} slow tests is stopped only when its progress ends`, (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const events = new EventEmitter();
+    const stop = t.mock.fn();
+    stopWhenStuck(events, 'a.test.ts', stop);
+    for (let count = 0; count < testCount; count++) {
+      events.emit('test:dequeue', { name: 'slow', nesting: 0 });
+      t.mock.timers.tick(PROGRESS_TIMEOUT_MS - 1);
+      events.emit('test:pass', { name: 'slow', nesting: 0 });
+    }
+    assert.equal(stop.mock.callCount(), 0);
+    t.mock.timers.tick(PROGRESS_TIMEOUT_MS);
+    assert.equal(stop.mock.callCount(), 1);
+  });
+}
