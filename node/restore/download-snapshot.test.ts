@@ -47,6 +47,9 @@ test('a connection error hides the host only if it may be part of a password', a
   for (const [source, cause, shown] of [
     ['https://user:my@Secret#x@backups.invalid/db', 'getaddrinfo ENOTFOUND secret', /ENOTFOUND \*\*\*$/],
     ['https://user:123#x@backups.invalid/db', 'connect ECONNREFUSED 127.0.0.1:123', /127.0.0.1:\*\*\*$/],
+    ['https://user:my@Secret#x@backups.invalid/db', 'Host: secret. is not in the cert', /Host: \*\*\*\. is not/],
+    ['https://user:123#x@backups.invalid/db', '(attempted address: user:123, timeout: 1234ms)', /:\*\*\*, .* 1234ms/],
+    ['https://user:my@a.b+c#x@backups.invalid/db', 'getaddrinfo ENOTFOUND a.b+c', /ENOTFOUND \*\*\*$/],
     ['https://user:123@backups.invalid/db', 'getaddrinfo ENOTFOUND backups.invalid', /ENOTFOUND backups.invalid$/],
   ] as const) {
     const download = downloadSnapshot({

@@ -31,15 +31,19 @@ export function redactUrls(message: string, source: string): string {
     return isUnsafe ? 'the URL' : withoutSecrets(text);
   };
   const withoutSource = isUrl(source) ? message.replaceAll(source, redact) : message;
-  return withoutSource
-    .replace(/\bhttps?:\/\/\S*[^\s:,]/gi, redact)
-    .replace(/[^\s:]+/g, (word) => (fragments.includes(word) ? '***' : word));
+  return fragments.reduce(hideFragment, withoutSource.replace(/\bhttps?:\/\/\S*[^\s:,]/gi, redact));
 }
 
 /** Returns the parts of a URL's address that may belong to its password. Connection errors quote them. */
 export function findPasswordFragments(source: string): string[] {
   const url = mayHaveSplitPassword(source) ? URL.parse(source) : null;
-  return url === null ? [] : [source, url.origin, url.hostname, url.port];
+  return url === null ? [] : [source, url.origin, url.hostname, url.port].filter((part) => part !== '');
+}
+
+/** Skips matches inside a word: a message with all its `e`s hidden would reveal the fragment. */
+function hideFragment(message: string, fragment: string): string {
+  const escaped = fragment.replace(/\W/g, '\\$&');
+  return message.replace(new RegExp(`(?<!\\w)${escaped}(?!\\w)`, 'g'), '***');
 }
 
 /** An unencoded delimiter splits a password: `https://user:123#x@host` is valid, with the origin `https://user:123`. */
