@@ -1,7 +1,7 @@
 /** Reads Server-Sent Events one at a time, for tests. */
 import type { TestContext } from 'node:test';
 import { createParser } from 'eventsource-parser';
-import { spinUntil } from '../../../test/harness/spin-until.ts';
+import { until } from '../../../test/harness/until.ts';
 
 export type Frame = { readonly event: string; readonly id: string | undefined; readonly data: unknown };
 
@@ -27,11 +27,9 @@ export async function readEvents(
   if (response.status !== 200) throw new Error(`${url} answers with ${response.status}: ${await response.text()}`);
   const frames: Frame[] = [];
   let comments = 0;
-  let wake: () => void = () => undefined;
   const parser = createParser({
     onEvent: ({ event, id, data }) => {
       frames.push({ event: event ?? 'message', id, data: JSON.parse(data) });
-      wake();
     },
     onComment: () => {
       comments += 1;
@@ -41,40 +39,32 @@ export async function readEvents(
     const decoder = new TextDecoder();
     for await (const chunk of response.body!) parser.feed(decoder.decode(chunk, { stream: true }));
   })();
-  ended.catch(() => undefined).finally(() => wake());
   let isOver = false;
-  ended.then(
-    () => {
-      isOver = true;
-    },
-    () => {
-      isOver = true;
-    },
-  );
-  const next = async (): Promise<Frame> => {
-    while (frames.length === 0) {
+  const markOver = (): void => {
+    isOver = true;
+  };
+  ended.then(markOver, markOver);
+  const find = (
+    matches: (frame: Frame) => boolean,
+    what = `a frame that matches ${String(matches)}`,
+  ): Promise<Frame> => {
+    let last: Frame | undefined;
+    const takeMatch = (): Frame | null => {
+      while (frames.length > 0) {
+        last = frames.shift()!;
+        if (matches(last)) return last;
+      }
       if (isOver) throw new Error('the stream has ended');
-      await new Promise<void>((resolve) => {
-        wake = resolve;
-      });
-    }
-    return frames.shift()!;
+      return null;
+    };
+    return until(what, takeMatch, { describeState: async () => `Last skipped frame: ${JSON.stringify(last)}` });
   };
   return {
     response,
     comments: () => comments,
     ended,
     close: () => controller.abort(),
-    next,
-    find: async (matches) => {
-      let frame = await next();
-      const skip = async (): Promise<void> => {
-        frame = await next();
-      };
-      await spinUntil(() => matches(frame), skip).catch((cause: unknown) => {
-        throw new Error(`no frame matches ${String(matches)}; the last was ${JSON.stringify(frame)}`, { cause });
-      });
-      return frame;
-    },
+    next: () => find(() => true, `the next frame of ${url}`),
+    find,
   };
 }
