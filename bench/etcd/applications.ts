@@ -29,6 +29,9 @@ export const APPLICATIONS: readonly Application[] = [
   { name: 'application: get of 4 KB with 10% puts, 8 clients', workload: 'hot-get', workers: 8 },
 ];
 
+/** A longer warm-up would hide that a new member serves locks slowly. */
+export const WARM_UP_PUTS = 10_000;
+
 const SOURCE = join(import.meta.dirname, '../../test/etcd/clientv3/recipes');
 const ROUND_MS = 4000;
 

@@ -105,9 +105,8 @@ export function loadsOf(isQuick: boolean): Load[] {
 }
 
 /** The warm-up load for both systems, so that code is compiled and heaps have grown before measurements start. */
-export function warmUp(isQuick: boolean): Load {
-  const total = isQuick ? 5_000 : 50_000;
-  return { ...put(total), name: 'warm-up', clients: 64, connections: 16 };
+export function warmUp(isQuick: boolean, puts = 50_000): Load {
+  return { ...put(isQuick ? puts / 10 : puts), name: 'warm-up', clients: 64, connections: 16 };
 }
 
 /** The number of keys in the `many keys` setting. */

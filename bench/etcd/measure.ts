@@ -13,7 +13,7 @@ import { residentMiB, waitUntilIdle } from '../large/members.ts';
 import { fillStore } from '../large/store/fill-store.ts';
 import { describeMachine } from '../report.ts';
 import { Acknowledged, assertComparable, sequentialKey } from './acknowledged.ts';
-import { APPLICATIONS, type Application, buildRecipes, measureApplication } from './applications.ts';
+import { APPLICATIONS, type Application, buildRecipes, measureApplication, WARM_UP_PUTS } from './applications.ts';
 import { table } from './comparison.ts';
 import { CONTROL_PLANE, prepareControlPlane } from './control-plane/run.ts';
 import { AFTER_DELETES, measureAfterDeletes } from './deleted-keys.ts';
@@ -170,7 +170,7 @@ async function compareApplications(session: Session, applications: readonly Appl
   await alternate(session, async (system, title) => {
     const cluster = await system.start();
     try {
-      await runLoad(cluster, warmUp(session.isQuick));
+      await runLoad(cluster, warmUp(session.isQuick, WARM_UP_PUTS));
       for (const application of applications) {
         const cost = await measureApplication(program, cluster, application, session.isQuick ? QUICK_SHARE : 1);
         record(session, system, title, application.name, cost);
