@@ -50,6 +50,8 @@ test('a connection error hides the host only if it may be part of a password', a
     ['https://user:my@Secret#x@backups.invalid/db', 'Host: secret. is not in the cert', /Host: \*\*\*\. is not/],
     ['https://user:123#x@backups.invalid/db', '(attempted address: user:123, timeout: 1234ms)', /:\*\*\*, .* 1234ms/],
     ['https://user:my@a.b+c#x@backups.invalid/db', 'getaddrinfo ENOTFOUND a.b+c', /ENOTFOUND \*\*\*$/],
+    ['https://Secret#x@backups.invalid/db', 'getaddrinfo ENOTFOUND secret', /^(?!.*secret).*ENOTFOUND \*\*\*$/],
+    ['https://minio.invalid:9000/db@2027', 'getaddrinfo ENOTFOUND minio.invalid', /ENOTFOUND minio.invalid$/],
     ['https://user:123@backups.invalid/db', 'getaddrinfo ENOTFOUND backups.invalid', /ENOTFOUND backups.invalid$/],
   ] as const) {
     const download = downloadSnapshot({

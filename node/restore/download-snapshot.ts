@@ -4,7 +4,7 @@ import querystring from 'node:querystring';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
-import { describeSource, redactUrls } from '../runtime/url-secrets.ts';
+import { describeSource, parseHttpUrl, redactUrls } from '../runtime/url-secrets.ts';
 
 export type DownloadOptions = {
   /** An HTTP or HTTPS URL. A user and password in it are sent as basic authentication. */
@@ -113,8 +113,8 @@ async function receive(
 
 /** Moves credentials to a header, because `fetch` rejects a URL that has them, and quotes it in the error. */
 function requestFor(source: string): { readonly url: URL; readonly headers: Record<string, string> } {
-  const url = URL.parse(source);
-  if (url === null || !/^https?:$/.test(url.protocol)) {
+  const url = parseHttpUrl(source);
+  if (url === null) {
     const advice = 'use http:// or https://, and percent-encode special characters in a password';
     throw new RequestError('invalid_request', `the snapshot URL is invalid: ${advice}`);
   }

@@ -12,6 +12,7 @@ import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { verifySnapshotFile } from '../data-directory/snapshot-file.ts';
 import { systemDisk } from '../data-directory/system-disk.ts';
 import { zipOf } from '../migration/snapshot-file/testing/zip.ts';
+import { describeSource } from '../runtime/url-secrets.ts';
 import type { InitialSnapshot } from '../server/types.ts';
 import { initialSnapshot, refusalOf } from './initial-snapshot.ts';
 
@@ -47,6 +48,26 @@ test('a local snapshot file is used in place and not deleted', async (t) => {
   const snapshot = await bring(file);
   await snapshot.release();
   assert.deepEqual([snapshot.path, snapshot.sha256, await readdir(directory)], [file, sha256, ['backup']]);
+});
+
+test('a URL with a wrong scheme is refused, and neither the error nor the status shows its secrets', async (t) => {
+  const { bring } = await place(t);
+  for (const source of ['htps://user:secret@backups/db?secret', 's3://key:secret@bucket/db', ' htps:/user:secret@b']) {
+    await assert.rejects(bring(source), {
+      code: 'invalid_request',
+      message: /^the snapshot URL is invalid: (?!.*secret)/,
+    });
+    assert.equal(describeSource(source), 'an invalid URL');
+  }
+});
+
+test('a URL with a leading space or an uppercase scheme is downloaded', async (t) => {
+  const { bring, serve } = await place(t);
+  const url = await serve((_, response) => response.end(content));
+  for (const source of [` ${url}`, url.toUpperCase()]) {
+    assert.equal((await bring(`${source}?secret`)).sha256, sha256);
+    assert.equal(describeSource(`${source}?secret`).toLowerCase(), url);
+  }
 });
 
 test('an etcd snapshot is converted to a temporary file, whose hash the initial members compare', async (t) => {

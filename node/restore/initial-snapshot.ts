@@ -12,6 +12,7 @@ import { isOfEtcd } from '../migration/snapshot-file/etcd-snapshot.ts';
 import { convertEtcdSnapshot } from '../migration/snapshot-file/from-etcd.ts';
 import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
+import { isUrl } from '../runtime/url-secrets.ts';
 import type { InitialSnapshot } from '../server/types.ts';
 import { downloadSnapshot } from './download-snapshot.ts';
 
@@ -78,8 +79,7 @@ export function refusalOf(error: unknown): unknown {
 
 async function fetchSource(options: InitialSnapshotOptions): Promise<Omit<InitialSnapshot, 'sha256'>> {
   const { source, downloadTo } = options;
-  const isUrl = /^https?:\/\//.test(source);
-  if (!isUrl) return { path: source, release: async () => undefined };
+  if (!isUrl(source)) return { path: source, release: async () => undefined };
   const release = (): Promise<void> => rm(downloadTo, { force: true });
   try {
     await downloadSnapshot(options);

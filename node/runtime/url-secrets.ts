@@ -3,10 +3,20 @@
  * secret of a presigned URL: access to a status or a log must not give access to the backups.
  */
 
+/** Whether the source is meant as a URL, even a mistyped one. The error for a missing file would quote all of it. */
+export function isUrl(source: string): boolean {
+  return /^\s*(?:https?:|[a-z][\w+.-]*:\/)/i.test(source);
+}
+
+export function parseHttpUrl(source: string): URL | null {
+  const url = URL.parse(source);
+  return url !== null && /^https?:$/.test(url.protocol) ? url : null;
+}
+
 /** Strips the credentials and the query string from a URL. Returns a path unchanged. */
 export function withoutSecrets(source: string): string {
   if (!isUrl(source)) return source;
-  const url = URL.parse(source);
+  const url = parseHttpUrl(source);
   return url === null ? 'an invalid URL' : url.origin + url.pathname;
 }
 
@@ -30,14 +40,17 @@ export function redactUrls(message: string, source: string): string {
     const isUnsafe = url === null || fragments.includes(url.origin) || url.pathname.includes('@');
     return isUnsafe ? 'the URL' : withoutSecrets(text);
   };
-  const withoutSource = isUrl(source) ? message.replaceAll(source, redact) : message;
+  const withoutSource = /^https?:/i.test(source) ? message.replaceAll(source, redact) : message;
   return fragments.reduce(hideFragment, withoutSource.replace(/\bhttps?:\/\/\S*[^\s:,]/gi, redact));
 }
 
 /** Returns the parts of a URL's address that may belong to its password. Connection errors quote them. */
 export function findPasswordFragments(source: string): string[] {
   const url = mayHaveSplitPassword(source) ? URL.parse(source) : null;
-  return url === null ? [] : [source, url.origin, url.hostname, url.port].filter((part) => part !== '');
+  if (url === null) return [];
+  // The text before the first colon is either the host or the user's name.
+  const isHostBeforePassword = url.username === '' && url.password === '' && url.port !== '';
+  return [source, url.origin, isHostBeforePassword ? '' : url.hostname, url.port].filter((part) => part !== '');
 }
 
 /** Skips matches inside a word: a message with all its `e`s hidden would reveal the fragment. */
@@ -46,11 +59,10 @@ function hideFragment(message: string, fragment: string): string {
   return message.replace(new RegExp(`(?<!\\w)${escaped}(?!\\w)`, 'g'), '***');
 }
 
-/** An unencoded delimiter splits a password: `https://user:123#x@host` is valid, with the origin `https://user:123`. */
+/**
+ * An unencoded delimiter splits a password: `https://user:123#x@host` is valid, with the origin `https://user:123`. A `#`
+ * also splits a token that is given as the user.
+ */
 function mayHaveSplitPassword(source: string): boolean {
-  return /^https?:\/\/[^:/\\?#]*:[^/\\?#]*[/\\?#].*@/is.test(source);
-}
-
-function isUrl(source: string): boolean {
-  return /^https?:/i.test(source);
+  return /^\s*https?:[/\\]*[^:/\\?#]*(?::[^/\\?#]*[/\\?#]|#).*@/is.test(source);
 }

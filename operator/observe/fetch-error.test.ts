@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PROXY_URL_ADVICE } from '../../node/runtime/proxy/variables.ts';
 import { annotations } from '../api/names.ts';
 import { fetchContainer } from '../api/restore.ts';
 import { podView } from './pod-view.ts';
@@ -52,6 +53,11 @@ test('a password that the URL parser takes for a port is removed, also from a sh
 test('a password that the URL parser takes for a host is removed from a DNS error', () => {
   const state = failed('quorate: getaddrinfo ENOTFOUND secret');
   assert.equal(readError({ state }, 'https://user:my@Secret#x@backups/db'), 'getaddrinfo ENOTFOUND ***');
+});
+
+test('advice survives the redaction, also for a user named quorate', () => {
+  const state = failed(`quorate: ${PROXY_URL_ADVICE}`);
+  assert.equal(readError({ state }, 'https://quorate:12/ab@backups/db'), PROXY_URL_ADVICE);
 });
 
 test('a truncated line and a progress line are not quoted', () => {

@@ -31,7 +31,7 @@ for (const prefix of ['', 'http://me:100%secret@']) {
     await using _store = await startAzureStore();
     setProxyVariables(t, { HTTPS_PROXY: `${prefix}${(await startRefusingProxy(t)).host}` });
     await assert.rejects(async () => (await open()).list(''), {
-      message: /^(?!.*secret).*the proxy URL is malformed: write http:\/\/HOST:PORT/,
+      message: /^(?!.*secret).*the proxy URL is malformed: start it with http:\/\//,
     });
   });
 }

@@ -1,6 +1,6 @@
 /** The standard proxy variables, and how error messages show them. */
 
-export const PROXY_URL_ADVICE = 'write http://HOST:PORT, and percent-encode special characters in a password';
+export const PROXY_URL_ADVICE = 'start it with http://, and percent-encode special characters in a password';
 
 export function hasProxyVariable(): boolean {
   return Object.keys(process.env).some((name) => /^https?_proxy$/i.test(name));
