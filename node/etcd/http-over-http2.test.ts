@@ -74,9 +74,9 @@ test('a watch delivers events immediately, and ends when its client disconnects'
   watch.on('data', (chunk: Buffer) => {
     received += chunk.toString();
   });
-  while (!received.includes('event: progress')) await once(watch, 'data');
+  await spinUntil(() => received.includes('event: progress'));
   await put('/v1/kv/a', 'one');
-  while (!received.includes('"value":"one"')) await once(watch, 'data');
+  await spinUntil(() => received.includes('"value":"one"'));
   watch.close();
   await spinUntil(() => member.watchesOpen === 0);
 });

@@ -51,7 +51,7 @@ test('election timeouts are spread between one and two times the configured valu
   for (let seed = 1; seed <= 200; seed++) {
     const cluster = new Cluster({ ...THREE, raft: { random: randomFrom(seed) } });
     let ticks = 0;
-    while (cluster.member(1).raft.role === 'Follower') {
+    while (cluster.member(1).raft.role === 'Follower' && ticks < 100) {
       cluster.member(1).raft.tick();
       ticks++;
     }

@@ -15,6 +15,7 @@ async function writeOnBothThreads(disk: Disk, directory: string, traceFile: stri
   const file = await disk.open(`${directory}/segment`, 'create');
   await disk.syncDirectory(directory);
   do {
+    if (process.uptime() > 60) throw new Error('timed out after 60 s waiting for: a write on the sync thread');
     appendFileSync(traceFile, 'resolved\n');
     await file.writeDurably([Buffer.from('batch')], 0);
   } while (new Set(readFileSync(traceFile, 'utf8').match(/\d+/g)).size < 2);

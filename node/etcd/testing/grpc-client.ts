@@ -11,6 +11,7 @@ import {
   type OutgoingHttpHeaders,
 } from 'node:http2';
 import type { TestContext } from 'node:test';
+import { withDeadline } from '../../../test/harness/with-deadline.ts';
 import { reflected } from '../proto/reflected.ts';
 import { ProtoWriter } from '../proto/writer.ts';
 
@@ -130,9 +131,9 @@ export class GrpcStream {
         return reply;
       }
       if (this.#isEnded) throw new Error(`the call ended: ${JSON.stringify(await this.ended, bigintsAsText)}`);
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
+      const change = Promise.withResolvers<void>();
+      this.#wake = change.resolve;
+      await withDeadline(`reply ${this.#taken + 1} to a ${this.#requestType}`, change.promise);
     }
   }
 }

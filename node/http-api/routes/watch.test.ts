@@ -137,7 +137,7 @@ test('a revision that spans several batches is one event, and is resent after a 
     Array.from({ length: 10 }, (_, n) => `delete a/${n}`),
   );
   await put('/v1/kv/a/1', 'v');
-  for (let next = await again.next(); next.event !== 'events'; next = await again.next()) assert.equal(next.id, '12');
+  assert.equal((await again.find(({ event, id }) => event === 'events' || id !== '12')).event, 'events');
 });
 
 test('a compacted start revision returns 410 with the compacted revision', async (t) => {

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
+import { withDeadline } from '../../../test/harness/with-deadline.ts';
 import { testAdmission } from '../../admission/testing/test-admission.ts';
 import { Connection, type ConnectionOptions } from '../connection.ts';
 import { FrameReader } from '../frame-reader.ts';
@@ -125,7 +126,7 @@ export class RawClient {
         return frame;
       }
       if (this.isClosed) throw new Error(`closed after ${this.frames.map(({ type }) => type).join(', ')}`);
-      await this.#change();
+      await this.#change(`a frame that matches ${String(what)}`);
     }
   }
 
@@ -140,7 +141,7 @@ export class RawClient {
   }
 
   async closed(): Promise<void> {
-    while (!this.isClosed) await this.#change();
+    while (!this.isClosed) await this.#change('the connection to close');
   }
 
   dataBytes(streamId: number): number {
@@ -149,10 +150,10 @@ export class RawClient {
       .reduce((sum, { payload }) => sum + payload.length, 0);
   }
 
-  #change(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#wake = resolve;
-    });
+  #change(what: string): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#wake = resolve;
+    return withDeadline(what, promise);
   }
 }
 
