@@ -106,7 +106,7 @@ export function loadsOf(isQuick: boolean): Load[] {
 
 /** The warm-up load for both systems, so that code is compiled and heaps have grown before measurements start. */
 export function warmUp(isQuick: boolean, puts = 50_000): Load {
-  return { ...put(isQuick ? puts / 10 : puts), name: 'warm-up', clients: 64, connections: 16 };
+  return { ...put(isQuick ? puts * QUICK_SHARE : puts), name: 'warm-up', clients: 64, connections: 16 };
 }
 
 /** The number of keys in the `many keys` setting. */
