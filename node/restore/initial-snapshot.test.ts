@@ -61,6 +61,27 @@ test('a URL with a wrong scheme is refused, and neither the error nor the status
   }
 });
 
+test('a URL without a scheme is a missing file, and neither the error nor the status shows its secrets', async (t) => {
+  const { bring } = await place(t);
+  for (const source of [
+    'backups:9000/db?secret',
+    'user:secret@b/db',
+    'https//user:secret@b',
+    '"https://b/db?secret"',
+  ]) {
+    await assert.rejects(bring(source), { code: 'invalid_request', message: /^(?!.*secret).*ENOENT.*if it is a URL/ });
+    assert.doesNotMatch(describeSource(source), /secret/);
+  }
+});
+
+test('a missing file is named, even if its name has an @', async (t) => {
+  const { bring, directory } = await place(t);
+  for (const source of [join(directory, 'db@monday'), './db@monday', 'backups/monday']) {
+    await assert.rejects(bring(source), (error: Error) => error.message.endsWith(`'${source}'`));
+    assert.equal(describeSource(source), source);
+  }
+});
+
 test('a URL with a leading space or an uppercase scheme is downloaded', async (t) => {
   const { bring, serve } = await place(t);
   const url = await serve((_, response) => response.end(content));

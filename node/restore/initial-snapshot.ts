@@ -12,7 +12,7 @@ import { isOfEtcd } from '../migration/snapshot-file/etcd-snapshot.ts';
 import { convertEtcdSnapshot } from '../migration/snapshot-file/from-etcd.ts';
 import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
-import { isUrl } from '../runtime/url-secrets.ts';
+import { describeSource, isUrl } from '../runtime/url-secrets.ts';
 import type { InitialSnapshot } from '../server/types.ts';
 import { downloadSnapshot } from './download-snapshot.ts';
 
@@ -44,13 +44,13 @@ export async function initialSnapshot(options: InitialSnapshotOptions): Promise<
     // Remove temporary files left by an earlier attempt that was killed.
     for (const path of [decompressed, converted, scratchDirectory]) await rm(path, { recursive: true, force: true });
     const { signal } = options;
-    const compression = await reading(() => compressionOf(fetched.path));
+    const compression = await reading(fetched.path, compressionOf);
     if (compression !== null) {
       await decompress(fetched.path, compression, decompressed, signal);
       await fetched.release();
     }
     const path = compression === null ? fetched.path : decompressed;
-    if (!(await reading(() => isOfEtcd(path)))) {
+    if (!(await reading(path, isOfEtcd))) {
       const sha256 = await sha256OfFile(path);
       if (fetched.path !== options.source) options.log('info', 'snapshot_downloaded', { sha256 });
       return { path, sha256, release };
@@ -93,7 +93,7 @@ async function fetchSource(options: InitialSnapshotOptions): Promise<Omit<Initia
 }
 
 function sha256OfFile(file: string): Promise<string> {
-  return reading(async () => {
+  return reading(file, async () => {
     const hash = createHash('sha256');
     for await (const chunk of createReadStream(file, { highWaterMark: 1 << 20 })) hash.update(chunk as Buffer);
     return hash.digest('hex');
@@ -101,10 +101,11 @@ function sha256OfFile(file: string): Promise<string> {
 }
 
 /** @throws RequestError when the file cannot be read */
-async function reading<T>(read: () => Promise<T>): Promise<T> {
+async function reading<T>(path: string, read: (path: string) => Promise<T>): Promise<T> {
   try {
-    return await read();
+    return await read(path);
   } catch (error) {
-    throw new RequestError('invalid_request', `this member cannot read the snapshot: ${(error as Error).message}`);
+    const cause = (error as Error).message.replaceAll(path, describeSource);
+    throw new RequestError('invalid_request', `this member cannot read the snapshot: ${cause}`);
   }
 }

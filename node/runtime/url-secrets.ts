@@ -22,6 +22,7 @@ export function withoutSecrets(source: string): string {
 
 /** Like `withoutSecrets`, for a source that may be mistyped because no download from it has succeeded. */
 export function describeSource(source: string): string {
+  if (mayLackScheme(source)) return 'the given path (if it is a URL, start it with http:// or https://)';
   return mayHaveSplitPassword(source)
     ? 'the URL (if it has a password, percent-encode its special characters)'
     : withoutSecrets(source);
@@ -40,6 +41,7 @@ export function redactUrls(message: string, source: string): string {
     const isUnsafe = url === null || fragments.includes(url.origin) || url.pathname.includes('@');
     return isUnsafe ? 'the URL' : withoutSecrets(text);
   };
+  // Not `isUrl`: a `file:` source has no secret, and the reader needs its path.
   const withoutSource = /^https?:/i.test(source) ? message.replaceAll(source, redact) : message;
   return fragments.reduce(hideFragment, withoutSource.replace(/\bhttps?:\/\/\S*[^\s:,]/gi, redact));
 }
@@ -57,6 +59,11 @@ export function findPasswordFragments(source: string): string[] {
 function hideFragment(message: string, fragment: string): string {
   const escaped = fragment.replace(/\W/g, '\\$&');
   return message.replace(new RegExp(`(?<!\\w)${escaped}(?!\\w)`, 'g'), '***');
+}
+
+/** A URL without its scheme is a valid relative path, but may have credentials or a query string. */
+function mayLackScheme(source: string): boolean {
+  return !isUrl(source) && /^[^/.].*[?@]/s.test(source);
 }
 
 /**
