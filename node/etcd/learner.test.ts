@@ -49,12 +49,14 @@ function callerOf(client: GrpcClient) {
     const stream = client.open(`/${path}`, [`${type}Request`, `${replies}Response`]);
     stream.send(request);
     if (!path.endsWith('Health/Watch')) stream.end();
-    // For a stream that stays open, the first response is enough.
-    const first = stream.next().then(
-      () => [Code.Ok, ''] as const,
-      async () => [(await stream.ended).code, (await stream.ended).message] as const,
-    );
-    return first.finally(() => stream.http2.close());
+    try {
+      // For a stream that stays open, the first response is enough.
+      if ((await stream.nextOrEnd()) !== null) return [Code.Ok, ''];
+      const { code, message } = await stream.ended;
+      return [code, message];
+    } finally {
+      stream.http2.close();
+    }
   };
 }
 

@@ -124,13 +124,20 @@ export class GrpcStream {
 
   /** Returns the next reply. Rejects if the call ends first. */
   async next(): Promise<Message> {
+    const reply = await this.nextOrEnd();
+    if (reply === null) throw new Error(`the call ended: ${JSON.stringify(await this.ended, bigintsAsText)}`);
+    return reply;
+  }
+
+  /** Returns the next reply, or null if the call ends first. Rejects if neither happens in time. */
+  async nextOrEnd(): Promise<Message | null> {
     for (;;) {
       const reply = this.replies[this.#taken];
       if (reply !== undefined) {
         this.#taken += 1;
         return reply;
       }
-      if (this.#isEnded) throw new Error(`the call ended: ${JSON.stringify(await this.ended, bigintsAsText)}`);
+      if (this.#isEnded) return null;
       const change = Promise.withResolvers<void>();
       this.#wake = change.resolve;
       await withDeadline(`reply ${this.#taken + 1} to a ${this.#requestType}`, change.promise);

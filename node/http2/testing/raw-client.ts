@@ -117,21 +117,13 @@ export class RawClient {
    * Returns the next matching frame that no earlier call has returned or skipped. Rejects if the connection closes
    * first.
    */
-  async next(what: (frame: SeenFrame) => boolean): Promise<SeenFrame> {
-    for (;;) {
-      for (; this.#taken < this.frames.length; this.#taken += 1) {
-        const frame = this.frames[this.#taken]!;
-        if (!what(frame)) continue;
-        this.#taken += 1;
-        return frame;
-      }
-      if (this.isClosed) throw new Error(`closed after ${this.frames.map(({ type }) => type).join(', ')}`);
-      await this.#change(`a frame that matches ${String(what)}`);
-    }
+  next(what: (frame: SeenFrame) => boolean): Promise<SeenFrame> {
+    return withDeadline(`a frame that matches ${String(what)}`, this.#take(what));
   }
 
   nextOf(type: number, streamId?: number): Promise<SeenFrame> {
-    return this.next((frame) => frame.type === type && (streamId === undefined || frame.streamId === streamId));
+    const frame = this.#take((seen) => seen.type === type && (streamId === undefined || seen.streamId === streamId));
+    return withDeadline(`a frame of type ${type} on stream ${streamId ?? 'any'}`, frame);
   }
 
   /** Resolves when the server has processed all frames sent so far. */
@@ -141,7 +133,8 @@ export class RawClient {
   }
 
   async closed(): Promise<void> {
-    while (!this.isClosed) await this.#change('the connection to close');
+    if (this.isClosed) return;
+    await withDeadline('the connection to close', new Promise((resolve) => this.socket.once('close', resolve)));
   }
 
   dataBytes(streamId: number): number {
@@ -150,10 +143,19 @@ export class RawClient {
       .reduce((sum, { payload }) => sum + payload.length, 0);
   }
 
-  #change(what: string): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#wake = resolve;
-    return withDeadline(what, promise);
+  async #take(what: (frame: SeenFrame) => boolean): Promise<SeenFrame> {
+    for (;;) {
+      for (; this.#taken < this.frames.length; this.#taken += 1) {
+        const frame = this.frames[this.#taken]!;
+        if (!what(frame)) continue;
+        this.#taken += 1;
+        return frame;
+      }
+      if (this.isClosed) throw new Error(`closed after ${this.frames.map(({ type }) => type).join(', ')}`);
+      const { promise: changed, resolve } = Promise.withResolvers<void>();
+      this.#wake = resolve;
+      await changed;
+    }
   }
 }
 

@@ -123,7 +123,7 @@ async function askGrpc(etcd: TestEtcd, path: string, token: string | null): Prom
   const stream = openCall(etcd, path, token);
   try {
     // An accepted watch stays open, so its first response is enough.
-    const reply = await stream.next().catch(() => null);
+    const reply = await stream.nextOrEnd();
     if (reply !== null) return verdictOfWatch(reply['cancel_reason']);
     const { code, message } = await stream.ended;
     return verdictOf(code, message);

@@ -133,7 +133,7 @@ function stateOf(member: LocalMember): object {
 async function askGrpc(etcd: TestEtcd, path: string, token: string | null): Promise<Outcome> {
   const stream = openCall(etcd, path, token);
   // A canceled watch leaves its stream open.
-  const next = (): Promise<Message | null> => stream.next().catch(() => null);
+  const next = (): Promise<Message | null> => stream.nextOrEnd();
   for (let reply = await next(); reply !== null; reply = await next()) {
     if (verdictOfWatch(reply['cancel_reason']) !== 'let in') stream.http2.close();
   }
