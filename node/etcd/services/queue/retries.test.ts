@@ -74,10 +74,10 @@ function newQueue(rpc: QueueRpc) {
       const attempt = faulty.call(rpc, { name, lease }, timeoutMs);
       await until('the entry to be committed', async () => (await entries()).length > queued);
       lagAtEntry.mock.restore();
-      // This write fails once the member has noticed that the time has passed.
+      // This write fails once the member notices that the time has passed, before or after it is forwarded.
       const other = machine.member.propose(GRANT, { timeoutMs, proposer: BY_MEMBER });
       machine.aheadMs += timeoutMs;
-      await assert.rejects(other, { code: /^(?:outcome_unknown|timeout)$/ });
+      await assert.rejects(other, { code: /^(?:overloaded|outcome_unknown)$/ });
       assert.equal(await outcomeOf(attempt), 'Failed');
     },
     release: (lease: bigint) =>
