@@ -66,17 +66,22 @@ test('a URL without a scheme is a missing file, and neither the error nor the st
   for (const source of [
     'backups:9000/db?secret',
     'user:secret@b/db',
+    '//user:secret@b/db',
+    '//b/db?secret',
     'https//user:secret@b',
     '"https://b/db?secret"',
   ]) {
-    await assert.rejects(bring(source), { code: 'invalid_request', message: /^(?!.*secret).*ENOENT.*if it is a URL/ });
+    await assert.rejects(bring(source), {
+      code: 'invalid_request',
+      message: /^(?!.*secret).*ENOENT.*'\. If it is a URL/,
+    });
     assert.doesNotMatch(describeSource(source), /secret/);
   }
 });
 
 test('a missing file is named, even if its name has an @', async (t) => {
   const { bring, directory } = await place(t);
-  for (const source of [join(directory, 'db@monday'), './db@monday', 'backups/monday']) {
+  for (const source of [join(directory, 'db@monday'), './db@monday', 'backups/monday', '//no/db']) {
     await assert.rejects(bring(source), (error: Error) => error.message.endsWith(`'${source}'`));
     assert.equal(describeSource(source), source);
   }

@@ -3,6 +3,8 @@
  * secret of a presigned URL: access to a status or a log must not give access to the backups.
  */
 
+const HIDDEN = '***';
+
 /** Whether the source is meant as a URL, even a mistyped one. The error for a missing file would quote all of it. */
 export function isUrl(source: string): boolean {
   return /^\s*(?:https?:|[a-z][\w+.-]*:\/)/i.test(source);
@@ -22,7 +24,7 @@ export function withoutSecrets(source: string): string {
 
 /** Like `withoutSecrets`, for a source that may be mistyped because no download from it has succeeded. */
 export function describeSource(source: string): string {
-  if (mayLackScheme(source)) return 'the given path (if it is a URL, start it with http:// or https://)';
+  if (mayLackScheme(source)) return HIDDEN;
   return mayHaveSplitPassword(source)
     ? 'the URL (if it has a password, percent-encode its special characters)'
     : withoutSecrets(source);
@@ -58,12 +60,12 @@ export function findPasswordFragments(source: string): string[] {
 /** Skips matches inside a word: a message with all its `e`s hidden would reveal the fragment. */
 function hideFragment(message: string, fragment: string): string {
   const escaped = fragment.replace(/\W/g, '\\$&');
-  return message.replace(new RegExp(`(?<!\\w)${escaped}(?!\\w)`, 'g'), '***');
+  return message.replace(new RegExp(`(?<!\\w)${escaped}(?!\\w)`, 'g'), HIDDEN);
 }
 
-/** A URL without its scheme is a valid relative path, but may have credentials or a query string. */
-function mayLackScheme(source: string): boolean {
-  return !isUrl(source) && /^[^/.].*[?@]/s.test(source);
+/** A URL without its scheme is a valid path, but may have credentials or a query string. */
+export function mayLackScheme(source: string): boolean {
+  return !isUrl(source) && /^(?:[^/.]|\/\/).*[?@]/s.test(source);
 }
 
 /**
