@@ -90,6 +90,8 @@ test('a connection is not read while its small writes fill the budget', async (t
 
 test('large requests that run for long do not hold up other large requests', async (t) => {
   const { call, member } = await startTestEtcd(t);
+  // A body that is silent for a second would let the waiting ones in.
+  member.machine.stopClock();
   const gate = Promise.withResolvers<void>();
   member.gate = gate.promise;
   const puts = times(4, () => call('KV/Put', 'PutRequest', { key, value: Buffer.alloc(1_400_000) }));

@@ -71,7 +71,8 @@ test('a snapshot is linearizable unless serializable is requested', async (t) =>
 });
 
 test('the console event stream continues after the leader is lost', async (t) => {
-  const { url, member } = await startTestApi(t, { limits });
+  // Frames of the cluster view would replace the heartbeats that this test counts.
+  const { url, member } = await startTestApi(t, { limits: { ...limits, viewIntervalMs: 1_000_000 } });
   const events = await readEvents(t, `${url}/v1/events`);
   member.isLeaderLost = true;
   const commentCount = events.comments();

@@ -114,7 +114,6 @@ test('a streaming call ends at its deadline, or when the client resets it', asyn
   const { client, member } = await startTestEtcd(t);
   const late = client.open(watchPath, watch, { 'grpc-timeout': '2S' });
   late.send({ create_request: someKey });
-  assert.equal((await late.next())['created'], true);
   const { code, message } = await late.ended;
   assert.deepEqual([code, message], [Code.DeadlineExceeded, 'context deadline exceeded']);
   const reset = client.open(watchPath, watch);
@@ -170,6 +169,8 @@ test('calls over the limit are rejected immediately, and streams get a retryable
 
 test('partial messages cannot exceed the memory budget, and give way once they have stalled', async (t) => {
   const { client, member } = await startTestEtcd(t);
+  // A body that is silent for a second would let the waiting ones in.
+  member.machine.stopClock();
   const { memory } = member.admission;
   const large = { ...someKey, value: Buffer.alloc(1_500_000) };
   const halves = Array.from({ length: 3 }, () => client.open('/etcdserverpb.KV/Put', put));

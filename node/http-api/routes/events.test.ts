@@ -34,7 +34,7 @@ test('the cluster view includes every member, even an unreachable one', async (t
   other.member.statusChange = { name: 'm2', memberId: 2, role: 'Follower' };
   const { url, member } = await startTestApi(t, {
     limits: { viewIntervalMs: 10 },
-    statusOf: statusOverHttp(() => null),
+    statusOf: (clientUrl) => statusOverHttp(() => null)(clientUrl, 60_000),
   });
   const gone = 'http://127.0.0.1:1';
   introduce(member, { 1: undefined, 2: other.url, 3: gone, 4: undefined });

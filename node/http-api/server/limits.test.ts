@@ -117,6 +117,8 @@ test('requests over the in-flight limit are rejected immediately, but health che
 
 test('a body waits for memory before it is read, and is refused only if it cannot even wait', async (t) => {
   const { put, member } = await startTestApi(t);
+  // A body that is silent for a second would let the waiting ones in.
+  member.machine.stopClock();
   const { admission } = member;
   const { memory } = admission;
   const { promise, resolve } = Promise.withResolvers<void>();

@@ -118,6 +118,9 @@ async function startOutdated(t: TestContext, condition: (typeof CONDITIONS)[numb
   if (condition === 'partitioned') {
     await until('the follower misses its leader', () => follower.member.position().leader === 0);
     follower.aheadMs += 3000;
+  } else {
+    // After a few seconds without progress, the follower would refuse calls for that reason.
+    follower.stopClock();
   }
   const timeouts = { requestTimeoutMs: 10 * PATIENT.timeoutMs };
   const etcd = await startTestEtcd(t, timeouts, { member: testMemberOn(follower), tokens, limits: timeouts });
