@@ -112,10 +112,12 @@ test('the handler gets the client’s timeout, capped at the server’s limit', 
 
 test('a streaming call ends at its deadline, or when the client resets it', async (t) => {
   const { client, member } = await startTestEtcd(t);
+  const startMs = performance.now();
   const late = client.open(watchPath, watch, { 'grpc-timeout': '2S' });
   late.send({ create_request: someKey });
   const { code, message } = await late.ended;
   assert.deepEqual([code, message], [Code.DeadlineExceeded, 'context deadline exceeded']);
+  assert.ok(performance.now() - startMs >= 1000, 'the call ended long before its deadline');
   const reset = client.open(watchPath, watch);
   reset.send({ create_request: someKey });
   await reset.next();
