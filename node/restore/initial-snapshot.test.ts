@@ -50,32 +50,30 @@ test('a local snapshot file is used in place and not deleted', async (t) => {
   assert.deepEqual([snapshot.path, snapshot.sha256, await readdir(directory)], [file, sha256, ['backup']]);
 });
 
-test('a URL with a wrong scheme is refused, and neither the error nor the status shows its secrets', async (t) => {
+test('a URL with a wrong or no scheme is a missing file, and no error or status shows its secrets', async (t) => {
   const { bring } = await place(t);
-  for (const source of ['htps://user:secret@backups/db?secret', 's3://key:secret@bucket/db', ' htps:/user:secret@b']) {
-    await assert.rejects(bring(source), {
-      code: 'invalid_request',
-      message: /^the snapshot URL is invalid: (?!.*secret)/,
-    });
-    assert.equal(describeSource(source), 'an invalid URL');
+  for (const source of [
+    ...['htps://user:secret@backups/db?secret', 's3://bucket/db', ' htps:/user:secret@b', '"https://b/db?secret"'],
+    ...['backups:9000/db?secret', 'user:secret@b/db', 'https//secret@b', 'user:secret@b/db\0'],
+    ...['//secret@b/db', '/user:secret@b/db', '/bucket/db?secret'],
+  ]) {
+    await assert.rejects(bring(source), { code: 'invalid_request', message: /^(?!.*secret).*\. If it is a URL/ });
+    assert.doesNotMatch(describeSource(source), /secret/);
   }
 });
 
-test('a URL without a scheme is a missing file, and neither the error nor the status shows its secrets', async (t) => {
-  const { bring } = await place(t);
-  for (const source of [
-    'backups:9000/db?secret',
-    'user:secret@b/db',
-    '//user:secret@b/db',
-    '//b/db?secret',
-    'https//user:secret@b',
-    '"https://b/db?secret"',
-  ]) {
-    await assert.rejects(bring(source), {
-      code: 'invalid_request',
-      message: /^(?!.*secret).*ENOENT.*'\. If it is a URL/,
-    });
-    assert.doesNotMatch(describeSource(source), /secret/);
+test('a relative path is opened even if it resembles a mistyped URL', async (t) => {
+  const { bring, directory } = await place(t);
+  const previous = process.cwd();
+  process.chdir(directory);
+  try {
+    fs.mkdirSync('backups:');
+    for (const source of ['backups:/db', 'db@monday']) {
+      await writeFile(source, content);
+      assert.equal((await bring(source)).sha256, sha256);
+    }
+  } finally {
+    process.chdir(previous);
   }
 });
 

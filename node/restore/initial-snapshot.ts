@@ -12,7 +12,7 @@ import { isOfEtcd } from '../migration/snapshot-file/etcd-snapshot.ts';
 import { convertEtcdSnapshot } from '../migration/snapshot-file/from-etcd.ts';
 import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
-import { describeSource, isUrl, mayLackScheme } from '../runtime/url-secrets.ts';
+import { isUrl, mayBeMistypedUrl } from '../runtime/url-secrets.ts';
 import type { InitialSnapshot } from '../server/types.ts';
 import { downloadSnapshot } from './download-snapshot.ts';
 
@@ -105,8 +105,11 @@ async function reading<T>(path: string, read: (path: string) => Promise<T>): Pro
   try {
     return await read(path);
   } catch (error) {
-    const cause = (error as Error).message.replaceAll(path, describeSource);
-    const advice = mayLackScheme(path) ? '. If it is a URL, start it with http:// or https://' : '';
-    throw new RequestError('invalid_request', `this member cannot read the snapshot: ${cause}${advice}`);
+    const { code, message } = error as NodeJS.ErrnoException;
+    // The system's message quotes the path.
+    const cause = mayBeMistypedUrl(path)
+      ? `opening it as a file failed with ${code}. If it is a URL, start it with http:// or https://`
+      : message;
+    throw new RequestError('invalid_request', `this member cannot read the snapshot: ${cause}`);
   }
 }

@@ -5,9 +5,17 @@
 
 const HIDDEN = '***';
 
-/** Whether the source is meant as a URL, even a mistyped one. The error for a missing file would quote all of it. */
+/** Any other source is a path. */
 export function isUrl(source: string): boolean {
-  return /^\s*(?:https?:|[a-z][\w+.-]*:\/)/i.test(source);
+  return /^\s*https?:\/\//i.test(source);
+}
+
+/**
+ * A URL with a wrong or no scheme is a valid path. It may have a query string, a password, or a token as its user. An `@`
+ * alone is not suspect in a path that starts with `.` or a single `/`.
+ */
+export function mayBeMistypedUrl(source: string): boolean {
+  return !isUrl(source) && /:\/|\?|:.*@|^(?:[^/.]|\/\/).*@/s.test(source);
 }
 
 export function parseHttpUrl(source: string): URL | null {
@@ -24,7 +32,7 @@ export function withoutSecrets(source: string): string {
 
 /** Like `withoutSecrets`, for a source that may be mistyped because no download from it has succeeded. */
 export function describeSource(source: string): string {
-  if (mayLackScheme(source)) return HIDDEN;
+  if (mayBeMistypedUrl(source)) return HIDDEN;
   return mayHaveSplitPassword(source)
     ? 'the URL (if it has a password, percent-encode its special characters)'
     : withoutSecrets(source);
@@ -41,9 +49,9 @@ export function redactUrls(message: string, source: string): string {
     const url = URL.parse(text);
     // A slash in a password moves the rest of it into the path.
     const isUnsafe = url === null || fragments.includes(url.origin) || url.pathname.includes('@');
-    return isUnsafe ? 'the URL' : withoutSecrets(text);
+    return isUnsafe ? 'the URL' : url.origin + url.pathname;
   };
-  // Not `isUrl`: a `file:` source has no secret, and the reader needs its path.
+  // A `file:` source has no secret, and the reader needs its path.
   const withoutSource = /^https?:/i.test(source) ? message.replaceAll(source, redact) : message;
   return fragments.reduce(hideFragment, withoutSource.replace(/\bhttps?:\/\/\S*[^\s:,]/gi, redact));
 }
@@ -61,11 +69,6 @@ export function findPasswordFragments(source: string): string[] {
 function hideFragment(message: string, fragment: string): string {
   const escaped = fragment.replace(/\W/g, '\\$&');
   return message.replace(new RegExp(`(?<!\\w)${escaped}(?!\\w)`, 'g'), HIDDEN);
-}
-
-/** A URL without its scheme is a valid path, but may have credentials or a query string. */
-export function mayLackScheme(source: string): boolean {
-  return !isUrl(source) && /^(?:[^/.]|\/\/).*[?@]/s.test(source);
 }
 
 /**
