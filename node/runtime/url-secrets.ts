@@ -15,7 +15,7 @@ export function isUrl(source: string): boolean {
  * alone is not suspect in a path that starts with `.` or a single `/`.
  */
 export function mayBeMistypedUrl(source: string): boolean {
-  return !isUrl(source) && /:\/|\?|:.*@|^(?:[^/.]|\/\/).*@/s.test(source);
+  return !isUrl(source) && /:\/|\?|^[^:]*:.*@|^(?:[^/.]|\/\/).*@/s.test(source);
 }
 
 export function parseHttpUrl(source: string): URL | null {
