@@ -50,14 +50,26 @@ test('a local snapshot file is used in place and not deleted', async (t) => {
   assert.deepEqual([snapshot.path, snapshot.sha256, await readdir(directory)], [file, sha256, ['backup']]);
 });
 
+test('an invalid URL is refused, and no error or status shows its secrets', async (t) => {
+  const { bring } = await place(t);
+  const source = 'https://user:secret@[backups/db?secret';
+  await assert.rejects(bring(source), {
+    code: 'invalid_request',
+    message: /^the snapshot URL is invalid: (?!.*secret)/,
+  });
+  assert.equal(describeSource(source), 'an invalid URL');
+});
+
 test('a URL with a wrong or no scheme is a missing file, and no error or status shows its secrets', async (t) => {
   const { bring } = await place(t);
   for (const source of [
     ...['htps://user:secret@backups/db?secret', 's3://bucket/db', ' htps:/user:secret@b', '"https://b/db?secret"'],
     ...['backups:9000/db?secret', 'user:secret@b/db', 'https//secret@b', 'user:secret@b/db\0'],
-    ...['//secret@b/db', '/user:secret@b/db', '/bucket/db?secret'],
+    ...['//secret@b/db', '/user:secret@b/db', '/bucket/db?secret', 's3://key:secret@bucket/db'],
   ]) {
-    await assert.rejects(bring(source), { code: 'invalid_request', message: /^(?!.*secret).*\. If it is a URL/ });
+    const cause = source.endsWith('\0') ? 'ERR_INVALID_ARG_VALUE' : 'ENOENT';
+    const message = new RegExp(`^(?!.*secret).*${cause}\\. If it is a URL`);
+    await assert.rejects(bring(source), { code: 'invalid_request', message });
     assert.doesNotMatch(describeSource(source), /secret/);
   }
 });

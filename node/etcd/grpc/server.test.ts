@@ -118,12 +118,14 @@ test('a streaming call ends at its deadline, or when the client resets it', asyn
   const { code, message } = await late.ended;
   assert.deepEqual([code, message], [Code.DeadlineExceeded, 'context deadline exceeded']);
   assert.ok(performance.now() - startMs >= 1000, 'the call ended long before its deadline');
-  const reset = client.open(watchPath, watch);
-  reset.send({ create_request: someKey });
-  await reset.next();
-  assert.equal(member.watchesOpen, 1);
-  reset.http2.close(constants.NGHTTP2_CANCEL);
-  await spinUntil(() => member.watchesOpen === 0);
+  for (const headers of [{}, { 'grpc-timeout': '1H' }]) {
+    const reset = client.open(watchPath, watch, headers);
+    reset.send({ create_request: someKey });
+    assert.equal((await reset.next())['created'], true);
+    assert.equal(member.watchesOpen, 1);
+    reset.http2.close(constants.NGHTTP2_CANCEL);
+    await spinUntil(() => member.watchesOpen === 0);
+  }
 });
 
 test('a client that cancels before its response causes no internal error', async (t) => {
