@@ -60,3 +60,11 @@ test('requests that wait outside the memory budget are bounded, and leave room f
   await until('the connection is freed', () => bridges[0]!.destroyed);
   assert.equal(await text(session.request({ ':path': '/quick' })), 'ok');
 });
+
+test('a request that announces trailers is served, with or without a body', async (t) => {
+  const { open } = await start(t, (request, response) => request.pipe(response));
+  const session = open();
+  assert.equal(await text(session.request({ ':path': '/', trailer: 'x' })), '');
+  const withLength = session.request({ ':method': 'POST', ':path': '/', trailer: 'x', 'content-length': 4 });
+  assert.equal(await text(withLength.end('body')), 'body');
+});
