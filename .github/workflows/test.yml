@@ -20,7 +20,7 @@ permissions:
 
 env:
   QUORATE_SEED: ${{ inputs.seed }}
-  QUORATE_UPGRADE_FROM: ${{ inputs.upgrade-from }}
+  QUORATE_UPGRADE_FROM: ${{ github.event_name == 'pull_request' && 'last' || inputs.upgrade-from }}
 
 jobs:
   core:
