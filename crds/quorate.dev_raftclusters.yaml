@@ -228,8 +228,6 @@ spec:
                     reclaimPolicy: Retain
                     scaleDownPolicy: Delete
                   x-kubernetes-validations:
-                    - rule: has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
-                      message: "storage.storageClassName cannot change: if the cluster has no data yet, delete and recreate the RaftCluster; otherwise restore a snapshot into a new one"
                     - rule: "!has(self.growTo) || quantity(self.growTo).compareTo(quantity(self.size)) >= 0"
                       message: storage.growTo must be at least storage.size
                       fieldPath: .growTo
@@ -253,7 +251,7 @@ spec:
                       type: string
                       pattern: ^[0-9]+(\.[0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$
                     storageClassName:
-                      description: Storage class of the volumes. Defaults to the default storage class. Immutable.
+                      description: "Storage class of the volumes. Defaults to the default storage class. A change moves no data: run kubectl quorate replace --other-storage-class afterward."
                       maxLength: 253
                       type: string
                     claimLabels:

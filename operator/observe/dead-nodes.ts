@@ -21,7 +21,7 @@ export async function dryRunClaimDeletion(api: Pick<KubeApi, 'delete'>, claim: O
 }
 
 export async function observeDeadNodes(
-  { cluster, slots, nowMs }: Pick<Observed, 'cluster' | 'slots' | 'nowMs'>,
+  { cluster, sets, slots, nowMs }: Pick<Observed, 'cluster' | 'sets' | 'slots' | 'nowMs'>,
   source: Pick<Source, 'nodes' | 'persistentVolumes' | 'storageClasses' | 'clusters'>,
   checkDeletion: CheckClaimDeletion | undefined,
 ): Promise<Pick<Observed, 'successors' | 'claimDeletions'>> {
@@ -34,7 +34,7 @@ export async function observeDeadNodes(
     source.storageClasses(),
     source.clusters(),
   ]);
-  const inventory = { cluster, slots, nodes, volumes, classes, clusters };
+  const inventory = { cluster, sets, slots, nodes, volumes, classes, clusters };
   const successors = affected.map((slot) => ({
     name: slot.name,
     lacks: findSuccessorNeed(slot, inventory),

@@ -133,7 +133,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     slots,
     ...reading,
     criticalNode: await findCriticalNode(cluster, reading.configuration, slots, claims, source),
-    ...(await observeDeadNodes({ cluster, slots, nowMs }, source, parts.checkClaimDeletion)),
+    ...(await observeDeadNodes({ cluster, sets, slots, nowMs }, source, parts.checkClaimDeletion)),
     quorumZone: await findQuorumZone(reading.configuration?.members ?? [], slots, source),
     comparison: comparisonOf(slots, cluster.status.clusterID, reading.configuration),
     restorer: await viewRestorer(cluster, pods, parts.warningsOf),

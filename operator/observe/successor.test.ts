@@ -4,7 +4,7 @@ import type { RaftClusterStatus } from '../api/types.ts';
 import { trimPersistentVolume } from '../cache/trim-objects.ts';
 import type { Node, PersistentVolume, StorageClass } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
-import { clusterOf, podOf, slotOf, volumeOf } from '../status/testing/healthy.ts';
+import { clusterOf, podOf, slotOf, volumeOf, votersSet } from '../status/testing/healthy.ts';
 import { nodeView } from './pod-view.ts';
 import { ZONE } from './spare-nodes.ts';
 import { findSuccessorNeed, type Inventory } from './successor.ts';
@@ -77,6 +77,7 @@ function findNeed({ zones = '--- -', spares = [createVolume('n3')], slot, neighb
   const cluster = clusterOf({ replicas: slots.length });
   return findSuccessorNeed(slots[0]!, {
     cluster,
+    sets: { Voters: votersSet, Readers: null },
     slots,
     nodes,
     volumes,
@@ -108,6 +109,12 @@ const eagerZonal = {
   volumes: [{ ...createVolume('a', {}, ZONE), metadata: meta('on-n0') }],
 };
 const unspread = clusterOf({ scheduling: { defaults: 'Required', topologySpreadConstraints: [] } });
+
+const movedToSlow = clusterOf({ storage: { storageClassName: 'slow' } });
+const rivalOnSlow = { ...movedToSlow, status: lost, metadata: { ...meta('a'), namespace: 'apps' } };
+const templateWith = (claimClass: string): Situation => ({
+  sets: { Voters: { ...votersSet, claimClass }, Readers: null },
+});
 
 const cases: Readonly<Record<string, readonly [Situation, SuccessorNeed | null]>> = {
   'a spare node and volume': [{}, null],
@@ -163,6 +170,16 @@ const cases: Readonly<Record<string, readonly [Situation, SuccessorNeed | null]>
   'a volume that was just bound': [{ neighbor: { volume: volumeOf(1, { diskName: 'on-n3' }) } }, 'Volume'],
   'a small volume': [spareWith({ capacity: { storage: '1G' } }), 'Volume'],
   'a volume of another class': [spareWith({ storageClassName: 'slow' }), 'Volume'],
+  'a new class in the spec, and none in the template': [{ cluster: movedToSlow }, null],
+  "a volume of the template's class": [{ ...templateWith('slow'), ...spareWith({ storageClassName: 'slow' }) }, null],
+  "a volume of the spec's class only": [
+    { cluster: movedToSlow, ...templateWith('local'), ...spareWith({ storageClassName: 'slow' }) },
+    'Volume',
+  ],
+  "a volume of the spec's class, and no StatefulSet": [
+    { cluster: movedToSlow, sets: { Voters: null, Readers: null }, ...spareWith({ storageClassName: 'slow' }) },
+    null,
+  ],
   'a block volume': [spareWith({ volumeMode: 'Block' }), 'Volume'],
   'a read-only volume': [spareWith({ accessModes: ['ReadOnlyMany'] }), 'Volume'],
   'a volume reserved for another claim': [spareWith({ claimRef: { ...claimRef, name: 'other' } }), 'Volume'],
@@ -182,6 +199,14 @@ const cases: Readonly<Record<string, readonly [Situation, SuccessorNeed | null]>
   'a lost member in a paused cluster': [
     { clusters: [{ ...clusterOf({ paused: true }, lost), metadata: meta('a') }] },
     null,
+  ],
+  'a lost member in a cluster of another class': [{ clusters: [rivalOnSlow] }, null],
+  'a lost member in a cluster that has only changed its spec': [
+    {
+      clusters: [rivalOnSlow],
+      spares: [createVolume('n3'), createVolume('n1', { claimRef: { namespace: 'apps', name: 'data-x-0' } })],
+    },
+    'UncontestedVolume',
   ],
   'its own replacement': [beside('cluster-uid', { replacing }), null],
 };

@@ -14,10 +14,11 @@ import { selects } from './node-constraints.ts';
 import { exceedsAllocatable } from './requests.ts';
 import { listSpareNodes, ZONE } from './spare-nodes.ts';
 import { countSpareVolumes, findDefaultClass, type Storage } from './spare-volumes.ts';
-import { findHomeNode, type Slot, type SuccessorNeed } from './types.ts';
+import { findHomeNode, type Observed, type Slot, type SuccessorNeed } from './types.ts';
 
 export type Inventory = {
   readonly cluster: RaftCluster;
+  readonly sets: Observed['sets'];
   readonly slots: readonly Slot[];
   readonly nodes: readonly Stored<Node>[];
   readonly volumes: Storage['volumes'];
@@ -98,11 +99,14 @@ function findVolumeNeed(
   slot: Slot,
   disk: PersistentVolume,
   spareNodes: Inventory['nodes'],
-  { cluster, clusters, slots, nodes, classes, volumes }: Inventory,
+  { cluster, clusters, sets, slots, nodes, classes, volumes }: Inventory,
 ): SuccessorNeed | null {
   if (classes === 'NotKnown') return 'StorageInformation';
   const defaultClass = findDefaultClass(classes);
-  const { storageClassName: className = defaultClass, size } = cluster.spec.storage;
+  const { storageClassName, size } = cluster.spec.storage;
+  // The StatefulSet creates the claim, and keeps its class after the spec has changed.
+  const live = sets[slot.set];
+  const className = (live === null ? storageClassName : live.claimClass) ?? defaultClass;
   const requestedBytes = Math.max(quantityValue(size) ?? 0, slot.volume?.requestedBytes ?? 0);
   const claim = {
     namespace: cluster.metadata.namespace,
@@ -123,12 +127,27 @@ function findVolumeNeed(
   const rivals = [
     ...slots.filter((other) => other !== slot && awaitsVolume(other, cluster)),
     ...clusters
-      .filter(
-        ({ spec }) => (storageSchema.safeParse(spec).data?.storage.storageClassName ?? defaultClass) === className,
-      )
+      .filter((other) => listClasses(other, volumes, defaultClass).includes(className))
       .flatMap((other) => listRivals(other, cluster)),
   ];
   return spares > rivals.length ? null : 'UncontestedVolume';
+}
+
+/** The classes that a cluster's next claim may get. Its StatefulSets may still have the class of its current volumes. */
+function listClasses(
+  { metadata, spec, status }: Stored<RaftClusterObject>,
+  volumes: Inventory['volumes'],
+  defaultClass: string,
+): readonly string[] {
+  const claims = (status?.members ?? []).map(({ name }) => volumeName(name));
+  const current = volumes.filter(
+    ({ spec: { claimRef } = {} }) =>
+      claimRef?.namespace === metadata.namespace && claims.includes(claimRef?.name ?? ''),
+  );
+  return [
+    storageSchema.safeParse(spec).data?.storage.storageClassName ?? defaultClass,
+    ...current.map((volume) => volume.spec?.storageClassName ?? ''),
+  ];
 }
 
 /**

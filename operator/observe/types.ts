@@ -201,6 +201,8 @@ export type SetView = {
   readonly madeForUid: string | null;
   /** The UID of the RaftCluster that its claim template was made for. */
   readonly claimOwnerUid?: string | undefined;
+  /** The StorageClass that its claim template names, if any. It can differ from the spec's. */
+  readonly claimClass?: string;
   readonly isTerminating: boolean;
 };
 

@@ -71,7 +71,9 @@ export function volumeView(
 
 export function setView(set: Stored<StatefulSet>): SetView {
   const template = set.spec?.template.metadata?.annotations ?? {};
-  const claimOwnerUid = set.spec?.volumeClaimTemplates?.[0]?.metadata?.annotations?.[annotations.ownerUid];
+  const claim = set.spec?.volumeClaimTemplates?.[0];
+  const claimOwnerUid = claim?.metadata?.annotations?.[annotations.ownerUid];
+  const claimClass = claim?.spec?.storageClassName;
   const saved = readSavedTemplate(set.metadata.annotations);
   return {
     uid: set.metadata.uid,
@@ -87,6 +89,7 @@ export function setView(set: Stored<StatefulSet>): SetView {
     ...(template[annotations.requiresAuth] === 'true' ? { requiresAuth: true } : {}),
     madeForUid: template[annotations.ownerUid] ?? claimOwnerUid ?? null,
     claimOwnerUid,
+    ...(claimClass !== undefined && { claimClass }),
     isTerminating: set.metadata.deletionTimestamp !== undefined,
   };
 }

@@ -145,6 +145,7 @@ function liveSet(cluster: RaftCluster, sets: readonly Stored<StatefulSet>[], set
     template: live.spec?.template,
     savedTemplate: readSavedTemplate(live.metadata.annotations)?.template,
     claimSize: claim?.spec?.resources?.requests?.['storage'] ?? cluster.spec.storage.size,
+    claimClass: claim?.spec?.storageClassName,
     claimLabels: claim?.metadata?.labels,
     claimOwnerUid: claim?.metadata?.annotations?.[annotations.ownerUid] ?? cluster.metadata.uid,
   };

@@ -53,16 +53,17 @@ export function statefulSet(
 }
 
 /**
- * Kubernetes rejects any change to a StatefulSet's volumeClaimTemplates, including labels, so later operator versions
- * must build the same template. The template's size cannot change either, so the operator expands each claim
- * individually. This includes the claims of new ordinals, which start with the original size.
+ * Kubernetes rejects any change to a StatefulSet's volumeClaimTemplates, so later operator versions must build the same
+ * template. It keeps its labels and its class, or its lack of one. It also keeps its size, so the operator expands each
+ * claim individually. This includes the claims of new ordinals, which start with the original size.
  */
 function claimTemplate(
   cluster: RaftCluster,
   set: names.SetName,
   live: LiveSet | null,
 ): NonNullable<Spec['volumeClaimTemplates']>[number] {
-  const { storageClassName, claimLabels } = cluster.spec.storage;
+  const { claimLabels } = cluster.spec.storage;
+  const storageClassName = live === null ? cluster.spec.storage.storageClassName : live.claimClass;
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',

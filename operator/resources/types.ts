@@ -25,6 +25,8 @@ export type LiveSet = {
   readonly start: number;
   /** `spec.volumeClaimTemplates[0].spec.resources.requests.storage`. */
   readonly claimSize: string;
+  /** The StorageClass that the claim template names, if any. */
+  readonly claimClass?: string | undefined;
   readonly claimLabels?: Readonly<Record<string, string>> | undefined;
   /** The RaftCluster UID in the owner annotation of the StatefulSet's claim template. */
   readonly claimOwnerUid: string;

@@ -25,6 +25,7 @@ import {
   slotOf,
   startMs,
   volumeOf,
+  votersSet,
 } from './testing/healthy.ts';
 
 const formed: RaftClusterStatus = clusterOf().status;
@@ -506,6 +507,25 @@ test('a reused volume of another StorageClass is reported, and the cluster stays
   assert.equal(conditionIn(status, 'Ready').status, 'True');
   for (const storage of [{}, { storageClassName: 'standard' }])
     assert.equal(conditionIn(statusWith(storage), 'StorageReady').reason, 'Bound');
+});
+
+test('another StorageClass names the command that moves the data, once there are three voters', () => {
+  const storageClass = { name: 'standard', isMissing: false };
+  const storageWith = (spec: object, claimClass = 'standard') => {
+    const slots = [0, 1, 2].map((n) => slotOf(n, { volume: volumeOf(n, { storageClass, canExpand: false }) }));
+    const sets = { Voters: { ...votersSet, claimClass }, Readers: null };
+    const { reason, message } = conditionIn(
+      statusAfterHealth({ cluster: clusterOf(spec), sets, slots }),
+      'StorageReady',
+    );
+    return `${reason}: ${message}`;
+  };
+  const storage = { storageClassName: 'fast' };
+  assert.match(storageWith({ storage }), /class, run: kubectl quorate replace db --other-storage-class -n apps$/);
+  assert.match(storageWith({ storage, replicas: 1 }), /scale to three voters, and run: kubectl/);
+  assert.match(storageWith({ storage: { ...storage, size: '5Gi' } }), /^CannotGrow: .* kubectl quorate replace/);
+  const reverted = storageWith({ storage: { storageClassName: 'standard' } }, 'fast');
+  assert.match(reverted, /^OtherStorageClass: StatefulSet db creates volumes of another .* kubectl quorate replace/);
 });
 
 test('a drain blocked by the budget is reported with its pod, node and cause', () => {

@@ -40,6 +40,13 @@ test('every validation rule accepts one object and rejects another', { timeout }
   }
 });
 
+test('the StorageClass can be set, changed and removed', { timeout }, async () => {
+  for (const storage of [{}, { storageClassName: 'fast' }, { storageClassName: 'slow' }, {}]) {
+    const { spec } = await crd().apply('other-class', { storage });
+    assert.deepEqual(spec, raftClusterSpec.parse({ storage }));
+  }
+});
+
 test('violations of types, bounds and patterns are rejected with the field name', { timeout }, async () => {
   for (const [field, spec] of refusedBySchema) {
     await assert.rejects(crd().dryRun('refused', spec), (error) => isRefusal(error, field));

@@ -66,24 +66,6 @@ export const ruleCases: readonly RuleCase[] = [
     rejected: { storage: { size: '2Gi', growTo: '2047Mi' } },
   },
   {
-    rule: 'storage.storageClassName cannot change: if the cluster has no data yet, delete and recreate the RaftCluster; otherwise restore a snapshot into a new one',
-    before: { storage: { storageClassName: 'fast' } },
-    accepted: { storage: { storageClassName: 'fast', size: '2Gi' } },
-    rejected: { storage: { storageClassName: 'slow' } },
-  },
-  {
-    rule: 'storage.storageClassName cannot change: if the cluster has no data yet, delete and recreate the RaftCluster; otherwise restore a snapshot into a new one',
-    before: {},
-    accepted: { storage: { size: '2Gi' } },
-    rejected: { storage: { storageClassName: 'fast' } },
-  },
-  {
-    rule: 'storage.storageClassName cannot change: if the cluster has no data yet, delete and recreate the RaftCluster; otherwise restore a snapshot into a new one',
-    before: { storage: { storageClassName: 'fast' } },
-    accepted: { storage: { storageClassName: 'fast' } },
-    rejected: {},
-  },
-  {
     rule: 'config.electionTimeoutMilliseconds must be at least 5 times config.heartbeatIntervalMilliseconds',
     accepted: { config: { heartbeatIntervalMilliseconds: 200, electionTimeoutMilliseconds: 1000 } },
     rejected: { config: { heartbeatIntervalMilliseconds: 201, electionTimeoutMilliseconds: 1000 } },

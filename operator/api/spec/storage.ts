@@ -20,7 +20,9 @@ export const storage = z
       .string()
       .max(253)
       .optional()
-      .describe('Storage class of the volumes. Defaults to the default storage class. Immutable.'),
+      .describe(
+        'Storage class of the volumes. Defaults to the default storage class. A change moves no data: run kubectl quorate replace --other-storage-class afterward.',
+      ),
     claimLabels: validLabels
       .optional()
       .describe(
@@ -38,16 +40,9 @@ export const storage = z
       ),
   })
   .meta(
-    rules(
-      {
-        rule: 'has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)',
-        message:
-          'storage.storageClassName cannot change: if the cluster has no data yet, delete and recreate the RaftCluster; otherwise restore a snapshot into a new one',
-      },
-      {
-        rule: `!has(self.growTo) || ${quantityCompare('self.growTo', '>=', 'self.size')}`,
-        message: 'storage.growTo must be at least storage.size',
-        fieldPath: '.growTo',
-      },
-    ),
+    rules({
+      rule: `!has(self.growTo) || ${quantityCompare('self.growTo', '>=', 'self.size')}`,
+      message: 'storage.growTo must be at least storage.size',
+      fieldPath: '.growTo',
+    }),
   );

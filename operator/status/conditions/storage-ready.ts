@@ -2,8 +2,10 @@
 
 import { bytesText, quantityValue } from '../../api/quantity.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
+import type { RaftCluster } from '../../api/types.ts';
 import { blockerText } from '../../decide/blocked-actions.ts';
 import { storageClassProblem } from '../../decide/view/pod-diagnosis.ts';
+import { hasOtherClass, listSetsWithOtherClass } from '../../decide/view/storage-class.ts';
 import { growthOf, isTooSmallToJoin, wantedSize, wantedSizeIn } from '../../decide/view/volume-size.ts';
 import type { Slot } from '../../observe/types.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
@@ -47,11 +49,13 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
     );
   }
   const stuck = volumesWhere(({ canExpand, requestedBytes }) => !canExpand && requestedBytes < wanted);
+  const other = slots.find(({ volume }) => volume !== null && hasOtherClass(cluster, volume))?.volume ?? null;
   if (stuck.length > 0) {
+    const alternative = other === null ? '' : ` ${adviseMove(cluster)}`;
     return no(
       'CannotGrow',
       `The storage class of ${listed(stuck)} does not allow expansion to ${size}: set allowVolumeExpansion on ` +
-        `the class, or revert ${field}.`,
+        `the class, or revert ${field}.${alternative}`,
     );
   }
   const newMember = view.instances.find(
@@ -96,14 +100,14 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
   }
   if (slots.every(({ volume }) => volume === null)) return unknown('NoVolumes', 'There are no volumes yet.');
   const wantedClass = cluster.spec.storage.storageClassName;
-  const other = slots.find(({ volume }) => wantedClass && volume !== null && volume.storageClass?.name !== wantedClass);
-  if (other !== undefined) {
-    const { name, storageClass } = other.volume!;
-    return no(
-      'OtherStorageClass',
-      `The reused volume ${name} has the StorageClass ${storageClass?.name ?? '""'}, not ${wantedClass} as in the spec. ` +
-        'To move the data, restore a backup into a new RaftCluster.',
-    );
+  if (other !== null) {
+    const found = `Volume ${other.name} has the StorageClass ${other.storageClass?.name ?? '""'}`;
+    return no('OtherStorageClass', `${found}, not ${wantedClass || '""'} as in the spec. ${adviseMove(cluster)}`);
+  }
+  const [outdatedSet] = listSetsWithOtherClass(view);
+  if (outdatedSet !== undefined) {
+    const found = `StatefulSet ${outdatedSet} creates volumes of another StorageClass than ${wantedClass || '""'}`;
+    return no('OtherStorageClass', `${found}. ${adviseMove(cluster)}`);
   }
   const growth = growthOf(view);
   if (growth.kind === 'HeldUp') return yes('GrowthHeldUp', `All volumes are bound, but ${growth.why}.`);
@@ -117,3 +121,10 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
   const surplus = `${bytesText(leastBytes)}, which is more than ${field} (${size}): volumes never shrink`;
   return yes('Bound', `All volumes are bound and have ${leastBytes > wanted ? surplus : 'the requested size'}.`);
 };
+
+/** With fewer than three voters, a replacement loses quorum or the only copy of the data. */
+function adviseMove({ metadata: { namespace, name }, spec }: RaftCluster): string {
+  const first = spec.replicas < 3 ? 'scale to three voters, and ' : '';
+  const command = `kubectl quorate replace ${name} --other-storage-class -n ${namespace}`;
+  return `To move to the spec's class, ${first}run: ${command}`;
+}

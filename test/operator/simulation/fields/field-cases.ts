@@ -48,8 +48,8 @@ export const fieldCases: Readonly<Record<string, FieldChange | 'Immutable'>> = {
   // Volumes never shrink, and claim templates are immutable. A pod gets the derived flags at its next restart.
   'storage.size': { to: '2Gi', except: /\.requests\.storage$|^Pod\/.*\.args\./ },
   'storage.growTo': { to: '4Gi', ...invisible },
-  'storage.storageClassName': 'Immutable',
-  // Only a new StatefulSet gets these labels.
+  // Only a new StatefulSet gets the class and the labels.
+  'storage.storageClassName': { to: 'standard', except: /\.storageClassName$/, ...invisible },
   'storage.claimLabels': { to: team, except: /labels\.example\.com\/team$/, ...invisible },
   'storage.reclaimPolicy': invisible,
   'storage.scaleDownPolicy': invisible,
