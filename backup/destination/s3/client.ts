@@ -49,3 +49,8 @@ export function openClient(address: string, endpoint: string | null, idleTimeout
   );
   return client;
 }
+
+/** Whether an option, a variable or an AWS profile replaces Amazon's endpoint. */
+export async function hasCustomEndpoint({ config }: S3Client): Promise<boolean> {
+  return config.isCustomEndpoint === true || Boolean(await config.serviceConfiguredEndpoint?.());
+}

@@ -85,6 +85,37 @@ test('the error for a malformed proxy password says how to write it', async (t) 
   await assert.rejects(listAt(`http://${host}`), { message: /^(?!.*secret).*percent-encode/ });
 });
 
+test('a network error says which proxy variable was ignored, and the request stays direct', async (t) => {
+  let connections = 0;
+  const store = createServer().on('connection', (socket) => {
+    connections += 1;
+    socket.destroy();
+  });
+  await once(store.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => store.close());
+  const endpoint = `https://127.0.0.1:${(store.address() as AddressInfo).port}`;
+  const { host, url } = await startRefusingProxy(t);
+  for (const [variables, message] of [
+    [{ HTTPS_PROXY: `me:secret@${host}` }, /^(?!.*secret).*\); HTTPS_PROXY was ignored: start it with http:\/\//],
+    [{ https_proxy: `socks5://${host}` }, /\); https_proxy was ignored: start it with http:\/\//],
+    [{ HTTP_PROXY: url }, /^(?!.*secret).*\); HTTP_PROXY was ignored: set HTTPS_PROXY for an https: endpoint$/],
+    [{ HTTPS_PROXY: host, NO_PROXY: '127.0.0.1' }, /^(?!.*ignored)/],
+  ] as const) {
+    await t.test(Object.keys(variables).join(), async (inner) => {
+      setProxyVariables(inner, variables);
+      connections = 0;
+      await assert.rejects(listAt(endpoint), { message });
+      assert.notEqual(connections, 0);
+    });
+  }
+});
+
+test("a store's own error does not mention an ignored proxy variable", async (t) => {
+  await using store = await startS3Store({ fault: () => ({ status: 403, code: 'AccessDenied' }) });
+  setProxyVariables(t, { HTTP_PROXY: (await startRefusingProxy(t)).host });
+  await assert.rejects(listAt(store.url), /\(AccessDenied\): HTTP 403$/);
+});
+
 for (const code of ['SecondLevelDomainForbidden', 'PathStyleDomainForbidden', 'InvalidPathAccess']) {
   test(`switches to virtual-hosted addressing after ${code}`, async (t) => {
     await using store = await startS3Store({
@@ -99,6 +130,7 @@ for (const code of ['SecondLevelDomainForbidden', 'PathStyleDomainForbidden', 'I
     await destination.create('a', pieces(Buffer.from('content')));
     assert.equal((await contentOf(destination, 'a')).toString(), 'content');
     assert.deepEqual(await destination.list(''), ['a']);
-    assert.equal(seen.filter((url) => url.startsWith('http://store.invalid/')).length, 1);
+    // The refusal of the first request, a HEAD, has no code.
+    assert.equal(seen.filter((url) => url.startsWith('http://store.invalid/')).length, 2);
   });
 }

@@ -1,7 +1,7 @@
 /** Sends each request of the SDK directly or through the proxy. Credential providers use the same handler. */
 import { S3Client } from '@aws-sdk/client-s3';
 import { isExemptFromProxy } from '../../../node/runtime/proxy/no-proxy.ts';
-import { readFirstVariable } from '../../../node/runtime/proxy/variables.ts';
+import { PROXY_URL_ADVICE, readFirstVariable } from '../../../node/runtime/proxy/variables.ts';
 
 type Handler = S3Client['config']['requestHandler'];
 type Target = { readonly protocol: string; readonly hostname: string; readonly port?: number };
@@ -9,6 +9,8 @@ type Timeouts = { readonly connectionTimeout: number; readonly socketTimeout: nu
 
 /** The proxy that each response or network error came through. */
 const proxies = new WeakMap<object, string>();
+/** The target of each network error that came through no proxy. */
+const directTargets = new WeakMap<object, Target>();
 
 export function createProxyHandler(timeouts: Timeouts): Pick<Handler, 'handle'> {
   const handlers = new Map<string | null, Handler>();
@@ -17,13 +19,13 @@ export function createProxyHandler(timeouts: Timeouts): Pick<Handler, 'handle'> 
       const proxy = chooseProxy(request);
       const handler = handlers.get(proxy) ?? createHandler(proxy, timeouts);
       handlers.set(proxy, handler);
-      if (proxy === null) return handler.handle(request, options);
       try {
         const result = await handler.handle(request, options);
-        proxies.set(result.response, proxy);
+        if (proxy !== null) proxies.set(result.response, proxy);
         return result;
       } catch (error) {
-        proxies.set(error as Error, proxy);
+        if (proxy === null) directTargets.set(error as Error, request);
+        else proxies.set(error as Error, proxy);
         throw error;
       }
     },
@@ -35,12 +37,31 @@ export function proxyOf(error: Error & { readonly $response?: object }): string 
   return proxies.get(error.$response ?? error) ?? null;
 }
 
-function chooseProxy({ protocol, hostname, port }: Target): string | null {
-  const name = protocol === 'https:' ? 'https_proxy' : 'http_proxy';
-  const proxy = readFirstVariable(name, name.toUpperCase());
+/** For the network error of a direct request: the proxy variable that was ignored, and what to do. */
+export function ignoredProxyOf(error: Error): string | null {
+  const target = directTargets.get(error);
+  if (target === undefined || isExempt(target)) return null;
+  const isSet = (name: string): boolean => Boolean(process.env[name]);
+  const own = variablesFor(target.protocol);
+  const unusable = own.find(isSet);
+  if (unusable !== undefined) return `${unusable} was ignored: ${PROXY_URL_ADVICE}`;
+  const other = variablesFor(target.protocol === 'https:' ? 'http:' : 'https:').find(isSet);
+  return other === undefined ? null : `${other} was ignored: set ${own[1]} for an ${target.protocol} endpoint`;
+}
+
+function chooseProxy(target: Target): string | null {
+  const proxy = readFirstVariable(...variablesFor(target.protocol));
   // Node's agents ignore any other kind of proxy.
   if (proxy === null || !/^https?:\/\//.test(proxy)) return null;
-  return isExemptFromProxy(new URL(`${protocol}//${hostname}:${port ?? ''}`)) ? null : proxy;
+  return isExempt(target) ? null : proxy;
+}
+
+function variablesFor(protocol: string): readonly [string, string] {
+  return protocol === 'https:' ? ['https_proxy', 'HTTPS_PROXY'] : ['http_proxy', 'HTTP_PROXY'];
+}
+
+function isExempt({ protocol, hostname, port }: Target): boolean {
+  return isExemptFromProxy(new URL(`${protocol}//${hostname}:${port ?? ''}`));
 }
 
 function createHandler(proxy: string | null, timeouts: Timeouts): Handler {

@@ -2,7 +2,12 @@
 
 /** The documented quirks of S3-compatible stores and of special bucket configurations. */
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { setProxyVariables, startRefusingProxy } from '../../../test/harness/http-proxy.ts';
+import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
+import { until } from '../../../test/harness/until.ts';
 import { BackupError } from '../../error.ts';
 import { openDestination } from '../open.ts';
 import { contentOf, pieces } from '../testing/contract.ts';
@@ -65,6 +70,97 @@ test('does not overwrite objects in a store without conditional writes', async (
   await destination.create('small', pieces(Buffer.from('first')));
   await assert.rejects(destination.create('small', pieces(Buffer.from('second'))), ObjectExists);
   assert.equal((await contentOf(destination, 'small')).toString(), 'first');
+});
+
+test('does not overwrite objects in a store that ignores the condition of a write', async () => {
+  const { store, destination } = await open({ ignoresWriteConditions: true });
+  await using _ = store;
+  await destination.create('a', pieces(Buffer.from('first')));
+  for (const content of [Buffer.from('second'), LARGE])
+    await assert.rejects(destination.create('a', pieces(content)), ObjectExists);
+  assert.equal((await contentOf(destination, 'a')).toString(), 'first');
+  const writes = store.calls.filter(({ operation }) => operation === 'PutObject');
+  assert.deepEqual(
+    writes.map(({ headers }) => headers['if-none-match']),
+    ['*'],
+  );
+});
+
+test('an endpoint in an AWS profile is a custom endpoint too', async (t) => {
+  // If the SDK missed the profile, this proxy would keep its request from reaching Amazon.
+  setProxyVariables(t, { HTTPS_PROXY: (await startRefusingProxy(t)).url });
+  const { store, destination } = await open({ ignoresWriteConditions: true });
+  await using _ = store;
+  const file = join(createTestDirectory(t), 'config');
+  writeFileSync(file, `[default]\nendpoint_url = ${store.url}\n`);
+  for (const name of ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL', 'AWS_PROFILE']) delete process.env[name];
+  process.env['AWS_CONFIG_FILE'] = file;
+  t.after(() => delete process.env['AWS_CONFIG_FILE']);
+  await destination.create('a', pieces());
+  await assert.rejects(destination.create('a', pieces()), ObjectExists);
+});
+
+test('each attempt checks for the object, so a retry does not replace what another writer has created', async () => {
+  const { store, destination } = await open(
+    {
+      ignoresWriteConditions: true,
+      fault: ({ operation, body }) =>
+        operation === 'PutObject' && body.toString() === 'late' ? { status: 409, code: 'Conflict' } : null,
+    },
+    60_000,
+  );
+  await using _ = store;
+  const late = assert.rejects(destination.create('a', pieces(Buffer.from('late'))), ObjectExists);
+  await until('the first attempt', () => store.calls.some(({ operation }) => operation === 'PutObject'));
+  await destination.create('a', pieces(Buffer.from('first')));
+  await late;
+  assert.equal((await contentOf(destination, 'a')).toString(), 'first');
+});
+
+test('a retry that finds its own object succeeds without writing again', async () => {
+  // The SDK makes three attempts of its own.
+  const lost = once('lost', 'PutObject', 'PutObject', 'PutObject');
+  const { store, destination } = await open({ ...lost, ignoresWriteConditions: true }, 60_000);
+  await using _ = store;
+  await destination.create('a', pieces(Buffer.from('small')));
+  assert.equal(store.calls.at(-1)!.operation, 'HeadObject');
+});
+
+for (const status of [403, 501]) {
+  test(`sends the conditional write if the store refuses HEAD with ${status}`, async () => {
+    const { store, destination } = await open({
+      fault: ({ operation }) => (operation === 'HeadObject' ? { status, code: '' } : null),
+    });
+    await using _ = store;
+    await destination.create('a', pieces(Buffer.from('first')));
+    await assert.rejects(destination.create('a', pieces(Buffer.from('second'))), BackupError);
+    assert.equal((await contentOf(destination, 'a')).toString(), 'first');
+  });
+}
+
+test('does not write while HEAD fails temporarily', async () => {
+  const { store, destination } = await open({
+    fault: ({ operation }) => (operation === 'HeadObject' ? { status: 503, code: '' } : null),
+  });
+  await using _ = store;
+  await assert.rejects(destination.create('a', pieces()), (error) => {
+    assert.ok(error instanceof StoreUnavailable);
+    assert.equal(error.message, 's3://b/p/a: the request failed (ServiceUnavailable): HTTP 503');
+    return true;
+  });
+  assert.equal(store.objects.size, 0);
+});
+
+test('does not write if the store refuses both HEAD and the condition', async () => {
+  const { store, destination } = await open({
+    fault: ({ operation, headers }) => {
+      if (operation === 'HeadObject') return { status: 403, code: '' };
+      return 'if-none-match' in headers ? { status: 501, code: 'NotImplemented' } : null;
+    },
+  });
+  await using _ = store;
+  await Promise.all(['a', 'b'].map((name) => assert.rejects(destination.create(name, pieces()), /HTTP 403/)));
+  assert.equal(store.objects.size, 0);
 });
 
 test('a listing ends at an empty continuation token', async () => {

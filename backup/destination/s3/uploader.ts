@@ -14,7 +14,8 @@ import type { BackupError } from '../../error.ts';
 import { inParts } from '../../streams/in-parts.ts';
 import { partBytesFor } from '../part-size.ts';
 import { storeRetrier } from '../store-retrier.ts';
-import { ObjectExists, ObjectMissing, type RetryPolicy } from '../types.ts';
+import { ObjectExists, ObjectMissing, type RetryPolicy, StoreUnavailable } from '../types.ts';
+import { hasCustomEndpoint } from './client.ts';
 import { codeOf } from './errors.ts';
 
 export type S3Object = { readonly Bucket: string; readonly Key: string };
@@ -99,12 +100,12 @@ export class S3Uploader {
     send: (condition: Condition) => Promise<unknown>,
   ): Promise<void> {
     const attempt = async (): Promise<void> => {
-      if (!this.#supportsConditions) {
-        const found = await this.#uploadTagOf(object);
-        if (found === null) await send({});
-        else if (found !== uploadTag) throw new ObjectExists(`s3://${object.Bucket}/${object.Key}`);
-        return;
-      }
+      // Another upload can change the field while this one waits for its check.
+      const isConditional = this.#supportsConditions;
+      const found = isConditional ? await this.#checkBeforeConditionalWrite(object) : await this.#uploadTagOf(object);
+      if (found === uploadTag) return;
+      if (found !== null) throw new ObjectExists(`s3://${object.Bucket}/${object.Key}`);
+      if (!isConditional) return void (await send({}));
       try {
         await send({ IfNoneMatch: '*' });
       } catch (error) {
@@ -118,6 +119,21 @@ export class S3Uploader {
       }
     };
     await storeRetrier(this.#retryPolicy).until(attempt);
+  }
+
+  /**
+   * Only Amazon S3 is known to honor the condition. Google Cloud Storage reportedly accepts it, and overwrites the object.
+   * @returns the object's upload tag; null if there is no object, or if only the condition can tell
+   */
+  async #checkBeforeConditionalWrite(object: S3Object): Promise<string | null> {
+    if (!(await hasCustomEndpoint(this.#client))) return null;
+    try {
+      return await this.#uploadTagOf(object);
+    } catch (error) {
+      if (error instanceof StoreUnavailable) throw error;
+      // The credentials may permit writes but no reads.
+      return null;
+    }
   }
 
   /** Returns null if the object does not exist. */

@@ -26,6 +26,8 @@ export type Quirks = {
   readonly fault?: (call: S3Call) => Fault;
   /** Google Cloud Storage returns 404 when asked to delete a missing object. */
   readonly missesWhatIsDeleted?: true;
+  /** Google Cloud Storage reportedly applies `If-None-Match` only to reads. */
+  readonly ignoresWriteConditions?: true;
   /** Amazon S3 rejects a request without reading its body, and closes the connection. */
   readonly refusesUnread?: true;
   /** Baidu BOS and older Scality return an empty token on the last page. */
@@ -50,7 +52,8 @@ export async function startS3Store(quirks: Quirks = {}): Promise<S3Store> {
   const calls: S3Call[] = [];
 
   const make = (call: S3Call, content: Buffer, uploadTag: string | undefined): Reply => {
-    if (call.headers['if-none-match'] === '*' && objects.has(call.key)) return failure(412, 'PreconditionFailed');
+    const isConditional = call.headers['if-none-match'] === '*' && !quirks.ignoresWriteConditions;
+    if (isConditional && objects.has(call.key)) return failure(412, 'PreconditionFailed');
     const etag = `"${createHash('md5').update(content).digest('hex')}"`;
     objects.set(call.key, { content, uploadTag, etag });
     return { status: 200, headers: { etag }, body: call.operation === 'PutObject' ? '' : xml(`<ETag>${etag}</ETag>`) };
