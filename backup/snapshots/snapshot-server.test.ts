@@ -49,6 +49,14 @@ test('reports a missing file and an unreachable server', async (t) => {
   await assert.rejects(fetchServedSnapshot(url, 'the token', join(directory, 'b')), /cannot fetch .*ECONNREFUSED/);
 });
 
+test('an error does not quote the URL', async (t) => {
+  const { url, directory } = await serve(t, Buffer.from('everything'));
+  for (const source of [`${url}?secret`, url.replace('//', '//user:secret@'), 'user:secret@ /', '//secret']) {
+    const fetched = fetchServedSnapshot(source, 'another token', join(directory, encodeURIComponent(source)));
+    await assert.rejects(fetched, { name: 'BackupError', message: /^(?!.*(?:secret|127))/ });
+  }
+});
+
 test('a readiness probe succeeds without a transfer of the snapshot', async (t) => {
   const { url } = await serve(t, Buffer.from('everything'));
   const response = await fetch(`${url}readyz`);

@@ -10,6 +10,12 @@ import { createServer, type Server } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { directFetch } from '../../node/runtime/proxy/direct-fetch.ts';
 import { isExemptFromProxy } from '../../node/runtime/proxy/no-proxy.ts';
+import {
+  explainFileError,
+  explainRequestError,
+  explainStatus,
+  formatFailure,
+} from '../../node/runtime/source-failure.ts';
 import { pack, unpack } from '../archive/archive.ts';
 import { type ArchiveKeys, KeyMissing } from '../archive/encryption.ts';
 import { BackupError } from '../error.ts';
@@ -49,20 +55,25 @@ export async function fetchServedSnapshot(url: string, token: string, file: stri
     const { ok, status, body, headers } = await send(url);
     if (!ok || body === null) {
       await body?.cancel();
-      throw new BackupError(`the server responded with status ${status}`);
+      throw new BackupError(formatFailure(explainStatus(status)));
     }
     await pipeline(unpack(body, keysOf(token)), createWriteStream(file, { flags: 'wx', mode: 0o600, flush: true }));
     return headers.get(ABOUT) ?? '{}';
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     if (error instanceof KeyMissing) {
-      throw new BackupError(`${url} uses a different token: give both sides the same --token-file`, {
+      throw new BackupError('the server uses a different token: give both sides the same --token-file', {
         cause: error,
       });
     }
-    const { message } = error.cause instanceof Error && !(error instanceof BackupError) ? error.cause : error;
-    throw new BackupError(`cannot fetch the snapshot from ${url}: ${message}`, { cause: error });
+    throw new BackupError(`cannot fetch the snapshot: ${describeFailure(error)}`, { cause: error });
   }
+}
+
+function describeFailure(error: Error): string {
+  if (error instanceof BackupError) return error.message;
+  // `fetch` wraps the system errors of the network, so a bare one comes from the file.
+  return formatFailure('syscall' in error ? explainFileError(error) : explainRequestError(error));
 }
 
 /** Derives a key from the token, which can have any length. */

@@ -60,10 +60,10 @@ test('a rejected or interrupted download leaves nothing behind', async (t) => {
     response.writeHead(200, { 'content-length': '1000' });
     response.write('half', () => response.destroy());
   });
-  await assert.rejects(fetchSnapshot(url, join(directory, 'a'), good), /returned HTTP 404 Not Found/);
+  await assert.rejects(fetchSnapshot(url, join(directory, 'a'), good), /returned HTTP 404/);
   await assert.rejects(
     fetchSnapshot(`${url}/broken`, join(directory, 'b'), good),
-    /cannot fetch the snapshot from .*\/broken: /,
+    /cannot fetch the snapshot: UND_ERR_SOCKET \(the connection broke/,
   );
   assert.deepEqual(readdirSync(directory), []);
 });
@@ -91,7 +91,7 @@ test('a CIDR range in NO_PROXY exempts a server, but not the target of its redir
   setProxyVariables(t, { HTTP_PROXY: proxy.url, NO_PROXY: '127.0.0.0/8' });
   assert.equal(await fetchSnapshot(url, join(directory, 'a'), good), true);
   await assert.rejects(fetchSnapshot(`${url}/moved`, join(directory, 'b'), good), {
-    message: new RegExp(`/moved.*403.*, through the proxy ${proxy.host}$`),
+    message: new RegExp(`HTTP 403.*, through the proxy ${proxy.host}$`),
   });
 });
 
@@ -105,7 +105,7 @@ test('a rejected proxy password is reported with the status, with and without a 
   const { directory } = await serve(t, () => {});
   const proxy = await startRefusingProxy(t, 407);
   setProxyVariables(t, { HTTP_PROXY: proxy.url });
-  const message = new RegExp(`^(?!.*secret).*\\(407\\).*, through the proxy ${proxy.host}$`);
+  const message = new RegExp(`^(?!.*secret).*HTTP 407.*, through the proxy ${proxy.host}$`);
   const check = (scheme: string): Promise<void> =>
     assert.rejects(fetchSnapshot(`${scheme}://backups.invalid/`, join(directory, scheme), good), { message });
   await Promise.all(['http', 'https'].map(check));
@@ -127,10 +127,21 @@ test('resumes a download after a broken connection', async (t) => {
 
 test('errors do not reveal the secret of a presigned URL', async (t) => {
   const { url, directory } = await serve(t, (_, response) => void response.writeHead(403).end());
-  await assert.rejects(fetchSnapshot(`${url}?signature=secret`, join(directory, 'a'), good), ({ message }: Error) => {
-    assert.match(message, /\/snapshot returned HTTP 403/);
-    return !message.includes('secret');
+  await assert.rejects(fetchSnapshot(`${url}?signature=secret`, join(directory, 'a'), good), {
+    message:
+      "the snapshot URL returned HTTP 403 (check the URL's credentials, and whether a presigned URL has expired)",
   });
+});
+
+test('an unreadable file URL is not quoted', async (t) => {
+  const { directory } = await serve(t, () => {});
+  for (const [url, code] of [
+    ['file:///user:secret@backups/db', 'ENOENT'],
+    ['file://user:secret@backups/db', 'ERR_INVALID_URL'],
+  ] as const) {
+    const message = `cannot copy the snapshot file: ${code} (check the file's path and permissions)`;
+    await assert.rejects(fetchSnapshot(url, join(directory, 'a'), good), { message });
+  }
 });
 
 test('an invalid download is not stored under the target name', async (t) => {

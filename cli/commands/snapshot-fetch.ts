@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { downloadSnapshot } from '../../node/restore/download-snapshot.ts';
 import { describeFailedRequest, hasProxyVariable } from '../../node/runtime/proxy/variables.ts';
 import { RequestError } from '../../node/runtime/request-error.ts';
+import { explainFileError, formatFailure } from '../../node/runtime/source-failure.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { createAtomically } from '../terminal/atomic-files.ts';
 
@@ -33,11 +34,7 @@ export async function fetchSnapshot(
 
 /** Supports http, https and file URLs. Downloads honor HTTPS_PROXY, HTTP_PROXY and NO_PROXY. */
 async function download(url: string, file: string): Promise<void> {
-  if (url.startsWith('file:')) {
-    await copyFile(fileURLToPath(url), file);
-    // The copy inherits the permissions of its source.
-    return chmod(file, 0o600);
-  }
+  if (url.startsWith('file:')) return copy(url, file);
   const { signal } = new AbortController();
   // Node.js has this function since 24.14.
   const canUseProxy = hasProxyVariable() && http.setGlobalProxyFromEnv !== undefined;
@@ -50,6 +47,16 @@ async function download(url: string, file: string): Promise<void> {
     const proxy = router?.lastProxy ?? null;
     throw new UserError(error instanceof RequestError ? describeFailedRequest(message, proxy) : message);
   }
+}
+
+async function copy(fileUrl: string, file: string): Promise<void> {
+  try {
+    await copyFile(fileURLToPath(fileUrl), file);
+  } catch (error) {
+    throw new UserError(`cannot copy the snapshot file: ${formatFailure(explainFileError(error))}`);
+  }
+  // The copy inherits the permissions of its source.
+  await chmod(file, 0o600);
 }
 
 function printDownloadEvent(_level: string, event: string, fields: Readonly<Record<string, unknown>>): void {

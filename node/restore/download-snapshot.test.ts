@@ -26,54 +26,70 @@ test('credentials in the URL are sent as basic authentication, and appear in no 
     await assert.rejects(download(start), { code: 'invalid_request', message: /^(?!.*s3cret)/ });
 });
 
-test('a password that the URL parser takes for a port appears in no error', async () => {
+/** The error message of a download whose only attempt ends as `fetch` does. */
+async function failWith(source: string, fetch: () => Promise<Response>): Promise<string> {
   await using directory = await temporaryDirectory();
-  for (const delimiter of '#?/\\') {
-    for (const status of [404, 503]) {
-      const download = downloadSnapshot({
-        source: `https://user:123${delimiter}x@backups.invalid/db`,
-        downloadTo: join(directory.path, 'snapshot'),
-        signal: AbortSignal.abort(), // skips the retries
-        log: () => undefined,
-        fetch: async () => new Response(null, { status }),
-      });
-      await assert.rejects(download, { message: /^(?!.*123).*percent-encode/ });
-    }
+  const downloadTo = join(directory.path, 'snapshot');
+  const signal = AbortSignal.abort(); // skips the retries
+  return await downloadSnapshot({ source, downloadTo, signal, log: () => undefined, fetch }).then(
+    () => assert.fail('the download succeeded'),
+    ({ message }: Error) => message,
+  );
+}
+
+const rejectWith = (cause: Error) => () => Promise.reject(new TypeError('fetch failed', { cause }));
+const errorWith = (code: string, message: string): Error => Object.assign(new Error(message), { code });
+
+/** In most of these, the URL parser takes a part of the password for the host, the port or the path. */
+const SOURCES = [
+  ...['#', '?', '/', '\\'].map((delimiter) => `https://user:123${delimiter}x@backups.invalid/db`),
+  'https://user:my@Secret#x@backups.invalid/db',
+  'https://user:my@a.b+c#x@backups.invalid/db',
+  'https://Secret#x@backups.invalid/db',
+  'https://minio.invalid:9000/db@2027',
+  'https://user:123@backups.invalid/db',
+];
+
+test("a refusal is reported by its status, without the source or the server's text", async () => {
+  for (const source of SOURCES) {
+    for (const [status, message] of [
+      [404, "the snapshot URL returned HTTP 404 (check the URL's path)"],
+      [503, "cannot fetch the snapshot: HTTP 503 (check the URL, and the server's log)"],
+    ] as const)
+      assert.equal(await failWith(source, async () => new Response(null, { status, statusText: source })), message);
   }
 });
 
-test('a connection error hides the host only if it may be part of a password', async () => {
-  await using directory = await temporaryDirectory();
-  for (const [source, cause, shown] of [
-    ['https://user:my@Secret#x@backups.invalid/db', 'getaddrinfo ENOTFOUND secret', /ENOTFOUND \*\*\*$/],
-    ['https://user:123#x@backups.invalid/db', 'connect ECONNREFUSED 127.0.0.1:123', /127.0.0.1:\*\*\*$/],
-    ['https://user:my@Secret#x@backups.invalid/db', 'Host: secret. is not in the cert', /Host: \*\*\*\. is not/],
-    ['https://user:123#x@backups.invalid/db', '(attempted address: user:123, timeout: 1234ms)', /:\*\*\*, .* 1234ms/],
-    ['https://user:my@a.b+c#x@backups.invalid/db', 'getaddrinfo ENOTFOUND a.b+c', /ENOTFOUND \*\*\*$/],
-    ['https://Secret#x@backups.invalid/db', 'getaddrinfo ENOTFOUND secret', /^(?!.*secret).*ENOTFOUND \*\*\*$/],
-    ['https://minio.invalid:9000/db@2027', 'getaddrinfo ENOTFOUND minio.invalid', /ENOTFOUND minio.invalid$/],
-    ['https://user:123@backups.invalid/db', 'getaddrinfo ENOTFOUND backups.invalid', /ENOTFOUND backups.invalid$/],
-  ] as const) {
-    const download = downloadSnapshot({
-      source,
-      downloadTo: join(directory.path, 'snapshot'),
-      signal: AbortSignal.abort(), // skips the retries
-      log: () => undefined,
-      fetch: () => Promise.reject(new TypeError('fetch failed', { cause: new Error(cause) })),
-    });
-    await assert.rejects(download, { message: shown });
+test('a connection error is reported by its code, without the source or the message', async () => {
+  const addressAdvice = "check the URL's host and port, and percent-encode special characters in a password";
+  for (const source of SOURCES) {
+    const { host } = new URL(source);
+    for (const [cause, shown] of [
+      [errorWith('ENOTFOUND', `getaddrinfo ENOTFOUND ${host}`), `ENOTFOUND (${addressAdvice})`],
+      [errorWith('ECONNREFUSED', `connect ECONNREFUSED ${host}`), `ECONNREFUSED (${addressAdvice})`],
+      [
+        errorWith('UND_ERR_CONNECT_TIMEOUT', `(attempted address: ${host})`),
+        `UND_ERR_CONNECT_TIMEOUT (${addressAdvice})`,
+      ],
+      [
+        errorWith('ERR_TLS_CERT_ALTNAME_INVALID', `Host: ${host}. is not in the cert's altnames`),
+        "ERR_TLS_CERT_ALTNAME_INVALID (check the URL's scheme, and the server's certificate)",
+      ],
+      [new Error(`cannot request ${source}`), `the request failed (${addressAdvice})`],
+    ] as const)
+      assert.equal(await failWith(source, rejectWith(cause)), `cannot fetch the snapshot: ${shown}`);
   }
 });
 
 test('the error has a cause if all addresses of the server fail', async () => {
-  await using directory = await temporaryDirectory();
-  const cause = new AggregateError([1, 2].map((host) => new Error(`connect ETIMEDOUT 127.0.0.${host}:443`)));
-  const download = downloadSnapshot({
-    source: 'https://backups.invalid/db',
-    downloadTo: join(directory.path, 'snapshot'),
-    signal: AbortSignal.abort(), // skips the retries
-    log: () => undefined,
-    fetch: () => Promise.reject(new TypeError('fetch failed', { cause })),
-  });
-  await assert.rejects(download, /db: connect ETIMEDOUT 127.0.0.1:443$/);
+  const cause = new AggregateError([1, 2].map((host) => errorWith('ETIMEDOUT', `connect ETIMEDOUT 127.0.0.${host}`)));
+  assert.match(await failWith('https://backups.invalid/db', rejectWith(cause)), /: ETIMEDOUT \(check /);
+});
+
+test('a redirect loop is explained, although its error has no code', async (t) => {
+  const server = createServer((_, response) => response.writeHead(302, { location: '/' }).end());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  assert.match(await failWith(url, () => fetch(url)), /: too many redirects /);
 });

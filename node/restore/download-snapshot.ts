@@ -4,7 +4,8 @@ import querystring from 'node:querystring';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
-import { describeSource, parseHttpUrl, redactUrls } from '../runtime/url-secrets.ts';
+import { explainRequestError, explainStatus, formatFailure, type SourceFailure } from '../runtime/source-failure.ts';
+import { parseHttpUrl } from '../runtime/url-secrets.ts';
 
 export type DownloadOptions = {
   /** An HTTP or HTTPS URL. A user and password in it are sent as basic authentication. */
@@ -23,28 +24,32 @@ const MAX_ATTEMPTS = 5;
 const RETRY_MS = 500;
 const SILENCE_TIMEOUT_MS = 30_000;
 const PROGRESS_EVERY_BYTES = 64 << 20;
+const TRANSFER_ADVICE = 'check the server and the network';
 
 /**
  * @throws RequestError `invalid_request` if the snapshot is missing or forbidden, or `not_ready` if a retry may succeed
  * @throws a system error if the file cannot be written
  */
 export async function downloadSnapshot(options: DownloadOptions): Promise<void> {
-  const { source, downloadTo, signal } = options;
+  const { downloadTo, signal } = options;
   const file = await open(downloadTo, 'w', 0o600);
   const progress: Progress = { sizeBytes: 0, version: null };
   try {
     for (let attempt = 1; ; attempt++) {
       const before = progress.sizeBytes;
-      const problem = await receive(options, progress, async (chunk) => {
+      const failure = await receive(options, progress, async (chunk) => {
         await file.write(chunk, 0, chunk.length, progress.sizeBytes);
         progress.sizeBytes += chunk.length;
       });
-      if (problem === null) break;
+      if (failure === null) break;
       if (progress.sizeBytes > before) attempt = 0;
       if (attempt >= MAX_ATTEMPTS || signal.aborted) {
-        throw new RequestError('not_ready', `cannot fetch the snapshot from ${describeSource(source)}: ${problem}`);
+        throw new RequestError('not_ready', `cannot fetch the snapshot: ${formatFailure(failure)}`);
       }
-      options.log('warn', 'snapshot_download_interrupted', { received_bytes: progress.sizeBytes, reason: problem });
+      options.log('warn', 'snapshot_download_interrupted', {
+        received_bytes: progress.sizeBytes,
+        reason: failure.cause,
+      });
       await delay(RETRY_MS, undefined, { signal }).catch(() => undefined);
     }
     // If the snapshot on the server was replaced by a shorter one between attempts, this file still has excess bytes.
@@ -65,10 +70,10 @@ async function receive(
   { source, signal, log, fetch = globalThis.fetch }: DownloadOptions,
   progress: Progress,
   write: (chunk: Uint8Array) => Promise<void>,
-): Promise<string | null> {
+): Promise<SourceFailure | null> {
   const { url, headers } = requestFor(source);
   const silence = new AbortController();
-  const timer = setTimeout(() => silence.abort(new Error('no data received for 30 s')), SILENCE_TIMEOUT_MS);
+  const timer = setTimeout(() => silence.abort(), SILENCE_TIMEOUT_MS);
   try {
     const response = await fetch(url, {
       headers: { ...headers, ...rangeFrom(progress) },
@@ -78,12 +83,9 @@ async function receive(
     if (!response.ok) {
       await response.body?.cancel();
       if (status === 416) progress.version = null;
-      if (status >= 500 || status === 429 || status === 408 || status === 416)
-        return `the server returned HTTP ${status}`;
-      throw new RequestError(
-        'invalid_request',
-        `${describeSource(source)} returned HTTP ${status} ${response.statusText}`,
-      );
+      const failure = explainStatus(status);
+      if (status >= 500 || status === 429 || status === 408 || status === 416) return failure;
+      throw new RequestError('invalid_request', `the snapshot URL returned ${formatFailure(failure)}`);
     }
     if (status !== 206) progress.sizeBytes = 0;
     progress.version = versionOf(response);
@@ -97,15 +99,16 @@ async function receive(
       log('info', 'snapshot_downloading', { received_bytes: reported, expected_bytes: expectedBytes });
     }
     if (expectedBytes === null || progress.sizeBytes === expectedBytes) return null;
-    return `the server sent ${progress.sizeBytes} of ${expectedBytes} bytes`;
+    return { cause: `the server sent ${progress.sizeBytes} of ${expectedBytes} bytes`, advice: TRANSFER_ADVICE };
   } catch (error) {
     if (error instanceof RequestError || (error instanceof Error && 'syscall' in error)) throw error; // a local disk error
     if (hasUnknownCa(error)) {
-      const name = describeSource(source);
       const advice = 'set NODE_EXTRA_CA_CERTS to a file that contains the CA certificate';
-      throw new RequestError('invalid_request', `${name} has a certificate from an unknown CA: ${advice}`);
+      throw new RequestError('invalid_request', `https: the server has a certificate from an unknown CA: ${advice}`);
     }
-    return redactUrls(causeOf(error), source);
+    if (silence.signal.aborted) return { cause: 'no data received for 30 s', advice: TRANSFER_ADVICE };
+    if (signal.aborted && error === signal.reason) return { cause: 'this member is stopping', advice: 'try again' };
+    return explainRequestError(error);
   } finally {
     clearTimeout(timer);
   }
@@ -155,12 +158,4 @@ const UNKNOWN_CA: ReadonlySet<unknown> = new Set([
 function hasUnknownCa(error: unknown): boolean {
   const cause = error instanceof Error ? error.cause : undefined;
   return cause instanceof Error && 'code' in cause && UNKNOWN_CA.has(cause.code);
-}
-
-function causeOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  // A name with several addresses fails with an AggregateError, whose own message is empty.
-  if (error instanceof AggregateError) return causeOf(error.errors[0]);
-  // `fetch` wraps a proxy's refusal twice.
-  return error.cause instanceof Error ? causeOf(error.cause) : error.message;
 }

@@ -12,7 +12,7 @@ import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { verifySnapshotFile } from '../data-directory/snapshot-file.ts';
 import { systemDisk } from '../data-directory/system-disk.ts';
 import { zipOf } from '../migration/snapshot-file/testing/zip.ts';
-import { describeSource } from '../runtime/url-secrets.ts';
+import { withoutSecrets } from '../runtime/url-secrets.ts';
 import type { InitialSnapshot } from '../server/types.ts';
 import { initialSnapshot, refusalOf } from './initial-snapshot.ts';
 
@@ -50,27 +50,28 @@ test('a local snapshot file is used in place and not deleted', async (t) => {
   assert.deepEqual([snapshot.path, snapshot.sha256, await readdir(directory)], [file, sha256, ['backup']]);
 });
 
-test('an invalid URL is refused, and no error or status shows its secrets', async (t) => {
+test('an invalid URL is refused, and the error does not quote it', async (t) => {
   const { bring } = await place(t);
   const source = 'https://user:secret@[backups/db?secret';
   await assert.rejects(bring(source), {
     code: 'invalid_request',
     message: /^the snapshot URL is invalid: (?!.*secret)/,
   });
-  assert.equal(describeSource(source), 'an invalid URL');
 });
 
-test('a URL with a wrong or no scheme is a missing file, and no error or status shows its secrets', async (t) => {
+test('a missing file is not quoted, because it may be a URL with a wrong or no scheme', async (t) => {
   const { bring } = await place(t);
   for (const source of [
     ...['htps://user:secret@backups/db?secret', 's3://bucket/db', ' htps:/user:secret@b', '"https://b/db?secret"'],
     ...['backups:9000/db?secret', 'user:secret@b/db', 'https//secret@b', 'user:secret@b/db\0'],
     ...['//secret@b/db', '/user:secret@b/db', '/bucket/db?secret', 's3://key:secret@bucket/db'],
+    ...['/no/db@monday', './db@monday', 'backups/monday', '//no/db'],
   ]) {
     const cause = source.endsWith('\0') ? 'ERR_INVALID_ARG_VALUE' : 'ENOENT';
-    const message = new RegExp(`^(?!.*secret).*${cause}\\. If it is a URL`);
+    const message =
+      `this member cannot read the snapshot file: ${cause} (check the file's path and permissions). ` +
+      'If it is a URL, start it with http:// or https://';
     await assert.rejects(bring(source), { code: 'invalid_request', message });
-    assert.doesNotMatch(describeSource(source), /secret/);
   }
 });
 
@@ -89,20 +90,12 @@ test('a relative path is opened even if it resembles a mistyped URL', async (t) 
   }
 });
 
-test('a missing file is named, even if its name has an @', async (t) => {
-  const { bring, directory } = await place(t);
-  for (const source of [join(directory, 'db@monday'), './db@monday', 'backups/monday', '//no/db']) {
-    await assert.rejects(bring(source), (error: Error) => error.message.endsWith(`'${source}'`));
-    assert.equal(describeSource(source), source);
-  }
-});
-
 test('a URL with a leading space or an uppercase scheme is downloaded', async (t) => {
   const { bring, serve } = await place(t);
   const url = await serve((_, response) => response.end(content));
   for (const source of [` ${url}`, url.toUpperCase()]) {
     assert.equal((await bring(`${source}?secret`)).sha256, sha256);
-    assert.equal(describeSource(`${source}?secret`).toLowerCase(), url);
+    assert.equal(withoutSecrets(`${source}?secret`).toLowerCase(), url);
   }
 });
 
@@ -150,7 +143,10 @@ test('a missing snapshot fails immediately', async (t) => {
   const { bring, directory, serve } = await place(t);
   await assert.rejects(bring(join(directory, 'none')), { code: 'invalid_request', message: /ENOENT/ });
   const url = await serve((_request, response) => response.writeHead(404).end());
-  await assert.rejects(bring(`${url}?secret=1`), { code: 'invalid_request', message: /\/s returned HTTP 404/ });
+  await assert.rejects(bring(`${url}?secret=1`), {
+    code: 'invalid_request',
+    message: /^the snapshot URL returned HTTP 404/,
+  });
   assert.deepEqual(await readdir(directory), []);
 });
 

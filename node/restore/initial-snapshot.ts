@@ -12,7 +12,8 @@ import { isOfEtcd } from '../migration/snapshot-file/etcd-snapshot.ts';
 import { convertEtcdSnapshot } from '../migration/snapshot-file/from-etcd.ts';
 import type { Log } from '../runtime/log.ts';
 import { RequestError } from '../runtime/request-error.ts';
-import { isUrl, mayBeMistypedUrl } from '../runtime/url-secrets.ts';
+import { explainFileError, formatFailure } from '../runtime/source-failure.ts';
+import { isUrl } from '../runtime/url-secrets.ts';
 import type { InitialSnapshot } from '../server/types.ts';
 import { downloadSnapshot } from './download-snapshot.ts';
 
@@ -105,11 +106,7 @@ async function reading<T>(path: string, read: (path: string) => Promise<T>): Pro
   try {
     return await read(path);
   } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    // The system's message quotes the path.
-    const cause = mayBeMistypedUrl(path)
-      ? `opening it as a file failed with ${code}. If it is a URL, start it with http:// or https://`
-      : message;
-    throw new RequestError('invalid_request', `this member cannot read the snapshot: ${cause}`);
+    const what = `this member cannot read the snapshot file: ${formatFailure(explainFileError(error))}`;
+    throw new RequestError('invalid_request', `${what}. If it is a URL, start it with http:// or https://`);
   }
 }

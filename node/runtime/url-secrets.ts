@@ -1,6 +1,7 @@
 /**
  * Decides which parts of a snapshot's URL are safe to show. Credentials are not, nor is the query string, which holds the
- * secret of a presigned URL: access to a status or a log must not give access to the backups.
+ * secret of a presigned URL: access to a status or a log must not give access to the backups. A source
+ * that could not be read is not shown at all: see `source-failure.ts`.
  */
 
 const HIDDEN = '***';
@@ -10,36 +11,20 @@ export function isUrl(source: string): boolean {
   return /^\s*https?:\/\//i.test(source);
 }
 
-/**
- * A URL with a wrong or no scheme is a valid path. It may have a query string, a password, or a token as its user. An `@`
- * alone is not suspect in a path that starts with `.` or a single `/`.
- */
-export function mayBeMistypedUrl(source: string): boolean {
-  return !isUrl(source) && /:\/|\?|^[^:]*:.*@|^(?:[^/.]|\/\/).*@/s.test(source);
-}
-
 export function parseHttpUrl(source: string): URL | null {
   const url = URL.parse(source);
   return url !== null && /^https?:$/.test(url.protocol) ? url : null;
 }
 
-/** Strips the credentials and the query string from a URL. Returns a path unchanged. */
+/** Strips the credentials and the query string from a URL that has been read. Returns a path unchanged. */
 export function withoutSecrets(source: string): string {
   if (!isUrl(source)) return source;
   const url = parseHttpUrl(source);
   return url === null ? 'an invalid URL' : url.origin + url.pathname;
 }
 
-/** Like `withoutSecrets`, for a source that may be mistyped because no download from it has succeeded. */
-export function describeSource(source: string): string {
-  if (mayBeMistypedUrl(source)) return HIDDEN;
-  return mayHaveSplitPassword(source)
-    ? 'the URL (if it has a password, percent-encode its special characters)'
-    : withoutSecrets(source);
-}
-
 /**
- * Removes the secrets of all URLs from another program's message.
+ * Removes the secrets of all URLs from the log of an older image, which quotes its source.
  *
  * @param source the snapshot's location, which no pattern could delimit if it contains spaces
  */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PROXY_URL_ADVICE } from '../../node/runtime/proxy/variables.ts';
+import { explainRequestError, explainStatus, formatFailure } from '../../node/runtime/source-failure.ts';
 import { annotations } from '../api/names.ts';
 import { fetchContainer } from '../api/restore.ts';
 import { podView } from './pod-view.ts';
@@ -58,6 +59,13 @@ test('a password that the URL parser takes for a host is removed from a DNS erro
 test('advice survives the redaction, also for a user named quorate', () => {
   const state = failed(`quorate: ${PROXY_URL_ADVICE}`);
   assert.equal(readError({ state }, 'https://quorate:12/ab@backups/db'), PROXY_URL_ADVICE);
+});
+
+test('the cause and the advice of a current image are shown whole', () => {
+  for (const failure of [explainStatus(403), explainRequestError(Object.assign(new Error(), { code: 'ENOTFOUND' }))]) {
+    const error = `cannot fetch the snapshot: ${formatFailure(failure)}`;
+    assert.equal(readError({ state: failed(`quorate: ${error}\n`) }, 'https://user:123#x@backups/db'), error);
+  }
 });
 
 test('a truncated line and a progress line are not quoted', () => {

@@ -41,7 +41,7 @@ test('new clusters are bootstrapped from a backup at a URL and on a volume', asy
   );
   await untilCluster(fromUrl, 'the error of the download', (object) => {
     const ready = conditionOf(object, 'Ready');
-    return ready?.reason === 'RestoreFailed' && ready.message.includes(`${url}expired returned HTTP 403`);
+    return ready?.reason === 'RestoreFailed' && ready.message.includes('the snapshot URL returned HTTP 403');
   });
   await changeSpec(fromUrl, { bootstrap: { restore: { url } } });
   await isSettled(fromUrl);

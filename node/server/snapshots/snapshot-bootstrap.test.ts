@@ -28,7 +28,7 @@ function start() {
   return { snapshotBootstrap, fetched, did, bring };
 }
 
-const reads = 'reading the initial snapshot https://backups.example/one.snapshot';
+const reads = 'reading the initial snapshot';
 
 test("the record is stored with the fetched snapshot's checksum and without secrets", async () => {
   const { snapshotBootstrap, did, bring } = start();

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { BootstrapRecord } from '../../data-directory/types.ts';
 import { RequestError } from '../../runtime/request-error.ts';
-import { describeSource, withoutSecrets } from '../../runtime/url-secrets.ts';
+import { withoutSecrets } from '../../runtime/url-secrets.ts';
 import type { InitialSnapshot } from '../types.ts';
 
 /** Fetches a snapshot into a local file. */
@@ -53,7 +53,7 @@ export class SnapshotBootstrap {
   async #take(given: BootstrapRecord, source: string): Promise<BootstrapRecord> {
     const { fetch, initialize, show } = this.#deps;
     const snapshotPath = withoutSecrets(source);
-    show(`reading the initial snapshot ${describeSource(source)}`);
+    show('reading the initial snapshot');
     try {
       const { path, sha256, release } = await fetch(source, this.#stopping.signal);
       try {
