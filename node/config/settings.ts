@@ -305,7 +305,7 @@ const shape = {
     help:
       'Which client certificates may make administrative HTTP calls while authentication is enabled. "root": the ' +
       'common name must be a user with the root role, as in etcd. "any": every certificate without ' +
-      'OU=quorate-user. "auto": "root", unless the cluster kept "any" in an upgrade; see the upgrade guide.',
+      'OU=quorate-user. "auto": "root", unless the cluster kept "any" in an upgrade; see docs/releases/required-actions.md.',
   }),
   adminTokenFile: maybe(filePath, 'Security', 'admin-token-file', {
     placeholder: 'FILE',
