@@ -1,14 +1,17 @@
 /**
- * Handles pods that Kubernetes leaves stuck, on an unresponsive node, without a claim, or away from their disk. The
- * operator never force-deletes a member's pod, because a node that is only unresponsive, or tainted by mistake, may
- * still be running it. The Kubernetes pod garbage collector force-deletes the pod in two cases:
+ * Handles pods that Kubernetes leaves stuck: on an unresponsive node, without a claim, away from their disk, or with a
+ * broken injected agent. The operator never force-deletes a member's pod, because a node that is only unresponsive, or
+ * tainted by mistake, may still be running it. The Kubernetes pod garbage collector force-deletes the pod in two cases:
  * - The Node has been missing for a while.
  * - The Node is both not ready and tainted out-of-service.
  */
 import { action, firstOf, note, type Outcome, type Rule, skip } from '../rule.ts';
 import { type ClusterView, type Instance, ref } from '../view/cluster-view.ts';
-import { diagnose } from '../view/diagnosis.ts';
-import { nodeFencingAdvice } from '../view/pod-diagnosis.ts';
+import { diagnose, isKnownToRun } from '../view/diagnosis.ts';
+import { isSetInSync } from '../view/held-template.ts';
+import { fileRestoreBlocker, nodeFencingAdvice } from '../view/pod-diagnosis.ts';
+import { runsProvenTemplate } from '../view/proven-template.ts';
+import { isAttempting, readRollout } from '../view/rollout-state.ts';
 
 /**
  * How long a pod must exist before its claim counts as missing. A claim is created before its pod, but the list of
@@ -35,6 +38,8 @@ function freePod(view: ClusterView, instance: Instance): Outcome {
   }
   if (diagnose(view, instance).cause === 'PodMisplaced' && nowMs - pod.createdMs >= MISPLACED_POD_AGE_MS)
     return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'its disk is local to another node');
+  if (hasStaleRuntimeError(view, instance) && mayRecreateUnchanged(view, instance))
+    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'Node.js cannot start in it, and may in a new pod');
   if (pod.node === null || pod.node.isReady) return skip;
   if (pod.deletionDueMs === null) {
     // The garbage collector removes only terminating pods. A pod that tolerates the out-of-service taint never
@@ -44,4 +49,25 @@ function freePod(view: ClusterView, instance: Instance): Outcome {
   }
   if (nowMs < pod.deletionDueMs) return skip;
   return note(`cannot confirm that pod ${pod.name} has stopped: ${nodeFencingAdvice(pod.node, volume)}`);
+}
+
+/**
+ * Whether Node.js cannot start in a pod that is older than the healing timer. A pod keeps the files and variables that
+ * were injected at its creation, so only a new one benefits from a fixed injector.
+ */
+function hasStaleRuntimeError({ spec, nowMs }: ClusterView, instance: Instance): boolean {
+  const { pod } = instance;
+  if (pod?.runtimeFailedMs === undefined || pod.exitMessage === undefined) return false;
+  // The pod's status can lag behind a container that has started.
+  if (pod.isReady || instance.isOpening || isKnownToRun(instance) || pod.node?.isReady !== true) return false;
+  return pod.deletionDueMs === null && nowMs - pod.createdMs >= spec.healing.notReadyAfterSeconds * 1000;
+}
+
+/** Whether a new pod would get the same volume and the same proven template, and would disturb no rollout or restore. */
+function mayRecreateUnchanged(view: ClusterView, instance: Instance): boolean {
+  const { pod, volume, set } = instance;
+  if (view.spec.healing.mode === 'Disabled' || isAttempting(readRollout(view))) return false;
+  if (volume?.isTerminating !== false || fileRestoreBlocker(view, instance) !== null) return false;
+  const keepsTemplate = isSetInSync(view, set) && view.sets[set]?.templateHash === pod?.templateHash;
+  return keepsTemplate && runsProvenTemplate(view, instance);
 }
