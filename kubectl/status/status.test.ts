@@ -92,6 +92,25 @@ function linesWith(
   return clusterLines(observed.cluster, observed.nowMs);
 }
 
+test('authentication is mentioned if it is on while its field is unset, whether or not the cluster is ready', () => {
+  const isMentioned = (observed: Observed, spec: { authentication?: 'Enabled' }, reports: Partial<ApiStatus>) => {
+    const slots = observed.slots.map((slot) =>
+      slot.report?.kind === 'Answered'
+        ? { ...slot, report: { ...slot.report, status: { ...slot.report.status, ...reports } } }
+        : slot,
+    );
+    const cluster = { ...observed.cluster, spec: { ...observed.cluster.spec, ...spec } };
+    const view = viewOf({ ...observed, cluster, slots });
+    const lines = clusterLines({ ...cluster, status: statusOf(view, decide(view), view.status) }, observed.nowMs);
+    return lines.some((line) => line.includes('Authentication is on, although spec.authentication is unset'));
+  };
+  for (const observed of [seen(true), seen(false)]) {
+    assert.equal(isMentioned(observed, {}, { auth_enabled: true }), true);
+    assert.equal(isMentioned(observed, {}, { auth_enabled: false }), false);
+    assert.equal(isMentioned(observed, { authentication: 'Enabled' }, { auth_enabled: true }), false);
+  }
+});
+
 test('the status of a cluster that is forming or down omits what follows from that', () => {
   const blank = { phase: 'Pending', isBlank: true, incarnation: null, clusterId: null, memberId: null } as const;
   const volume = { ...blank, storageClass: { name: 'standrad', isMissing: true } };

@@ -34,6 +34,13 @@ export function isAuthenticationPending({ spec, instances }: ClusterView): boole
   return spec.authentication === 'Enabled' && reports.some((status) => !status.auth_enabled && !isStandby(status));
 }
 
+/** Whether authentication is on although the spec does not say so, as after a rollback that removed the field. */
+export function isAuthenticationUndeclared({ spec, instances }: ClusterView): boolean {
+  const isOn = ({ isMember, status }: Instance): boolean =>
+    isMember && status?.auth_enabled === true && !isStandby(status);
+  return spec.authentication === undefined && instances.some(isOn);
+}
+
 /** A standby replicates its users and its authentication setting from its source. */
 function isStandby({ following, replication }: ApiStatus): boolean {
   return following !== undefined || replication?.state === 'AwaitingSource';

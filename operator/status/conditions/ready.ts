@@ -5,7 +5,7 @@ import { clientService, parsePodName } from '../../api/names.ts';
 import { reasonOf } from '../../api/plan-text.ts';
 import { refusalWithAdvice } from '../../api/refused-write.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
-import { isAuthenticationPending } from '../../decide/lifecycle/authentication.ts';
+import { isAuthenticationPending, isAuthenticationUndeclared } from '../../decide/lifecycle/authentication.ts';
 import { endangeredData } from '../../decide/view/last-copy.ts';
 import { isAttempting } from '../../decide/view/rollout-state.ts';
 import type { Facts } from '../facts.ts';
@@ -19,8 +19,17 @@ import { standbyNotReady } from './standby.ts';
 import { storageReady } from './storage-ready.ts';
 import { membersUpToDate, versionReasons } from './up-to-date.ts';
 
+const UNDECLARED_AUTHENTICATION =
+  'Authentication is on, although spec.authentication is unset: set it to Enabled or Disabled.';
+
+export const ready: Finder = (facts) => {
+  const finding = firstFinding(facts);
+  if (!isAuthenticationUndeclared(facts.view)) return finding;
+  return { ...finding, message: `${finding.message} ${UNDECLARED_AUTHENTICATION}` };
+};
+
 /** Reports the first of these findings that applies, the most important ones first. */
-export const ready: Finder = (facts) =>
+const firstFinding: Finder = (facts) =>
   deleting(facts) ??
   hibernating(facts) ??
   falseOf(clusterIdConsistent(facts)) ??
