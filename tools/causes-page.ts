@@ -14,6 +14,11 @@ const replacements: Readonly<Record<CausePolicy['replacement'], string>> = {
   AfterDiskTimeout: 'Healing timer, from the loss of the node',
 };
 
+const exemptions: Readonly<Record<NonNullable<CausePolicy['exemption']>, string>> = {
+  Always: '. Exempt from the hourly limit.',
+  IfNodeDeleted: '. Exempt from the hourly limit if the Node is deleted.',
+};
+
 const recoveries: Readonly<Record<CausePolicy['recovery'], string>> = {
   Never: 'Never',
   AtOnce: 'Immediately',
@@ -28,10 +33,11 @@ export function causesPage(): string {
   return replaceRows(CAUSES_PAGE, HEADER, permitting.map(formatRow));
 }
 
-function formatRow({ description, replacement, recovery, start }: CausePolicy): string {
+function formatRow({ description, replacement, exemption, recovery, start }: CausePolicy): string {
   const timeouts = start === null ? undefined : startTimeouts[start];
   const timers = [timeouts?.trialMs, timeouts?.repairMs].map(formatTimeout);
-  return `| ${[description, replacements[replacement], recoveries[recovery], ...timers].join(' | ')} |`;
+  const when = replacements[replacement] + (exemption === undefined ? '' : exemptions[exemption]);
+  return `| ${[description, when, recoveries[recovery], ...timers].join(' | ')} |`;
 }
 
 function formatTimeout(ms: number | undefined): string {

@@ -334,6 +334,12 @@ export const raftClusterStatus = z.object({
       z.object({
         name: z.string().describe('Name of the member.'),
         at: time.describe('Time when the replacement started (RFC 3339).'),
+        isExempt: z
+          .boolean()
+          .optional()
+          .describe(
+            'True if the data was already gone, so that spec.healing.maxReplacementsPerHour does not count the replacement.',
+          ),
       }),
     )
     .optional()

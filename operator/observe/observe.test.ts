@@ -146,7 +146,9 @@ test('the node of a local disk is checked for an unschedulable pod', async () =>
     return (await observe(name, from, parts(wellMembers)))?.slots[0]?.volume?.disk;
   };
   const inNode = (isNodeGone: boolean) => ({ kind: 'InNode', node: 'n1', isNodeGone });
-  assert.deepEqual(await diskOf({ pods: [homeless] }), inNode(true));
+  assert.deepEqual(await diskOf({ pods: [homeless], node: 'Absent' }), { ...inNode(true), isNodeDeleted: true });
+  // The Node only lacks the disk's label.
+  assert.deepEqual(await diskOf({ pods: [homeless], node: { metadata: meta('n1') } }), inNode(true));
   const host = { name: 'n1', zone: undefined, exists: true, isReady: false, isOutOfService: false, isCordoned: false };
   const onHost = { ...inNode(false), host };
   assert.deepEqual(await diskOf({ pods: [homeless], nodesWith: [{ metadata: meta('n1') }] }), onHost);

@@ -289,11 +289,13 @@ async function diskOf(
   const hosts = node === undefined ? await viewNodesWith(label, source) : null;
   const isNodeGone = isWaitedFor && hosts?.every(({ isOutOfService }) => isOutOfService) === true;
   // A CSI driver labels its node only once it has registered, so a missing label proves nothing.
+  const isNodeDeleted = isNodeGone && hosts.length === 0 && (await source.node(label.value)) === 'Absent';
   const isPodElsewhere = typeof node === 'object' && (node.metadata.labels?.[label.key] ?? label.value) !== label.value;
   return {
     kind: 'InNode',
     node: label.value,
     isNodeGone,
+    ...(isNodeDeleted && { isNodeDeleted }),
     ...(hosts?.length === 1 && { host: hosts[0]! }),
     ...(isPodElsewhere && { isPodElsewhere }),
     ...reach,

@@ -399,6 +399,8 @@ export type Disk =
       readonly node: string;
       /** Whether the disk's node is missing or out of service. Reported only while the volume's pod is unscheduled. */
       readonly isNodeGone: boolean;
+      /** Set if that node is missing, and not only out of service. */
+      readonly isNodeDeleted?: true;
       /** The disk's node. Reported only while the volume has no scheduled pod. */
       readonly host?: NodeView;
       /** The volume's pod is bound to another node. */

@@ -9,10 +9,10 @@ import type { RaftCluster, RaftClusterStatus } from '../../operator/api/types.ts
 import { KubeError } from '../../operator/kube/errors.ts';
 import { Reconciler, type ReconcilerParts } from '../../operator/reconcile/reconciler.ts';
 import { lastRelease } from '../../tools/release/releases.ts';
-import { LONG_MS, readyReason } from '../operator/simulation/administrator/stage.ts';
+import { type AdminStage, LONG_MS, readyReason } from '../operator/simulation/administrator/stage.ts';
 import { BROKEN, CRASHING } from '../operator/simulation/images.ts';
 import type { Fields } from '../operator/simulation/object-store.ts';
-import { memberPods, podImage } from '../operator/simulation/pods.ts';
+import { findClaim, memberPods, podImage } from '../operator/simulation/pods.ts';
 import { createStage } from '../operator/simulation/run.ts';
 import { releasedTree } from './released-tree.ts';
 
@@ -160,3 +160,42 @@ for (const size of ['512MiB', 'lots']) {
     assert.deepEqual(JSON.parse(readSets()), JSON.parse(before));
   });
 }
+
+function listUids({ store }: AdminStage): readonly string[] {
+  return ['StatefulSet', 'Pod', 'PersistentVolumeClaim'].flatMap((kind) =>
+    store.list(kind).map(({ metadata }) => metadata.uid),
+  );
+}
+
+for (const storage of [{}, { storageClassName: 'standard' }, { storageClassName: '' }]) {
+  test(`the upgrade changes no StatefulSet, pod or claim with the storage ${JSON.stringify(storage)}`, async () => {
+    const { stage, seen } = await startCluster({ replicas: 3, readReplicas: 1, storage }, () => false);
+    const before = structuredClone([listUids(stage), stage.store.list('StatefulSet')]);
+    seen.isUpgraded = true;
+    stage.restartOperator();
+    await stage.settle();
+    await stage.settle(LONG_MS);
+    assert.deepEqual([listUids(stage), stage.store.list('StatefulSet')], before);
+    assert.deepEqual([readyReason(stage), stage.cluster.status().replacements], ['Healthy', undefined]);
+  });
+}
+
+test('the release continues from a status with an exempt replacement', async () => {
+  const { stage, seen } = await startCluster({ replicas: 3 }, () => false);
+  const emptyDisk = async (name: string): Promise<void> => {
+    stage.members.directories.delete(findClaim(stage.store, name)!.metadata.uid);
+    await stage.settle();
+  };
+  seen.isUpgraded = true;
+  await emptyDisk('c-1');
+  assert.equal(stage.cluster.status().replacements?.[0]?.isExempt, true);
+  const before = listUids(stage);
+  seen.isUpgraded = false;
+  await stage.settle();
+  assert.deepEqual(
+    [readyReason(stage), stage.cluster.status().plan?.action, listUids(stage)],
+    ['Healthy', 'Steady', before],
+  );
+  await emptyDisk('c-2');
+  assert.deepEqual([readyReason(stage), stage.cluster.status().replacements?.length], ['Healthy', 2]);
+});

@@ -1075,7 +1075,7 @@ spec:
                       minimum: 60
                       maximum: 86400
                     maxReplacementsPerHour:
-                      description: Maximum number of replacements per hour. More frequent failures usually have a cause that replacement does not fix. Defaults to 2.
+                      description: Maximum number of replacements per hour. More frequent failures usually have a cause that replacement does not fix. A member whose volume was emptied, or whose local disk was on a deleted Node, is exempt up to three times per hour. Defaults to 2.
                       default: 2
                       type: integer
                       format: int32
@@ -2204,6 +2204,9 @@ spec:
                       at:
                         description: Time when the replacement started (RFC 3339).
                         type: string
+                      isExempt:
+                        description: True if the data was already gone, so that spec.healing.maxReplacementsPerHour does not count the replacement.
+                        type: boolean
                 replacing:
                   description: "The replacement in progress: the old member is removed, then a new member joins."
                   required:

@@ -43,7 +43,7 @@ export const healing = z.object({
     .max(100)
     .default(2)
     .describe(
-      'Maximum number of replacements per hour. More frequent failures usually have a cause that replacement does not fix. Defaults to 2.',
+      'Maximum number of replacements per hour. More frequent failures usually have a cause that replacement does not fix. A member whose volume was emptied, or whose local disk was on a deleted Node, is exempt up to three times per hour. Defaults to 2.',
     ),
 });
 

@@ -133,6 +133,60 @@ test('a recorded replacement is canceled if the member gets a new chance before 
   assert.deepEqual(action.status, { replacing: undefined, replacements: undefined });
 });
 
+const {
+  cluster_id: _,
+  member_id: __,
+  ...withoutData
+} = reportedStatusOf(2, {
+  state: 'Parked',
+  reason: 'NoData',
+  incarnation: 'new',
+});
+const emptied: Partial<Slot> = {
+  report: { kind: 'Answered', status: withoutData },
+  volume: volumeOf(2, { incarnation: 'new', clusterId: null, memberId: null }),
+};
+const earlier = (name: string, count: number, marker: { isExempt?: true } = {}) =>
+  Array.from({ length: count }, (_, index) => ({ name, at: minutesAgo(10 + index), ...marker }));
+const exempt = { isExempt: true } as const;
+
+function readMarker(observed: Observed): boolean | undefined {
+  const { action } = decide(viewOf(observed));
+  assert.ok(action?.kind === 'Record' && action.status.replacing?.name === 'db-2');
+  return action.status.replacements!.at(-1)!.isExempt;
+}
+
+test('a member whose volume was emptied is exempt from the limit, and does not use it up', () => {
+  assert.equal(readMarker(losing(emptied, 0, { replacements: earlier('db-1', 2) })), true);
+  assert.equal(readMarker(losing(crashing, 6, { replacements: earlier('db-1', 3, exempt) })), undefined);
+});
+
+test('a member is exempt three times per hour, and further replacements count', () => {
+  const after = (...replacements: ReturnType<typeof earlier>) => losing(emptied, 0, { replacements });
+  assert.equal(readMarker(after(...earlier('db-2', 2, exempt), ...earlier('db-1', 3, exempt))), true);
+  assert.equal(readMarker(after(...earlier('db-2', 3, exempt))), undefined);
+  assert.match(whyNot(after(...earlier('db-2', 3, exempt), ...earlier('db-2', 2))), /2 replacements in the last hour/);
+  assert.equal(readMarker(after(...earlier('db-2', 2, exempt), { name: 'db-2', at: minutesAgo(61), ...exempt })), true);
+});
+
+test('a local disk is exempt after its timer if its Node is deleted, but not if it is out of service', () => {
+  const afterLoss = (minutes: number, node: { isNodeDeleted?: true }) => {
+    const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending', node: null });
+    const volume = volumeOf(2, { disk: { kind: 'InNode', node: 'node-2', isNodeGone: true, ...node } });
+    const timers = { lostSince: minutesAgo(60), diskLostSince: minutesAgo(minutes) };
+    const members = [{ name: 'db-2', role: 'Follower' as const, ready: false, ...timers }];
+    return losing({ pod, volume }, 60, { members, replacements: earlier('db-1', 2) });
+  };
+  assert.equal(readMarker(afterLoss(6, { isNodeDeleted: true })), true);
+  assert.match(whyNot(afterLoss(4, { isNodeDeleted: true })), /may still return/);
+  assert.match(whyNot(afterLoss(6, {})), /maxReplacementsPerHour is 2/);
+});
+
+test('a damaged member is not exempt, because its volume still has data', () => {
+  const report = { kind: 'Answered', status: reportedStatusOf(2, { state: 'Parked', reason: 'Damaged' }) } as const;
+  assert.match(whyNot(losing({ report }, 0, { replacements: earlier('db-1', 2) })), /maxReplacementsPerHour is 2/);
+});
+
 test('replacements are limited per hour, and older ones do not count', () => {
   const before = (...minutes: number[]): RaftClusterStatus => ({
     replacements: minutes.map((ago) => ({ name: 'db-1', at: minutesAgo(ago) })),

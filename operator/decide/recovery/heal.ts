@@ -5,8 +5,7 @@ import { removeMember } from '../membership/remove-member.ts';
 import { firstOf, note, type Outcome, type Rule, record, skip } from '../rule.ts';
 import { isReplacing } from '../view/active-replacement.ts';
 import { type ClusterView, type ConfiguredView, type Instance, isoTime } from '../view/cluster-view.ts';
-
-const HOUR_MS = 3_600_000;
+import { admitReplacement } from './replacement-limit.ts';
 
 export const heal: Rule<ConfiguredView> = (view) => {
   if (isReplacing(view)) return skip;
@@ -27,23 +26,16 @@ function healOne(view: ConfiguredView, instance: Instance, member: ApiMember): O
   if (view.spec.healing.mode === 'Disabled') {
     return note(`${instance.name} is not replaced: ${verdict.why}, and spec.healing.mode is Disabled`, null);
   }
-  return removeMember(view, member, verdict.why, begin(view, member, verdict.why));
+  return removeMember(view, member, verdict.why, begin(view, instance, member, verdict.why));
 }
 
-function begin(view: ClusterView, { id, name, incarnation }: ApiMember, why: string): Outcome {
-  const recent = (view.status.replacements ?? []).filter(({ at }) => Date.parse(at) > view.nowMs - HOUR_MS);
-  const allowed = view.spec.healing.maxReplacementsPerHour;
-  if (recent.length >= allowed) {
-    return note(
-      `${name} is not replaced yet: ${recent.length} replacements in the last hour, and ` +
-        `spec.healing.maxReplacementsPerHour is ${allowed}`,
-    );
-  }
-  const at = isoTime(view.nowMs);
+function begin(view: ClusterView, instance: Instance, { id, name, incarnation }: ApiMember, why: string): Outcome {
+  const admission = admitReplacement(view, instance);
+  if (admission.kind === 'Limited') return note(`${name} is not replaced yet: ${admission.why}`);
   const message = `Replacing ${name}, member ${id}: ${why}`;
   const status = {
-    replacing: { name, memberID: String(id), incarnation, since: at },
-    replacements: [...recent, { name, at }],
+    replacing: { name, memberID: String(id), incarnation, since: isoTime(view.nowMs) },
+    replacements: admission.replacements,
   };
   return record(status, 'Warning', 'ReplacingMember', message, name);
 }

@@ -111,7 +111,8 @@ export function replacementExpiryMoves({ spec, status: { replacements = [] } }: 
   const expire = (w: World): void => {
     w.status.replacements = replacements.map(({ name }) => ({ name, at: LONG_AGO }));
   };
-  const isLimited = replacements.filter(({ at }) => at !== LONG_AGO).length >= spec.healing.maxReplacementsPerHour;
+  const counted = replacements.filter(({ at, isExempt }) => at !== LONG_AGO && isExempt !== true);
+  const isLimited = counted.length >= spec.healing.maxReplacementsPerHour;
   return isLimited ? [{ name: 'wait for an hour', apply: expire }] : [];
 }
 

@@ -13,6 +13,11 @@ export type CausePolicy = {
    */
   readonly replacement: 'Never' | 'AtOnce' | 'AfterTimeout' | 'AfterDiskTimeout' | 'OnDeadNode';
   /**
+   * When the data is already gone, so that the replacement is exempt from `healing.maxReplacementsPerHour`. A node that
+   * is only out of service may return with its disk.
+   */
+  readonly exemption?: 'Always' | 'IfNodeDeleted';
+  /**
    * When a voter counts toward the offer of a quorum recovery. `UnlessTemplate`: after the healing timeout, unless the
    * members that respond have another pod template.
    */
@@ -38,11 +43,15 @@ export type StartKind = keyof typeof startTimeouts;
 /** Members do not report the progress of a snapshot, so only time tells a long transfer from one that keeps restarting. */
 export const MAX_TRANSFER_HOURS = 6;
 
+/** Further replacements of the same member count toward the limit, so that a disk that keeps nothing causes no loop. */
+export const MAX_EXEMPTIONS_PER_HOUR = 3;
+
 export const causes = {
   // A quorum lists the member with data that its volume lacks.
   DataReplaced: {
     description: 'The volume holds another data directory than the one with which the member joined.',
     replacement: 'AtOnce',
+    exemption: 'Always',
     recovery: 'AtOnce',
     start: null,
   },
@@ -191,6 +200,7 @@ export const causes = {
   LocalDiskGone: {
     description: 'The node with the local disk is deleted or out of service.',
     replacement: 'AfterDiskTimeout',
+    exemption: 'IfNodeDeleted',
     recovery: 'AfterTimeout',
     start: null,
   },

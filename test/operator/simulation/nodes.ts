@@ -293,6 +293,7 @@ export class Nodes {
     if (fault === 'Full') return this.wording.memory;
     if (fault !== null && fault !== 'NoDriver')
       return this.wording.taint(isUnreachable(fault) ? 'node.kubernetes.io/unreachable' : outOfService);
+    if (this.cordoned.has(node)) return this.wording.cordoned;
     if (claim !== null && !this.volumes.canProvide(node) && this.volumes.findHome(claim) === null)
       return this.wording.noVolume;
     return this.#isNear(node, claim) ? null : this.wording.diskLocation;

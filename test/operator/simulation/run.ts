@@ -20,6 +20,7 @@ import type { Log } from '../../../operator/telemetry/logging.ts';
 import { createOperatorMetrics } from '../../../operator/telemetry/metrics.ts';
 import { spinUntil } from '../../harness/spin-until.ts';
 import { prepareForNodeLoss } from './administrator/node-loss.ts';
+import { nodesWithLocalDisks } from './administrator/node-upgrade.ts';
 import type { AdminStage } from './administrator/stage.ts';
 import { type TaskName, taskNames, tasks } from './administrator/tasks.ts';
 import { Consequences } from './consequences.ts';
@@ -121,6 +122,7 @@ export async function simulate(
   const options = { decide, statusOf, mutated, trace };
   try {
     if (task === 'loseNodes') return await simulateNodeLoss(seed, { ...options, infrastructure });
+    if (task === 'upgradeNodes') return await simulateNodeUpgrade(seed, options);
     const run = new Run(seed, options);
     if (task === 'endureLastingFaults') prepareForLastingFaults(run.stage());
     if (task !== undefined) return await run.administer(task);
@@ -152,6 +154,7 @@ export async function simulate(
       trace.push('a new cluster starts');
       await new Run(seed, options).administer('cutOffOperator');
     }
+    if (decide === realDecide && features.upgradesNodes) await simulateNodeUpgrade(seed, options);
     if (decide === realDecide) await simulateNodeLoss(seed, { ...options, infrastructure });
     return end;
   } catch (error) {
@@ -164,6 +167,14 @@ function simulateNodeLoss(seed: number, options: RunOptions): Promise<string> {
   const run = new Run(seed, options);
   prepareForNodeLoss(run.stage());
   return run.administer('loseNodes');
+}
+
+function simulateNodeUpgrade(seed: number, options: RunOptions): Promise<string> {
+  const replicas = seed % 2 === 0 ? 3 : 5;
+  options.trace.push(`a new cluster starts on ${replicas} nodes with local disks`);
+  const run = new Run(seed, { ...options, infrastructure: nodesWithLocalDisks(replicas) });
+  run.stage().editSpec({ replicas });
+  return run.administer('upgradeNodes');
 }
 
 /** A RaftCluster that the operator has not seen yet, for scripted tests. Nothing in its world is random. */
@@ -345,6 +356,7 @@ class Run {
       reconcileAtOnce: () => this.#reconcileAtOnce(),
       restartOperator: () => this.#startProcess(null),
       stepWorld: () => this.#world(),
+      evict: (pod) => this.#controllers.evict(pod),
       skipTime: (ms) => {
         this.#nowMs += ms;
       },

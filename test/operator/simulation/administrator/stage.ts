@@ -2,6 +2,7 @@
 
 import { raftClusterKind } from '../../../../operator/observe/cluster-kind.ts';
 import type { Consequences } from '../consequences.ts';
+import type { Controllers } from '../controllers.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
 import { type Fields, keyOf, type Live } from '../object-store.ts';
 import type { Stage } from '../policy-scenario.ts';
@@ -18,6 +19,8 @@ export type AdminStage = Stage & {
   readonly restartOperator: () => void;
   /** Lets the controllers and the members move once, while the operator does not. */
   readonly stepWorld: () => void;
+  /** Requests a pod's eviction, as a drain does. */
+  readonly evict: Controllers['evict'];
   /** Advances the clock while nothing else moves. */
   readonly skipTime: (ms: number) => void;
   /** Runs for this many seconds, with stale caches and with operator processes that are killed or paused. */

@@ -8,6 +8,7 @@ import { abandonBadEdit, combineDisruptions } from './disruptions.ts';
 import { holdPods } from './held-pods.ts';
 import { loseNodes } from './node-loss.ts';
 import { changeNodePool, cutOffNode, fillNodes } from './node-pools.ts';
+import { upgradeNodes } from './node-upgrade.ts';
 import { cloneCluster, restoreNamespace, restoreVolumesLate } from './restores.ts';
 import { requireAuthentication, rollOperatorBack } from './settings.ts';
 import type { AdminStage } from './stage.ts';
@@ -31,8 +32,8 @@ export const taskNames = [
   'cutOffNode',
 ] as const;
 
-/** `loseNodes` and `cutOffOperator` each need a cluster of their own. */
-export type TaskName = (typeof taskNames)[number] | 'loseNodes' | 'cutOffOperator';
+/** `loseNodes`, `upgradeNodes` and `cutOffOperator` each need a cluster of their own. */
+export type TaskName = (typeof taskNames)[number] | 'loseNodes' | 'upgradeNodes' | 'cutOffOperator';
 
 export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<void>>> = {
   restoreNamespace,
@@ -52,5 +53,6 @@ export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<voi
   holdPods,
   cutOffNode,
   loseNodes,
+  upgradeNodes,
   cutOffOperator,
 };
