@@ -1,4 +1,4 @@
-/** `quorate/client/tls` (Node only): a `fetch` with a custom CA or client certificate, for members that use HTTPS. */
+/** `quorate/client/tls` (not for browsers): a `fetch` with a custom CA or client certificate, for members that use HTTPS. */
 import { Agent, buildConnector, fetch as undiciFetch } from 'undici';
 import { outgoingTlsOptions } from './tls-options.ts';
 
@@ -14,14 +14,20 @@ export type ClientTls = {
  * Returns a `fetch` that uses these certificates. Pass it to `createClient`.
  *
  * @param tls the certificates, or a function that reads them. The function is called for each new connection, so
- * renewed certificates take effect.
+ * renewed certificates take effect. Bun calls it for each request.
  */
 export function tlsFetch(tls: ClientTls | (() => ClientTls)): typeof globalThis.fetch {
+  if (process.versions['bun'] !== undefined) return bunFetch(typeof tls === 'function' ? tls : () => tls);
   const dispatcher = new Agent({ connect: typeof tls === 'function' ? connectorOf(tls) : outgoingTlsOptions(tls) });
   // Node's types and undici's both declare fetch, and TypeScript treats the declarations as incompatible.
   const withCertificates = (url: string, init: Parameters<typeof undiciFetch>[1]) =>
     undiciFetch(url, { ...init, dispatcher });
   return withCertificates as unknown as typeof globalThis.fetch;
+}
+
+/** Bun replaces undici with its own `fetch`, which ignores a dispatcher and has the option `tls` instead. */
+function bunFetch(read: () => ClientTls): typeof globalThis.fetch {
+  return async (url, init) => fetch(url, { ...init, tls: outgoingTlsOptions(read()) } as RequestInit);
 }
 
 function connectorOf(read: () => ClientTls): buildConnector.connector {

@@ -11,6 +11,9 @@ const NOT_CONNECTED = new Map([
   ['UND_ERR_CONNECT_TIMEOUT', 'connection timed out'],
 ]);
 
+/** Deno's errors have no code, so only this text shows that no connection was established. It captures the reason. */
+const DENO_NOT_CONNECTED = /client error \(Connect\): tcp connect error: (.*)/;
+
 /** OpenSSL's error codes for a certificate that does not chain to a trusted CA. */
 const UNTRUSTED: ReadonlySet<string> = new Set([
   'DEPTH_ZERO_SELF_SIGNED_CERT',
@@ -49,6 +52,8 @@ export function describeConnectionFailure(exception: unknown, url: string): Conn
     return { wasConnected, why: notConnected };
   }
   const message = errors.findLast((error) => error.message !== '')?.message ?? String(exception);
+  const [, denoReason] = DENO_NOT_CONNECTED.exec(message) ?? [];
+  if (denoReason !== undefined) return { wasConnected: false, why: denoReason };
   const why = mistakeBehind(errors, code, url) ?? (code === undefined ? message : `${message} (${code})`);
   return { wasConnected: true, why };
 }
@@ -77,6 +82,8 @@ type SystemError = Error & {
 };
 
 function findCode(errors: readonly SystemError[]): string | undefined {
+  if (errors.some(({ message }) => DENO_NOT_CONNECTED.exec(message)?.[1]?.startsWith('Connection refused')))
+    return 'ECONNREFUSED';
   return errors.findLast((error) => typeof error.code === 'string')?.code;
 }
 
