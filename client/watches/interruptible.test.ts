@@ -149,3 +149,23 @@ test('destroying an unread Readable closes a started watch, which can resume', D
   assert.equal(batch.revision, revision);
   await untilStreams(0);
 });
+
+test('an abort closes a started watch that is never iterated', DEADLINE, async (t) => {
+  const { client, untilStreams } = await connect(t);
+  const controller = new AbortController();
+  for (const startRevision of [undefined, 1])
+    await client.watch({ key: 'a', startRevision, signal: controller.signal }).start();
+  await untilStreams(2);
+  controller.abort();
+  await untilStreams(0);
+});
+
+test('a started watch leaves no listener on its signal once it is closed', DEADLINE, async (t) => {
+  const { client, untilStreams } = await connect(t);
+  const { signal } = new AbortController();
+  const [started, starting] = [client.watch({ key: 'a', signal }), client.watch({ key: 'a', signal })];
+  await started.start();
+  await Promise.all([started.close(), starting.start(), starting.close()]);
+  await untilStreams(0);
+  assert.deepEqual(getEventListeners(signal, 'abort'), []);
+});

@@ -69,6 +69,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
   #isClosed = false;
   readonly #verify: Verify | undefined;
   #gaps = new GapDetector();
+  readonly #onAbort = (): void => void this.#leaveStream();
 
   /**
    * @param known the origin of `startRevision`, if it was read from the cluster
@@ -88,7 +89,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
    * automatically, so you need this call only before an action whose event you must not miss.
    */
   start(): Promise<number> {
-    this.#started ??= this.#connectOnce(this.#options.signal);
+    this.#started ??= this.#start();
     return this.#started;
   }
 
@@ -111,6 +112,15 @@ export class Watch implements AsyncIterable<WatchBatch> {
       signal.addEventListener('abort', () => void this.#leaveUnreadStream(null));
       return this.#iterate(signal);
     });
+  }
+
+  /** Only an iteration reads the stream and would notice an abort, but none may ever begin. */
+  async #start(): Promise<number> {
+    const { signal } = this.#options;
+    const revision = await this.#connectOnce(signal);
+    if (signal?.aborted || this.#isClosed) await this.#leaveStream();
+    else if (this.#stream !== null) signal?.addEventListener('abort', this.#onAbort);
+    return revision;
   }
 
   /** Owns the stream for the duration of one iteration. */
@@ -196,6 +206,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
   async #leaveStream(): Promise<void> {
     const stream = this.#stream;
     this.#stream = null;
+    this.#options.signal?.removeEventListener('abort', this.#onAbort);
     await stream?.close();
   }
 
