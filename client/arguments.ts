@@ -26,6 +26,10 @@ export const duration: Kind = {
   wanted: 'a number of milliseconds',
 };
 export const seconds: Kind = { isMet: (value) => typeof value === 'number', wanted: 'a number of seconds' };
+export const ttl: Kind = {
+  isMet: (value) => Number.isSafeInteger(value) && (value as number) >= 1,
+  wanted: 'a whole number of seconds, at least 1',
+};
 export const timeOfDay: Kind = {
   isMet: (value) => typeof value === 'string' || Object.prototype.toString.call(value) === '[object Date]',
   wanted: 'a Date or an RFC 3339 string such as 2026-12-18T14:05:00Z',

@@ -47,6 +47,7 @@ import type {
   RangeOptions,
   SnapshotOptions,
   TopOptions,
+  UpdateOptions,
   WriteOptions,
 } from './options.ts';
 import { type FollowOptions, follow } from './watches/follow.ts';
@@ -110,13 +111,13 @@ export class Client {
   }
 
   /**
-   * Sets a key. Without the `lease` option, this detaches the key from its current lease.
+   * Sets a key. Without the option `lease` or `ttlSeconds`, this detaches the key from its current lease.
    *
    * @throws {QuorateError} `precondition_failed` if `ifRevision` or `ifAbsent` is not met, `lease_not_found`,
    *   `too_large`, `no_space`
    */
   put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutResponse> {
-    return writes.put(this.#caller, key, value, options);
+    return writes.put(this.#caller, key, value, options, this.#options.timeoutMs);
   }
 
   /**
@@ -131,14 +132,14 @@ export class Client {
   /**
    * Updates a key with an atomic read-modify-write. `change` receives the current value, or null if the key does not
    * exist. It returns the new value, or `undefined` to leave the key unchanged. After a concurrent write, `change` is
-   * called again with the latest value. The key keeps its lease. The option `timeoutMs` limits the whole update,
-   * including `change`. Without it, conflicts are retried indefinitely.
+   * called again with the latest value. The key keeps its lease, so `ttlSeconds` applies only to a new key. The option
+   * `timeoutMs` limits the whole update, including `change`. Without it, conflicts are retried indefinitely.
    *
    *     await client.update('visits', (visits) => String(Number(visits ?? 0) + 1));
    *
    * @returns the key after the update
    */
-  update(key: Bytes, change: Change, options: CallOptions = {}): Promise<KeyValue | null> {
+  update(key: Bytes, change: Change, options: UpdateOptions = {}): Promise<KeyValue | null> {
     return update(this, key, change, options);
   }
 

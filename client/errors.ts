@@ -96,6 +96,10 @@ export class WebPageError extends QuorateError {
   }
 }
 
+export function isLeaseGone(error: unknown): boolean {
+  return error instanceof QuorateError && error.code === 'lease_not_found';
+}
+
 /** Converts an error response to an error. `body` is its parsed JSON, of any shape, or null if it was not JSON. */
 export function errorFromResponse(status: number, body: unknown, url: string): QuorateError {
   if (isGatewayError(body)) return errorOfLogIn(status, body.message.replace(/^etcdserver: /, ''), url);

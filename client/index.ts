@@ -44,6 +44,7 @@ export type {
   RangeOptions,
   SnapshotOptions,
   TopOptions,
+  UpdateOptions,
   WriteOptions,
 } from './options.ts';
 export type * from './type-aliases.ts';

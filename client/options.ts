@@ -1,5 +1,5 @@
 /** The option types of a client and its calls, each followed by its run-time validators. */
-import { callback, duration, flag, type Kinds, text, textOrBytes, wholeNumber } from './arguments.ts';
+import { callback, duration, flag, type Kinds, text, textOrBytes, ttl, wholeNumber } from './arguments.ts';
 import type { Bytes } from './bytes.ts';
 import { type CallOptions, callOptions } from './calls/caller.ts';
 import type { QuorateError } from './errors.ts';
@@ -103,8 +103,13 @@ export const writeOptions: Kinds<WriteOptions> = {
 };
 
 export type PutOptions = WriteOptions & {
-  /** The ID of the lease to attach the key to. If it is not set, the key has no lease. */
+  /** The ID of the lease to attach the key to. Without this option or `ttlSeconds`, the key has no lease. */
   readonly lease?: string | undefined;
+  /**
+   * Deletes the key after this many seconds, by attaching it to a new lease. Excludes `lease`. The member raises a very
+   * short TTL to its minimum, which is 2 seconds by default.
+   */
+  readonly ttlSeconds?: number | undefined;
   /** Whether to return the previous key-value pair. */
   readonly prev?: boolean | undefined;
   /** Writes only if this is the key's modification revision. Otherwise the call fails with `precondition_failed`. */
@@ -116,10 +121,18 @@ export type PutOptions = WriteOptions & {
 export const putOptions: Kinds<PutOptions> = {
   ...writeOptions,
   lease: wholeNumber,
+  ttlSeconds: ttl,
   prev: flag,
   ifRevision: wholeNumber,
   ifAbsent: flag,
 };
+
+export type UpdateOptions = CallOptions & {
+  /** If the update creates the key, the key is deleted after this many seconds. An existing key keeps its expiry. */
+  readonly ttlSeconds?: number | undefined;
+};
+
+export const updateOptions: Kinds<UpdateOptions> = { ...callOptions, ttlSeconds: ttl };
 
 export type DeleteOptions = WriteOptions & {
   readonly prev?: boolean | undefined;
@@ -135,7 +148,7 @@ export type RangeOptions = GetOptions & {
   readonly from?: Bytes | undefined;
   /** The end of the range, exclusive. */
   readonly to?: Bytes | undefined;
-  /** The maximum number of items per page. Default: the member's page size. */
+  /** The maximum number of items per page, not in total. Default: the member's page size. */
   readonly limit?: number | undefined;
   readonly keysOnly?: boolean | undefined;
 };

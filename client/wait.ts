@@ -31,13 +31,17 @@ export function waitFor<T>(
 ): Promise<T> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) return reject(signal.reason);
-    const timer = setTimeout(() => reject(tooLate()), Math.min(LONGEST_TIMER_MS, limitMs));
-    const abort = () => reject(signal!.reason);
-    signal?.addEventListener('abort', abort, { once: true });
     const stopWaiting = () => {
       clearTimeout(timer);
       signal?.removeEventListener('abort', abort);
     };
+    const fail = (error: unknown) => {
+      stopWaiting();
+      reject(error);
+    };
+    const timer = setTimeout(() => fail(tooLate()), Math.min(LONGEST_TIMER_MS, limitMs));
+    const abort = () => fail(signal!.reason);
+    signal?.addEventListener('abort', abort, { once: true });
     promise.then(resolve, reject).finally(stopWaiting);
   });
 }

@@ -1,13 +1,13 @@
 /** `quorate put` */
 import { existsSync } from 'node:fs';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
 import { readInput } from '../terminal/input.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
-import { parseLease, parseWhole } from '../terminal/values.ts';
+import { parseLease, parsePositive, parseWhole } from '../terminal/values.ts';
 
-type Options = ConnectionOptions & { lease?: string; ifRevision?: number; ifAbsent?: true; prev?: true };
+type Options = ConnectionOptions & { lease?: string; ttl?: number; ifRevision?: number; ifAbsent?: true; prev?: true };
 
 export function define(command: Command): void {
   addConnectionOptions(
@@ -15,6 +15,11 @@ export function define(command: Command): void {
       .argument('<KEY>')
       .argument('[VALUE]', 'the value; if omitted or -, it is read from standard input')
       .option('--lease <ID>', 'attach the key to this lease', parseLease)
+      .addOption(
+        new Option('--ttl <SECONDS>', 'delete the key after this many seconds, by attaching it to a new lease')
+          .argParser(parsePositive)
+          .conflicts('lease'),
+      )
       .option('--if-revision <N>', 'write only if the key was last modified at this revision', parseWhole)
       .option('--if-absent', 'write only if the key does not exist')
       .option('--prev', 'print the previous value')
@@ -24,6 +29,7 @@ export function define(command: Command): void {
 Examples:
   quorate put greeting hello
   quorate put config/app < app.yaml
+  quorate put sessions/42 ada --ttl 60
   quorate put lock me --if-absent
   quorate put counter 8 --if-revision 41`,
       )
@@ -38,8 +44,8 @@ async function put(key: string, value: string | undefined, options: Options): Pr
   if (value?.startsWith('@') && existsSync(value.slice(1)))
     printWarning(`the value is the text '${value}'; to store the file, use quorate put KEY < ${value.slice(1)}`);
   const client = await connectBriefly(options);
-  const { lease, ifRevision, ifAbsent, prev } = options;
-  const { revision, previous } = await client.put(key, bytes, { lease, ifRevision, ifAbsent, prev });
+  const { lease, ttl: ttlSeconds, ifRevision, ifAbsent, prev } = options;
+  const { revision, previous } = await client.put(key, bytes, { lease, ttlSeconds, ifRevision, ifAbsent, prev });
   if (options.json) return printJson({ revision, ...(previous === null ? {} : { previous }) });
   printLines([`revision ${revision}`, ...(previous === null ? [] : [`was ${printable(previous.valueBytes)}`])]);
 }

@@ -8,7 +8,8 @@ import { mockTime } from '../testing/mock-time.ts';
 import { KeyValue } from './key-value.ts';
 import { update } from './update.ts';
 
-const range = () => assert.fail('get has returned the metadata');
+const fail = () => assert.fail('update needs only get and put here');
+const uncalled = { range: fail, grantLease: fail, revokeLease: fail };
 
 test('concurrent updates of a key back off instead of retrying all at once', async () => {
   const atOnce = 200;
@@ -16,7 +17,7 @@ test('concurrent updates of a key back off instead of retrying all at once', asy
   let value = 0;
   let puts = 0;
   const store = {
-    range,
+    ...uncalled,
     get: async () =>
       new KeyValue('n', String(value), { createRevision: 0, modRevision: revision, version: 1, lease: null }),
     put: async (_key: unknown, next: unknown, { ifRevision }: { ifRevision?: number | undefined }) => {
@@ -72,7 +73,7 @@ for (const [what, change] of Object.entries(changes)) {
       return null;
     };
     const put = () => Promise.reject(new QuorateError('precondition_failed', 'overtaken'));
-    const outcome = update({ get, range, put }, 'n', change, { timeoutMs: 5_000 }).catch((error) => error.code);
+    const outcome = update({ ...uncalled, get, put }, 'n', change, { timeoutMs: 5_000 }).catch((error) => error.code);
     for (await setImmediate(); performance.now() < 5_000; await setImmediate()) time.advance(100);
     assert.equal(await Promise.race([outcome, Promise.resolve('still running')]), 'timeout');
     assert.deepEqual([...deadlinesMs], [5_000]);

@@ -1,13 +1,16 @@
 /** An optimistic read-modify-write of one key, retried after a concurrent write. */
-import { callback, checkArgument, checkOptions } from '../arguments.ts';
+import { callback, checkArgument, checkOptions, textOrBytes } from '../arguments.ts';
 import { type Bytes, toText } from '../bytes.ts';
-import { type CallOptions, callOptions } from '../calls/caller.ts';
+import type { CallOptions } from '../calls/caller.ts';
+import { Deadline } from '../calls/deadline.ts';
 import { isTransientError } from '../calls/retry.ts';
 import { QuorateError } from '../errors.ts';
-import type { PutOptions, RangeOptions } from '../options.ts';
+import { type PutOptions, type RangeOptions, type UpdateOptions, updateOptions } from '../options.ts';
 import { waitFor, waitMs } from '../wait.ts';
+import { ExpiryLease, type LeaseStore } from './expiry.ts';
 import { KeyValue } from './key-value.ts';
 import { rangeOfKey } from './reads.ts';
+import { runQueued } from './update-queue.ts';
 
 /**
  * Computes the new value from the current one, which is null if the key does not exist. Return `undefined` to leave the
@@ -16,46 +19,72 @@ import { rangeOfKey } from './reads.ts';
 export type Change = (value: string | null, item: KeyValue | null) => Bytes | undefined | Promise<Bytes | undefined>;
 
 /** The client methods that `update` uses. */
-type Store = {
+type Store = LeaseStore & {
   get(key: Bytes, options: CallOptions): Promise<KeyValue | null>;
   range(options: RangeOptions): AsyncIterable<KeyValue>;
   put(key: Bytes, value: Bytes, options: PutOptions): Promise<{ revision: number }>;
 };
 
-export async function update(store: Store, key: Bytes, change: Change, options: CallOptions): Promise<KeyValue | null> {
+export async function update(
+  store: Store,
+  key: Bytes,
+  change: Change,
+  options: UpdateOptions,
+): Promise<KeyValue | null> {
   checkArgument('the change', change, callback);
-  checkOptions(options, callOptions);
-  const { signal, timeoutMs } = options;
-  const deadlineAtMs = performance.now() + (timeoutMs ?? Number.POSITIVE_INFINITY);
-  const remainingMs = () => Math.max(0, deadlineAtMs - performance.now());
-  const isBounded = typeof timeoutMs === 'number';
-  const limits = () => ({ signal, timeoutMs: isBounded ? remainingMs() : undefined });
+  checkOptions(options, updateOptions);
+  const { signal, timeoutMs, ttlSeconds } = options;
+  const deadline = new Deadline(options);
+  const expiry = ttlSeconds === undefined ? null : new ExpiryLease(store, ttlSeconds, deadline);
   const timedOut = (why: string) =>
     new QuorateError('timeout', `the update of '${toText(key)}' did not finish within ${timeoutMs} ms: ${why}`);
-  for (let conflicts = 0; ; conflicts++) {
-    const present = await readWithMetadata(store, key, limits);
+
+  const compute = async (present: KeyValue | null, onSlowChange?: () => void): Promise<Bytes | undefined> => {
     const changing = Promise.resolve(change(present?.value ?? null, present));
-    const value = await (isBounded
-      ? waitFor(changing, remainingMs(), () => timedOut('its function is still running'))
-      : changing);
-    if (value === undefined) return present;
-    // A put without time for its response would leave the outcome unknown.
-    if (remainingMs() === 0) throw timedOut('no time was left for the write');
-    // A put without the lease would detach the key, which would then outlive its owner.
-    const lease = present?.lease ?? null;
-    const condition = present === null ? { ifAbsent: true } : { ifRevision: present.modRevision };
+    const timer = onSlowChange && setTimeout(onSlowChange, SLOW_CHANGE_MS);
     try {
-      const { revision } = await store.put(key, value, { ...limits(), ...condition, lease: lease ?? undefined });
+      if (typeof timeoutMs !== 'number') return await changing;
+      return await waitFor(changing, deadline.remainingMs, () => timedOut('its function is still running'));
+    } finally {
+      clearTimeout(timer);
+    }
+  };
+
+  const attempt = async (onSlowChange?: () => void): Promise<KeyValue | null | 'Conflict'> => {
+    const present = await readWithMetadata(store, key, () => deadline.limits);
+    const value = await compute(present, onSlowChange);
+    if (value === undefined) return present;
+    checkArgument('value', value, textOrBytes);
+    // A put without time for its response would leave the outcome unknown.
+    if (deadline.remainingMs === 0) throw timedOut('no time was left for the write');
+    const put = async (lease: string | null): Promise<KeyValue> => {
+      const condition = present === null ? { ifAbsent: true } : { ifRevision: present.modRevision };
+      const { revision } = await store.put(key, value, { ...deadline.limits, ...condition, lease: lease ?? undefined });
       const { createRevision, version } = present ?? { createRevision: revision, version: 0 };
       return new KeyValue(key, value, { createRevision, modRevision: revision, version: version + 1, lease });
+    };
+    try {
+      // A put without the lease would detach the key, which would then outlive its owner.
+      return await (present === null && expiry !== null ? expiry.write(put) : put(present?.lease ?? null));
     } catch (error) {
-      if (!(error instanceof QuorateError && OVERTAKEN.has(error.code))) throw error;
+      if (error instanceof QuorateError && OVERTAKEN.has(error.code)) return 'Conflict';
+      throw error;
     }
-    // Back off with jitter: if 1,000 contenders all retried immediately, they would need half a million puts.
-    const pauseMs = Math.min(LONGEST_PAUSE_MS, 2 ** conflicts) * Math.random();
-    const hasTime = pauseMs < remainingMs();
-    if (hasTime) await waitMs(pauseMs, signal);
-    if (!hasTime || remainingMs() === 0) throw timedOut('other clients kept changing the key');
+  };
+
+  try {
+    let outcome = await attempt();
+    for (let conflicts = 0; outcome === 'Conflict'; conflicts++) {
+      // Back off with jitter: if 1,000 clients all retried immediately, they would need half a million puts.
+      const pauseMs = Math.min(LONGEST_PAUSE_MS, 2 ** conflicts) * Math.random();
+      const hasTime = pauseMs < deadline.remainingMs;
+      if (hasTime) await waitMs(pauseMs, signal);
+      if (!hasTime || deadline.remainingMs === 0) throw timedOut('other clients kept changing the key');
+      outcome = await runQueued(store, key, deadline.limits, attempt);
+    }
+    return outcome;
+  } finally {
+    await expiry?.revokeIfUnused();
   }
 }
 
@@ -76,6 +105,8 @@ async function readWithMetadata(store: Store, key: Bytes, limits: () => CallOpti
 }
 
 const LONGEST_PAUSE_MS = 1_000;
+/** How long a `change` can delay the queued retries. It may hang, or wait for an update that is queued behind it. */
+const SLOW_CHANGE_MS = 250;
 
 /** Errors that mean a concurrent change. `lease_not_found` is one: the key's lease ended, which deleted the key. */
 const OVERTAKEN: ReadonlySet<string> = new Set(['precondition_failed', 'lease_not_found']);

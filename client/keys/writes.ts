@@ -1,11 +1,12 @@
 /** Writes keys, ranges and transactions. */
 
 import type { ApiDeleteResponse, ApiPutResponse, ApiTxn, ApiTxnResponse } from '../api/keys.ts';
-import { checkArgument, flag, textOrBytes } from '../arguments.ts';
+import { checkArgument, checkOptions, flag, textOrBytes } from '../arguments.ts';
 import { type Bytes, jsonField, keyPath, setParameter, toBytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
 import { write } from '../calls/requests.ts';
 import { QuorateError } from '../errors.ts';
+import { grant, revoke } from '../leases/lease-calls.ts';
 import {
   type DeleteOptions,
   deleteOptions,
@@ -14,6 +15,7 @@ import {
   type WriteOptions,
   writeOptions,
 } from '../options.ts';
+import { type LeaseStore, putWithTtl } from './expiry.ts';
 import type { OwnDeletions } from './own-deletions.ts';
 import {
   type DeleteResponse,
@@ -24,14 +26,31 @@ import {
   txnResponse,
 } from './transaction.ts';
 
-export async function put(caller: Caller, key: Bytes, value: Bytes, options: PutOptions): Promise<PutResponse> {
+/** @param clientTimeoutMs the client's `timeoutMs`, which must cover both requests of a put with a TTL */
+export async function put(
+  caller: Caller,
+  key: Bytes,
+  value: Bytes,
+  options: PutOptions,
+  clientTimeoutMs: number | undefined,
+): Promise<PutResponse> {
   const { path, query } = keyPath(key);
   checkArgument('value', value, textOrBytes);
-  if (options.lease !== undefined) query.set('lease', options.lease);
   if (options.prev === true) query.set('prev', 'true');
   const headers = conditions(options);
   const request = { method: 'PUT', path, query, headers, body: toBytes(value), takes: putOptions } as const;
-  return putResponse(await write<ApiPutResponse>(caller, request, options));
+  const send = async (sendOptions: PutOptions): Promise<PutResponse> => {
+    if (sendOptions.lease !== undefined) query.set('lease', sendOptions.lease);
+    return putResponse(await write<ApiPutResponse>(caller, request, sendOptions));
+  };
+  const { ttlSeconds, lease, idempotencyKey, signal, timeoutMs = clientTimeoutMs } = options;
+  if (ttlSeconds === undefined) return send(options);
+  checkOptions(options, putOptions);
+  const leases: LeaseStore = {
+    grantLease: (seconds, limits) => grant(caller, seconds, limits),
+    revokeLease: (id, limits) => revoke(caller, id, limits),
+  };
+  return putWithTtl(leases, { ttlSeconds, lease, idempotencyKey, signal, timeoutMs }, send);
 }
 
 export async function deleteKey(

@@ -1,11 +1,11 @@
 /** A lease that is renewed automatically until it is released. */
 import { checkOptions } from '../arguments.ts';
 import type { CallOptions } from '../calls/caller.ts';
+import { getRequestQueue } from '../calls/request-queue.ts';
 import { isTransientError } from '../calls/retry.ts';
-import { QuorateError } from '../errors.ts';
+import { isLeaseGone, QuorateError } from '../errors.ts';
 import { writeOptions } from '../options.ts';
 import { waitMs } from '../wait.ts';
-import { getRequestQueue } from './request-queue.ts';
 
 export type Leases = {
   keepAlive(id: string, options?: CallOptions): Promise<{ ttlSeconds: number }>;
@@ -71,7 +71,7 @@ export class HeldLease {
       const revoke = (timeoutMs?: number) => this.#leases.revokeLease(this.id, { ...options, timeoutMs });
       await getRequestQueue(this.#leases, 'Release').runOrFail(revoke, options);
     } catch (error) {
-      if (!(error instanceof QuorateError) || error.code !== 'lease_not_found') throw error;
+      if (!isLeaseGone(error)) throw error;
     }
   }
 

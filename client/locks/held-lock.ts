@@ -4,12 +4,12 @@
  */
 
 import type { CallOptions } from '../calls/caller.ts';
+import { getRequestQueue } from '../calls/request-queue.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { type Deletion, getOwnDeletions } from '../keys/own-deletions.ts';
 import type { HeldLease } from '../leases/lease.ts';
-import { getRequestQueue } from '../leases/request-queue.ts';
 import { waitFor } from '../wait.ts';
 import { getMonitor } from './lock-monitor.ts';
 import { isSameEntry, keyLost, type Place, readEntryKey } from './lock-queue.ts';

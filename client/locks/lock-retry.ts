@@ -1,9 +1,9 @@
 /** Decides how long a lock call keeps trying. */
 import { type ObservedCallOptions, ON_FAILURE } from '../calls/caller.ts';
+import { getRequestQueue, type Priority } from '../calls/request-queue.ts';
 import { isTransientError } from '../calls/retry.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
-import { getRequestQueue, type Priority } from '../leases/request-queue.ts';
 import { waitMs } from '../wait.ts';
 import { OutageTimer } from './outage-timer.ts';
 

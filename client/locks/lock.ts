@@ -16,11 +16,11 @@ import {
   textOrBytes,
 } from '../arguments.ts';
 import type { CallOptions } from '../calls/caller.ts';
+import { getRequestQueue } from '../calls/request-queue.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import type { HeldLease } from '../leases/lease.ts';
-import { getRequestQueue } from '../leases/request-queue.ts';
 import { cleanUp, HeldLock, type Lock } from './held-lock.ts';
 import { getMonitor } from './lock-monitor.ts';
 import { type Entry, isSameEntry, keyLost, type Place, readQueue } from './lock-queue.ts';

@@ -106,6 +106,15 @@ describe('quorate with a cluster', () => {
     assert.match(await refused(['lease', 'revoke', id]), /lease/);
   });
 
+  test('put --ttl attaches the key to a new lease', async () => {
+    await ok(['put', 'expiring', 'x', '--ttl', '600']);
+    const { lease } = (await cluster.client.get('expiring'))!;
+    assert.match(await ok(['lease', 'status', lease!]), /of 600 s left\nexpiring\n$/);
+    const { stderr } = await cluster.run(['put', 'expiring', 'x', '--ttl', '5', '--lease', lease!]);
+    assert.match(stderr, /'--ttl <SECONDS>' cannot be used with option '--lease <ID>'/);
+    await ok(['lease', 'revoke', lease!]);
+  });
+
   test('lease keep-alive renews until it is stopped', async () => {
     const id = (await ok(['lease', 'grant', '15'])).trim();
     await using program = start(['lease', 'keep-alive', id], { env: cluster.env });

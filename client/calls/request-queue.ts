@@ -2,10 +2,11 @@
  * Limits the concurrent requests of locks and leases. Without a limit, a burst waits inside the connection pool of
  * `fetch`. There it delays renewals, and attempts time out just as their turn comes, so that none succeeds.
  */
-import type { CallOptions } from '../calls/caller.ts';
-import { isTransientError } from '../calls/retry.ts';
+
 import { QuorateError } from '../errors.ts';
 import { LONGEST_TIMER_MS } from '../wait.ts';
+import type { CallOptions } from './caller.ts';
+import { isTransientError } from './retry.ts';
 
 export type Priority = 'High' | 'Low';
 /** Each purpose has its own queue, so that its backlog or its retries do not block the others. */
@@ -18,19 +19,28 @@ const queuesByClient = new WeakMap<object, Map<Purpose, RequestQueue>>();
 
 export function getRequestQueue(client: object, purpose: Purpose): RequestQueue {
   const queues = queuesByClient.get(client) ?? new Map<Purpose, RequestQueue>();
-  if (!queues.has(purpose)) queuesByClient.set(client, queues.set(purpose, new RequestQueue()));
+  if (!queues.has(purpose)) queuesByClient.set(client, queues.set(purpose, new RequestQueue(MAX_RUNNING_TASKS)));
   return queues.get(purpose)!;
 }
 
-class RequestQueue {
+export class RequestQueue {
   readonly #waiting = { High: new Set<() => void>(), Low: new Set<() => void>() };
+  readonly #maxRunningCount: number;
   #runningCount = 0;
+
+  constructor(maxRunningCount: number) {
+    this.#maxRunningCount = maxRunningCount;
+  }
+
+  get isIdle(): boolean {
+    return this.#runningCount === 0;
+  }
 
   /** Runs tasks by priority, and then in order of arrival. `options` also limit the wait in the queue. */
   async run<T>(task: Task<T>, options: CallOptions, priority: Priority = 'High'): Promise<T> {
     options.signal?.throwIfAborted();
     let { timeoutMs } = options;
-    if (this.#runningCount < MAX_RUNNING_TASKS) this.#runningCount++;
+    if (this.#runningCount < this.#maxRunningCount) this.#runningCount++;
     else {
       const queuedAtMs = performance.now();
       await waitIn(this.#waiting[priority], options);
@@ -40,7 +50,7 @@ class RequestQueue {
       return await task(timeoutMs);
     } finally {
       this.#runningCount--;
-      this.#admitUpTo(MAX_RUNNING_TASKS);
+      this.#admitUpTo(this.#maxRunningCount);
     }
   }
 

@@ -1,0 +1,30 @@
+/** Applies the `timeoutMs` and `signal` of one call to all the requests that it makes. */
+import { waitFor } from '../wait.ts';
+import type { CallOptions } from './caller.ts';
+
+const CLEANUP_TIMEOUT_MS = 1_000;
+
+export class Deadline {
+  readonly #signal: AbortSignal | undefined;
+  readonly #atMs: number | null;
+
+  constructor({ signal, timeoutMs }: CallOptions) {
+    this.#signal = signal;
+    this.#atMs = typeof timeoutMs === 'number' ? performance.now() + timeoutMs : null;
+  }
+
+  get remainingMs(): number {
+    return this.#atMs === null ? Number.POSITIVE_INFINITY : Math.max(0, this.#atMs - performance.now());
+  }
+
+  /** The options for the next request. */
+  get limits(): CallOptions {
+    return { signal: this.#signal, timeoutMs: this.#atMs === null ? undefined : this.remainingMs };
+  }
+
+  /** Makes a request that may fail without affecting the call. Past the call's limits, it continues in the background. */
+  async cleanUp(request: (options: CallOptions) => Promise<unknown>): Promise<void> {
+    const done = request({ timeoutMs: CLEANUP_TIMEOUT_MS }).catch(() => undefined);
+    await waitFor(done, this.remainingMs, () => new Error('out of time'), this.#signal).catch(() => undefined);
+  }
+}

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
+import { until } from '../../test/harness/until.ts';
+import { type Client, createClient } from '../client.ts';
+import { QuorateError } from '../errors.ts';
+import type { Change } from './update.ts';
+import { runQueued } from './update-queue.ts';
+
+const DEADLINE = { timeout: 60_000 };
+const never = (): Promise<never> => new Promise(() => {});
+const increment = (count: string | null): string => String(Number(count) + 1);
+
+async function start(t: TestContext): Promise<Client> {
+  return createClient({ endpoints: [(await startTestApi(t)).url] });
+}
+
+/** Loses its first attempt to a concurrent write, so that `retry` runs in the queue. */
+function afterConflict(client: Client, retry: Change): Change {
+  let hasRun = false;
+  return async (value, item) => {
+    if (hasRun) return retry(value, item);
+    hasRun = true;
+    await client.put('n', value ?? '0');
+    return 'overtaken';
+  };
+}
+
+test('50 concurrent increments take at most 250 requests', async (t) => {
+  const { url, observed } = await startTestApi(t);
+  const client = createClient({ endpoints: [url], attemptTimeoutMs: 60_000 });
+  await Promise.all(Array.from({ length: 50 }, () => client.update('n', increment)));
+  assert.ok(observed.length <= 250, `${observed.length} requests`);
+  assert.equal((await client.get('n'))?.value, '50');
+});
+
+test('a hung change does not block the retries of other calls', DEADLINE, async (t) => {
+  const client = await start(t);
+  const hang = t.mock.fn(never);
+  void client.update('n', afterConflict(client, hang));
+  await until(() => hang.mock.callCount() === 1);
+  assert.equal((await client.update('n', afterConflict(client, increment)))?.value, '1');
+});
+
+test('a change can wait for another update of the same key', DEADLINE, async (t) => {
+  const client = await start(t);
+  const nest = async () => void (await client.update('n', afterConflict(client, increment)));
+  await client.update('n', afterConflict(client, nest));
+  assert.equal((await client.get('n'))?.value, '1');
+});
+
+test('an occupied queue delays neither a first attempt nor another key', DEADLINE, async (t) => {
+  const client = await start(t);
+  void runQueued(client, 'n', {}, never);
+  assert.equal((await client.update('n', increment))?.value, '1');
+  assert.equal(await runQueued(client, 'other', {}, async () => 'ran'), 'ran');
+});
+
+test('timeoutMs and signal end the wait in the queue', DEADLINE, async () => {
+  const client = {};
+  void runQueued(client, 'n', {}, never);
+  await assert.rejects(runQueued(client, 'n', { timeoutMs: 1 }, never), { code: 'timeout' });
+  const controller = new AbortController();
+  const waiting = runQueued(client, 'n', { signal: controller.signal }, never);
+  controller.abort(new Error('gone'));
+  await assert.rejects(waiting, /gone/);
+});
+
+test('during an outage, queued retries do not wait for the timeout of each other', DEADLINE, async (t) => {
+  const client = {};
+  const failing = runQueued(client, 'n', {}, () => Promise.reject(new QuorateError('unreachable', 'down')));
+  const hang = t.mock.fn(never);
+  for (let count = 0; count < 3; count++) void runQueued(client, 'n', {}, hang);
+  await assert.rejects(failing, { code: 'unreachable' });
+  await until(() => hang.mock.callCount() === 3);
+});
