@@ -15,7 +15,12 @@ const REQUEST_TIMEOUT_MS = 3000;
 /** On a busy machine, three Node processes can take more than a minute to start. */
 const START_TIMEOUT_MS = 5 * 60_000;
 
-type Status = { readonly leader: string; readonly header: { readonly member_id: string } };
+/** The gateway omits `leader` if the member knows none. */
+export type Status = {
+  readonly leader?: string;
+  readonly raftTerm: string;
+  readonly header: { readonly member_id: string };
+};
 
 export class Host {
   readonly address: string;
@@ -83,6 +88,10 @@ export class Host {
     }
   }
 
+  readStatus(): Promise<Status | null> {
+    return this.call<Status>('maintenance/status');
+  }
+
   #spawn(): ChildProcess {
     const member = spawn('nsenter', [this.#namespace, ...this.#command]);
     for (const output of [member.stdout, member.stderr]) {
@@ -126,7 +135,7 @@ export async function startHosts(
 
 export function findLeader(hosts: readonly Host[]): Promise<Host> {
   return until('a leader', async () => {
-    const statuses = await Promise.all(hosts.map((host) => host.call<Status>('maintenance/status')));
+    const statuses = await Promise.all(hosts.map((host) => host.readStatus()));
     return hosts[statuses.findIndex((status) => status !== null && status.leader === status.header.member_id)];
   });
 }

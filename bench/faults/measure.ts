@@ -6,7 +6,7 @@ import { etcdVersion } from '../etcd/version.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { lastReleaseProgram, shippedProgram } from '../program.ts';
 import { FAULTS } from './faults.ts';
-import type { Run } from './run.ts';
+import type { Outcome, Run } from './run.ts';
 import { runIsolated } from './run-isolated.ts';
 
 export function parseFaults(text: string): string[] {
@@ -31,17 +31,17 @@ export async function measureFaults(
     );
     // The load is light, so the four clusters of a row can run at once, and meet the same noise from the machine.
     const batches = FAULTS[fault]!.runsAlone ? runs.map((run) => [run]) : [runs];
-    const shares: number[] = [];
-    for (const batch of batches) shares.push(...(await Promise.all(batch.map(measureShare))));
-    const cells = shares.map((share) => `${Math.round(100 * share)}%`);
+    const outcomes: Outcome[] = [];
+    for (const batch of batches) outcomes.push(...(await Promise.all(batch.map(measureOutcome))));
+    const cells = outcomes.map(({ share, leader }) => `${Math.round(100 * share)}% (${leader} leader)`);
     console.error(`${fault}: ${cells.join(', ')}`);
     rows.push([`\`${fault}\`: ${FAULTS[fault]!.description}`, ...cells]);
   }
-  console.log(`Share of the clients' rate in the last ${durationMs / 2000} s:\n`);
+  console.log(`Share of the clients' rate in the last ${durationMs / 2000} s, and the leader at the end:\n`);
   const other = baseline === 'etcd' ? `etcd ${etcdVersion()}` : baseline;
   console.log(markdownTable(['Fault', 'On the leader: Quorate', other, 'On a follower: Quorate', other], rows));
 }
 
-async function measureShare(run: Omit<Run, 'directory'>): Promise<number> {
-  return Number(await runIsolated(join(import.meta.dirname, 'run.ts'), run));
+async function measureOutcome(run: Omit<Run, 'directory'>): Promise<Outcome> {
+  return JSON.parse(await runIsolated(join(import.meta.dirname, 'run.ts'), run)) as Outcome;
 }

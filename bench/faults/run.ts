@@ -1,7 +1,9 @@
-/** One run of measure.ts, as a program inside private namespaces. It prints the share of their rate that clients got. */
+/** One run of measure.ts, as a program inside private namespaces. It prints its `Outcome` as JSON. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../test/harness/until.ts';
 import { FAULTS } from './faults.ts';
+import { compareLeader, type FinalLeader } from './final-leader.ts';
 import { findLeader, type Host, startHosts } from './hosts.ts';
 
 export type Run = {
@@ -10,6 +12,12 @@ export type Run = {
   readonly role: 'leader' | 'follower';
   readonly fault: string;
   readonly durationMs: number;
+};
+
+export type Outcome = {
+  /** The share of their rate that the clients got. */
+  readonly share: number;
+  readonly leader: FinalLeader;
 };
 
 const CLIENTS_PER_MEMBER = 2;
@@ -23,6 +31,7 @@ const leader = await findLeader(hosts);
 const followers = hosts.filter((host) => host !== leader);
 const faulty = role === 'leader' ? leader : followers[0]!;
 const healthy = [leader, ...followers].filter((host) => host !== faulty);
+const firstLeaderId = (await until("the leader's ID", () => leader.readStatus())).header.member_id;
 
 void FAULTS[fault]!.inject(faulty, healthy);
 let completed = 0;
@@ -30,7 +39,9 @@ const clients = healthy.flatMap((host) => Array.from({ length: CLIENTS_PER_MEMBE
 await sleep(durationMs / 2);
 completed = 0;
 await sleep(durationMs / 2);
-console.log(completed / ((clients.length * durationMs) / 2 / INTERVAL_MS));
+const share = completed / ((clients.length * durationMs) / 2 / INTERVAL_MS);
+const statuses = await Promise.all(healthy.map((host) => host.readStatus()));
+console.log(JSON.stringify({ share, leader: compareLeader(firstLeaderId, statuses) } satisfies Outcome));
 process.exit();
 
 async function putAndRead(host: Host): Promise<never> {
