@@ -343,5 +343,6 @@ test("a size gets the member's unit, except for a running image that ignores the
   };
   assert.equal(renderSize(desired.image, '0.2.0'), '512Mi');
   assert.equal(renderSize(desired.image, '0.3.0'), '512MiB');
+  assert.equal(renderSize(desired.image, '0.10.0'), '512MiB');
   assert.equal(renderSize('earlier', '0.2.0'), '512MiB');
 });

@@ -14,6 +14,9 @@ test('upgrades move one minor version at a time, and enter a major version at it
     ['1.2.3', '1.3.0'],
     ['1.2.3', '1.2.0'],
     ['1.2.3', '1.1.9'],
+    ['0.9.0', '0.10.0'],
+    ['0.10.0', '0.9.0'],
+    ['0.10.0', '1.0.0'],
     ['1.9.0', '2.0.0'],
     ['1.2.0-rc.1', '1.2.0'],
     // A tag that is not a version is allowed, because custom images can have any tag.
@@ -24,6 +27,9 @@ test('upgrades move one minor version at a time, and enter a major version at it
   const refused: readonly (readonly [string, string, RegExp])[] = [
     ['1.2.3', '1.4.0', /skips a minor version: upgrade to 1\.3 first/],
     ['1.4.0', '1.2.0', /spans more than one minor version/],
+    ['0.8.0', '0.10.0', /skips a minor version: upgrade to 0\.9 first/],
+    ['0.1.0', '0.10.0', /skips a minor version: upgrade to 0\.2 first/],
+    ['0.10.0', '0.2.0', /spans more than one minor version/],
     ['1.2.3', '3.0.0', /upgrade to 2\.0 first/],
     ['1.2.3', '2.1.0', /upgrade to 2\.0 first/],
     ['2.0.0', '1.9.0', /crosses a major version: restore a snapshot instead/],
