@@ -30,6 +30,19 @@ export class LocalCluster extends ProcessCluster {
     return cluster;
   }
 
+  /** Starts the only member of an existing cluster from its data directory, on new ports. */
+  static async resume(dataDirectory: string): Promise<LocalCluster> {
+    const cluster = new LocalCluster(await makeClusterDirectory(), []);
+    try {
+      await cluster.add([], dataDirectory);
+      await cluster.leader();
+    } catch (error) {
+      await cluster.remove();
+      throw error;
+    }
+    return cluster;
+  }
+
   private constructor(directory: string, flags: readonly string[]) {
     super(directory);
     this.#flags = flags;
