@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';

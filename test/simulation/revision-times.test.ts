@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /**
  * Tests that a timestamp maps to the same revision on all members, across a leader change, at no cost to an idle
  * cluster.

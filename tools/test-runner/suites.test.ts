@@ -13,6 +13,12 @@ test('a file is in the core suite unless it is slow, has prerequisites or declar
   assert.throws(() => classify('a', { suite: 'core', needs: ['go'] }, undefined), /may need only Node\.js/);
 });
 
+test('a file that protects data may be twice as slow in the core suite', () => {
+  assert.equal(classify('a', {}, taking(2)).suite, 'integration');
+  assert.equal(classify('a', { alwaysRunsInCi: true }, taking(2)).suite, 'core');
+  assert.equal(classify('a', { alwaysRunsInCi: true }, taking(3)).suite, 'integration');
+});
+
 test('CI runs required and new files at any cost, and then the cheapest that fit', () => {
   const files = [
     classify('core', {}, undefined),

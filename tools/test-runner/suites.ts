@@ -14,7 +14,9 @@ export type TestFile = Duration & {
 };
 
 /** Keeps the expensive files out of `npm test`. */
-const MAX_CORE_CPU_SECONDS = 2;
+const MAX_CORE_CPU_SECONDS = 1;
+/** The same for the files that protect data, which declare `alwaysRunsInCi`. */
+const MAX_REQUIRED_CORE_CPU_SECONDS = 2;
 /** For the files outside the core suite. It is calibrated against the recorded durations, so review it after a full `--record`. */
 const CI_BUDGET_CORE_SECONDS = 2380;
 
@@ -26,7 +28,8 @@ const INSTALL_CORE_SECONDS = 30;
 export function classify(path: string, declaration: Declaration, recorded: Duration | undefined): TestFile {
   const { needs = [], alwaysRunsInCi = false, runsAlone = false } = declaration;
   const duration = recorded ?? UNRECORDED;
-  const fitsCore = needs.length === 0 && duration.cpuSeconds <= MAX_CORE_CPU_SECONDS;
+  const maxCpuSeconds = alwaysRunsInCi ? MAX_REQUIRED_CORE_CPU_SECONDS : MAX_CORE_CPU_SECONDS;
+  const fitsCore = needs.length === 0 && duration.cpuSeconds <= maxCpuSeconds;
   const suite = declaration.suite ?? (fitsCore ? 'core' : 'integration');
   if (suite === 'core' && needs.length > 0) {
     throw new Error(
