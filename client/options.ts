@@ -41,7 +41,8 @@ export type ClientOptions = {
   /** How long this client's lock calls tolerate failing requests. See `LockOptions`. Default: no limit. */
   readonly lockOutageTimeoutMs?: number | undefined;
   /**
-   * Replaces the global `fetch`, for example to add certificates (`quorate/client/tls`), a proxy or instrumentation.
+   * Replaces the global `fetch`, for example to save CPU time on Node.js (`quorate/client/node`), or to add certificates
+   * (`quorate/client/tls`), a proxy or instrumentation.
    */
   readonly fetch?: typeof globalThis.fetch | undefined;
   /** Called with each error that is about to be retried. */

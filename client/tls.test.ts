@@ -5,65 +5,69 @@ import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { issue, makeCa, makeTlsPaths } from '../node/transport/testing/certificates.ts';
 import { ReloadingTls } from '../node/transport/tls.ts';
 import { createClient } from './client.ts';
+import { nodeFetch } from './node/index.ts';
 import { mockTime } from './testing/mock-time.ts';
 import { tlsFetch } from './tls.ts';
 
-test('a certificate renewed on disk is used for the next connection', async (t) => {
-  const issuingCa = await makeCa('authority');
-  const [server, own] = [makeTlsPaths(t), makeTlsPaths(t)];
-  await issue(issuingCa, server, ['127.0.0.1']);
-  await issue(issuingCa, own, ['app.example']);
-  const log = () => undefined;
-  const { url } = await startTestApi(t, {
-    adminAuth: { tokenFile: null, certificateNames: ['admin.example'] },
-    tls: { files: new ReloadingTls(server, log), clientCertificates: 'Request' },
+for (const createFetch of [tlsFetch, nodeFetch]) {
+  test(`${createFetch.name} uses a certificate renewed on disk for the next connection`, async (t) => {
+    const issuingCa = await makeCa('authority');
+    const [server, own] = [makeTlsPaths(t), makeTlsPaths(t)];
+    await issue(issuingCa, server, ['127.0.0.1']);
+    await issue(issuingCa, own, ['app.example']);
+    const log = () => undefined;
+    const { url } = await startTestApi(t, {
+      adminAuth: { tokenFile: null, certificateNames: ['admin.example'] },
+      tls: { files: new ReloadingTls(server, log), clientCertificates: 'Request' },
+    });
+    const read = () => ({
+      ca: readFileSync(own.caPath, 'utf8'),
+      cert: readFileSync(own.certPath, 'utf8'),
+      key: readFileSync(own.keyPath, 'utf8'),
+    });
+    const client = createClient({ endpoints: [url], fetch: createFetch(read) });
+    // The watch occupies its connection, so the next call opens a new one.
+    const watch = client.watch({ key: 'a' });
+    await watch.start();
+    rmSync(own.keyPath);
+    await assert.rejects(client.cluster({ timeoutMs: 100 }), { code: 'unreachable', message: /no such file/ });
+    await issue(issuingCa, own, ['admin.example']);
+    assert.equal((await client.cluster()).members.length, 1);
+    await watch.close();
   });
-  const read = () => ({
-    ca: readFileSync(own.caPath, 'utf8'),
-    cert: readFileSync(own.certPath, 'utf8'),
-    key: readFileSync(own.keyPath, 'utf8'),
-  });
-  const client = createClient({ endpoints: [url], fetch: tlsFetch(read) });
-  // The watch occupies its connection, so the next call opens a new one.
-  const watch = client.watch({ key: 'a' });
-  await watch.start();
-  rmSync(own.keyPath);
-  await assert.rejects(client.cluster({ timeoutMs: 100 }), { code: 'unreachable', message: /no such file/ });
-  await issue(issuingCa, own, ['admin.example']);
-  assert.equal((await client.cluster()).members.length, 1);
-  await watch.close();
-});
 
-test('errors explain TLS configuration mistakes', async (t) => {
-  const issuingCa = await makeCa('authority');
-  const [server, own] = [makeTlsPaths(t), makeTlsPaths(t)];
-  await issue(issuingCa, server, ['127.0.0.1']);
-  await issue(await makeCa('another'), own, ['app.example']);
-  const log = () => undefined;
-  const { url } = await startTestApi(t, {
-    tls: { files: new ReloadingTls(server, log), clientCertificates: 'Require' },
+  test(`the errors of ${createFetch.name} explain TLS configuration mistakes`, async (t) => {
+    const issuingCa = await makeCa('authority');
+    const [server, own] = [makeTlsPaths(t), makeTlsPaths(t)];
+    await issue(issuingCa, server, ['127.0.0.1']);
+    await issue(await makeCa('another'), own, ['app.example']);
+    const log = () => undefined;
+    const { url } = await startTestApi(t, {
+      tls: { files: new ReloadingTls(server, log), clientCertificates: 'Require' },
+    });
+    const plain = await startTestApi(t, {});
+    const trusting = (paths: { readonly caPath: string }) =>
+      createFetch(() => ({ ca: readFileSync(paths.caPath, 'utf8') }));
+    const time = mockTime(t);
+    const call = (endpoint: string, fetch = createFetch === nodeFetch ? nodeFetch() : globalThis.fetch) =>
+      createClient({ endpoints: [endpoint], timeoutMs: 1000, fetch: time.slowFetch(1000, fetch) }).get('a');
+    await assert.rejects(
+      call(url.replace('https:', 'http:')),
+      /without a response; try https:\/\/ instead of http:\/\/$/,
+    );
+    // Before Node.js 26, the connection may close without the TLS alert, so the client can only suggest the cause.
+    const seesAlert = Number.parseInt(process.versions.node, 10) >= 26;
+    await assert.rejects(
+      call(url, trusting(server)),
+      seesAlert ? /the server requires a client certificate$/ : /requires a client certificate/,
+    );
+    await assert.rejects(
+      call(url, trusting(own)),
+      /certificate is not signed by a trusted CA; trust the CA that issued it /,
+    );
+    await assert.rejects(
+      call(plain.url.replace('http:', 'https:')),
+      /does not speak TLS; try http:\/\/ instead of https:\/\/$/,
+    );
   });
-  const plain = await startTestApi(t, {});
-  const trusting = (paths: { readonly caPath: string }) => tlsFetch(() => ({ ca: readFileSync(paths.caPath, 'utf8') }));
-  const time = mockTime(t);
-  const call = (endpoint: string, fetch?: typeof globalThis.fetch) =>
-    createClient({ endpoints: [endpoint], timeoutMs: 1000, fetch: time.slowFetch(1000, fetch) }).get('a');
-  await assert.rejects(
-    call(url.replace('https:', 'http:')),
-    /without a response; try https:\/\/ instead of http:\/\/$/,
-  );
-  // Before Node.js 26, the connection may close without the TLS alert, so the client can only suggest the cause.
-  const seesAlert = Number.parseInt(process.versions.node, 10) >= 26;
-  await assert.rejects(
-    call(url, trusting(server)),
-    seesAlert ? /the server requires a client certificate$/ : /requires a client certificate/,
-  );
-  await assert.rejects(
-    call(url, trusting(own)),
-    /certificate is not signed by a trusted CA; trust the CA that issued it /,
-  );
-  await assert.rejects(
-    call(plain.url.replace('http:', 'https:')),
-    /does not speak TLS; try http:\/\/ instead of https:\/\/$/,
-  );
-});
+}

@@ -16,7 +16,9 @@ type ModuleRules = {
 const pureNode = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:crypto', 'node:util', 'node:zlib'];
 
 export const modules: Readonly<Record<string, ModuleRules>> = {
-  'client/': { allowed: [], packages: ['eventsource-parser', 'undici', '#client', '#client/tls'] },
+  'client/': { allowed: [], packages: ['eventsource-parser', 'undici', '#client', '#client/node', '#client/tls'] },
+  // The rest of the client also runs in browsers, so it may not import this module.
+  'client/node/': { allowed: ['client/'], packages: ['node:http', 'node:https', 'node:net', 'node:tls'] },
   'node/runtime/': { allowed: ['client/api/'] },
   'node/formats/': { allowed: [], packages: [] },
   'node/raft/': { allowed: [], packages: [] },

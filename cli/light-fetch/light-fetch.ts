@@ -6,11 +6,22 @@
  * only it knows whether a write can be repeated.
  */
 import type { IncomingMessage } from 'node:http';
-import { json, text } from 'node:stream/consumers';
 import { ACCEPTS_CACHE_OPTION } from '../../client/calls/caching.ts';
 import { LARGE_BODY_BYTES } from '../../client/calls/uplink.ts';
+import { type ClientInit, plainAgent, sendRequest } from '../../client/node/send-request.ts';
+import { toResponse } from '../../client/node/to-response.ts';
 import { continueInFetch, isFetchUntouched } from './real-fetch.ts';
-import { type ClientInit, sendRequest, toFetchCause } from './send-request.ts';
+
+/** The headers that `fetch` adds with `cache: 'no-store'`. */
+const FETCH_HEADERS = {
+  accept: '*/*',
+  'accept-encoding': 'gzip, deflate',
+  'accept-language': '*',
+  'cache-control': 'no-cache',
+  pragma: 'no-cache',
+  'sec-fetch-mode': 'cors',
+  'user-agent': 'node',
+};
 
 /** Sends small, plain HTTP requests until something loads or replaces the real `fetch`. */
 export const lightFetch: typeof fetch = Object.assign(
@@ -25,36 +36,11 @@ function isSmallAndPlain(url: string, { body }: ClientInit): boolean {
 }
 
 export async function fetchWithNodeHttp(url: string, init: ClientInit): Promise<Response> {
-  const message = await sendRequest(url, init);
+  const message = await sendRequest(new URL(url), init, plainAgent, FETCH_HEADERS);
   return needsFetch(message) ? continueInFetch(url, init, message) : toResponse(url, init, message);
 }
 
 /** Whether `fetch` may act on the response instead of returning it as it is. */
 function needsFetch({ headers, statusCode }: IncomingMessage): boolean {
   return 'location' in headers || 'content-encoding' in headers || statusCode === 407 || statusCode === 421;
-}
-
-/** The `Response` and `Headers` classes would load `fetch`. */
-function toResponse(url: string, { signal }: ClientInit, message: IncomingMessage): Response {
-  const { socket, statusCode: status = 0 } = message;
-  const chunks = message[Symbol.asyncIterator]();
-  const body = new ReadableStream<Uint8Array>({
-    async pull(controller) {
-      const { done, value } = await chunks.next().catch((error: Error) => {
-        throw signal?.reason ?? new TypeError('terminated', { cause: toFetchCause(error, socket) });
-      });
-      if (done) controller.close();
-      else controller.enqueue(value);
-    },
-    cancel: () => void message.destroy(),
-  });
-  return {
-    url,
-    status,
-    ok: status >= 200 && status < 300,
-    headers: { get: (name: string) => message.headersDistinct[name.toLowerCase()]?.join(', ') ?? null },
-    body,
-    text: () => text(body),
-    json: () => json(body),
-  } as Response;
 }

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { finished } from 'node:stream';
 import type { Dispatcher } from 'undici';
-import { type ClientInit, toFetchCause } from './send-request.ts';
+import { type ClientInit, toFetchCause } from '../../client/node/send-request.ts';
 
 /** Every copy of undici, including the one in Node.js, shares its dispatcher under these symbols when it loads. */
 function findGlobalDispatcher(): Dispatcher | undefined {

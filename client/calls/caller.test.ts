@@ -6,6 +6,7 @@ import { createClient } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import { deadEndpoint, FakeMember, failure, hangUp, inTurn, json } from '../testing/fake-member.ts';
 import { mockTime } from '../testing/mock-time.ts';
+import { usesNodeFetch } from '../testing/transport.ts';
 
 const put = json(200, { revision: 7 });
 
@@ -206,7 +207,7 @@ test('a call fails over immediately from a member that is parked, stopping or no
     await using second = await FakeMember.start(put);
     await createClient({ endpoints: [first.url, second.url] }).put('a', '1');
     // The Fetch standard retries a 421 response once.
-    assert.equal(first.asked.length, code === 'not_leader' ? 2 : 1);
+    assert.equal(first.asked.length, code === 'not_leader' && !usesNodeFetch ? 2 : 1);
     assert.equal(second.asked.length, 1);
   }
 });

@@ -3,14 +3,17 @@ import { apiHeaders } from '../api/headers.ts';
 
 const utf8 = new TextDecoder();
 
+/** The key of a method that reads a whole body without a web stream, which is expensive to create. */
+export const READ_PARTS: unique symbol = Symbol('read parts');
+export type PartsReader = { [READ_PARTS](onPart: (part: Uint8Array) => void): Promise<void> };
+
 export async function readBytes(response: Response, onData: () => void): Promise<Uint8Array> {
-  if (!hasWebStream(response)) return new Uint8Array(await response.arrayBuffer());
-  const reader = response.body!.getReader();
+  if (!hasParts(response)) return new Uint8Array(await response.arrayBuffer());
   const parts: Uint8Array[] = [];
-  for (let next = await reader.read(); !next.done; next = await reader.read()) {
-    parts.push(next.value);
+  await readParts(response, (part) => {
+    parts.push(part);
     onData();
-  }
+  });
   const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
   let offset = 0;
   for (const part of parts) {
@@ -21,7 +24,17 @@ export async function readBytes(response: Response, onData: () => void): Promise
 }
 
 export async function readJson(response: Response, onData: () => void): Promise<unknown> {
-  return hasWebStream(response) ? JSON.parse(utf8.decode(await readBytes(response, onData))) : response.json();
+  return hasParts(response) ? JSON.parse(utf8.decode(await readBytes(response, onData))) : response.json();
+}
+
+function hasParts(response: Response): boolean {
+  return READ_PARTS in response || hasWebStream(response);
+}
+
+async function readParts(response: Response | PartsReader, onPart: (part: Uint8Array) => void): Promise<void> {
+  if (READ_PARTS in response) return response[READ_PARTS](onPart);
+  const reader = response.body!.getReader();
+  for (let next = await reader.read(); !next.done; next = await reader.read()) onPart(next.value);
 }
 
 /** Neither sign is enough alone: a proxy may label a stored value as HTML, or remove headers that it does not know. */

@@ -7,6 +7,9 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
+import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
+import { ReloadingTls } from '../../node/transport/tls.ts';
 import { hostPlatform, platforms } from '../../tools/image/platforms.ts';
 import { packForLinux } from '../../tools/package/linux-package.ts';
 import { packPackages, type Tarballs } from '../../tools/package/pack.ts';
@@ -117,6 +120,40 @@ describe('the npm packages', {
     });
   }
 
+  test(`nodeFetch runs on Node ${OLDEST_NODE} over TLS, as ESM and as CommonJS, and loads no undici`, async (t) => {
+    const [ca, files] = [await makeCa('ca'), makeTlsPaths(t)];
+    await issue(ca, files, ['127.0.0.1']);
+    const tls = { files: new ReloadingTls(files, () => {}), clientCertificates: 'Require' } as const;
+    const env = { ENDPOINTS: `${endpoint} ${(await startTestApi(t, { tls })).url}`, FILES: JSON.stringify(files) };
+    const body = `
+      const { readFileSync } = await import('node:fs');
+      const { caPath, certPath, keyPath } = JSON.parse(process.env.FILES);
+      const [ca, cert, key] = [caPath, certPath, keyPath].map((file) => readFileSync(file, 'utf8'));
+      for (const url of process.env.ENDPOINTS.split(' ')) {
+        const client = createClient({ endpoints: [url], fetch: nodeFetch({ ca, cert, key }) });
+        const { revision } = await client.put('large', 'x'.repeat(1e6));
+        for await (const { events } of client.watch({ key: 'large', startRevision: revision })) {
+          console.log(events.length, (await client.get('large')).value.length);
+          break;
+        }
+      }
+      console.log(Object.getOwnPropertySymbols(globalThis).some(({ description }) => description.includes('undici')));`;
+    for (const name of ['quorate/client', 'quorate-client']) {
+      const esm = `import { createClient } from '${name}'; import { nodeFetch } from '${name}/node'; ${body}`;
+      const commonJs = `
+        const { createClient } = require('${name}');
+        const { nodeFetch } = require('${name}/node');
+        (async () => { ${body} })();`;
+      for (const args of [
+        ['--input-type=module', '--eval', esm],
+        ['--input-type=commonjs', '--eval', commonJs],
+        ['--no-experimental-require-module', '--input-type=commonjs', '--eval', commonJs],
+      ]) {
+        assert.equal(await project.run(oldestNode, args, env), '1 1000000\n1 1000000\nfalse\n', `${name} ${args[0]}`);
+      }
+    }
+  });
+
   test('tools that cannot require() an ES module get the client as CommonJS', async () => {
     for (const directory of ['quorate/dist/client/commonjs', 'quorate-client/commonjs']) {
       const program = `
@@ -130,7 +167,9 @@ describe('the npm packages', {
   test("the client compiles under strict TypeScript without Node's types, as ESM and as CommonJS", async () => {
     const program = (name: string): string => `
       import { type Client, createClient, type HeldLease, QuorateError } from '${name}';
+      import { nodeFetch } from '${name}/node';
       import { tlsFetch } from '${name}/tls';
+      export const fast: Client = createClient({ endpoints: ['https://localhost'], fetch: nodeFetch({ ca: 'PEM' }) });
       const client: Client = createClient({ endpoints: ['https://localhost'], fetch: tlsFetch({ ca: 'PEM' }) });
       export const value: Promise<string | undefined> = client.get('key').then((pair) => pair?.value);
       export const isQuorate = (error: unknown): error is QuorateError => error instanceof QuorateError;

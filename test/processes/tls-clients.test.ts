@@ -6,6 +6,7 @@ import { createSecureServer } from 'node:http2';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import test, { type TestContext } from 'node:test';
 import { connect as connectTls } from 'node:tls';
+import { nodeFetch } from '../../client/node/index.ts';
 import { tlsFetch } from '../../client/tls.ts';
 import { startTls } from '../../kubectl/access/member-fetch.ts';
 import { statusOverHttp } from '../../node/http-api/server/status-over-http.ts';
@@ -29,6 +30,7 @@ type Target = Awaited<ReturnType<typeof startServer>>;
 const CLIENTS: Record<string, (target: Target) => Promise<unknown>> = {
   'the client library': ({ url, pem }) => tlsFetch(pem)(url),
   'the client library with renewable files': ({ url, pem }) => tlsFetch(() => pem)(url),
+  'the client library with nodeFetch': async ({ url, pem }) => (await nodeFetch(pem)(url)).text(),
   'a member that dials a peer': ({ port, files }) =>
     new Promise<void>((resolve, reject) => {
       new ReloadingTls(files, () => {}).connect({ host, port }, resolve).on('error', reject);

@@ -22,6 +22,7 @@ export function clientManifest({ version, license, engines, dependencies }: Prod
     // loads only one copy.
     exports: {
       '.': { 'module-sync': './index.js', require: './commonjs/index.js', default: './index.js' },
+      './node': { 'module-sync': './node/index.js', require: './commonjs/node/index.js', default: './node/index.js' },
       './tls': { 'module-sync': './tls.js', require: './commonjs/tls.js', default: './tls.js' },
     },
     // For tools that do not read `exports`.

@@ -1,0 +1,100 @@
+/** The part of `Response` that the client uses. The `Response` and `Headers` classes would load `fetch`. */
+import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import { type PartsReader, READ_PARTS, readBytes, readJson } from '../calls/response-body.ts';
+import { type ClientInit, toFetchCause } from './send-request.ts';
+
+export function toResponse(url: string, { signal }: ClientInit, message: IncomingMessage): Response {
+  return new MessageResponse(url, signal, message) as unknown as Response;
+}
+
+class MessageResponse implements PartsReader {
+  readonly url: string;
+  readonly status: number;
+  readonly ok: boolean;
+  readonly headers: MessageHeaders;
+  readonly #signal: ClientInit['signal'];
+  readonly #message: IncomingMessage;
+  /** The message loses its socket when it ends. */
+  readonly #socket: Socket;
+  #body: ReadableStream<Uint8Array> | undefined;
+
+  constructor(url: string, signal: ClientInit['signal'], message: IncomingMessage) {
+    this.url = url;
+    this.status = message.statusCode!;
+    this.ok = this.status >= 200 && this.status < 300;
+    this.headers = new MessageHeaders(message.rawHeaders);
+    this.#signal = signal;
+    this.#message = message;
+    this.#socket = message.socket;
+  }
+
+  /** Created on demand, because only watches and other streams need it. */
+  get body(): ReadableStream<Uint8Array> {
+    this.#body ??= this.#openStream();
+    return this.#body;
+  }
+
+  async text(): Promise<string> {
+    return new TextDecoder().decode(await readBytes(this as unknown as Response, () => {}));
+  }
+
+  json(): Promise<unknown> {
+    return readJson(this as unknown as Response, () => {});
+  }
+
+  [READ_PARTS](onPart: (part: Uint8Array) => void): Promise<void> {
+    const message = this.#message;
+    return new Promise((resolve, reject) => {
+      // After a wrapper has read from the body, the rest would look like a whole value.
+      if (message.readableDidRead || this.#body !== undefined) throw new TypeError('the body has already been read');
+      const fail = () => reject(this.#toBodyError(message.errored ?? new Error('the response was closed')));
+      if (message.destroyed) return fail();
+      message.on('data', onPart);
+      message.on('close', () => (message.readableEnded ? resolve() : fail()));
+    });
+  }
+
+  #openStream(): ReadableStream<Uint8Array> {
+    const chunks = this.#message[Symbol.asyncIterator]();
+    return new ReadableStream({
+      pull: async (controller) => {
+        const { done, value } = await chunks.next().catch((error: Error) => {
+          throw this.#toBodyError(error);
+        });
+        if (done) controller.close();
+        else controller.enqueue(value);
+      },
+      cancel: () => void this.#message.destroy(),
+    });
+  }
+
+  #toBodyError(error: Error): unknown {
+    return this.#signal?.reason ?? new TypeError('terminated', { cause: toFetchCause(error, this.#socket) });
+  }
+}
+
+/** Reads the raw headers, because `IncomingMessage.headers` drops some repeated ones. */
+class MessageHeaders {
+  /** Alternating names and values. */
+  readonly #raw: readonly string[];
+
+  constructor(raw: readonly string[]) {
+    this.#raw = raw;
+  }
+
+  get(name: string): string | null {
+    const [raw, wanted] = [this.#raw, name.toLowerCase()];
+    let found: string | null = null;
+    for (let at = 0; at < raw.length; at += 2) {
+      if (raw[at]!.length !== wanted.length || raw[at]!.toLowerCase() !== wanted) continue;
+      found = found === null ? raw[at + 1]! : `${found}, ${raw[at + 1]}`;
+    }
+    return found;
+  }
+
+  /** Lets a wrapper copy the response with `new Response(response.body, response)`. */
+  *[Symbol.iterator](): Generator<[name: string, value: string]> {
+    for (let at = 0; at < this.#raw.length; at += 2) yield [this.#raw[at]!.toLowerCase(), this.#raw[at + 1]!];
+  }
+}
