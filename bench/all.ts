@@ -13,6 +13,7 @@ export const PUBLISHED: Measurements = {
   'control-plane': bench('etcd', '--rounds', '5', '--only', 'control'),
   'small-requests': bench('etcd', '--rounds', '3', '--only', 'post-pause'),
   applications: bench('etcd', '--rounds', '3', '--only', 'application'),
+  'node-clients': bench('etcd', '--rounds', '3', '--only', 'node client'),
   'large-requests': bench('etcd', '--rounds', '1', '--only', 'large values,bulk,list 30'),
   'large-stores': bench('large', '--etcd', '--scale', '0.1', '--only', 'fill,restart,pages,delete'),
   compaction: bench('large', '--etcd', '--scale', '0.03', '--only', 'compaction,overwrites'),

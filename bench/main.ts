@@ -59,7 +59,7 @@ program
 program
   .command('etcd')
   .description(
-    "Compare three-member Quorate and etcd clusters with etcd's benchmark tool, its Go recipes and a Kubernetes load.",
+    "Compare three-member Quorate and etcd clusters with etcd's benchmark tool, its Go recipes, Node.js clients and a Kubernetes load.",
   )
   .option('--quick', 'run one short round as a smoke test', false)
   .option(

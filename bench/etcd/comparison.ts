@@ -35,6 +35,7 @@ const columns: readonly Column[] = [
   { title: 'p99 ms', of: (cost) => cost.p99Ms, digits: 2, up: false },
   { title: 'watch p99 ms', of: (cost) => cost.watchP99Ms, digits: 2, up: false },
   { title: 'CPU µs/request', of: (cost) => cost.cpuUsPerRequest, digits: 0, up: false },
+  { title: 'client CPU µs/request', of: (cost) => cost.clientCpuUsPerRequest ?? null, digits: 0, up: false },
   { title: 'resident MiB', of: (cost) => cost.residentBytes / 2 ** 20, digits: 0, up: false },
 ];
 

@@ -21,6 +21,7 @@ import { etcd } from './etcd.ts';
 import { LARGE_LISTS, measureLargeLists, READ_GAP } from './large-lists.ts';
 import { type Load, loadsOf, manyKeys, QUICK_SHARE, RANGED_KEY, VALUE_BYTES, warmUp } from './loads.ts';
 import { leaderOf, type RunningCluster, type StartOptions, type System, withClient } from './member-process.ts';
+import { measureNodeClient, NODE_CLIENTS, TRANSPORTS } from './node-clients.ts';
 import { alternateWithPauses, PAUSE_MS, type Prepare } from './pause.ts';
 import { quorate, releasedQuorate } from './quorate.ts';
 import { type Cost, runLoad } from './run-load.ts';
@@ -31,6 +32,7 @@ import { measureWriteGap } from './write-gap.ts';
 
 const WRITE_GAP = 'Write downtime after kill -9 of the leader (ms)';
 const QUIET_MEMORY = 'Resident memory at the end of a pause (MiB)';
+const SCENARIOS = [NODE_CLIENTS, CONTROL_PLANE, LARGE_LISTS, AFTER_DELETES];
 
 type Options = {
   readonly quick: boolean;
@@ -65,13 +67,8 @@ export async function compareWithEtcd(options: Options): Promise<void> {
     console.error('bench:etcd: go not on PATH: install it for the application workloads, or select others with --only');
     process.exit(2);
   }
-  if (loads.length + applications.length === 0 && ![CONTROL_PLANE, LARGE_LISTS, AFTER_DELETES].some(isSelected)) {
-    const names = new Set([
-      ...[...loadsOf(false), ...APPLICATIONS].map(({ name }) => name),
-      CONTROL_PLANE,
-      LARGE_LISTS,
-      AFTER_DELETES,
-    ]);
+  if (loads.length + applications.length === 0 && !SCENARIOS.some(isSelected)) {
+    const names = new Set([...[...loadsOf(false), ...APPLICATIONS].map(({ name }) => name), ...SCENARIOS]);
     console.error(`bench:etcd: no workload matches --only '${options.only}'. Choose from: ${[...names].join('; ')}`);
     process.exit(2);
   }
@@ -90,6 +87,7 @@ export async function compareWithEtcd(options: Options): Promise<void> {
   });
   await compareAfterPauses(session);
   if (applications.length > 0) await compareApplications(session, applications);
+  if (isSelected(NODE_CLIENTS)) await alternate(session, (system, title) => runNodeClients(session, system, title));
   if (isSelected(CONTROL_PLANE)) await compareControlPlanes(session);
   if (isSelected(LARGE_LISTS)) await alternate(session, (system, title) => runLargeLists(session, system, title));
   if (isSelected(AFTER_DELETES)) await alternate(session, (system, title) => runAfterDeletes(session, system, title));
@@ -179,6 +177,21 @@ async function compareApplications(session: Session, applications: readonly Appl
       await cluster.stop();
     }
   });
+}
+
+/** Each client gets new members. The rows of both transports are compared with the same run of `etcd3`. */
+async function runNodeClients(session: Session, system: System, title: string): Promise<void> {
+  for (const client of system === etcd ? (['etcd3'] as const) : TRANSPORTS) {
+    const cluster = await system.start();
+    try {
+      const costs = await measureNodeClient(cluster, client, session.isQuick ? QUICK_SHARE : 1);
+      for (const transport of client === 'etcd3' ? TRANSPORTS : [client])
+        for (const [name, cost] of costs)
+          record(session, system, title, `${NODE_CLIENTS}: ${name}, ${transport}`, cost);
+    } finally {
+      await cluster.stop();
+    }
+  }
 }
 
 async function compareControlPlanes(session: Session): Promise<void> {

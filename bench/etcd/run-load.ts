@@ -17,6 +17,8 @@ export type Cost = Omit<BenchmarkReport, 'perSecond'> & {
   readonly cpuUsPerRequest: number;
   /** That CPU time by thread type, or null if thread statistics are unavailable. */
   readonly threads: ThreadTimes | null;
+  /** The CPU time of the client's process, if the load measures it. */
+  readonly clientCpuUsPerRequest?: number;
   /** The highest resident memory of any member. */
   readonly residentBytes: number;
 };

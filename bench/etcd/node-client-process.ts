@@ -1,0 +1,59 @@
+/** A Node.js application: `node-client-process.ts CLIENT URL`. It runs one round for each message of its parent. */
+import { Latencies } from '../latencies.ts';
+import { VALUE_BYTES } from './loads.ts';
+
+export type NodeClient = 'nodeFetch' | 'fetch' | 'etcd3';
+export type RoundRequest = { readonly operation: 'put' | 'get'; readonly callers: number; readonly durationMs: number };
+export type RoundReport = {
+  readonly calls: number;
+  readonly perSecond: number;
+  readonly p50Ms: number;
+  readonly p99Ms: number;
+  readonly clientCpuUsPerRequest: number;
+};
+
+type Store = { put(key: string): Promise<unknown>; get(key: string): Promise<string | null | undefined> };
+
+const KEY_COUNT = 100;
+const VALUE = 'v'.repeat(VALUE_BYTES);
+
+/** Loads only the measured client, as an application does. */
+async function connect(name: NodeClient, url: string): Promise<Store> {
+  if (name === 'etcd3') {
+    const { Etcd3 } = await import('etcd3');
+    const client = new Etcd3({ hosts: url });
+    return { put: (key) => client.put(key).value(VALUE).exec(), get: (key) => client.get(key).string() };
+  }
+  const { createClient } = await import('../../client/index.ts');
+  const fetch = name === 'nodeFetch' ? (await import('../../client/node/index.ts')).nodeFetch() : undefined;
+  const client = createClient({ endpoints: [url], fetch });
+  return { put: (key) => client.put(key, VALUE), get: async (key) => (await client.get(key))?.value };
+}
+
+async function runRound(store: Store, { operation, callers, durationMs }: RoundRequest): Promise<RoundReport> {
+  const latencies = new Latencies();
+  const [startMs, cpuBefore] = [performance.now(), process.cpuUsage()];
+  let calls = 0;
+  const callRepeatedly = async (): Promise<void> => {
+    for (let sentMs = performance.now(); sentMs - startMs < durationMs; sentMs = performance.now()) {
+      const key = `key-${calls++ % KEY_COUNT}`;
+      if (operation === 'put') await store.put(key);
+      else if ((await store.get(key)) !== VALUE) throw new Error(`${key} does not have the value that was written`);
+      latencies.add(performance.now() - sentMs);
+    }
+  };
+  await Promise.all(Array.from({ length: callers }, callRepeatedly));
+  const { user, system } = process.cpuUsage(cpuBefore);
+  return {
+    calls,
+    perSecond: (calls * 1000) / (performance.now() - startMs),
+    p50Ms: latencies.percentileMs(0.5),
+    p99Ms: latencies.percentileMs(0.99),
+    clientCpuUsPerRequest: (user + system) / calls,
+  };
+}
+
+const store = await connect(process.argv[2] as NodeClient, process.argv[3]!);
+await Promise.all(Array.from({ length: KEY_COUNT }, (_, n) => store.put(`key-${n}`)));
+process.on('message', (request: RoundRequest) => void runRound(store, request).then((report) => process.send!(report)));
+process.on('disconnect', () => process.exit());
