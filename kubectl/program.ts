@@ -6,6 +6,7 @@ import * as drill from './commands/drill.ts';
 import * as logs from './commands/logs.ts';
 import * as plan from './commands/plan.ts';
 import * as profile from './commands/profile.ts';
+import * as replace from './commands/replace.ts';
 import * as report from './commands/report.ts';
 import * as snapshot from './commands/snapshot.ts';
 import * as status from './commands/status.ts';
@@ -29,6 +30,7 @@ const definitions: readonly {
   { name: 'profile', summary: 'record a CPU profile of a member', define: profile.define },
   { name: 'snapshot', summary: 'back up a cluster to a snapshot file', define: snapshot.define },
   { name: 'transfer-leader', summary: 'transfer leadership to another voter', define: transferLeader.define },
+  { name: 'replace', summary: 'move members to new volumes, one at a time', define: replace.define },
   { name: 'drill', summary: 'inject faults and verify that no data is lost', define: drill.define },
   { name: 'report', summary: 'collect diagnostics for a bug report into one file', define: report.define },
 ];

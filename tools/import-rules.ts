@@ -268,6 +268,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: [
       'node/runtime/',
       'client/',
+      'cli/consent.ts',
       'cli/diagnostics/',
       'cli/drill/report/',
       'cli/snapshot/',

@@ -8,8 +8,8 @@ import { type Pod, podKind } from '../../operator/kube/kinds.ts';
 import type { KubeApi, Stored } from '../../operator/kube/types.ts';
 import { raftClusterKind, readCluster } from '../../operator/observe/cluster-kind.ts';
 import { podView } from '../../operator/observe/pod-view.ts';
+import { ignoreTransient } from '../access/transient-errors.ts';
 import { whyNotSteady } from './preconditions.ts';
-import { ignoreTransient } from './transient-errors.ts';
 
 export type Target = {
   readonly api: KubeApi;

@@ -9,8 +9,8 @@ import { says } from '../../operator/observe/message-patterns.ts';
 import { Warnings } from '../../operator/observe/warning-events.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import { podLog } from '../access/pod-logs.ts';
+import { ignoreTransient } from '../access/transient-errors.ts';
 import { parseLogLine } from '../logs/log-line.ts';
-import { ignoreTransient } from './transient-errors.ts';
 
 /** Allows time for scheduling the pod and pulling its image. */
 const TIMEOUT_MS = 120_000;

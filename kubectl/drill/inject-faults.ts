@@ -7,8 +7,8 @@ import type { Gap } from '../../cli/drill/report/gaps.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import type { Pod } from '../../operator/kube/kinds.ts';
 import type { Stored } from '../../operator/kube/types.ts';
+import { isTransient } from '../access/transient-errors.ts';
 import { type Fault, faults, type Target, unhealed } from './faults.ts';
-import { isTransient } from './transient-errors.ts';
 import type { WorkloadProgress } from './workload-progress.ts';
 
 export type FaultResult = {

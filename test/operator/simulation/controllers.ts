@@ -145,7 +145,7 @@ export class Controllers {
           namespace,
           finalizers: ['kubernetes.io/pvc-protection'],
         },
-        spec: { ...copy(template.spec), storageClassName: storageClass.metadata.name },
+        spec: { storageClassName: storageClass.metadata.name, ...copy(template.spec) },
         status: { phase: 'Bound' },
       });
       if (this.#warn(set, podName, this.#policies.refusalOfPod(podName, spec.template.spec))) {

@@ -1,0 +1,66 @@
+/** Tests what changes between the confirmation and a write. test/operator/simulation/replace.test.ts has whole runs. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { podOf } from '../../operator/status/testing/healthy.ts';
+import { nextStep } from './next-step.ts';
+import { makePlan } from './plan.ts';
+import { type Changes, claim, down, situationOf, unbound } from './testing/situations.ts';
+
+/** The step in the situation `now`, for a plan that was made in the situation `planned`. */
+function stepIn(now: Changes, names = ['db-1'], current: string | null = null, planned: Changes = {}): string {
+  const plan = makePlan(situationOf(planned), { kind: 'Named', names })!;
+  const step = nextStep(situationOf(now), plan, { remaining: plan.targets, current });
+  return `${step.kind} ${'why' in step ? step.why : 'member' in step ? step.member : ''}`.trim();
+}
+
+const deleted = claim(1, { isTerminating: true });
+const spec = { storage: { storageClassName: 'fast' } };
+
+test('the safety check precedes the deletion of the claim, and again the eviction', () => {
+  assert.equal(stepIn({}), 'DeleteClaim db-1');
+  assert.equal(stepIn({ slots: { 1: deleted } }, ['db-1'], 'db-1'), 'EvictPod db-1');
+  for (const own of [{}, deleted]) {
+    for (const other of [down(2), claim(2, { isTerminating: true }), { pod: podOf(2, { deletionDueMs: 1 }) }])
+      assert.match(stepIn({ slots: { 1: own, 2: other } }, ['db-1'], 'db-1'), /^Wait .*db-2/);
+    assert.match(stepIn({ spec: { paused: true }, slots: { 1: own } }), /^Wait .*paused/);
+    assert.match(stepIn({ operator: { kind: 'Absent', why: '' }, slots: { 1: own } }), /^Wait no operator/);
+  }
+});
+
+test('a claim that the user has not confirmed is never deleted', () => {
+  assert.equal(stepIn({ slots: { 1: claim(1, { uid: 'other' }) } }), 'Replaced db-1');
+  assert.equal(stepIn({ slots: { 1: unbound(1, 'standard') } }), 'AwaitSuccessor db-1');
+});
+
+test('no other member is touched before the successor is healthy, even one that has failed meanwhile', () => {
+  const five = { spec: { replicas: 5 } };
+  const slots = { 1: down(1), 2: unbound(2, 'standard') };
+  assert.equal(stepIn({ ...five, slots }, ['db-1', 'db-2'], 'db-2', five), 'AwaitSuccessor db-2');
+});
+
+test('an old member that still serves is not mistaken for its successor', () => {
+  const slots = { 1: { ...deleted, pod: podOf(1, { deletionDueMs: 1 }) } };
+  assert.equal(stepIn({ slots }, ['db-1'], 'db-1'), 'AwaitSuccessor db-1');
+});
+
+test('the leader hands over first', () => {
+  assert.equal(stepIn({}, ['db-0']), 'TransferLeader');
+  assert.match(stepIn({ slots: { 2: down(2) } }, ['db-0']), /^Wait/);
+});
+
+test('a StatefulSet is recreated once, and not during a rollout', () => {
+  const stepAt = (now: Changes): string => stepIn({ spec, ...now }, ['db-1'], null, { spec });
+  assert.equal(stepAt({}), 'OrphanSet');
+  assert.match(stepAt({ slots: { 2: { pod: podOf(2, { templateHash: 'before' }) } } }), /^Wait .*db-2 is outdated/);
+  const recreated = { sets: { Voters: { ...situationOf().view.sets.Voters!, uid: 'new' }, Readers: null } };
+  assert.match(stepAt({ observed: recreated }), /^Wait StatefulSet db is being recreated/);
+  assert.match(stepAt({ observed: recreated, template: { setUid: 'new' } }), /^Stop the new StatefulSet db has/);
+  assert.equal(stepAt({ observed: recreated, template: { setUid: 'new', className: 'fast' } }), 'DeleteClaim db-1');
+});
+
+test('the run stops if the class or the members are no longer the confirmed ones', () => {
+  assert.match(stepIn({ spec }), /^Stop spec.storage.storageClassName has changed/);
+  assert.match(stepIn({}, ['db-4'], null, { spec: { replicas: 5 } }), /^Stop db-4 is no longer/);
+  const slots = { 1: unbound(1, 'mutated') };
+  assert.match(stepIn({ spec, slots }, ['db-1'], 'db-1', { spec }), /^Stop .*StorageClass mutated/);
+});

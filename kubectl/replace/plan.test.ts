@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { configurationOf, podOf, reportedStatusOf, startMs } from '../../operator/status/testing/healthy.ts';
+import { makePlan } from './plan.ts';
+import type { Selection } from './targets.ts';
+import { type Changes, claim, down, GIB, situationOf, unbound } from './testing/situations.ts';
+
+const byClass: Selection = { kind: 'OtherClass' };
+const named = (...names: readonly string[]): Selection => ({ kind: 'Named', names });
+const fast = { storage: { storageClassName: 'fast' } };
+const since = new Date(startMs).toISOString();
+
+/** The members in the plan's order, after `sets` if it recreates a StatefulSet. */
+function order(changes: Changes, selection: Selection): string {
+  const plan = makePlan(situationOf(changes), selection);
+  if (plan === null) return 'nothing';
+  return [...plan.setUids.map(() => 'sets'), ...plan.targets.map(({ name }) => name)].join(' ');
+}
+
+test('the plan for another class is the one that the manual shows', () => {
+  const { lines } = makePlan(situationOf({ spec: fast }), byClass)!;
+  assert.equal(lines.length, 4);
+  const manual = readFileSync(new URL('../../docs/kubernetes/storage.md', import.meta.url), 'utf8');
+  assert.ok(manual.includes(lines.join('\n   ')), lines.join('\n'));
+});
+
+test('unfinished members come first, then unhealthy ones, and the leader last', () => {
+  assert.equal(order({}, named('db-0', 'db-2', 'db-2')), 'db-2 db-0');
+  assert.equal(order({ slots: { 2: down(2) } }, named('db-1', 'db-2')), 'db-2 db-1');
+  assert.equal(order({ slots: { 0: claim(0, { isTerminating: true }) } }, named('db-1')), 'db-0 db-1');
+});
+
+test('only volumes of another class are selected, and only if the spec names one', () => {
+  const template = { className: 'fast' };
+  assert.equal(order({ spec: fast, template, slots: { 1: claim(1, {}, 'fast') } }, byClass), 'db-2 db-0');
+  const standard = { storage: { storageClassName: 'standard' } };
+  assert.equal(order({ spec: standard, template: { className: 'standard' } }, byClass), 'nothing');
+  assert.equal(order({ spec: standard }, byClass), 'sets');
+  assert.throws(() => order({ slots: { 1: claim(1, {}, 'old') } }, byClass), /names no StorageClass/);
+  assert.throws(() => order({}, named('db-3')), /no member db-3 .*db-0, db-1, db-2/);
+});
+
+test("another cluster's data is deleted only by name", () => {
+  const status = reportedStatusOf(1, { state: 'Parked', reason: 'ForeignCluster' });
+  const changes: Changes = { spec: fast, slots: { 1: { report: { kind: 'Answered', status } } } };
+  assert.throws(() => order(changes, byClass), /db-1 is not healthy/);
+  assert.equal(order(changes, named('db-1')), 'sets db-1');
+});
+
+test('a reverted spec finishes the member whose claim was never bound, although it is down', () => {
+  const stuck = { template: { className: 'broken' }, slots: { 1: unbound(1, 'broken') } };
+  assert.equal(order({ ...stuck, spec: { storage: { storageClassName: 'standard' } } }, byClass), 'sets db-1');
+  assert.equal(order(stuck, byClass), 'sets db-1');
+  assert.equal(order(stuck, named('db-2')), 'sets db-1 db-2');
+  const unreverted = { ...stuck, spec: { storage: { storageClassName: 'broken' } } };
+  assert.throws(() => order(unreverted, byClass), /db-1 is not healthy/);
+});
+
+test('an unfinished member that the operator has already removed causes no refusal', () => {
+  const configuration = configurationOf(2);
+  const replacing = { name: 'db-2', memberID: '3', incarnation: 'i2', since };
+  const changes = { status: { replacing }, observed: { configuration }, slots: { 2: unbound(2, 'broken') } };
+  assert.equal(order(changes, named('db-1')), 'db-2 db-1');
+});
+
+const outdated = { 2: { pod: podOf(2, { templateHash: 'before' }) } };
+const manual = { updateStrategy: { type: 'Manual' } } as const;
+const fixedSize = { kind: 'Present', name: 'standard', canExpand: false, availableBytes: [] } as const;
+const large = Object.fromEntries([0, 1, 2].map((ordinal) => [ordinal, claim(ordinal, { capacityBytes: 2 * GIB })]));
+const replacements = [
+  ...Array.from({ length: 3 }, () => ({ name: 'db-1', at: since, isExempt: true })),
+  ...Array.from({ length: 2 }, () => ({ name: 'db-2', at: since })),
+];
+
+const refusals: Readonly<Record<string, readonly [Changes, RegExp]>> = {
+  'two voters': [{ spec: { replicas: 2 } }, /has 2 voters.*set spec.replicas to 3/],
+  'no operator': [{ operator: { kind: 'Absent', why: 'no pod' } }, /no operator is running \(no pod\): start/],
+  'a pause': [{ spec: { paused: true } }, /set spec.paused to false/],
+  'disabled healing': [{ spec: { healing: { mode: 'Disabled' } } }, /set spec.healing.mode to Enabled/],
+  'an unobserved spec': [{ status: { observedGeneration: 0 } }, /has not observed the latest spec/],
+  'a scale-down': [{ status: { target: { replicas: 5, readReplicas: 0, generation: 1 } } }, /is scaling/],
+  'a scale-up': [{ spec: { replicas: 5 }, observed: { configuration: configurationOf(3) } }, /adding db-3 and db-4/],
+  'another replacement': [
+    { status: { replacing: { name: 'db-2', memberID: '3', incarnation: 'i2', since } } },
+    /is replacing db-2: wait/,
+  ],
+  'a trial': [{ status: { rollout: { revision: 'r', trial: { member: 'db-2', since } } } }, /rollout is in progress/],
+  'the time between two trials': [{ slots: outdated }, /rollout is in progress/],
+  'a missing StatefulSet': [
+    { observed: { sets: { Voters: null, Readers: null } } },
+    /StatefulSet db is being recreated/,
+  ],
+  'an outdated pod, if a StatefulSet must be recreated': [
+    { spec: { ...fast, ...manual }, slots: outdated },
+    /proven pod template, and pod db-2 is outdated/,
+  ],
+  'a failed template, if a StatefulSet must be recreated': [
+    { spec: fast, status: { failedTemplate: { hash: 'next', reason: 'Error', message: 'typo' } } },
+    /proven pod template, and the new one has failed \(typo\)/,
+  ],
+  'a missing class': [{ storage: { ...fixedSize, kind: 'Absent' } }, /StorageClass standard does not exist/],
+  'a missing class with too small a volume': [
+    { storage: { ...fixedSize, kind: 'Absent', availableBytes: [GIB - 1] } },
+    /no Available PersistentVolume of 1Gi/,
+  ],
+  'smaller volumes': [{ storage: fixedSize, slots: large }, /have 1Gi, less than today's 2Gi.*raise spec.storage.size/],
+  'smaller volumes of an unreadable class': [{ storage: { kind: 'NotKnown', name: null }, slots: large }, /less than/],
+  'the replacement limit': [{ status: { replacements } }, /would not replace db-1 yet/],
+  'an unhealthy voter': [{ slots: { 2: down(2) } }, /db-2 is not healthy/],
+  'a second deleted claim': [
+    { slots: { 1: claim(1, { isTerminating: true }), 2: claim(2, { isTerminating: true }) } },
+    /depends on volume data-db-2/,
+  ],
+};
+
+for (const [name, [changes, expected]] of Object.entries(refusals))
+  test(`refuses because of ${name}`, () => assert.throws(() => order(changes, named('db-1')), expected));
+
+test('all refusals are listed at once', () => {
+  const changes: Changes = { spec: { paused: true, healing: { mode: 'Disabled' } }, slots: { 2: down(2) } };
+  assert.throws(() => order(changes, named('db-1')), /nothing was changed:\n- .*paused.*\n- healing.*\n- voter db-2/);
+});
+
+test('a run that would stop halfway does not start', () => {
+  const changes = { spec: { replicas: 5 }, slots: { 3: down(3), 4: down(4) } };
+  assert.equal(order(changes, named('db-3')), 'db-3');
+  assert.equal(order(changes, named('db-1', 'db-3', 'db-4')), 'db-3 db-4 db-1');
+  assert.throws(() => order(changes, named('db-1', 'db-3')), /db-4 is not healthy/);
+});
+
+test('new volumes may start smaller if they expand, or if the spec or a static volume has the size', () => {
+  assert.equal(order({ slots: large }, named('db-1')), 'db-1');
+  const spec = { storage: { size: '2Gi' } };
+  assert.equal(order({ spec, storage: fixedSize, slots: large }, named('db-1')), 'sets db-1');
+  const storage = { ...fixedSize, kind: 'Absent', availableBytes: [2 * GIB] } as const;
+  assert.equal(order({ storage, slots: large }, named('db-1')), 'db-1');
+});
+
+test('a rollout that restarts nothing now blocks no replacement, and keeps its StatefulSet', () => {
+  const spec = { storage: { size: '2Gi' } };
+  assert.equal(order({ spec: { ...spec, ...manual }, slots: outdated }, named('db-1')), 'db-1');
+  assert.equal(order({ spec, slots: { ...outdated, 1: down(1) } }, named('db-1')), 'db-1');
+});
+
+test('a check that the user may not make becomes a warning', () => {
+  const situation = situationOf({ operator: { kind: 'Unknown' }, storage: { kind: 'NotKnown', name: null } });
+  assert.equal(makePlan(situation, named('db-1'))!.warnings.length, 2);
+});

@@ -1,0 +1,108 @@
+/** The reasons not to replace members now. Each says what to do. Pure. */
+import { listed, verb } from '../../operator/api/sentence.ts';
+import {
+  describeUndependable,
+  isDependable,
+  manualReplacementRefusal,
+  mayBeHealthy,
+} from '../../operator/decide/gate/manual-replacement.ts';
+import { admitReplacement } from '../../operator/decide/recovery/replacement-limit.ts';
+import { isReplacing } from '../../operator/decide/view/active-replacement.ts';
+import { type ClusterView, type Instance, instancesOf } from '../../operator/decide/view/cluster-view.ts';
+import { findDirectFailure } from '../../operator/decide/view/failed-template.ts';
+import { conditionOf } from '../status/cluster-lines.ts';
+import { listOutdatedTemplates, missingSetRefusal, recreationRefusal, storageRefusal } from './new-claims.ts';
+import type { Situation } from './situation.ts';
+import { isUnfinished } from './targets.ts';
+
+const FEWEST_VOTERS = 3;
+
+/** @param targets the members that remain to be replaced, starting with the next one */
+export function listRefusals(situation: Situation, targets: readonly Instance[]): readonly string[] {
+  const { view, operator } = situation;
+  const { spec } = view;
+  if (targets.length > 0 && spec.replicas < FEWEST_VOTERS) {
+    return [
+      `the cluster has ${spec.replicas} ${spec.replicas === 1 ? 'voter' : 'voters'}, and would lose its quorum or ` +
+        `its data: set spec.replicas to ${FEWEST_VOTERS}, and wait until it is Ready`,
+    ];
+  }
+  const refusals = [
+    operator.kind === 'Absent' ? `no operator is running (${operator.why}): start the operator` : null,
+    spec.paused ? 'the cluster is paused: set spec.paused to false' : null,
+    spec.healing.mode === 'Disabled'
+      ? 'healing is disabled, so the operator would add no successor: set spec.healing.mode to Enabled'
+      : null,
+    operationRefusal(situation, targets) ?? missingSetRefusal(situation),
+    listOutdatedTemplates(situation).length > 0 ? recreationRefusal(view) : null,
+    ...targets.map((target) => storageRefusal(situation, target)),
+    ...targets.map((target) => limitRefusal(view, target)),
+    safetyRefusal(view, targets),
+  ];
+  return [...new Set(refusals.filter((refusal) => refusal !== null))];
+}
+
+function operationRefusal(situation: Situation, targets: readonly Instance[]): string | null {
+  const { cluster, status } = situation.view;
+  if (cluster.metadata.deletionTimestamp !== undefined)
+    return 'the RaftCluster is being deleted: create it again before you replace members';
+  if (status.observedGeneration !== cluster.metadata.generation)
+    return 'the operator has not observed the latest spec yet: wait a moment, or check that the operator runs';
+  const failed = findDirectFailure(situation.view);
+  if (failed !== undefined) return `the pod template has failed (${failed.message}): revert or fix the spec`;
+  const operation = findOperation(situation, targets);
+  return operation === null ? null : `${operation}: wait until it has finished`;
+}
+
+function findOperation(situation: Situation, targets: readonly Instance[]): string | null {
+  const { view } = situation;
+  const { spec, status, target, instances, configuration } = view;
+  if (status.hasFormed !== true) return 'the bootstrap is in progress';
+  if (status.hibernation !== undefined) return 'the cluster is hibernating or resuming';
+  if (status.quorumRecovery !== undefined && !['Offered', 'Done'].includes(status.quorumRecovery.step))
+    return 'a quorum recovery is in progress';
+  const replaced = isReplacing(view) ? status.replacing?.name : undefined;
+  // The member whose claim is already gone is the one that this command is finishing.
+  const isOwn = (one: Instance): boolean =>
+    one.name === replaced && (one.volume === null || isUnfinished(situation, one));
+  if (replaced !== undefined && !targets.some(isOwn)) return `the operator is replacing ${replaced}`;
+  const isResized = target.Voters !== spec.replicas || target.Readers !== spec.readReplicas;
+  if (isResized || instances.some(({ isWanted, member }) => !isWanted && member !== null))
+    return 'the operator is scaling the cluster';
+  const joining = instancesOf(view, 'Voters')
+    .filter((one) => one.isWanted && one.member?.role !== 'Voter' && !targets.includes(one))
+    .map(({ name }) => name);
+  if (configuration !== null && joining.length > 0)
+    return `the operator is adding ${listed(joining)} as ${verb(joining, 'a voter', 'voters')}`;
+  return isRollingOut(view) ? 'a rollout is in progress' : null;
+}
+
+/** A rollout that waits for the user, for a window, or for an unhealthy member restarts no pod meanwhile. */
+function isRollingOut({ cluster, spec, status, instances }: ClusterView): boolean {
+  if (status.rollout?.trial !== undefined) return true;
+  if (spec.updateStrategy.type === 'Manual') return false;
+  if (conditionOf(cluster, 'MembersUpToDate')?.reason === 'WaitsForWindow') return false;
+  const wanted = instances.filter(({ isWanted }) => isWanted);
+  return wanted.some(({ isOutdated }) => isOutdated) && wanted.every(mayBeHealthy);
+}
+
+/** Whether the operator would leave the cluster one member short, once the member has an empty volume. */
+function limitRefusal(view: ClusterView, target: Instance): string | null {
+  if (target.member === null || target.volume?.isBlank === true) return null;
+  const admission = admitReplacement(view, { ...target, incarnation: 'new' });
+  return admission.kind === 'Limited'
+    ? `the operator would not replace ${target.name} yet (${admission.why}): wait, or raise that limit`
+    : null;
+}
+
+/** Checks the next member, and predicts the check of the later ones, so that a run does not stop halfway. */
+function safetyRefusal(view: ClusterView, targets: readonly Instance[]): string | null {
+  const [next] = targets;
+  if (next === undefined) return null;
+  const refusal = manualReplacementRefusal(view, next);
+  if (refusal !== null) return refusal;
+  const unfit = view.voters
+    .map(({ name }) => name)
+    .filter((name) => !isDependable(view, name) && !targets.some((target) => target.name === name));
+  return unfit.length > 0 && targets.some(mayBeHealthy) ? describeUndependable(view, unfit) : null;
+}

@@ -1,0 +1,39 @@
+/** Describes how a run has ended, and how to continue it. Pure. */
+import { listed } from '../../operator/api/sentence.ts';
+import type { CommonOptions } from '../common-options.ts';
+import type { Result } from './run-plan.ts';
+import type { Selection } from './targets.ts';
+
+export type Invocation = { readonly cluster: string; readonly selection: Selection; readonly options: CommonOptions };
+
+export function resultLines(result: Result, invocation: Invocation): readonly string[] {
+  const { replaced, successor, end } = result;
+  if (end.kind === 'Done')
+    return [replaced.length === 0 ? 'The StatefulSets match the spec.' : `Replaced ${listed(replaced)}.`];
+  const lines = [end.kind === 'Stopped' ? `Stopped: ${end.why}` : 'Interrupted.'];
+  if (end.kind === 'Stopped' && end.operatorPlan !== null) lines.push(`The operator's plan: ${end.operatorPlan}`);
+  const isByClass = invocation.selection.kind === 'OtherClass';
+  const rerun = formatCommand(invocation, isByClass ? ['--other-storage-class'] : result.remaining);
+  if (successor === null) return [...lines, 'To continue, run:', rerun];
+  lines.push(`The operator continues to replace ${successor.name}.`);
+  if (result.remaining.length > 0) lines.push(`Once ${successor.name} is healthy, run:`, rerun);
+  if (end.kind === 'Stopped' && successor.isClaimUnbound) {
+    lines.push(
+      'If the StorageClass cannot provision a volume, revert spec.storage.storageClassName, and run:',
+      formatCommand(invocation, [successor.name]),
+    );
+  }
+  return lines;
+}
+
+/** Omits `--yes`, because the rerun makes a new plan. */
+function formatCommand({ cluster, options }: Invocation, members: readonly string[]): string {
+  const flags = (['kubeconfig', 'context', 'namespace'] as const).flatMap((flag) =>
+    options[flag] === undefined ? [] : [`--${flag}`, options[flag]],
+  );
+  return `  kubectl quorate replace ${[cluster, ...members, ...flags].map(quoteForShell).join(' ')}`;
+}
+
+function quoteForShell(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+}

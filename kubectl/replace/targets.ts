@@ -1,0 +1,55 @@
+/** Selects and orders the members to replace. Pure. */
+import { UserError } from '../../node/text/user-error.ts';
+import { mayBeHealthy } from '../../operator/decide/gate/manual-replacement.ts';
+import type { ClusterView, Instance } from '../../operator/decide/view/cluster-view.ts';
+import { hasOtherClass } from '../../operator/decide/view/storage-class.ts';
+import { differsFromNewClaims } from './new-claims.ts';
+import type { Situation } from './situation.ts';
+
+export type Selection = { readonly kind: 'Named'; readonly names: readonly string[] } | { readonly kind: 'OtherClass' };
+
+/** Returns the selected members and the unfinished ones, in order. @throws UserError for an unknown name */
+export function selectTargets(situation: Situation, selection: Selection): readonly Instance[] {
+  const { instances, cluster } = situation.view;
+  const wanted = instances.filter(({ isWanted }) => isWanted);
+  const known = wanted.map(({ name }) => name);
+  const unknown = selection.kind === 'Named' ? selection.names.find((name) => !known.includes(name)) : undefined;
+  if (unknown !== undefined) {
+    const members = known.length === 0 ? 'it runs no members' : `specify one of ${known.join(', ')}`;
+    throw new UserError(`RaftCluster ${cluster.metadata.name} has no member ${unknown} in its spec; ${members}`);
+  }
+  const isSelected = (instance: Instance): boolean =>
+    selection.kind === 'Named' ? selection.names.includes(instance.name) : needsOtherClass(situation.view, instance);
+  return inOrder(
+    situation,
+    wanted.filter((instance) => isSelected(instance) || isUnfinished(situation, instance)),
+  );
+}
+
+/** Whether an earlier replacement has deleted the claim, or has ended at a class that the spec no longer selects. */
+export function isUnfinished(situation: Situation, { volume }: Instance): boolean {
+  return (
+    volume !== null && (volume.isTerminating || (volume.isBlank === true && differsFromNewClaims(situation, volume)))
+  );
+}
+
+/**
+ * Unfinished and unhealthy members come first, because the others need them. Read replicas then try the new storage
+ * before any voter does. The leader comes last, so that leadership moves only once.
+ */
+export function inOrder(situation: Situation, instances: readonly Instance[]): readonly Instance[] {
+  const rank = (instance: Instance): number => {
+    if (isUnfinished(situation, instance)) return mayBeHealthy(instance) ? 1 : 0;
+    if (!mayBeHealthy(instance)) return instance.set === 'Voters' ? 2 : 3;
+    if (instance.set === 'Readers') return 4;
+    return instance === situation.view.leader ? 6 : 5;
+  };
+  return instances.toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** A volume without a member, or with another cluster's data, may be the only copy. The user has to name it. */
+function needsOtherClass(view: ClusterView, { volume, member, reported }: Instance): boolean {
+  // Without a quorum, no member is known. The safety check then refuses, instead of reporting nothing to do.
+  const isOurs = (member !== null || view.configuration === null) && reported?.reason !== 'ForeignCluster';
+  return isOurs && volume !== null && hasOtherClass(view, volume);
+}
