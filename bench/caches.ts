@@ -13,6 +13,7 @@ import { CountCache } from '../node/store/caches/count-cache.ts';
 import { LargeValues } from '../node/store/caches/large-values.ts';
 import { RangeCache } from '../node/store/caches/range-cache.ts';
 import { RecentDeletes } from '../node/store/caches/recent-deletes.ts';
+import { SmallLeases } from '../node/store/caches/small-leases.ts';
 import { VersionCache } from '../node/store/caches/version-cache.ts';
 import { BlockCounts } from '../node/store/counts/block-counts.ts';
 import { ReplacedSizes } from '../node/store/history/replaced-sizes.ts';
@@ -30,6 +31,7 @@ import {
   range,
   span,
 } from '../node/store/testing/store-under-test.ts';
+import { THRESHOLDS } from '../node/store/thresholds.ts';
 import type { Command, Keys, LeaseId } from '../node/store/types.ts';
 import { RecentEvents } from '../node/store/watch/recent-events.ts';
 import { markdownTable } from './markdown-table.ts';
@@ -105,6 +107,18 @@ const CASES: readonly Case[] = [
     operations: 2,
     disable: () => override(BlockCounts.prototype, 'within', { value: (keys: Keys) => ({ count: 0, parts: [keys] }) }),
     run: (store, n) => store.reads.range(range(key(n % 9000), key(19_000), { countOnly: true })),
+  },
+  {
+    cache: 'small-leases',
+    load: 'grant, put and revoke of a lease with one key',
+    operations: 200,
+    disable: () => override(SmallLeases.prototype, 'keysAfter', { value: () => null }),
+    run: async (store, n) => {
+      const id = LEASE + 1n + BigInt(n);
+      await apply(store, [{ kind: 'LeaseGrant', id, ttlSeconds: 60 }]);
+      await apply(store, [put(`lock/${n}`, '', { lease: id })]);
+      await apply(store, [{ kind: 'LeaseRevoke', id }]);
+    },
   },
   {
     cache: 'lease-keys',
@@ -190,7 +204,11 @@ export async function measureCaches(rounds: number): Promise<void> {
 async function fill(store: Store): Promise<void> {
   const queue = Array.from({ length: 5000 }, (_, n) => [put(`queue/${n}`, VALUE), del(`queue/${n}`)]).flat();
   const keys = Array.from({ length: KEYS }, (_, n) => put(key(n), VALUE));
-  await apply(store, [{ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 60 }, put('leased', VALUE, { lease: LEASE })]);
+  // One key more than a small lease has.
+  const leased = Array.from({ length: THRESHOLDS.smallLeases.maxKeys + 1 }, (_, n) =>
+    put(`leased/${n}`, VALUE, { lease: LEASE }),
+  );
+  await apply(store, [{ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 60 }, ...leased]);
   await apply(store, [put('large', LARGE_VALUE), ...queue, ...keys]);
   while (await store.indexKeysStep(1000));
   await store.writeBack();

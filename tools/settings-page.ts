@@ -46,7 +46,8 @@ RocksDB's buffers and cache take about 65 MiB. This table gives the upper bound 
 | Cache of recently read ranges | 4 MiB, plus the same amount while other ranges are being read |
 | Cache of large values and encoded lists | 1/16 of the memory budget, up to 6 MiB. It counts as used. |
 | Sizes of overwritten values, with a backend quota | 1/64 of the memory budget at startup, up to 4 MiB. It counts toward that budget. |
-| Keys of leases, if the cluster has users | 16 MiB |
+| Keys of small leases | 1/64 of the memory budget at startup, up to 4 MiB. It counts toward that budget. |
+| Keys of other leases, if the cluster has users | 16 MiB |
 | Filter for missing keys | 2 bytes per key, up to 32 MiB |
 | Leases | About 200 bytes each, or 500 on the leader |
 | Garbage that awaits collection | About as much as the live JavaScript heap and its buffers |

@@ -1,7 +1,7 @@
 /** Derives the options of the Raft core and the store from the member's options, converting milliseconds to ticks. */
 import type { MemberId, RaftOptions } from '../raft/types.ts';
 import type { StoreOptions } from '../store/store.ts';
-import { THRESHOLDS } from '../store/thresholds.ts';
+import { THRESHOLDS, type Thresholds } from '../store/thresholds.ts';
 import type { MemberOptions } from './options.ts';
 
 const MAX_COMMITTED_BYTES_PER_OUTPUT = 4 << 20;
@@ -55,12 +55,13 @@ export function storeOptions(options: MemberOptions): StoreOptions {
     tracksSize,
     readCacheBytes: readCacheBytes(options),
     replacedSizesBytes: replacedSizesBytes(options),
+    smallLeases: smallLeaseLimits(options),
   };
 }
 
 /** The part of the memory budget that the store's caches take. */
 export function budgetedCacheBytes(options: MemberOptions): number {
-  return readCacheBytes(options) + replacedSizesBytes(options);
+  return readCacheBytes(options) + replacedSizesBytes(options) + smallLeaseLimits(options).maxBytes;
 }
 
 const READ_CACHE_SHARE = 1 / 16;
@@ -68,6 +69,13 @@ const READ_CACHE_SHARE = 1 / 16;
 function readCacheBytes({ thresholds, admission }: MemberOptions): number {
   const maxBytes = thresholds?.readCacheBytes ?? THRESHOLDS.readCacheBytes;
   return Math.min(maxBytes, Math.floor(admission.budgetBytes * READ_CACHE_SHARE));
+}
+
+const SMALL_LEASES_SHARE = 1 / 64;
+
+function smallLeaseLimits({ thresholds, admission }: MemberOptions): Thresholds['smallLeases'] {
+  const limits = thresholds?.smallLeases ?? THRESHOLDS.smallLeases;
+  return { ...limits, maxBytes: Math.min(limits.maxBytes, Math.floor(admission.budgetBytes * SMALL_LEASES_SHARE)) };
 }
 
 const REPLACED_SIZES_SHARE = 1 / 64;

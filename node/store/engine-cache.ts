@@ -15,6 +15,7 @@ import { CountCache } from './caches/count-cache.ts';
 import { CurrentVersions } from './caches/current-versions.ts';
 import { LargeValues } from './caches/large-values.ts';
 import { MissedRanges } from './caches/missed-ranges.ts';
+import { SmallLeases } from './caches/small-leases.ts';
 import { type KnownKeys, LeaseKeys } from './leases/lease-keys.ts';
 import { EncodedLists } from './reads/encoded-lists.ts';
 import type { ReadCaches } from './reads/range-read.ts';
@@ -28,6 +29,7 @@ export class EngineCache {
   readonly absent: AbsentRows;
   readonly largeValues: LargeValues;
   readonly lists: EncodedLists;
+  readonly smallLeases: SmallLeases;
   missed: MissedRanges = new MissedRanges();
   versions: CurrentVersions;
   counts: CountCache;
@@ -46,13 +48,15 @@ export class EngineCache {
     const listBytes = Math.floor(thresholds.readCacheBytes * LISTS_SHARE);
     this.lists = new EncodedLists(listBytes);
     this.largeValues = new LargeValues(thresholds.readCacheBytes - listBytes);
+    this.smallLeases = new SmallLeases(thresholds.smallLeases);
     this.#readLeaseKeys = readLeaseKeys;
     this.versions = this.#noVersions();
     this.counts = new CountCache(revision);
     this.leaseKeys = new LeaseKeys(readLeaseKeys);
   }
 
-  applied({ meta, events, versions, unlisted, storedResults, leases }: AppliedBatch): void {
+  applied(batch: AppliedBatch): void {
+    const { meta, events, versions, unlisted, storedResults, leases } = batch;
     if (unlisted !== null) {
       // The filter of absent rows stays valid, because it may include keys that do not exist.
       this.versions = this.#noVersions();
@@ -67,6 +71,7 @@ export class EngineCache {
     }
     this.counts.changed(events);
     this.leaseKeys.changed(leases.withOtherKeys);
+    this.smallLeases.applied(batch);
   }
 
   /** Runs a read that uses the caches and populates them with its results. */

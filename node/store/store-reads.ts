@@ -4,6 +4,7 @@ import { LargestItem } from './caches/largest-item.ts';
 import type { EngineCache } from './engine-cache.ts';
 import { invariant } from './errors.ts';
 import { readTxn } from './execute/execute-txn.ts';
+import { buffersOf } from './execute/large-delete.ts';
 import { prefetchCommand } from './execute/prefetch.ts';
 import { ReadSet } from './execute/read-set.ts';
 import { hashKeys } from './history/state-hash.ts';
@@ -165,6 +166,8 @@ export class StoreReads {
     { request, maySkip }: ReadContext & { readonly maySkip?: (span: Keys) => boolean } = {},
   ): Promise<Page[]> {
     if (id !== null) {
+      const keyTexts = this.#deps.cache.smallLeases.keysOf(id);
+      if (keyTexts !== null) return [encode(buffersOf(keyTexts))];
       const { keys, isComplete } = await this.#deps.cache.leaseKeys.of(id);
       if (isComplete) return [encode(keys)];
       if (maySkip?.({ key: keys[0]!, rangeEnd: keyAfter(keys.at(-1)!) })) return [];
@@ -179,8 +182,17 @@ export class StoreReads {
   }
 
   /** See `countAttachedKeys`. */
-  countLeaseKeys(ids: readonly LeaseId[], maxKeys: number): Promise<ReadonlyMap<LeaseId, number>> {
-    return this.#deps.writeBuffer.readView(({ reader }) => countAttachedKeys(reader, ids, maxKeys));
+  async countLeaseKeys(ids: readonly LeaseId[], maxKeys: number): Promise<ReadonlyMap<LeaseId, number>> {
+    const { cache, writeBuffer } = this.#deps;
+    const known = new Map<LeaseId, number>();
+    for (const id of ids) {
+      const keyTexts = cache.smallLeases.keysOf(id);
+      if (keyTexts !== null) known.set(id, Math.min(maxKeys, keyTexts.length));
+    }
+    const others = ids.filter((id) => !known.has(id));
+    if (others.length === 0) return known;
+    const scanned = await writeBuffer.readView(({ reader }) => countAttachedKeys(reader, others, maxKeys));
+    return new Map([...known, ...scanned]);
   }
 
   /** One page of a key's change history. */

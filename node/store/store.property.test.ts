@@ -9,7 +9,7 @@ import { positionOfHistory } from './layout/row-keys.ts';
 import { decodeEvent, type StoredEvent } from './layout/row-values.ts';
 import { rangeOf } from './reads/range-of.ts';
 import { Store, type StoreOptions } from './store.ts';
-import { keyProposals, rangesAt, watches } from './testing/arbitraries.ts';
+import { keyProposals, rangesAt, smallLeaseLimits, watches } from './testing/arbitraries.ts';
 import type { MemoryEngine } from './testing/memory-engine.ts';
 import { Model } from './testing/model.ts';
 import {
@@ -20,6 +20,7 @@ import {
   pull,
   pullFrom,
   put,
+  REFERENCE_OPTIONS,
   rowsInCommon,
   STORE_OPTIONS,
   StoreUnderTest,
@@ -83,8 +84,8 @@ async function rangeOrRefusal(store: Store, range: Range): Promise<RangeResult |
 test('the store matches a naive model across compaction and restarts', async () => {
   const reads = fc.array(rangesAt(fc.integer({ min: 0, max: 40 })), { minLength: 1, maxLength: 12 });
   await fc.assert(
-    fc.asyncProperty(steps, reads, heldEvents, async (plan, ranges, maxHeldEvents) => {
-      const options = { ...STORE_OPTIONS, maxHeldEvents };
+    fc.asyncProperty(steps, reads, heldEvents, smallLeaseLimits, async (plan, ranges, maxHeldEvents, smallLeases) => {
+      const options = { ...STORE_OPTIONS, maxHeldEvents, smallLeases };
       const subject = await StoreUnderTest.create(options);
       const model = new Model();
       for (const step of plan) {
@@ -161,7 +162,7 @@ test('results and rows are the same however entries are batched, written, lost a
       const [one, other] = [await bootstrappedEngine(), await bootstrappedEngine()];
       assert.deepEqual(
         await applyIn(one, entries, split, crashed, { ...STORE_OPTIONS, maxHeldEvents }),
-        await applyIn(other, entries, [1]),
+        await applyIn(other, entries, [1], [], REFERENCE_OPTIONS),
       );
       assert.deepEqual(rowsInCommon(one), rowsInCommon(other));
     }),

@@ -396,6 +396,7 @@ export class Store {
     const { thresholds } = this;
     return new WriteBatch(
       { meta: this.#meta, leases: this.#leases, blocks, largestItem, thresholds, view: open },
+      this.#cache.smallLeases,
       prewrite,
     );
   }

@@ -38,6 +38,8 @@ export type Thresholds = {
   readonly readCacheBytes: number;
   /** The memory of caches/range-cache.ts. */
   readonly rangeCacheBytes: number;
+  /** The limits of caches/small-leases.ts. A small member lowers `maxBytes`, and 0 disables the cache. */
+  readonly smallLeases: { readonly maxBytes: number; readonly maxKeys: number; readonly maxKeyBytes: number };
   /** The sizes of the blocks of consecutive keys for which the store keeps counts (counts/key-blocks.ts). */
   readonly blockSizes: { readonly split: number; readonly full: number; readonly max: number };
 };
@@ -57,5 +59,6 @@ export const THRESHOLDS: Thresholds = {
   recentVersions: { keysPerGeneration: 1 << 16, valueBytes: 4 << 20 },
   readCacheBytes: 6 << 20,
   rangeCacheBytes: 4 << 20,
+  smallLeases: { maxBytes: 4 << 20, maxKeys: 4, maxKeyBytes: 256 },
   blockSizes: { split: 128, full: 512, max: 2048 },
 };

@@ -6,6 +6,7 @@ import { MemoryDisk } from '../../data-directory/testing/memory-disk.ts';
 import type { DataDirectory } from '../../data-directory/types.ts';
 import { type Clock, systemClock } from '../../runtime/clock.ts';
 import { MemoryEngine } from '../../store/testing/memory-engine.ts';
+import { NO_SMALL_LEASES } from '../../store/testing/store-under-test.ts';
 import { LocalMember } from '../member.ts';
 import { silentObserver } from '../observer.ts';
 import type { MemberOptions } from '../options.ts';
@@ -48,7 +49,7 @@ export class TestMachine {
       timing: { tickMs: 25, heartbeatIntervalMs: 100, electionTimeoutMs: 1000 },
       limits: { ...defaults, maxAwaitedLogBytes: 1 << 28, watcherQueueBytes: 1 << 20 },
       // Only clients then use the memory budget, so that a test can wait for it to be empty.
-      thresholds: { readCacheBytes: 0, ...thresholds },
+      thresholds: { readCacheBytes: 0, smallLeases: NO_SMALL_LEASES, ...thresholds },
       admission: { budgetBytes, maxOversizedBytes: 128 << 20, maxConnections: 100_000 },
       autoCompaction: defaults.autoCompaction,
       forks: { listenMs: 0, tokenHash: '' },

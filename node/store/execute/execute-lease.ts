@@ -63,6 +63,12 @@ async function drop(batch: WriteBatch, ids: readonly LeaseId[]): Promise<LeasesR
 
 /** The existing keys of these leases as latin1 strings, in order and in groups. The caller may delete each group. */
 export async function* attachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): AsyncGenerator<string[]> {
+  const known = ids.map((id) => batch.knownLeaseKeys(id));
+  if (known.every((keyTexts) => keyTexts !== null)) {
+    const keyTexts = known.flat().sort();
+    if (keyTexts.length > 0) yield keyTexts;
+    return;
+  }
   const { tombstones } = await batch.view();
   const scanner = await openKeyScanner(batch);
   for await (const group of batch.leases.keyGroupsOf(scanner, ids, maxHeldKeys(batch), tombstones.keys)) {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { Store } from '../store.ts';
+import { smallLeaseLimits } from '../testing/arbitraries.ts';
 import type { MemoryEngine } from '../testing/memory-engine.ts';
 import {
   applyAll,
@@ -12,6 +13,7 @@ import {
   del,
   entry,
   put,
+  REFERENCE_OPTIONS,
   range,
   rowsInCommon,
   STORE_OPTIONS,
@@ -60,7 +62,11 @@ test('after a crash between any two writes of large deletes, replaying the log p
       fc.array(commands, { minLength: 1, maxLength: 20 }),
       sizes,
       writesUntilCrash,
-      fc.record({ maxHeldEvents: fc.constantFrom(1, 2), minRunKeys: fc.constantFrom(2, 3, 256) }),
+      fc.record({
+        maxHeldEvents: fc.constantFrom(1, 2),
+        minRunKeys: fc.constantFrom(2, 3, 256),
+        smallLeases: smallLeaseLimits,
+      }),
       async (drawn, split, crashes, thresholds) => {
         const entries = [...FIRST, ...drawn].map((command, n) => entry(n + 2, command));
         const options = { ...STORE_OPTIONS, ...thresholds };
@@ -75,7 +81,7 @@ test('after a crash between any two writes of large deletes, replaying the log p
         await applyIn(await Store.open(engine, options), entries, split);
 
         const plain = await bootstrappedEngine();
-        const store = await Store.open(plain, STORE_OPTIONS);
+        const store = await Store.open(plain, REFERENCE_OPTIONS);
         await applyAll(store, entries);
         await store.writeBack();
         assert.deepEqual(rowsInCommon(engine), rowsInCommon(plain));

@@ -50,8 +50,8 @@ export type RowSources = {
 };
 
 /**
- * Loads into `batch` all single keys that the entries name, their idempotent results, and the first values that they
- * need.
+ * Loads into `batch` all single keys that the entries name, the known keys of the leases that they end, their idempotent
+ * results, and the first values that they need.
  *
  * @returns the entries that can be executed, which include at least the first
  */
@@ -85,6 +85,7 @@ export async function prefetch(
     count += 1;
     if (proposal === null) continue;
     addRowsOf(rows, proposal.command);
+    addKeysOfEndedLeases(rows, batch, proposal.command);
     if (proposal.idempotency === null) continue;
     const { key } = proposal.idempotency;
     for (const { generation, rowKey } of batch.storedResults.rowKeys(key)) {
@@ -180,6 +181,13 @@ function addRowsOf(rows: KeyRows, command: Command): void {
       return;
     default:
       command satisfies never;
+  }
+}
+
+function addKeysOfEndedLeases({ keys }: KeyRows, batch: WriteBatch, command: Command): void {
+  if (command.kind !== 'LeaseRevoke' && command.kind !== 'LeaseExpire') return;
+  for (const { id } of command.kind === 'LeaseRevoke' ? [command] : command.leases) {
+    for (const keyText of batch.knownLeaseKeys(id) ?? []) keys.set(keyText, Buffer.from(keyText, 'latin1'));
   }
 }
 

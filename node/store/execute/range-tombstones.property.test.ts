@@ -13,6 +13,7 @@ import {
   entry,
   pull,
   put,
+  REFERENCE_OPTIONS,
   range,
   rowsInCommon,
   STORE_OPTIONS,
@@ -89,7 +90,7 @@ test('pending range tombstones are indistinguishable from deletes whose events w
         let engine = await bootstrappedEngine();
         let store = await Store.open(engine, options);
         const plainEngine = await bootstrappedEngine();
-        const plain = await Store.open(plainEngine, STORE_OPTIONS);
+        const plain = await Store.open(plainEngine, REFERENCE_OPTIONS);
         const log: CommittedEntry[] = [];
         const apply = async (some: readonly Command[]): Promise<void> => {
           const entries = some.map((command, n) => entry(plain.appliedIndex + 1 + n, command));

@@ -4,6 +4,7 @@
  */
 
 import type { AppliedBatch, NewestVersion } from '../applied-batch.ts';
+import type { SmallLeases } from '../caches/small-leases.ts';
 import type { EngineOperation } from '../engine.ts';
 import { invariant } from '../errors.ts';
 import { KeyRanges } from '../key-ranges.ts';
@@ -48,6 +49,7 @@ export class WriteBatch extends ReadSet {
   /** The author of the current command's changes, or null if unknown. */
   authorship: Authorship | null = null;
   readonly #base: BaseState;
+  readonly #smallLeases: SmallLeases;
   readonly #changed = new KeyIndex<LoadedKey>();
   #meta: Omit<Meta, 'applied'>;
   #timeMs: number;
@@ -57,12 +59,13 @@ export class WriteBatch extends ReadSet {
   /** The number of keys that the current command has changed, which is the position of its next event. */
   #sub = 0;
 
-  constructor(base: BaseState, prewrite: Prewrite) {
+  constructor(base: BaseState, smallLeases: SmallLeases, prewrite: Prewrite) {
     super(base);
     const { applied } = base.meta;
     this.storedResults = new IdempotentResults(applied, RESULT_LIMITS);
     this.prewrite = prewrite;
     this.#base = base;
+    this.#smallLeases = smallLeases;
     this.#meta = base.meta;
     this.#timeMs = applied.timeMs;
     this.#keyCount = applied.keyCount;
@@ -129,6 +132,11 @@ export class WriteBatch extends ReadSet {
 
   hasChangedIn(keys: Keys): boolean {
     return this.#changed.within(keys).length > 0;
+  }
+
+  /** The current keys of a lease as sorted latin1 strings, or null if the engine must be read. */
+  knownLeaseKeys(id: LeaseId): readonly string[] | null {
+    return this.unlisted.isEmpty ? this.#smallLeases.keysAfter(this.leases, id) : null;
   }
 
   /** Call before the next command executes. */

@@ -16,6 +16,8 @@ export class LeaseChanges {
   readonly #base: ReadonlyMap<LeaseId, Lease>;
   readonly #changed = new Map<LeaseId, Lease | null>();
   readonly #attachments = new Map<LeaseId, Map<string, Attachment>>();
+  /** The leases that this batch has granted. They had no keys at that point, even if their ID is reused. */
+  readonly #granted = new Set<LeaseId>();
   count: number;
 
   constructor(base: ReadonlyMap<LeaseId, Lease>) {
@@ -29,7 +31,10 @@ export class LeaseChanges {
   }
 
   set(lease: Lease): void {
-    if (this.get(lease.id) === null) this.count += 1;
+    if (this.get(lease.id) === null) {
+      this.count += 1;
+      this.#granted.add(lease.id);
+    }
     this.#changed.set(lease.id, lease);
   }
 
@@ -71,6 +76,26 @@ export class LeaseChanges {
     }
     const isChanged = (id: LeaseId, keyText: string): boolean => this.#attachments.get(id)?.has(keyText) ?? false;
     return attachedKeyGroups(scanner, ids, keyTexts.sort(), isChanged, groupKeys, tombstoned);
+  }
+
+  /**
+   * The sorted keys of a lease as latin1 strings, or null if they are unknown. Ignores unlisted changes.
+   *
+   * @param before the lease's keys before the batch, or null if they are unknown
+   */
+  keysOf(id: LeaseId, before: readonly string[] | null): readonly string[] | null {
+    const known = this.#granted.has(id) ? [] : before;
+    const attachments = this.#attachments.get(id);
+    if (known === null || attachments === undefined) return known;
+    const keyTexts = known.filter((keyText) => !attachments.has(keyText));
+    for (const [keyText, { isAttached }] of attachments) if (isAttached) keyTexts.push(keyText);
+    // Unlike the array that has grown, the copy has no spare capacity for a cache to retain.
+    return keyTexts.toSorted();
+  }
+
+  /** The leases that this batch has granted, changed or removed, or whose set of keys it has changed. */
+  get changedIds(): ReadonlySet<LeaseId> {
+    return new Set([...this.#changed.keys(), ...this.#attachments.keys()]);
   }
 
   /** The leases whose set of keys changed in this batch. */

@@ -5,6 +5,7 @@ import { ANONYMOUS, BY_MEMBER } from '../auth/proposer.ts';
 import { type AuthChange, NO_AUTH } from '../auth/state.ts';
 import { isMemberCommand } from '../commands.ts';
 import { deletionOf } from '../key-event.ts';
+import { THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import type {
   Command,
   Compare,
@@ -58,6 +59,11 @@ const values: fc.Arbitrary<Buffer> = fc.oneof(
 );
 
 const leaseIds: fc.Arbitrary<bigint> = fc.constantFrom(1n, 2n, 3n);
+
+/** Includes limits that disable the cache, and that leave it space for only two leases. */
+export const smallLeaseLimits: fc.Arbitrary<Thresholds['smallLeases']> = fc
+  .constantFrom({}, { maxKeys: 100 }, { maxKeys: 1 }, { maxKeyBytes: 1 }, { maxBytes: 550 }, { maxBytes: 0 })
+  .map((limits) => ({ ...THRESHOLDS.smallLeases, ...limits }));
 
 const puts: fc.Arbitrary<Command & { kind: 'Put' }> = record({
   key: keys,

@@ -14,6 +14,7 @@ import { readMeta } from '../layout/meta.ts';
 import type { ReadContext } from '../reads/encoded-pages.ts';
 import { rangeOf } from '../reads/range-of.ts';
 import { Store, type StoreOptions } from '../store.ts';
+import { THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import type { Command, CommittedEntry, Membership, Proposal, Range, Result, Watch, WatchBatch } from '../types.ts';
 import { MemoryEngine } from './memory-engine.ts';
 import { batchesOf } from './watch-batches.ts';
@@ -48,6 +49,11 @@ export const STORE_OPTIONS: StoreOptions = {
   maxQueuedBytesPerWatch: 1 << 20,
   blockSizes: { split: 2, full: 3, max: 4 },
 };
+
+export const NO_SMALL_LEASES: Thresholds['smallLeases'] = { ...THRESHOLDS.smallLeases, maxBytes: 0 };
+
+/** For a store that another one is compared with. It finds the keys of every lease by a scan. */
+export const REFERENCE_OPTIONS: StoreOptions = { ...STORE_OPTIONS, smallLeases: NO_SMALL_LEASES };
 
 /** Assigns consecutive indexes to commands and applies them. */
 export class StoreUnderTest {

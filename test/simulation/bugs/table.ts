@@ -358,6 +358,15 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 2,
   },
   {
+    name: 'forgets the earlier keys of a small lease when its keys change',
+    finds: /the model at|has a different (result|state)|a read at revision \d+ gave|a watch (skipped|reported)/,
+    file: 'node/store/leases/lease-changes.ts',
+    find: 'known.filter((keyText) => !attachments.has(keyText))',
+    replace: '[]',
+    seeds: 100,
+    lastFoundBy: 1,
+  },
+  {
     name: 'counts keys at a different index than it reads them',
     finds: /a read at revision \d+ gave|an acknowledged deletion of|has a different result/,
     file: 'node/store/write-buffer.ts',

@@ -33,5 +33,12 @@ export function drawLocalThresholds(random: Random): LocalThresholds {
     enginePageBytes: random.pick([200, 1_000, Number.MAX_SAFE_INTEGER]),
     rangeCacheBytes: shrunk('rangeCacheBytes', 8_000),
     readCacheBytes: THRESHOLDS.readCacheBytes,
+    smallLeases: shrunk(
+      'smallLeases',
+      { ...THRESHOLDS.smallLeases, maxBytes: 0 },
+      { ...THRESHOLDS.smallLeases, maxBytes: 600 },
+      { ...THRESHOLDS.smallLeases, maxKeys: 1 },
+      { ...THRESHOLDS.smallLeases, maxKeys: 100 },
+    ),
   };
 }
