@@ -10,16 +10,17 @@ import { encodeItems } from '../node/etcd/proto/page-encoders.ts';
 import { FORMAT } from '../node/formats/data-formats.ts';
 import { AbsentRows } from '../node/store/caches/absent-rows.ts';
 import { CountCache } from '../node/store/caches/count-cache.ts';
+import { EncodedLists } from '../node/store/caches/encoded-lists.ts';
 import { LargeValues } from '../node/store/caches/large-values.ts';
+import { LeaseKeys } from '../node/store/caches/lease-keys.ts';
 import { RangeCache } from '../node/store/caches/range-cache.ts';
 import { RecentDeletes } from '../node/store/caches/recent-deletes.ts';
+import { ReplacedSizes } from '../node/store/caches/replaced-sizes.ts';
 import { SmallLeases } from '../node/store/caches/small-leases.ts';
 import { VersionCache } from '../node/store/caches/version-cache.ts';
 import { BlockCounts } from '../node/store/counts/block-counts.ts';
-import { ReplacedSizes } from '../node/store/history/replaced-sizes.ts';
 import { bootstrapRows } from '../node/store/initial-state.ts';
-import { type KnownKeys, LeaseKeys } from '../node/store/leases/lease-keys.ts';
-import { EncodedLists } from '../node/store/reads/encoded-lists.ts';
+import type { KnownKeys } from '../node/store/leases/list-keys.ts';
 import { Store } from '../node/store/store.ts';
 import {
   applyAll,

@@ -82,7 +82,7 @@ const REPLACED_SIZES_SHARE = 1 / 64;
 /** Enough for the ten minutes of history that kube-apiserver keeps, at 400 writes per second. */
 const MAX_REPLACED_SIZES_BYTES = 4 << 20;
 
-/** The memory of store/history/replaced-sizes.ts. */
+/** The memory of store/caches/replaced-sizes.ts. */
 function replacedSizesBytes({ limits, admission }: MemberOptions): number {
   if (limits.backendQuotaBytes === null) return 0;
   return Math.min(MAX_REPLACED_SIZES_BYTES, Math.floor(admission.budgetBytes * REPLACED_SIZES_SHARE));

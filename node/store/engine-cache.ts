@@ -1,23 +1,77 @@
 /**
- * The store's caches of RocksDB data. They hold:
- * - a filter of rows (RocksDB key-value pairs) that do not exist;
- * - the newest versions of keys and ranges;
- * - the large values and the encoded lists that clients read;
- * - the key counts of ranges;
- * - the keys attached to leases.
+ * The store's caches of RocksDB data. This class holds those of the newest state and of clients' reads. The table lists
+ * all twelve, which are in caches/ unless it names another directory. A limit in backticks is in thresholds.ts.
  *
- * The caches are updated when a batch of entries becomes visible to readers. Eviction is safe, because `WriteBuffer`
- * holds the changes that RocksDB does not have yet.
+ * Caches are updated in the synchronous step that makes a batch visible (store.ts). Eviction is safe, because
+ * `WriteBuffer` holds the changes that RocksDB does not have yet. "Entries" says whether applying an entry reads the
+ * cache. Members cache different data, so a fault in such a cache can make them diverge. A fault in any other cache
+ * affects only one member's responses, or the size that it compares with the quota.
+ *
+ * Cache           Serves                Limit                  Fills                 Cannot be stale, because  Entries
+ * --------------  --------------------  ---------------------  --------------------  ------------------------  -------
+ * version-cache   The newest version    `recentVersions`;      By each write and     Each batch updates it. A  Yes
+ *                 of one key            values up to 1 KiB     single-key read       read fills it only if no
+ *                                                                                    batch overlapped.
+ *
+ * absent-rows     Whether a key or an   32 MiB                 By a background scan  Each batch adds its       Yes
+ *                 idempotent result is                                               rows, also to a filter
+ *                 missing                                                            being built.
+ *
+ * range-cache     The newest versions   `rangeCacheBytes`;     On the first miss in  Each batch updates it. A  Yes
+ *                 of a range, or of a   2,048 keys for a       key order; else on    fill replays the changes
+ *                 key in it             sorted or filtered     the second            that it overlapped.
+ *                                       read                   (repeated-ranges.ts)
+ *
+ * large-values    A value of 1 to 32    2/3 of                 By reads, and by      A lookup names a          No
+ *                 KiB                   `readCacheBytes`       puts of keys that     position in history,
+ *                                                              were read             which never changes.
+ *
+ * encoded-lists   The encoding of a     1/3 of                 By a list from        A lookup names the        No
+ *                 list of 8 to 256 KiB  `readCacheBytes`       range-cache           position of every item.
+ *
+ * count-cache     The key count of a    1,024 past and 16      By a page that has    A past count is fixed.    No
+ *                 paginated range       current counts         counted its range     Each batch adjusts the
+ *                                                                                    current ones.
+ *
+ * key-blocks      Any count of a large  One count per block    At startup from       Each batch updates it. A  Yes
+ * (counts/)       range                 of `blockSizes`        stored counts; by     view has the counts of
+ *                                                              background splits     its own state.
+ *
+ * small-leases    The keys of a lease,  `smallLeases`          At the grant, and     Each batch updates it.    Yes
+ *                 to end, list or                              never by a read
+ *                 count them
+ *
+ * lease-keys      The keys of any       16 MiB; only the       On the first miss     A batch drops the leases  No
+ *                 other lease, for      first and last of                            whose keys it changes,
+ *                 permission checks     more than 16 keys                            even during a fill.
+ *
+ * recent-events   A watch that is       Two generations of     By each batch         Events never change, and  No
+ * (watch/)        slightly behind       `recentEvents` or 4                          it knows its first
+ *                                       MiB                                          revision.
+ *
+ * recent-deletes  The deleted keys of   `recentDeletes`        By each batch         It only suggests          Yes
+ *                 a range at a past                                                  positions, and knows
+ *                 revision                                                           since when it is
+ *                                                                                    complete.
+ *
+ * replaced-sizes  The bytes that a      `replacedSizesBytes`   By each batch         A revision's total is     No
+ *                 compaction frees,     of `StoreOptions`                            complete or unknown.
+ *                 for the quota
+ *
+ * A batch with unlisted changes (execute/unlisted-changes.ts) does not name all keys that it changes. It empties
+ * version-cache, range-cache, count-cache, small-leases, lease-keys, recent-events and recent-deletes. A restart or a
+ * snapshot installation opens a new store, in which only key-blocks has data.
  */
 import type { AppliedBatch } from './applied-batch.ts';
 import type { AbsentRows } from './caches/absent-rows.ts';
 import { CountCache } from './caches/count-cache.ts';
 import { CurrentVersions } from './caches/current-versions.ts';
+import { EncodedLists } from './caches/encoded-lists.ts';
 import { LargeValues } from './caches/large-values.ts';
+import { LeaseKeys } from './caches/lease-keys.ts';
 import { MissedRanges } from './caches/missed-ranges.ts';
 import { SmallLeases } from './caches/small-leases.ts';
-import { type KnownKeys, LeaseKeys } from './leases/lease-keys.ts';
-import { EncodedLists } from './reads/encoded-lists.ts';
+import type { KnownKeys } from './leases/list-keys.ts';
 import type { ReadCaches } from './reads/range-read.ts';
 import type { Thresholds } from './thresholds.ts';
 import type { LeaseId } from './types.ts';

@@ -15,7 +15,7 @@ import { type RecordedTime, recordedTimes } from './layout/revision-times.ts';
 import { attachmentRange, attachmentTable } from './layout/row-keys.ts';
 import type { Version } from './layout/row-values.ts';
 import { countAttachedKeys } from './leases/attached-keys.ts';
-import { attachedKeyPages } from './leases/lease-keys.ts';
+import { attachedKeyPages } from './leases/list-keys.ts';
 import { CachedRead, type Pacing } from './reads/cached-read.ts';
 import { DeferredPages } from './reads/deferred-pages.ts';
 import { type ReadContext, totalBytes } from './reads/encoded-pages.ts';

@@ -50,7 +50,7 @@ import { RangeTombstones } from './large-deletes/range-tombstones.ts';
 import { readRangeTombstones } from './large-deletes/tombstone-rows.ts';
 import { LINEAGE_ROW, lineageInRow, putLineage } from './layout/lineage-row.ts';
 import { type Meta, readMeta } from './layout/meta.ts';
-import { fewAttachedKeys } from './leases/lease-keys.ts';
+import { fewAttachedKeys } from './leases/list-keys.ts';
 import { loadLeases } from './leases/stored-leases.ts';
 import { type Lineage, LineageRecorder } from './lineage.ts';
 import { PrefixUsage } from './quotas/prefix-usage.ts';
@@ -95,7 +95,7 @@ export type StoreOptions = Partial<Thresholds> & {
   readonly maxQueuedBytesPerWatch: number;
   /** Whether to track `retainedBytes`, which takes a scan of history at startup. */
   readonly tracksSize?: boolean | undefined;
-  /** The memory for history/replaced-sizes.ts, which speeds up compaction with `tracksSize`. Default: 0. */
+  /** The memory for caches/replaced-sizes.ts, which speeds up compaction with `tracksSize`. Default: 0. */
   readonly replacedSizesBytes?: number;
 };
 

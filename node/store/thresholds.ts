@@ -34,7 +34,7 @@ export type Thresholds = {
   readonly recentDeletes: number;
   /** The limits of the cache of newest versions (caches/version-cache.ts). */
   readonly recentVersions: { readonly keysPerGeneration: number; readonly valueBytes: number };
-  /** The memory that caches/large-values.ts and reads/encoded-lists.ts share. A small member lowers it. */
+  /** The memory that caches/large-values.ts and caches/encoded-lists.ts share. A small member lowers it. */
   readonly readCacheBytes: number;
   /** The memory of caches/range-cache.ts. */
   readonly rangeCacheBytes: number;

@@ -7,11 +7,11 @@
  * The size is not stored. A member counts its history once, in the background, and then tracks the changes.
  */
 import type { AppliedBatch } from '../applied-batch.ts';
+import { ReplacedSizes } from '../caches/replaced-sizes.ts';
 import type { EngineReader } from '../engine.ts';
 import { historyKey, positionOfHistory } from '../layout/row-keys.ts';
 import { decodeEvent, type Position, type StoredEvent } from '../layout/row-values.ts';
 import { HistoryPages } from './history-pages.ts';
-import { ReplacedSizes } from './replaced-sizes.ts';
 
 /** The nominal size of an empty store's metadata. */
 export const EMPTY_STORE_BYTES = 4096;

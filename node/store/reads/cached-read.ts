@@ -1,4 +1,7 @@
-/** Serves reads of the newest state synchronously from the caches. A null result means that the engine must be read. */
+/**
+ * Serves reads of the newest state synchronously from the caches, which engine-cache.ts lists. A null result means that
+ * the engine must be read.
+ */
 
 import type { Found } from '../caches/range-cache.ts';
 import { textSpan } from '../caches/text-span.ts';

@@ -4,13 +4,15 @@
  * invalidation.
  */
 
-import { hashText } from '../caches/text-hash.ts';
 import type { Version } from '../layout/row-values.ts';
 import type { HeldPage, Range } from '../types.ts';
-import type { EncodeItems } from './encoded-pages.ts';
+import { hashText } from './text-hash.ts';
+
+/** The function that has encoded a list. The cache only compares it. */
+type Encoder = (...args: never) => Buffer;
 
 type List = {
-  readonly encode: EncodeItems;
+  readonly encode: Encoder;
   readonly keysOnly: boolean;
   readonly revisions: readonly number[];
   readonly subs: readonly number[];
@@ -29,7 +31,7 @@ export class EncodedLists {
     this.#maxBytes = maxBytes;
   }
 
-  get(range: Range, versions: readonly Version[], encode: EncodeItems): HeldPage | null {
+  get(range: Range, versions: readonly Version[], encode: Encoder): HeldPage | null {
     const list = this.#lists.get(slotOf(range));
     if (list?.encode !== encode || list.keysOnly !== range.keysOnly || list.page.itemCount !== versions.length)
       return null;
@@ -39,7 +41,7 @@ export class EncodedLists {
     return isSame ? list.page : null;
   }
 
-  set(range: Range, versions: readonly Version[], encode: EncodeItems, page: HeldPage): void {
+  set(range: Range, versions: readonly Version[], encode: Encoder, page: HeldPage): void {
     if (sizeOf(page) > this.#maxBytes) return;
     const slot = slotOf(range);
     this.#delete(slot);

@@ -1,22 +1,15 @@
 /**
- * Reads and caches the keys attached to leases. With authentication enabled, every keep-alive checks the user's permission
+ * Caches the keys attached to leases. With authentication enabled, every keep-alive checks the user's permission
  * for these keys. They rarely change, and reading them from the engine would cost more than the renewal itself.
  */
-import type { KeyRange } from '../engine.ts';
-import { attachmentRange, keyOfAttachment } from '../layout/row-keys.ts';
-import type { StoreView } from '../store-view.ts';
-import type { EncodeKeys, LeaseId, Sized } from '../types.ts';
+import type { KnownKeys } from '../leases/list-keys.ts';
+import type { LeaseId } from '../types.ts';
 
 const MAX_REMEMBERED_BYTES = 16 << 20;
 /** Above this size, only a lease's first and last key are cached. */
 const MAX_LEASE_BYTES = 4096;
 /** The approximate memory overhead of each lease and of each key. */
 const OVERHEAD_BYTES = 256;
-const PAGE = { pageRows: 1000, pageBytes: 256 << 10, keysOnly: true };
-const FEW_KEYS = 16;
-
-/** All keys of a lease in order, or only its first and last key. */
-export type KnownKeys = { readonly keys: readonly Buffer[]; readonly isComplete: boolean };
 
 type Remembered = { readonly keys: Promise<KnownKeys>; bytes: number };
 
@@ -69,33 +62,6 @@ export class LeaseKeys {
     this.#remembered.delete(id);
     this.#bytes -= remembered.bytes;
   }
-}
-
-/** Encodes the keys in this part of the lease-to-key index, page by page. */
-export async function attachedKeyPages<Page extends Sized>(
-  { reader, tombstones }: StoreView,
-  rows: KeyRange,
-  encode: EncodeKeys<Page>,
-): Promise<Page[]> {
-  const pages: Page[] = [];
-  for await (const found of reader.pages(rows, PAGE)) {
-    const page = encode(found.map(({ key }) => keyOfAttachment(key)).filter((key) => !tombstones.keys.includes(key)));
-    reader.retain?.(page.length);
-    pages.push(page);
-  }
-  return pages;
-}
-
-/** The keys of one lease, unless it has more than a few. */
-export async function fewAttachedKeys({ reader, tombstones }: StoreView, id: LeaseId): Promise<KnownKeys> {
-  const rows = attachmentRange(id);
-  const found = await reader.scan(rows, { limit: FEW_KEYS + 1, keysOnly: true });
-  if (found.length > FEW_KEYS) {
-    const [last] = await reader.scan(rows, { limit: 1, keysOnly: true, reverse: true });
-    return { keys: [found[0]!, last!].map(({ key }) => keyOfAttachment(key)), isComplete: false };
-  }
-  const keys = found.map(({ key }) => keyOfAttachment(key)).filter((key) => !tombstones.keys.includes(key));
-  return { keys, isComplete: true };
 }
 
 function cacheable(known: KnownKeys): KnownKeys {
