@@ -4,12 +4,20 @@ import { QuorateError } from '../../client/errors.ts';
 import { waitMs } from '../../client/wait.ts';
 import { defaultEndpoints } from '../connection.ts';
 import { type Display, LineDisplay, LiveDisplay } from './display.ts';
-import { bootstrapMembers, describeWait, leaderOf, viewLocalMembers } from './local-members.ts';
+import {
+  bootstrapMembers,
+  describeWait,
+  isReady,
+  type LocalMember,
+  leaderOf,
+  viewLocalMembers,
+} from './local-members.ts';
 import { MemberProcess } from './member-process.ts';
 import type { PlannedMember } from './plan.ts';
 
+const START_POLL_MS = 50;
 const REFRESH_MS = 500;
-/** A start that takes longer reports what it waits for. */
+/** A start that takes longer reports what it waits for, and polls less often. */
 const SLOW_START_MS = 10_000;
 
 type LocalClusterOptions = {
@@ -81,21 +89,37 @@ export class LocalCluster {
   }
 
   async #show(): Promise<void> {
+    await this.#untilReady();
+    this.#display.note(this.#greeting().join('\n'));
+    for (;;) {
+      await waitMs(REFRESH_MS, this.#stopping.signal);
+      await this.#refresh();
+    }
+  }
+
+  async #untilReady(): Promise<void> {
     const startMs = performance.now();
     const reportedWaits = new Set<string>();
-    for (let isGreeted = false; ; await waitMs(REFRESH_MS, this.#stopping.signal)) {
-      const members = await viewLocalMembers(this.#members);
-      this.#stopping.signal.throwIfAborted();
-      this.#display.members(members);
-      if (isGreeted) continue;
-      isGreeted = leaderOf(members) !== null;
-      if (isGreeted) this.#display.note(this.#greeting().join('\n'));
-      else if (performance.now() - startMs > SLOW_START_MS) {
+    for (let electedMs: number | null = null; ; ) {
+      const members = await this.#refresh();
+      const nowMs = performance.now();
+      electedMs = leaderOf(members) === null ? null : (electedMs ?? nowMs);
+      if (electedMs !== null && isReady(members, nowMs - electedMs)) return;
+      const isSlow = nowMs - startMs > SLOW_START_MS;
+      if (isSlow && electedMs === null) {
         const wait = describeWait(members);
         if (!reportedWaits.has(wait)) this.#display.note(`still waiting for ${wait}`);
         reportedWaits.add(wait);
       }
+      await waitMs(isSlow ? REFRESH_MS : START_POLL_MS, this.#stopping.signal);
     }
+  }
+
+  async #refresh(): Promise<readonly LocalMember[]> {
+    const members = await viewLocalMembers(this.#members);
+    this.#stopping.signal.throwIfAborted();
+    this.#display.members(members);
+    return members;
   }
 
   #greeting(): string[] {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../client/api/status.ts';
-import { describeWait, type LocalMember, leaderOf } from './local-members.ts';
+import { describeWait, isReady, type LocalMember, leaderOf } from './local-members.ts';
 import { plannedMembers } from './plan.ts';
 
 function membersWith(...states: [status: Partial<ApiStatus> | null, problem?: string][]): LocalMember[] {
@@ -19,6 +19,12 @@ test('a wait is attributed to silent members, then to unready ones, then to the 
   );
   assert.equal(describeWait(membersWith([empty, 'parked'], [{}])), 'm1 at http://127.0.0.1:4001 (not bootstrapped)');
   assert.equal(describeWait(membersWith([{}])), 'a leader');
+});
+
+test('a cluster with a leader is ready once all members are, and waits only briefly for a faulty one', () => {
+  assert.equal(isReady(membersWith([{ role: 'Leader' }], [{}], [{}]), 0), true);
+  const withoutThird = membersWith([{ role: 'Leader' }], [{}], [null, 'refused']);
+  assert.deepEqual([isReady(withoutThird, 50), isReady(withoutThird, 500)], [false, true]);
 });
 
 test('the leader is that of the newest term', () => {

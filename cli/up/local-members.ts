@@ -7,6 +7,9 @@ import type { PlannedMember } from './plan.ts';
 
 export type LocalMember = { readonly plan: PlannedMember; readonly view: MemberView | null };
 
+/** How long a cluster that has a leader waits for its other members, before it counts as ready without them. */
+const FOLLOWER_WAIT_MS = 500;
+
 /** Waits for all members, and bootstraps them unless they already form a cluster. */
 export async function bootstrapMembers(plans: readonly PlannedMember[], signal: AbortSignal): Promise<void> {
   await formCluster(connect(plans), plans, { signal });
@@ -22,6 +25,11 @@ export function leaderOf(members: readonly LocalMember[]): LocalMember | null {
   const termOf = ({ view }: LocalMember): number => view?.status?.term ?? 0;
   const newestTerm = Math.max(...members.map(termOf));
   return members.find((member) => member.view?.status?.role === 'Leader' && termOf(member) === newestTerm) ?? null;
+}
+
+/** Whether a cluster that has had a leader for this long is ready. Right after an election, followers may not serve yet. */
+export function isReady(members: readonly LocalMember[], withLeaderMs: number): boolean {
+  return members.every(({ view }) => view?.problem === null) || withLeaderMs >= FOLLOWER_WAIT_MS;
 }
 
 /** Names what keeps the cluster from being ready. Members that do not respond explain the problems of the others. */

@@ -1,5 +1,6 @@
 /** Tests that both programs use the system trust store, as kubectl and curl do. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Program } from '../cli/testing/program.ts';
@@ -18,4 +19,13 @@ test('a server certificate from a private CA is accepted if the system trusts th
   assert.match(status.stderr, /no RaftCluster found in namespace default/);
   const refused = await new Program(bin('quorate.cjs'), args, { env: { ...env, NODE_USE_SYSTEM_CA: '0' } }).ended;
   assert.match(refused.stdout, /^member +unknown: .*certificate/m);
+});
+
+test('quorate-etcd chooses the trust store before it starts Node, and keeps the choice of the user', () => {
+  const report = '--import=data:text/javascript,console.log(%22trust:%22+process.env.NODE_USE_SYSTEM_CA)';
+  const firstStart = (trust: string | undefined): string | undefined => {
+    const env = { ...process.env, NODE_OPTIONS: report, NODE_USE_SYSTEM_CA: trust };
+    return /trust:(.*)/.exec(execFileSync(bin('quorate-etcd'), ['--version'], { env, encoding: 'utf8' }))?.[1];
+  };
+  assert.deepEqual([firstStart(undefined), firstStart('0')], ['1', '0']);
 });
