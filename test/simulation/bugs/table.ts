@@ -363,8 +363,8 @@ export const bugs: readonly Bug[] = [
     file: 'node/store/leases/lease-changes.ts',
     find: 'known.filter((keyText) => !attachments.has(keyText))',
     replace: '[]',
-    seeds: 100,
-    lastFoundBy: 1,
+    seeds: 200,
+    lastFoundBy: 17,
   },
   {
     name: 'counts keys at a different index than it reads them',
