@@ -30,8 +30,8 @@ test('a write beyond the quota stops growth on all members until space is freed 
     const { memory } = follower.member!.admission;
     assert.equal(
       memory.usedBytes,
-      memory.limitBytes / 64 + memory.limitBytes / 16,
-      'the sizes of replaced versions and the read caches are charged to the budget',
+      memory.limitBytes / 64 + memory.limitBytes / 64 + memory.limitBytes / 16,
+      'the sizes of replaced versions, the keys of small leases and the read caches are charged to the budget',
     );
 
     // The empty store counts 4,096 bytes, and each version 1,033.
