@@ -87,6 +87,10 @@ const refusals: Readonly<Record<string, readonly [Changes, RegExp]>> = {
   ],
   'a trial': [{ status: { rollout: { revision: 'r', trial: { member: 'db-2', since } } } }, /rollout is in progress/],
   'the time between two trials': [{ slots: outdated }, /rollout is in progress/],
+  'a rollout that cannot finish': [
+    { slots: outdated, status: { failedTemplate: { hash: 'next', reason: 'Error', message: 'typo' } } },
+    /has failed \(typo\): revert or fix the spec$/,
+  ],
   'a missing StatefulSet': [
     { observed: { sets: { Voters: null, Readers: null } } },
     /StatefulSet db is being recreated/,

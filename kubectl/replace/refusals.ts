@@ -43,12 +43,13 @@ export function listRefusals(situation: Situation, targets: readonly Instance[])
 }
 
 function operationRefusal(situation: Situation, targets: readonly Instance[]): string | null {
-  const { cluster, status } = situation.view;
+  const { view } = situation;
+  const { cluster, status } = view;
   if (cluster.metadata.deletionTimestamp !== undefined)
     return 'the RaftCluster is being deleted: create it again before you replace members';
   if (status.observedGeneration !== cluster.metadata.generation)
     return 'the operator has not observed the latest spec yet: wait a moment, or check that the operator runs';
-  const failed = findDirectFailure(situation.view);
+  const failed = findDirectFailure(view) ?? (isRollingOut(view) ? status.failedTemplate : undefined);
   if (failed !== undefined) return `the pod template has failed (${failed.message}): revert or fix the spec`;
   const operation = findOperation(situation, targets);
   return operation === null ? null : `${operation}: wait until it has finished`;

@@ -154,6 +154,17 @@ test('drill does nothing if a fault would cause an outage', async () => {
   );
 });
 
+test('replace needs either members or the class option, and keeps the only voter', async () => {
+  for (const args of [[], ['db-0', '--other-storage-class']]) {
+    const { code, stderr } = await kubectl('replace', 'db', ...args);
+    assert.equal(code, 2);
+    assert.match(stderr, /specify either the members to replace or --other-storage-class/);
+  }
+  const { code, stdout, stderr } = await kubectl('replace', 'db', 'db-0', '--yes');
+  assert.deepEqual([code, stdout], [1, '']);
+  assert.match(stderr, /nothing was changed:\n- the cluster has 1 voter, .*set spec\.replicas to 3/);
+});
+
 test('report writes one file without secrets, even if some data cannot be read', async () => {
   one.api.forbidden.add('list events');
   const file = join(one.directory, 'report.tar.gz');
