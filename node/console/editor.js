@@ -49,6 +49,10 @@ export class Editor {
   #known = null;
   /** The change that the open dialog is waiting for. @type {Change | null} */
   #pendingChange = null;
+  /** The note about the shown value. It returns when a new value stops looking like JSON. */
+  #description = '';
+  /** Whether the last input was validated as JSON. */
+  #isValidated = false;
 
   constructor(/** @type {{ changed: () => void, needsLogin: () => void }} */ listener) {
     this.#listener = listener;
@@ -60,7 +64,7 @@ export class Editor {
       event.preventDefault();
       if (!this.#value.breaksJson() || isAskedTwice(this.#save, this.#saveLabel('save invalid JSON')))
         void this.#carryOut((isAwaited) => this.#write(isAwaited));
-      else this.#showMessage('Not saved: the value is no longer valid JSON.', 'bad');
+      else this.#showMessage('Not saved: the value is not valid JSON.', 'bad');
     });
     byId('editor-form').addEventListener('keydown', (event) => {
       if (event.key !== 'Enter' || event.isComposing) return;
@@ -97,8 +101,11 @@ export class Editor {
     });
     this.#value.area.addEventListener('input', () => {
       this.#updateControls();
-      if (!this.#value.isValidatedLive()) return;
-      if (this.#value.breaksJson()) this.#showMessage('The value is not valid JSON.', 'bad');
+      const wasValidated = this.#isValidated;
+      this.#isValidated = this.#value.isValidatedLive();
+      if (!this.#isValidated) {
+        if (wasValidated) this.#showMessage(this.#description);
+      } else if (this.#value.breaksJson()) this.#showMessage('The value is not valid JSON.', 'bad');
       else this.#showMessage('JSON');
     });
     this.#key.addEventListener('input', () => {
@@ -169,7 +176,8 @@ export class Editor {
     this.#conflict.hidden = true;
     this.#updateControls();
     this.#history.of(this.#item, known);
-    this.#showMessage(describe(known, this.#item === null, notes));
+    this.#description = describe(known, this.#item === null, notes);
+    this.#showMessage(this.#description);
     this.#value.placeCaret();
   }
 

@@ -6,6 +6,8 @@ import { decode, visible } from './visible-text.js';
 /** Browsers take seconds to lay out a larger value in a text area, so it is only previewed until the user edits it. */
 const largeBytes = 128 * 1024;
 const previewBytes = 4096;
+/** The start of a JSON object or array. It excludes templates and INI files, such as `{{ name }}` and `[section]`. */
+const jsonStart = /^\s*(?:\{\s*(?:["']|\w+\s*:)|\[\s*["{])/;
 
 export class ValueField {
   area;
@@ -18,6 +20,7 @@ export class ValueField {
   /** A text area turns all line endings into \n, so saving restores the value's own. */
   #lineEnding = '\n';
   #wasJson = false;
+  #wasEmpty = true;
 
   constructor(/** @type {HTMLTextAreaElement} */ area) {
     this.area = area;
@@ -35,6 +38,7 @@ export class ValueField {
     this.kind = isEditable ? 'text' : isText ? 'large' : 'binary';
     this.#style = laidOut?.style ?? null;
     this.#wasJson = isText && /^\s*[{[]/.test(text) && isJson(text);
+    this.#wasEmpty = bytes.length === 0;
     this.area.value = isEditable ? (laidOut?.text ?? text) : excerptOf(bytes, previewBytes);
     this.#shownBytes = bytes;
     this.#shownText = this.area.value;
@@ -63,13 +67,18 @@ export class ValueField {
     return this.area.value !== this.#shownText;
   }
 
-  /** Whether the value was JSON, and is small enough to validate on every keystroke. */
+  /** Whether the value was JSON, or is new and starts like JSON. */
+  #shouldBeJson() {
+    return this.#wasJson || (this.#wasEmpty && jsonStart.test(this.area.value));
+  }
+
+  /** Whether the value should be JSON, and is small enough to validate on every keystroke. */
   isValidatedLive() {
-    return this.#wasJson && this.area.value.length <= largeBytes;
+    return this.#shouldBeJson() && this.area.value.length <= largeBytes;
   }
 
   breaksJson() {
-    return this.#wasJson && this.isEdited() && !isJson(this.area.value);
+    return this.#shouldBeJson() && this.isEdited() && !isJson(this.area.value);
   }
 
   /** The value to save. An unedited value keeps its bytes, because the text may be only a preview. */

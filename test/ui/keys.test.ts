@@ -347,6 +347,40 @@ test('saving invalid JSON over valid JSON needs a confirmation', inBrowser, asyn
   }
 });
 
+test('a new value that looks like JSON needs a confirmation if it is invalid', inBrowser, async (t) => {
+  const api = await startWith(t, {});
+  const page = await openPage(t, api.url);
+  await page.click('#new-key');
+  await page.fill('#editor-key', 'flag');
+  const description = await page.textContent('#editor-note');
+  for (const text of ['[section]', '{{ name }}', 'plain']) {
+    await page.fill('#editor-value', '[{"enabled": true}');
+    await page.locator('#editor-note.bad', { hasText: 'not valid JSON' }).waitFor();
+    await page.fill('#editor-value', text);
+    assert.equal(await page.textContent('#editor-note:not(.bad)'), description);
+  }
+  await page.fill('#editor-value', '{"enabled": true,}');
+  await page.click('#editor-save');
+  await page.locator('#editor-note.bad', { hasText: 'Not saved' }).waitFor();
+  assert.equal((await api.request('/v1/kv/flag')).status, 404);
+  await page.click('text=save invalid JSON');
+  await page.locator('#editor:not([open])').waitFor({ state: 'attached' });
+  assert.equal(await storedUnder(api, 'flag'), '{"enabled": true,}');
+});
+
+test("the editor's text has 14 px, and 16 px on a phone", inBrowser, async (t) => {
+  const page = await openPage(t, (await startWith(t, { a: '1' })).url);
+  await openKey(page, 'a');
+  for (const [width, size] of [
+    [1280, '14px'],
+    [390, '16px'],
+  ] as const) {
+    await page.setViewportSize({ width, height: 800 });
+    for (const id of ['editor-key', 'editor-value'])
+      assert.equal(await page.evaluate(`getComputedStyle(document.getElementById('${id}')).fontSize`), size);
+  }
+});
+
 test('text keeps its CRLF line endings, and mixed line endings are read-only', inBrowser, async (t) => {
   const api = await startWith(t, { windows: 'é=1\r\nb=2\r\n', mixed: 'a\r\nb\n' });
   const page = await openPage(t, api.url);
