@@ -2,14 +2,23 @@
 import type { ApiErrorBody, ApiErrorCode } from './api/errors.ts';
 
 /**
- * The API's error codes, and four from the client:
+ * The API's error codes, and those of the client:
  *
  * - `unreachable`: no response arrived. The request may have been applied, unless no connection was established.
  * - `invalid_answer`: the response did not come from Quorate but, for example, from a proxy.
  * - `lease_lost`: a held lease, lock or leadership was lost.
  * - `history_changed`: a watch cannot resume, because the cluster was recreated or rolled back.
+ * - `invalid_value`: a value of a collection is not JSON, or does not match its schema.
+ * - `callback_failed`: the `onChange` of a live collection has thrown.
  */
-export type QuorateErrorCode = ApiErrorCode | 'unreachable' | 'invalid_answer' | 'lease_lost' | 'history_changed';
+export type QuorateErrorCode =
+  | ApiErrorCode
+  | 'unreachable'
+  | 'invalid_answer'
+  | 'lease_lost'
+  | 'history_changed'
+  | 'invalid_value'
+  | 'callback_failed';
 
 export type QuorateErrorDetail = {
   /** The HTTP status, or 0 if there was no response. */
@@ -68,6 +77,21 @@ export class HistoryChangedError extends CompactedError {
     super(`the watch cannot resume: ${why}; read the keys again and start a new watch`, 1);
     // Programs may match this code together with its released name.
     this.name = 'QuorateError';
+  }
+}
+
+/** A value of a collection is not JSON, or does not match its schema. The error never contains the value. */
+export class InvalidValueError extends QuorateError {
+  /** The whole key, with the collection's prefix. */
+  readonly key: string;
+  /** The paths of the first invalid fields, such as `limits.0.max`. Empty if the value is invalid as a whole. */
+  readonly fields: readonly string[];
+
+  constructor(key: string, problem: string, fields: readonly string[] = []) {
+    super('invalid_value', `the value of '${key}' ${problem}`);
+    this.name = 'InvalidValueError';
+    this.key = key;
+    this.fields = fields;
   }
 }
 

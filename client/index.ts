@@ -18,9 +18,13 @@ export { type FormOptions, formCluster, foundingRecord, type InitialMember } fro
 export type { EndpointStatus } from './cluster/diagnostics.ts';
 export { type JoinOptions, type JoinProgress, joinCluster } from './cluster/join.ts';
 export type { LogStream, Snapshot } from './cluster/streams.ts';
-export { CompactedError, QuorateError, type QuorateErrorCode } from './errors.ts';
+export { type Collection, collection } from './collections/collection.ts';
+export type { LiveOptions } from './collections/live.ts';
+export type { Schema } from './collections/schema.ts';
+export { CompactedError, InvalidValueError, QuorateError, type QuorateErrorCode } from './errors.ts';
 export type { HistoryOptions, KeyChange } from './keys/history.ts';
 export { KeyValue } from './keys/key-value.ts';
+export { type RegisterOptions, type Registration, register } from './keys/registration.ts';
 export {
   type Comparison,
   compare,

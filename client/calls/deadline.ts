@@ -2,7 +2,8 @@
 import { waitFor } from '../wait.ts';
 import type { CallOptions } from './caller.ts';
 
-const CLEANUP_TIMEOUT_MS = 1_000;
+const CLEANUP_WAIT_MS = 1_000;
+const CLEANUP_TIMEOUT_MS = 5_000;
 
 export class Deadline {
   readonly #signal: AbortSignal | undefined;
@@ -22,9 +23,10 @@ export class Deadline {
     return { signal: this.#signal, timeoutMs: this.#atMs === null ? undefined : this.remainingMs };
   }
 
-  /** Makes a request that may fail without affecting the call. Past the call's limits, it continues in the background. */
+  /** Makes a request that may fail without affecting the call. If it is slow, it continues in the background. */
   async cleanUp(request: (options: CallOptions) => Promise<unknown>): Promise<void> {
     const done = request({ timeoutMs: CLEANUP_TIMEOUT_MS }).catch(() => undefined);
-    await waitFor(done, this.remainingMs, () => new Error('out of time'), this.#signal).catch(() => undefined);
+    const limitMs = Math.min(CLEANUP_WAIT_MS, this.remainingMs);
+    await waitFor(done, limitMs, () => new Error('out of time'), this.#signal).catch(() => undefined);
   }
 }

@@ -22,8 +22,16 @@ export type FollowOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
+/** The keys of the map that changed since it was last yielded. They are `Unknown` if all keys have been read again. */
+export type ChangedKeys = readonly string[] | 'Unknown';
+
+/** The key of an internal option, which receives the changed keys just before each yield. */
+export const ON_CHANGED_KEYS: unique symbol = Symbol('onChangedKeys');
+export type ObservedFollowOptions = FollowOptions & { readonly [ON_CHANGED_KEYS]?: (keys: ChangedKeys) => void };
+
 type Items = ReadonlyMap<string, KeyValue>;
-type Followed = WatchedKeys & FollowOptions;
+type State = { readonly items: Items; readonly changedKeys: ChangedKeys };
+type Followed = WatchedKeys & ObservedFollowOptions;
 
 const followOptions: Kinds<FollowOptions & { key: Bytes; prefix: Bytes }> = {
   key: textOrBytes,
@@ -51,13 +59,14 @@ export function follow(
     else checkArgument('prefix', options.prefix, textOrBytes);
     // A spread would drop an inherited key or prefix.
     const keys = 'key' in options ? { key: options.key } : { prefix: options.prefix };
-    for await (const items of states(caller, { ...keys, signal })) {
+    for await (const { items, changedKeys } of states(caller, { ...keys, signal })) {
+      options[ON_CHANGED_KEYS]?.(changedKeys);
       yield 'key' in options ? (items.values().next().value ?? null) : items;
     }
   });
 }
 
-async function* states(caller: Caller, options: Followed): AsyncGenerator<ReadonlyMap<string, KeyValue>, void, void> {
+async function* states(caller: Caller, options: Followed): AsyncGenerator<State, void, void> {
   const { signal } = options;
   const isOver = () => signal?.aborted === true;
   /** The yielded keys, while a gap has left them in doubt. */
@@ -78,13 +87,16 @@ async function* states(caller: Caller, options: Followed): AsyncGenerator<Readon
       };
       // The watch connects only after the yield, but the time until then counts as a gap.
       const watch = new Watch(caller, { ...options, startRevision: revision + 1 }, { revision, history }, verify);
-      if (!isUnchanged) yield items;
+      if (!isUnchanged) yield { items, changedKeys: 'Unknown' };
       for await (const { events } of watch) {
+        const changedKeys: string[] = [];
         for (const { type, item } of events) {
-          if (type === 'put') items.set(nameOf(item), item);
-          else items.delete(nameOf(item));
+          const name = nameOf(item);
+          if (type === 'put') items.set(name, item);
+          else items.delete(name);
+          changedKeys.push(name);
         }
-        yield items;
+        yield { items, changedKeys };
       }
     } catch (error) {
       if (isOver()) return;

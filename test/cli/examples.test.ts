@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { type Finished, Program } from './testing/program.ts';
 
@@ -38,6 +39,16 @@ describe('the examples', () => {
     const fences = outputs.map((output) => Number(/fence (\d+)/.exec(output)![1]));
     assert.equal(new Set(fences).size, 3);
     assert.equal((await cluster.client.get('account'))?.value, '30');
+  });
+
+  test('the feature flags example keeps the last valid flag', async () => {
+    await using program = example('feature-flags');
+    await program.printed('checkout is off\n');
+    await cluster.client.put('flags/checkout', '{"enabled": true, "percent": 25}');
+    await cluster.client.put('flags/checkout', '{"enabled": "yes"}');
+    await until(() => program.stderr.includes("'flags/checkout' does not match the schema at 'enabled'"));
+    await cluster.client.put('flags/other', '{"enabled": false}');
+    await program.printed(/off\n(checkout is on for 25% of users\n){2}/);
   });
 
   test('the configuration example sees the initial state and every change', async () => {

@@ -60,20 +60,21 @@ const blockWith = (text: string): string =>
   blocks.find((block) => block.includes(text)) ?? assert.fail(`no example has ${text}`);
 
 const examples: Record<string, Example> = {
-  "the README's application, while it holds the lock": {
-    source: blockWith("'setup'").replaceAll('setup', 'first-setup').replaceAll('config/', 'first/'),
-    heldRequest: 'GET /v1/kv/first/color',
-    verify: ({ program, endsLeases }) =>
-      endsLeases ? assertExits(program, 1, /lease_lost/) : program.printed('green'),
+  "the README's application": {
+    source: blockWith("live.get('checkout')"),
+    prepare: ({ program }) => program.printed('enabled: true'),
+    async verify({ program, client }) {
+      await client.put('flags/checkout', '{"enabled":false}');
+      await program.printed('enabled: false');
+    },
   },
-  "the README's application, while it follows": watching(blockWith("'setup'"), 'config/color'),
   follow: watching(blockWith("?? 'none'"), 'config/color'),
   watch: watching(blockWith('watch({ prefix'), 'config/watched'),
   'a started watch': watching(blockWith('watch.start()'), 'jobs/1/result'),
   'configuration.ts': watching(read('examples/configuration.ts'), 'config/size'),
   'an expiring key': {
     // The example's deletes must not affect the others, and its TTL must outlast their start on a busy machine.
-    source: blockWith('grantLease').replaceAll('config/', 'unused/').replace('(60)', '(600)'),
+    source: blockWith("'sessions/42'").replaceAll('config/', 'unused/').replace(': 60', ': 600'),
     heldRequest: 'POST /v1/leases',
     async verify({ program, client }) {
       await assertExits(program, 0);
@@ -81,25 +82,26 @@ const examples: Record<string, Example> = {
     },
   },
   'a registration': {
-    source: blockWith('holdLease'),
+    source: blockWith('register('),
     async prepare({ client }) {
       await until(async () => (await client.count({ prefix: 'services/' })) === 1);
       assert.equal(await lockHolder(client, 'services/api'), null, 'a registration does not look like a lock');
     },
     async verify({ program, client, endsLeases }) {
-      if (endsLeases) return assertExits(program, 1, /lease_lost/);
-      assert.equal(await client.count({ prefix: 'services/' }), 1);
+      if (endsLeases) await until(() => program.stderr.includes('lease_lost'));
+      await until(async () => (await client.count({ prefix: 'services/' })) === 1);
       program.child.kill('SIGTERM');
       await assertExits(program, 0);
       assert.equal(await client.count({ prefix: 'services/' }), 0);
     },
   },
   'a registration, while it writes its key': {
-    source: blockWith('holdLease').replace('services/', 'starting/'),
+    source: blockWith('register(').replace('services/', 'starting/'),
     heldRequest: 'PUT /v1/kv/starting/',
     async verify({ program, client, endsLeases }) {
-      if (endsLeases) return assertExits(program, 1, /lease_lost/);
-      assert.equal(await client.count({ prefix: 'starting/' }), 1);
+      if (endsLeases) await until(() => program.stderr.includes('lease_lost'));
+      await until(async () => (await client.count({ prefix: 'starting/' })) === 1);
+      assert.equal(program.child.exitCode, null);
     },
   },
   withLock: {
@@ -187,7 +189,7 @@ test('the example with an outage limit fails over, and fails without a cluster',
 test('every lock, election, lease and watch example of the READMEs is listed here', () => {
   const withoutLiterals = (source: string) => source.replace(/'.*?'|\d+/g, '');
   const tested = [...Object.values(examples), limitedLock].map(({ source }) => withoutLiterals(source));
-  for (const block of blocks.filter((one) => /(?:Lock|Lease|Leader|campaign|watch|follow)\(/.test(one)))
+  for (const block of blocks.filter((one) => /(?:Lock|Lease|Leader|campaign|watch|follow|register)\(/.test(one)))
     assert.ok(tested.includes(withoutLiterals(block)), block);
 });
 

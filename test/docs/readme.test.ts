@@ -46,9 +46,10 @@ test('the application prints a value and its changes', async (t) => {
   });
   t.after(() => endProcess(application));
   const lines = createInterface(application.stdout)[Symbol.asyncIterator]();
-  assert.equal((await lines.next()).value, 'green');
-  assert.equal((await run(['put', 'config/color', 'blue', '--timeout=60s'], { env: cluster.env })).code, 0);
-  assert.equal((await lines.next()).value, 'blue');
+  assert.equal((await lines.next()).value, '{ enabled: true }');
+  const put = ['put', 'flags/checkout', '{"enabled":false}', '--timeout=60s'];
+  assert.equal((await run(put, { env: cluster.env })).code, 0);
+  assert.equal((await lines.next()).value, "Map(1) { 'checkout' => { enabled: false } }");
 });
 
 test("the client's install commands are those of its own README", () => {

@@ -186,23 +186,6 @@ describe('the npm packages', {
     for (const module of ['nodenext', 'node16']) await project.compile(files, { module, types: [] });
   });
 
-  test("the examples in the client's README compile", async () => {
-    const blocks = readFileSync(path.join(root, 'client/README.md'), 'utf8').matchAll(/```ts\n(.*?)```/gs);
-    const files: string[] = [];
-    for (const [, block] of blocks) {
-      const file = `readme-${files.length}.mts`;
-      const client = /const client =/.test(block!) ? '' : "declare const client: import('quorate-client').Client;\n";
-      await project.write(file, `${client}${block}\nexport {};`);
-      files.push(file);
-    }
-    assert.ok(files.length > 5);
-    await project.compile(files, {
-      module: 'nodenext',
-      typeRoots: [path.join(root, 'node_modules/@types')],
-      types: ['node'],
-    });
-  });
-
   test('the packages contain the runtime files, and no tests or sources', () => {
     const [product, client] = [filesOf(tarballs.quorate), filesOf(tarballs.client)];
     for (const file of [...product, ...client]) {

@@ -22,10 +22,8 @@ export async function packPackages(directory: string, onStep: (step: string) => 
   mkdirSync(directory, { recursive: true });
   const work = mkdtempSync(path.join(tmpdir(), 'quorate-packages-'));
   try {
-    const staged = path.join(work, 'client');
     onStep('Building quorate-client');
-    stageClient(staged);
-    const client = pack(staged, directory);
+    const client = packClient(directory);
     onStep('Building quorate for all platforms, which downloads Node.js and takes the longest');
     const quorate = pack(root, directory);
     runCommand('tar', ['-xzf', path.resolve(quorate), '-C', work]);
@@ -37,6 +35,17 @@ export async function packPackages(directory: string, onStep: (step: string) => 
     return { quorate, client, x64, arm64 };
   } finally {
     rmSync(work, { recursive: true });
+  }
+}
+
+/** Builds `quorate-client` in an existing directory, and returns the path of the tarball. */
+export function packClient(directory: string): string {
+  const staged = mkdtempSync(path.join(tmpdir(), 'quorate-client-'));
+  try {
+    stageClient(staged);
+    return pack(staged, directory);
+  } finally {
+    rmSync(staged, { recursive: true });
   }
 }
 

@@ -1,0 +1,108 @@
+/** Typed JSON values under a prefix, validated on every write and read. */
+import { callback, checkArgument, checkOptions, type Kind, text, wholeNumber } from '../arguments.ts';
+import type { Client } from '../client.ts';
+import { QuorateError } from '../errors.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import type { DeleteResponse, PutResponse } from '../keys/transaction.ts';
+import {
+  type DeleteOptions,
+  type GetOptions,
+  getOptions,
+  type PutOptions,
+  type RangeOptions,
+  type UpdateOptions,
+} from '../options.ts';
+import { type LiveOptions, startLive } from './live.ts';
+import { type Schema, standardSchema } from './schema.ts';
+import { decodeValue, encodeValue, nameWithin } from './values.ts';
+
+/**
+ * Writes take the schema's input type, and reads return its output type. A name is a key without the prefix. A value
+ * that is not JSON or does not match the schema causes an `InvalidValueError`.
+ */
+export type Collection<Input, Output = Input> = {
+  /** Returns null if the name does not exist. */
+  get(name: string, options?: GetOptions): Promise<Output | null>;
+  /** Validates the value as it will be read back from JSON, and then stores it. */
+  put(name: string, value: Input, options?: PutOptions): Promise<PutResponse>;
+  /**
+   * Like `Client.update`. `change` receives the stored value without the schema's defaults and transforms, or null. It
+   * returns the new value, or `undefined` to leave the key unchanged.
+   *
+   * @returns the value after the update
+   */
+  update(
+    name: string,
+    change: (value: Input | null, item: KeyValue | null) => Input | undefined | Promise<Input | undefined>,
+    options?: UpdateOptions,
+  ): Promise<Output | null>;
+  delete(name: string, options?: DeleteOptions): Promise<DeleteResponse>;
+  /** Yields the names and values of one revision, in key order. `limit` is the page size. */
+  entries(options?: GetOptions & Pick<RangeOptions, 'limit'>): AsyncGenerator<[string, Output], void, void>;
+  /**
+   * Reads all values, and returns a map that stays current. Like `Client.follow`, it continues through failures once it
+   * has started. It keeps the process alive until it ends.
+   */
+  live(options: LiveOptions<Output>): Promise<ReadonlyMap<string, Output>>;
+};
+
+const prefixKind: Kind = {
+  isMet: (value) => typeof value === 'string' && value.endsWith('/'),
+  wanted: "text that ends in '/', such as 'flags/'",
+};
+
+/**
+ * Returns the collection under `prefix`. It sends no request.
+ *
+ *     const flags = collection(client, 'flags/', z.object({ enabled: z.boolean() }));
+ *
+ * @param schema any Standard Schema, such as one of Zod or Valibot
+ * @throws {QuorateError} `invalid_request` if the prefix does not end in `/`
+ */
+export function collection<Input, Output>(
+  client: Client,
+  prefix: string,
+  schema: Schema<Input, Output>,
+): Collection<Input, Output> {
+  checkArgument('the prefix', prefix, prefixKind);
+  checkArgument('the schema', schema, standardSchema);
+  const keyOf = (name: string): string => {
+    checkArgument('the name', name, text);
+    if (name === '') throw new QuorateError('invalid_request', `a name in '${prefix}' must not be empty`);
+    return prefix + name;
+  };
+  return {
+    async get(name, options) {
+      const item = await client.get(keyOf(name), options);
+      return item === null ? null : decodeValue(schema, item);
+    },
+    async put(name, value, options) {
+      const key = keyOf(name);
+      return client.put(key, (await encodeValue(schema, key, value)).text, options);
+    },
+    async update(name, change, options) {
+      const key = keyOf(name);
+      checkArgument('the change', change, callback);
+      let result: Output | null = null;
+      const changeText = async (_: unknown, item: KeyValue | null): Promise<string | undefined> => {
+        result = item === null ? null : await decodeValue(schema, item);
+        const input = await change(item === null ? null : (JSON.parse(item.value) as Input), item);
+        if (input === undefined) return undefined;
+        const encoded = await encodeValue(schema, key, input);
+        result = encoded.output;
+        return encoded.text;
+      };
+      await client.update(key, changeText, options);
+      return result;
+    },
+    delete: async (name, options) => client.delete(keyOf(name), options),
+    async *entries(options = {}) {
+      checkOptions(options, { ...getOptions, limit: wholeNumber });
+      for await (const item of client.range({ ...options, prefix })) {
+        const name = nameWithin(prefix, item);
+        if (name !== null) yield [name, await decodeValue(schema, item)];
+      }
+    },
+    live: (options) => startLive(client, prefix, schema, options),
+  };
+}

@@ -1,0 +1,144 @@
+/** Keeps a map of a collection's validated values current, on top of `Client.follow`. */
+import { abortSignal, callback, checkArgument, checkOptions, type Kinds } from '../arguments.ts';
+import type { Client } from '../client.ts';
+import { QuorateError } from '../errors.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import { reportError } from '../report-error.ts';
+import { waitFor, waitMs } from '../wait.ts';
+import { type ChangedKeys, type ObservedFollowOptions, ON_CHANGED_KEYS } from '../watches/follow.ts';
+import type { Schema } from './schema.ts';
+import { decodeValue, nameWithin } from './values.ts';
+
+export type LiveOptions<Value> = {
+  /** Stops the updates without an error. Before the first read has finished, `live` rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called after the map has changed, with the names that were set or deleted. It is not called for the first read. */
+  readonly onChange?: ((values: ReadonlyMap<string, Value>, changedNames: ReadonlySet<string>) => unknown) | undefined;
+  /**
+   * Receives these errors:
+   *
+   * - `invalid_value`: a stored value is invalid. The map keeps the last valid value of that name, if it has one.
+   * - `callback_failed`: `onChange` has thrown the error's `cause`.
+   * - Any other code, such as `unauthenticated`: the updates have ended, and the map keeps its last state.
+   */
+  readonly onError: (error: QuorateError) => unknown;
+};
+
+const liveOptions: Kinds<LiveOptions<unknown>> = { signal: abortSignal, onChange: callback, onError: callback };
+
+/** How many values are validated at once, and without letting other work run. */
+const BATCH_SIZE = 256;
+
+type Items = ReadonlyMap<string, KeyValue>;
+
+/** The effects of one revision. They are collected first, so that the map never shows a part of them. */
+type Changes<Value> = {
+  readonly values: Map<string, Value>;
+  readonly deletedNames: string[];
+  readonly errors: QuorateError[];
+};
+
+export async function startLive<Value>(
+  client: Client,
+  prefix: string,
+  schema: Schema<unknown, Value>,
+  options: LiveOptions<Value>,
+): Promise<ReadonlyMap<string, Value>> {
+  checkArgument("the option 'onError'", options?.onError, callback);
+  checkOptions(options, liveOptions);
+  const { signal, onChange, onError } = options;
+  const values = new Map<string, Value>();
+  const revisions = readChanges(client, prefix, schema, signal);
+
+  const applyNext = async (): Promise<ReadonlySet<string> | null> => {
+    const { value: changes } = await revisions.next();
+    if (changes === undefined || signal?.aborted) return null;
+    const changedNames = new Set(changes.values.keys());
+    for (const [name, value] of changes.values) values.set(name, value);
+    for (const name of changes.deletedNames) if (values.delete(name)) changedNames.add(name);
+    for (const error of changes.errors) reportError(onError, error);
+    return changedNames;
+  };
+  const reportChange = async (changedNames: ReadonlySet<string>): Promise<void> => {
+    try {
+      await onChange?.(values, changedNames);
+    } catch (cause) {
+      reportError(
+        onError,
+        new QuorateError('callback_failed', `onChange of '${prefix}' has thrown; see the cause`, { cause }),
+      );
+    }
+  };
+  const keepCurrent = async (): Promise<void> => {
+    try {
+      for (let names = await applyNext(); names !== null; names = await applyNext())
+        if (names.size > 0) void reportChange(names);
+    } catch (error) {
+      if (!signal?.aborted) reportError(onError, error);
+    } finally {
+      await revisions.return();
+    }
+  };
+
+  if ((await applyNext()) === null) {
+    await revisions.return();
+    signal?.throwIfAborted();
+  }
+  void keepCurrent();
+  return values;
+}
+
+/** Yields the changes of the first read, and then those of each revision. */
+async function* readChanges<Value>(
+  client: Client,
+  prefix: string,
+  schema: Schema<unknown, Value>,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<Changes<Value>, void, void> {
+  const known = new Map<string, KeyValue>();
+  let changedKeys: ChangedKeys = 'Unknown';
+  const options: ObservedFollowOptions = {
+    signal,
+    [ON_CHANGED_KEYS]: (keys) => {
+      changedKeys = keys;
+    },
+  };
+  for await (const items of client.follow({ ...options, prefix })) {
+    const keys = changedKeys === 'Unknown' ? findChangedKeys(known, items) : changedKeys;
+    const changes: Changes<Value> = { values: new Map(), deletedNames: [], errors: [] };
+    const collect = async (key: string): Promise<void> => {
+      const item = items.get(key);
+      const lastItem = item ?? known.get(key);
+      const name = lastItem === undefined ? null : nameWithin(prefix, lastItem);
+      if (name === null) return;
+      if (item === undefined) {
+        known.delete(key);
+        changes.deletedNames.push(name);
+        return;
+      }
+      known.set(key, item);
+      try {
+        changes.values.set(name, await decodeValue(schema, item));
+      } catch (error) {
+        changes.errors.push(error as QuorateError);
+      }
+    };
+    for (let at = 0; at < keys.length; at += BATCH_SIZE) {
+      if (at > 0) await waitMs(0, signal);
+      const collecting = Promise.all(keys.slice(at, at + BATCH_SIZE).map(collect));
+      await waitFor(collecting, Number.POSITIVE_INFINITY, () => new Error('the schema did not finish'), signal);
+    }
+    yield changes;
+  }
+}
+
+/** Compares a new read with the known items, so that an unchanged value is neither validated nor reported again. */
+function findChangedKeys(known: Items, items: Items): string[] {
+  const keys = [...known.keys()].filter((key) => !items.has(key));
+  for (const [key, { modRevision, value }] of items) {
+    const old = known.get(key);
+    // After a restore, the same revision can have another value.
+    if (old?.modRevision !== modRevision || old.value !== value) keys.push(key);
+  }
+  return keys;
+}

@@ -1,0 +1,34 @@
+/** A client's link to its cluster, which a test can cut, or lead to another cluster at the same address. */
+import { type Client, createClient } from '../client.ts';
+
+/** A member's URL, a response to every request, or an outage. */
+type Target = string | (() => Response) | null;
+
+export class SwitchedLink {
+  readonly client: Client;
+  #target: Target;
+  #switched = new AbortController();
+
+  constructor(url: string) {
+    this.#target = url;
+    const send: typeof fetch = async (input, init) => {
+      const target = this.#target;
+      if (target === null) throw new Error('the link is cut');
+      if (typeof target === 'function') return target();
+      const signal = AbortSignal.any([this.#switched.signal, init!.signal!]);
+      return fetch((input as string).replace(url, target), { ...init, signal });
+    };
+    this.client = createClient({ endpoints: [url], fetch: send });
+  }
+
+  /** Also breaks the open connections. */
+  switchTo(target: Target): void {
+    this.#target = target;
+    this.#switched.abort();
+    this.#switched = new AbortController();
+  }
+}
+
+export function rejectLogin(): Response {
+  return Response.json({ error: { code: 'unauthenticated', message: 'wrong password' } }, { status: 401 });
+}
