@@ -96,3 +96,54 @@ test('a member with the readiness checks of etcd is judged like any other', asyn
   assert.equal(await judge('[-]serializable_read failed: the disk hangs\n'), 'the disk hangs');
   assert.match((await judge('[-]data_corruption failed: alarm\n', { corrupt_members: [2] }))!, /different keys/);
 });
+
+const listed = (id: number, client_url?: string) => ({
+  id,
+  name: `m${id}`,
+  peer_address: `m${id}:2380`,
+  incarnation: `i${id}`,
+  role: 'Voter',
+  client_url,
+});
+
+function startHealthyMember(id: number, members: () => object[] | undefined): Promise<FakeMember> {
+  return FakeMember.start((response, asked) => {
+    const own = { ...status, name: `m${id}`, member_id: id, client_url: `http://m${id}`, members: members() };
+    return json(200, asked.path === '/readyz' ? { ready: true, checks: [] } : own)(response, asked);
+  });
+}
+
+async function summarize(endpoints: string[], areEndpointsGuessed: boolean) {
+  const rows = statusRows(await viewMembers(createClient({ endpoints }), areEndpointsGuessed));
+  return rows.map((row) => [row[0], row[1], row.at(-1)]);
+}
+
+test('a silent endpoint is dropped only if it is a default, and a membership lacks it', async () => {
+  const silent = await deadEndpoint();
+  await using alone = await startHealthyMember(1, () => [listed(1, 'http://m1')]);
+  await using paired = await startHealthyMember(1, () => [listed(1, 'http://m1'), listed(2, silent)]);
+  await using joining = await startHealthyMember(1, () => undefined);
+  const summaries = await Promise.all([
+    summarize([alone.url, silent], true),
+    summarize([alone.url, silent], false),
+    summarize([paired.url, silent], true),
+    summarize([joining.url, silent], true),
+  ]);
+  const refused = [silent, 'no: connection refused'];
+  assert.deepEqual(
+    summaries.map((rows) => rows.slice(1)),
+    [[], [[null, ...refused]], [['m2', ...refused]], [[null, ...refused]]],
+  );
+});
+
+test('a member is unhealthy if no other member knows its client URL', async () => {
+  await using third = await startHealthyMember(3, () => [listed(4)]);
+  await using second = await startHealthyMember(2, () => [listed(1), listed(3, third.url), listed(4)]);
+  await using first = await startHealthyMember(1, () => [listed(1), listed(2, second.url), listed(3), listed(4)]);
+  assert.deepEqual(await summarize([first.url], true), [
+    ['m1', first.url, 'yes'],
+    ['m2', second.url, 'yes'],
+    ['m3', third.url, 'yes'],
+    ['m4', null, 'no: not connected at its peer address m4:2380, so its client URL is unknown'],
+  ]);
+});

@@ -1,5 +1,6 @@
 /** Collects each member's own status, and formats it as table rows. */
 
+import type { ApiMember } from '../client/api/membership.ts';
 import type { ApiStatus } from '../client/api/status.ts';
 import type { Client } from '../client/client.ts';
 import type { EndpointStatus } from '../client/cluster/diagnostics.ts';
@@ -12,24 +13,80 @@ export type MemberView = {
   readonly problem: string | null;
 };
 
+/** A member that cannot be queried, because it has not connected to any member that responded. */
+export type UnlocatedMember = {
+  /** Empty if etcd's API added the member, and it has never started. */
+  readonly name: string;
+  readonly endpoint: null;
+  readonly status: null;
+  readonly problem: string;
+};
+
 const READINESS_TIMEOUT_MS = 3_000;
 
 /** Checks that only `quorate etcd` has. A learner is healthy, and the status describes corruption better. */
 const IGNORED_CHECKS: ReadonlySet<string> = new Set(['non_learner', 'data_corruption']);
 
-/** Queries the endpoints, and any other members that they know. */
-export async function viewMembers(client: Client): Promise<MemberView[]> {
-  const asked = await client.statuses();
-  const known = new Set(
-    asked.flatMap((one) => ('status' in one ? [one.status.client_url, one.endpoint] : [one.endpoint])),
+/**
+ * Queries the endpoints, and any other members that they know.
+ *
+ * @param areEndpointsGuessed whether the endpoints are only defaults, at which no member may exist
+ */
+export async function viewMembers(
+  client: Client,
+  areEndpointsGuessed = false,
+): Promise<(MemberView | UnlocatedMember)[]> {
+  const first = await client.statuses();
+  const asked = areEndpointsGuessed ? withoutWrongGuesses(first) : first;
+  // A member may know a URL that the members before it did not.
+  for (let urls = unaskedUrls(asked); urls.length > 0; urls = unaskedUrls(asked))
+    asked.push(
+      ...(await Promise.all(urls.map(async (url) => ({ ...(await client.at(url).statuses())[0]!, endpoint: url })))),
+    );
+  return [...(await Promise.all(asked.map((one) => withProblem(client, one)))), ...unlocatedMembers(asked)];
+}
+
+const statusesIn = (asked: readonly EndpointStatus[]): ApiStatus[] =>
+  asked.flatMap((one) => ('status' in one ? [one.status] : []));
+
+const membersIn = (asked: readonly EndpointStatus[]): ApiMember[] =>
+  statusesIn(asked).flatMap(({ members = [] }) => members);
+
+/** Once a membership says which members exist, a silent endpoint outside it is not one of them. */
+function withoutWrongGuesses(asked: EndpointStatus[]): EndpointStatus[] {
+  const members = membersIn(asked);
+  if (members.length === 0) return asked;
+  return asked.filter(
+    (one) =>
+      'status' in one ||
+      one.error.code === 'unauthenticated' ||
+      members.some(({ client_url }) => client_url === one.endpoint),
   );
-  const others = new Set(
-    asked
-      .flatMap((one) => ('status' in one ? (one.status.members ?? []) : []))
-      .flatMap(({ client_url }) => client_url ?? []),
-  );
-  const more = [...others].filter((url) => !known.has(url)).map(async (url) => (await client.at(url).statuses())[0]!);
-  return Promise.all([...asked, ...(await Promise.all(more))].map((one) => withProblem(client, one)));
+}
+
+function unaskedUrls(asked: readonly EndpointStatus[]): string[] {
+  const known = new Set([
+    ...asked.map(({ endpoint }) => endpoint),
+    ...statusesIn(asked).map(({ client_url }) => client_url),
+  ]);
+  const listed = new Set(membersIn(asked).flatMap(({ client_url }) => client_url ?? []));
+  return [...listed].filter((url) => !known.has(url));
+}
+
+function unlocatedMembers(asked: readonly EndpointStatus[]): UnlocatedMember[] {
+  const members = membersIn(asked);
+  const statuses = statusesIn(asked);
+  const hasRow = ({ id, peer_address }: ApiMember): boolean =>
+    members.some((listed) => listed.id === id && listed.client_url !== undefined) ||
+    statuses.some((status) => status.member_id === id || status.peer_address === peer_address);
+  return [...new Map(members.map((member) => [member.id, member])).values()]
+    .filter((member) => !hasRow(member))
+    .map(({ name, peer_address }) => ({
+      name,
+      endpoint: null,
+      status: null,
+      problem: `not connected at its peer address ${peer_address}, so its client URL is unknown`,
+    }));
 }
 
 /** Queries only the endpoints. */
@@ -94,12 +151,16 @@ export const statusHeaders: readonly string[] = [
   'HEALTHY',
 ];
 
-export function statusRows(views: readonly MemberView[]): Cell[][] {
+export function statusRows(views: readonly (MemberView | UnlocatedMember)[]): Cell[][] {
   const newestCommit = Math.max(0, ...views.map(({ status }) => status?.commit ?? 0));
   const members = views.flatMap(({ status }) => status?.members ?? []);
-  return views.map(({ endpoint, status, problem }) => {
+  return views.map((view) => {
+    const { endpoint, status, problem } = view;
     const healthy = problem === null ? 'yes' : `no: ${problem}`;
-    const knownName = members.find(({ client_url }) => client_url === endpoint)?.name ?? null;
+    const knownName =
+      view.endpoint === null
+        ? view.name || null
+        : (members.find(({ client_url }) => client_url === endpoint)?.name ?? null);
     if (status === null) return [knownName, endpoint, null, null, null, null, null, null, healthy];
     const { name, term, commit, applied, db_size_bytes: size } = status;
     const lag = applied === undefined ? null : newestCommit - applied;

@@ -12,7 +12,7 @@ export function define(command: Command): void {
       .addHelpText(
         'after',
         `
-A liveness check for supervisors such as Docker Compose and Swarm. The exit code is 0 if the member responds, even while
+A liveness check for supervisors such as Docker and Docker Compose. The exit code is 0 if the member responds, even while
 it waits for the cluster to bootstrap or to elect a leader. To check the whole cluster, use quorate status.
 
 Examples:

@@ -1,7 +1,7 @@
 /** `quorate status` */
 import type { Command } from 'commander';
 import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
-import { type MemberView, statusHeaders, statusRows, viewMembers } from '../members-view.ts';
+import { type MemberView, statusHeaders, statusRows, type UnlocatedMember, viewMembers } from '../members-view.ts';
 import { replicationLine } from '../replication-line.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { renderTable } from '../terminal/table.ts';
@@ -14,6 +14,7 @@ export function define(command: Command): void {
         `
 Each member reports its own view. LAG is the number of committed entries that it has not applied yet.
 The newest revision of any member follows on standard error. The exit code is 1 if any member is unhealthy.
+Every member of the cluster has a row. A default endpoint has none if it is silent and belongs to no member.
 
 Examples:
   quorate status
@@ -23,14 +24,15 @@ Examples:
   );
 }
 
-async function status(options: ConnectionOptions): Promise<void> {
-  const views = await viewMembers(await connectBriefly(options));
+async function status(options: ConnectionOptions, command: Command): Promise<void> {
+  const areEndpointsGuessed = command.getOptionValueSource('endpoints') === 'default';
+  const views = await viewMembers(await connectBriefly(options), areEndpointsGuessed);
   if (options.json) printJson(views);
   else printTable(views);
   if (views.some(({ problem }) => problem !== null)) process.exitCode = 1;
 }
 
-function printTable(views: readonly MemberView[]): void {
+function printTable(views: readonly (MemberView | UnlocatedMember)[]): void {
   const statuses = views.flatMap(({ status: one }) => one ?? []);
   const line = replicationLine(statuses.find(({ role }) => role === 'Leader') ?? statuses[0] ?? {});
   printLines([...renderTable(statusHeaders, statusRows(views)), ...(line === null ? [] : ['', line])]);
