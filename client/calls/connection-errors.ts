@@ -26,6 +26,8 @@ const UNTRUSTED: ReadonlySet<string> = new Set([
 /** The error codes of Node.js and OpenSSL for a certificate that either side cannot use or does not accept. */
 const CERTIFICATE_CODE = /CERT|CRL|X509|_CA$|^UNABLE_TO_|^(?:INVALID_PURPOSE|PATH_LENGTH_EXCEEDED|UNSPECIFIED)$/;
 
+const LOOPBACK_URL = /^https?:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\])(?:[:/]|$)/;
+
 /** Classifies an error by its innermost cause. `Closed`: the server closed the connection without a response. */
 export function classifyConnectionError(exception: unknown): 'Refused' | 'Certificate' | 'Closed' | 'Other' {
   const errors = errorsWithin(exception);
@@ -55,7 +57,14 @@ export function describeConnectionFailure(exception: unknown, url: string): Conn
   const [, denoReason] = DENO_NOT_CONNECTED.exec(message) ?? [];
   if (denoReason !== undefined) return { wasConnected: false, why: denoReason };
   const why = mistakeBehind(errors, code, url) ?? (code === undefined ? message : `${message} (${code})`);
-  return { wasConnected: true, why };
+  return { wasConnected: true, why: LOOPBACK_URL.test(url) ? withPublishedPortHint(why, errors) : why };
+}
+
+/** On loopback, Docker's proxy accepts the connection. If the container refuses it, the proxy closes or resets it. */
+function withPublishedPortHint(why: string, errors: readonly SystemError[]): string {
+  const hint = "a container's published port has no listener (check --listen-client)";
+  if (isClosedWithoutResponse(errors)) return `${hint}, or ${why}`;
+  return findCode(errors) === 'ECONNRESET' ? `${why}, as when ${hint}` : why;
 }
 
 /** Returns a hint if the errors suggest a configuration mistake. */
