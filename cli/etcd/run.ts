@@ -61,8 +61,8 @@ function nameProcess(): void {
 }
 
 function onReady(log: Log): void {
-  // Scripts and test frameworks wait for these words.
-  log('info', 'ready', { msg: 'ready to serve client requests' });
+  // Scripts and test frameworks wait for these words. Testcontainers for Node.js waits for the status.
+  log('info', 'ready', { msg: 'ready to serve client requests', status: 'SERVING' });
   const socket = process.env['NOTIFY_SOCKET'];
   if (!socket) return;
   notifySystemd(socket, 'READY=1').catch((error: Error) =>

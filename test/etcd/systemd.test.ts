@@ -54,6 +54,7 @@ test('the main process notifies systemd once it accepts writes, and stops cleanl
       .map((line) => JSON.parse(line));
     assert.equal(lines.filter(({ flag }) => flag === '--snapshot-count').length, 1);
     assert.equal(lines.filter(({ msg }) => msg === 'ready to serve client requests').length, 1);
+    assert.match(log, /"status":"SERVING"/);
   }
 });
 
