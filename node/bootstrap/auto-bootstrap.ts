@@ -49,7 +49,7 @@ export async function bootstrapOrJoin(options: AutoBootstrapOptions): Promise<vo
       return;
     }
     case 'Expect': {
-      const endpoints = bootstrapMode.urls.length === 0 ? [self] : bootstrapMode.urls;
+      const endpoints = bootstrapMode.urls;
       if (endpoints.length !== bootstrapMode.count) {
         throw new ConfigError([
           `--bootstrap-expect is ${bootstrapMode.count}, but --join has ${endpoints.length} URLs: list the client ` +

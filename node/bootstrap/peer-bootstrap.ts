@@ -45,15 +45,18 @@ const UNREPORTED_FORMAT = 6;
 export class PeerBootstrapper implements InquiryHandler {
   readonly #settings: PeerBootstrap;
   readonly #log: Log;
+  readonly #assertMayBootstrap: () => Promise<void>;
   #member: LocalMember | null = null;
   /** The status that this member reports to its peers while it waits to bootstrap. */
   #empty: EmptyStatus | null = null;
   /** Serves the peer port until the member has a cluster. */
   #listener: Listener | null = null;
 
-  constructor(settings: PeerBootstrap, log: Log) {
+  /** @param assertMayBootstrap called before the member accepts a bootstrap record, but not before a join */
+  constructor(settings: PeerBootstrap, log: Log, assertMayBootstrap: () => Promise<void>) {
     this.#settings = settings;
     this.#log = log;
+    this.#assertMayBootstrap = assertMayBootstrap;
   }
 
   /**
@@ -123,8 +126,13 @@ export class PeerBootstrapper implements InquiryHandler {
       majoritySinceMs = step.kind === 'BootstrapSoon' ? (majoritySinceMs ?? nowMs) : null;
       if (step.kind === 'Refuse') throw new ConfigError([step.message]);
       if (step.kind === 'Join') return member.join(step.record);
-      if (step.kind === 'Bootstrap' || (step.kind === 'BootstrapSoon' && nowMs - majoritySinceMs! >= STRAGGLER_WAIT_MS))
+      if (
+        step.kind === 'Bootstrap' ||
+        (step.kind === 'BootstrapSoon' && nowMs - majoritySinceMs! >= STRAGGLER_WAIT_MS)
+      ) {
+        await this.#assertMayBootstrap();
         return void (await member.bootstrap(step.record));
+      }
       if (step.message !== logged) this.#log('info', 'forming_waits', { message: step.message });
       logged = step.message;
     }

@@ -22,6 +22,9 @@ export type BootstrapMode =
   | { readonly kind: 'Join'; readonly urls: readonly string[]; readonly replace: number | null }
   | PeerBootstrap;
 
+/** Whether the mode is `--bootstrap-expect 1` without `--join`. */
+export const bootstrapsAlone = (mode: BootstrapMode): boolean => mode.kind === 'Expect' && mode.urls.length === 0;
+
 type Regrouped =
   | 'listenClient'
   | 'listenPeer'
@@ -93,14 +96,14 @@ function refuseContradictions(all: Settings, context: z.RefinementCtx): void {
     refuse(
       'listenClient',
       `is a wildcard address, which clients cannot connect to: also set ${flag('advertiseClientUrl')}, such as ` +
-        'http://{{private}}:2379',
+        suggestAddresses((host) => `http://${host}:2379`),
     );
   }
   if (all.advertisePeer === null && isWildcard(all.listenPeer)) {
     refuse(
       'listenPeer',
       `is a wildcard address, which peers cannot connect to: also set ${flag('advertisePeer')}, such as ` +
-        '{{private}}:2380',
+        suggestAddresses((host) => `${host}:2380`),
     );
   }
 
@@ -121,6 +124,14 @@ function needTogether(all: Settings, names: readonly SettingName[], refuse: Refu
 
 function isWildcard(address: string): boolean {
   return /^(?:0\.0\.0\.0|\[::\]):/.test(address);
+}
+
+/** The membership stores the peer address, and a container's IP address can change with every restart. */
+function suggestAddresses(addressOf: (host: string) => string): string {
+  return (
+    `${addressOf('{{hostname}}')} for a container with a fixed, resolvable name, or ` +
+    `${addressOf('{{private}}')} for a machine with a fixed address`
+  );
 }
 
 function assemble(all: Settings): Config {

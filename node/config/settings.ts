@@ -105,7 +105,7 @@ const shape = {
   }),
   bootstrapExpect: maybe(integer(1, 7), 'Bootstrap and joining', 'bootstrap-expect', {
     placeholder: 'COUNT',
-    help: 'Bootstrap a new cluster once this many members without data have found each other through --join.',
+    help: 'Bootstrap a new cluster once this many members without data have found each other through --join. With 1, --join is optional.',
   }),
   join: maybe(urls, 'Bootstrap and joining', 'join', {
     placeholder: 'URL,…',

@@ -7,6 +7,7 @@ import { memoryLimit } from '../process/memory-limit.ts';
 import { processResources } from '../process/resources.ts';
 import type { MemberOptions } from '../server/options.ts';
 import type { Addresses } from './addresses.ts';
+import { bootstrapAdvice } from './bootstrap-advice.ts';
 
 /**
  * Raft ticks per heartbeat. More ticks give finer timeouts, but each one wakes the CPU, which is most of an idle
@@ -22,15 +23,13 @@ const MAX_AWAITED_LOG_BYTES = 256 << 20;
 const AWAITED_LOG_SHARE = 1 / 8;
 /** The backoff between attempts to connect to a peer. */
 export const RECONNECT = { minMs: 20, maxMs: 400 } as const;
-const BOOTSTRAP_ADVICE = 'for a new single-member cluster, start it with --bootstrap-expect 1';
 
 export function memberOptions(config: Config, addresses: Addresses, version: string): MemberOptions {
   const initialCluster = configuredInitialCluster(addresses);
   const resources = processResources(memoryLimit(config.memoryLimitBytes).bytes);
-  // The operator sets a preStop key on every member, and bootstraps them itself.
-  const waitsForUser = addresses.bootstrapMode.kind === 'Wait' && config.prestopKey === null;
+  const advice = bootstrapAdvice(config, addresses);
   return {
-    ...(waitsForUser && { bootstrapAdvice: BOOTSTRAP_ADVICE }),
+    ...(advice !== null && { bootstrapAdvice: advice }),
     ...(initialCluster === null ? {} : { initialCluster }),
     name: addresses.name,
     peerAddress: addresses.advertisePeer,

@@ -4,9 +4,12 @@ import { resolve } from 'node:path';
 import { hasJoinMarker, removeJoinMarker, writeJoinMarker } from '../bootstrap/join-marker.ts';
 import { openDirectory } from '../bootstrap/open-data-directory.ts';
 import { publishMember } from '../bootstrap/publish-member.ts';
-import type { Config } from '../config/config.ts';
+import { assertNoRestoreBelow } from '../bootstrap/restored-below.ts';
+import { bootstrapsAlone, type Config } from '../config/config.ts';
 import { memberDirectoryIn } from '../config/etcd/data-layout.ts';
 import type { PeerBootstrap } from '../config/membership.ts';
+import { readDirectoryRecord } from '../data-directory/directory-record.ts';
+import { systemDisk } from '../data-directory/system-disk.ts';
 import { ConfigError } from '../process/configuration.ts';
 import type { Log } from '../runtime/log.ts';
 import { directFetch } from '../runtime/proxy/direct-fetch.ts';
@@ -67,7 +70,9 @@ async function peerBootstrap(flags: PeerBootstrap, directory: string, context: S
     open: () => openDirectory(directory, config.logArchiveBytes, { log }),
     log,
   });
-  const bootstrapper = new (await import('../bootstrap/peer-bootstrap.ts')).PeerBootstrapper(flags, log);
+  const { PeerBootstrapper } = await import('../bootstrap/peer-bootstrap.ts');
+  // The same flags bootstrap a cluster or join one, so the check must wait until the peers have responded.
+  const bootstrapper = new PeerBootstrapper(flags, log, () => assertNoRestoreBelow(config.dataDir, addresses.name));
   const attributes = { name: addresses.name, clientUrls: [addresses.advertiseClientUrl, ...config.otherClientUrls] };
   const run: Bootstrap['run'] = async (member, network) => {
     await bootstrapper.run(member, network, signal);
@@ -77,9 +82,22 @@ async function peerBootstrap(flags: PeerBootstrap, directory: string, context: S
 }
 
 async function clientBootstrap(context: StartContext): Promise<Bootstrap> {
+  const { config, addresses } = context;
+  const { kind } = addresses.bootstrapMode;
+  // Check before the client port opens, because any initial member may then send the bootstrap record.
+  if (kind !== 'Wait' && kind !== 'Join' && (await lacksGrant(config.dataDir)))
+    await assertNoRestoreBelow(config.dataDir, addresses.name);
   const run: Bootstrap['run'] = (member) =>
     hasNoData(member) ? enterCluster(member, context) : resumeJoin(member, context);
   return { port: 'Client', inquiries: undefined, run };
+}
+
+/** An unreadable record may hold a grant. The member reports the cause when it opens the directory. */
+function lacksGrant(directory: string): Promise<boolean> {
+  return readDirectoryRecord(systemDisk, directory).then(
+    (record) => record === null || record.identity.grant.kind === 'None',
+    () => false,
+  );
 }
 
 async function enterCluster(member: LocalMember, context: StartContext): Promise<void> {
@@ -90,7 +108,7 @@ async function enterCluster(member: LocalMember, context: StartContext): Promise
     return join(member, context);
   }
   await removeJoinMarker(dataDir);
-  if (kind !== 'Wait') await autoBootstrap(context);
+  if (kind !== 'Wait') await autoBootstrap(member, context);
 }
 
 async function resumeJoin(member: LocalMember, context: StartContext): Promise<void> {
@@ -108,7 +126,7 @@ async function resumeJoin(member: LocalMember, context: StartContext): Promise<v
 }
 
 async function join(member: LocalMember, context: StartContext): Promise<void> {
-  const hasJoined = await autoBootstrap(context);
+  const hasJoined = await autoBootstrap(member, context);
   // After a refusal, an administrator may add this member, and intend it as a learner.
   const wasRefused = !context.signal.aborted && hasNoData(member);
   if (hasJoined || wasRefused) await removeJoinMarker(context.config.dataDir);
@@ -118,26 +136,12 @@ async function join(member: LocalMember, context: StartContext): Promise<void> {
  * Returns whether it succeeded.
  * @throws ConfigError if the bootstrap settings are invalid, so that the process supervisor notices
  */
-async function autoBootstrap({ config, addresses, tls: { clientTls }, log, signal }: StartContext): Promise<boolean> {
+async function autoBootstrap(member: LocalMember, context: StartContext): Promise<boolean> {
+  const { addresses, log, signal } = context;
   try {
-    // Load the module lazily, because the client and its fetch account for a fifth of an idle member's memory.
-    const { bootstrapOrJoin } = await import('../bootstrap/auto-bootstrap.ts');
-    const fetch =
-      clientTls === null
-        ? directFetch
-        : (await import('../../client/tls.ts')).tlsFetch(() => clientCredentials(clientTls));
-    await bootstrapOrJoin({
-      bootstrapMode: addresses.bootstrapMode,
-      self: addresses.advertiseClientUrl,
-      token:
-        config.adminTokenFile === null
-          ? undefined
-          : documentText(readFileSync(config.adminTokenFile), config.adminTokenFile).split('\n')[0]?.trim(),
-      fetch,
-      log,
-      signal,
-      onProgress: (progress) => log('info', 'joining', progress),
-    });
+    if (bootstrapsAlone(addresses.bootstrapMode))
+      await (await import('../bootstrap/bootstrap-alone.ts')).bootstrapAlone(member);
+    else await enterThroughClientPorts(context);
     return true;
   } catch (error) {
     if (signal.aborted) return false;
@@ -145,4 +149,31 @@ async function autoBootstrap({ config, addresses, tls: { clientTls }, log, signa
     log('error', 'bootstrap_failed', { message: error instanceof Error ? error.message : String(error) });
     return false;
   }
+}
+
+async function enterThroughClientPorts({
+  config,
+  addresses,
+  tls: { clientTls },
+  log,
+  signal,
+}: StartContext): Promise<void> {
+  // Load the module lazily, because the client and its fetch account for a fifth of an idle member's memory.
+  const { bootstrapOrJoin } = await import('../bootstrap/auto-bootstrap.ts');
+  const fetch =
+    clientTls === null
+      ? directFetch
+      : (await import('../../client/tls.ts')).tlsFetch(() => clientCredentials(clientTls));
+  await bootstrapOrJoin({
+    bootstrapMode: addresses.bootstrapMode,
+    self: addresses.advertiseClientUrl,
+    token:
+      config.adminTokenFile === null
+        ? undefined
+        : documentText(readFileSync(config.adminTokenFile), config.adminTokenFile).split('\n')[0]?.trim(),
+    fetch,
+    log,
+    signal,
+    onProgress: (progress) => log('info', 'joining', progress),
+  });
 }

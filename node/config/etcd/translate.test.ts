@@ -158,6 +158,12 @@ test("in the image, a relative data directory does not hide the data in etcd's w
   assert.equal(configOf('', { hasData }).dataDir, 'default.etcd');
 });
 
+test("in the etcd-compatible image, a relative data directory does not hide the default image's data", () => {
+  const inImage = { hasData: (path: string) => path === '/data/default.etcd', env: { QUORATE_DATA_DIR: '/data' } };
+  assertRefused('', /set --data-dir to \/data\/default\.etcd$/, inImage);
+  assert.equal(configOf('--data-dir=/default.etcd', inImage).dataDir, '/default.etcd');
+});
+
 test("a member does not start empty beside Bitnami's data or volume", () => {
   const exists = (path: string): boolean => path === '/bitnami/etcd';
   assertRefused('', /set ETCD_DATA_DIR to \/bitnami\/etcd\/data/, { exists });

@@ -87,9 +87,12 @@ const BITNAMI_VOLUME = '/bitnami/etcd';
 /** Fails if the member would start empty beside the data, or outside the volume, that it was evidently meant to use. */
 function rejectMissedData(flags: Flags, dataDir: string, env: Environment, { hasData, exists }: Machine): void {
   if (hasData(dataDir)) return;
-  // Quorate's image always sets this variable. Its working directory differs from that of etcd's images.
-  const isMoved = Boolean(env['QUORATE_DATA_DIR']) && !isAbsolute(dataDir);
-  const moved = isMoved ? ETCD_WORKING_DIRECTORIES.map((directory) => join(directory, dataDir)) : [];
+  // Both of Quorate's images set this variable to the default image's working directory. A change of image moves a
+  // relative path.
+  const imageDirectory = env['QUORATE_DATA_DIR'];
+  const workingDirectories =
+    imageDirectory && !isAbsolute(dataDir) ? [...ETCD_WORKING_DIRECTORIES, imageDirectory] : [];
+  const moved = workingDirectories.map((directory) => join(directory, dataDir));
   const found = [...moved, ...nestedDataDirectories(dataDir), `${BITNAMI_VOLUME}/data`].find(hasData);
   const setting = flags.where('data-dir');
   if (found !== undefined) throw new UserError(`${dataDir} has no data, but ${found} does: set ${setting} to ${found}`);
