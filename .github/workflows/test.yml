@@ -67,6 +67,16 @@ jobs:
       - uses: ./.github/actions/setup
       - run: npm run test:${{ matrix.suite }} -- --install --verbose
 
+  docker:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    env:
+      DOCKER_HOST: unix:///var/run/docker.sock
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/setup
+      - run: npm run test:docker -- --install --verbose
+
   e2e:
     runs-on: ubuntu-24.04
     timeout-minutes: 190

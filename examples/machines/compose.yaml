@@ -1,5 +1,5 @@
 # Three members in containers on one machine: docker compose --file examples/machines/compose.yaml up
-# For three machines, run one service on each, and replace m1, m2 and m3 with the machines' addresses.
+# docs/guides/docker.md describes upgrades, backups and restores.
 x-member: &member
   image: quorate:dev
   restart: unless-stopped
@@ -7,9 +7,12 @@ x-member: &member
   stop_grace_period: 20s
   healthcheck:
     test: ["CMD", "quorate", "health"]
+    interval: 5s
+    start_period: 1m
   environment:
     QUORATE_LISTEN_CLIENT: 0.0.0.0:2379
     QUORATE_LISTEN_PEER: 0.0.0.0:2380
+    # A container keeps its host name across restarts, but not its IP address.
     QUORATE_ADVERTISE_CLIENT_URL: http://{{hostname}}:2379
     QUORATE_ADVERTISE_PEER: "{{hostname}}:2380"
     QUORATE_INITIAL_CLUSTER: m1=http://m1:2379,m2=http://m2:2379,m3=http://m3:2379

@@ -1,13 +1,13 @@
 /**
  * Runs the commands of docs/guides/deploy-on-machines.md and the files in examples/machines/, with loopback ports in
- * place of the three machines. Steps that need root or Docker are omitted.
+ * place of the three machines. Steps that need root are omitted.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { type Program, run, start } from '../cli/testing/program.ts';
+import { type Program, start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
@@ -56,22 +56,4 @@ test('with the documented certificates, the systemd unit starts members that req
     shell.run('env --unset=QUORATE_CERT --unset=QUORATE_KEY quorate get greeting --timeout 2s'),
     /no member answered/,
   );
-});
-
-test('the services of the Compose file form a cluster', async () => {
-  await using directory = await temporaryDirectory();
-  const loopback = await Loopback.reserve();
-  const { services } = parse(example('compose.yaml'), { merge: true });
-  assert.deepEqual(Object.keys(services), ['m1', 'm2', 'm3']);
-  await using members = new AsyncDisposableStack();
-  const endpoints: string[] = [];
-  for (const n of numbers) {
-    const { hostname, environment } = services[`m${n}`];
-    const env: Record<string, string> = { QUORATE_NAME: hostname, QUORATE_DATA_DIR: `${directory.path}/${hostname}` };
-    for (const [name, value] of Object.entries<string>(environment)) env[name] = loopback.exchange(value, n);
-    endpoints.push(env['QUORATE_ADVERTISE_CLIENT_URL']!);
-    members.use(start(['node'], { env }));
-  }
-  const { code, stderr } = await run(['put', 'a', '1', '--timeout=60s', `--endpoints=${endpoints.join(',')}`]);
-  assert.equal(code, 0, stderr);
 });

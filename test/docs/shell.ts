@@ -7,6 +7,8 @@ export type ShellOptions = {
   readonly timeoutMs: number;
   /** The file that stores variables and functions between commands. */
   readonly variables: string;
+  /** A command that runs its arguments, such as in another network namespace. */
+  readonly wrapper?: readonly string[];
 };
 
 export class Shell {
@@ -18,11 +20,12 @@ export class Shell {
 
   /** Runs a line, and returns its standard output. */
   run(line: string): Promise<string> {
-    const { cwd, env, timeoutMs, variables } = this.#options;
+    const { cwd, env, timeoutMs, variables, wrapper = [] } = this.#options;
     const script = `set -euo pipefail; touch ${variables}; source ${variables}; set -a; ${line}\n{ export -p; declare -f; } >${variables}`;
     return new Promise((resolve, reject) => {
       const options = { cwd, env, timeout: timeoutMs, maxBuffer: 64 << 20 };
-      execFile('bash', ['-c', script], options, (error, stdout, stderr) => {
+      const [program, ...args] = [...wrapper, 'bash', '-c', script];
+      execFile(program!, args, options, (error, stdout, stderr) => {
         if (error === null) resolve(stdout);
         else reject(new Error(`$ ${line}\n${stdout}${stderr}${error.killed === true ? 'it did not end' : ''}`));
       });

@@ -16,6 +16,7 @@ const given = new Command('npm run image --')
   .description('Build the release image for this platform, as localhost/quorate:test.')
   .requiredOption('--out <file>', 'OCI archive to write')
   .option('--etcd', 'build the etcd-compatible image instead, as localhost/quorate:test-etcd; needs Go')
+  .option('--tag <tag>', "the tag to use instead of 'test'", 'test')
   .option('--debian-mirror <url...>', 'Debian mirrors to use instead of the apt sources')
   .parse()
   .opts();
@@ -23,7 +24,7 @@ const given = new Command('npm run image --')
 const work = mkdtempSync(path.join(os.tmpdir(), 'quorate-image-'));
 try {
   const { hash: revision, committedAt: createdAt } = readCommit();
-  const metadata = { repository: 'localhost/quorate', version: 'test', revision, createdAt };
+  const metadata = { repository: 'localhost/quorate', version: given['tag'], revision, createdAt };
   const parts = await fetchImageParts(path.join(work, 'parts'), given['debianMirror'] ?? [], [hostPlatform()]);
   const variant = given['etcd'] ? etcdVariant : defaultVariant;
   await writeImage(given['out'], path.join(work, 'image'), parts, variant, metadata, GZIP_LEVEL);

@@ -118,6 +118,13 @@ export const prerequisites = {
     isMet: () => succeeds('unshare', '--map-root-user', '--net', '--pid', '--fork', '--mount-proc', 'true'),
     remedy: { advice: 'run the suite as root; a container needs --privileged' },
   },
+  docker: {
+    description: 'the Docker engine that DOCKER_HOST names, and Docker Compose',
+    // Without the variable, the client would use an engine that the user has not offered to the tests.
+    isMet: () =>
+      Boolean(process.env['DOCKER_HOST']) && succeeds('docker', 'version') && succeeds('docker', 'compose', 'version'),
+    remedy: { advice: 'start Docker, and run: export DOCKER_HOST=unix:///var/run/docker.sock' },
+  },
   kubernetes: variables('a disposable Kubernetes cluster', 'QUORATE_E2E_CONTEXT', 'QUORATE_E2E_IMAGE'),
   'upgrade-image': variables('a second tag of the image', 'QUORATE_E2E_UPGRADE_IMAGE'),
   'image-builder': variables('a command that builds images for the nodes', 'QUORATE_E2E_BUILD_IMAGE'),

@@ -12,6 +12,7 @@ Without arguments, runs the static checks and the core suite.
   --suite NAME  run a suite: ${SUITES.join(', ')}, all, or ci (what .ci/run adds to core)
   --quick       run the fastest and the most important files, without the checks
   --no-e2e      leave out the tests that need a Kubernetes cluster
+  --no-docker   leave out the tests that need a Docker engine
   --install     install missing prerequisites instead of failing
   --resume      skip the files that have already passed on this code
   --shard I/N   run part I of N; only part 1 runs the checks
@@ -41,6 +42,7 @@ export function select(args: readonly string[], all: readonly TestFile[]): Selec
       suite: { type: 'string', default: 'core' },
       quick: { type: 'boolean', default: false },
       'no-e2e': { type: 'boolean', default: false },
+      'no-docker': { type: 'boolean', default: false },
       install: { type: 'boolean', default: false },
       resume: { type: 'boolean', default: false },
       record: { type: 'boolean', default: false },
@@ -55,7 +57,9 @@ export function select(args: readonly string[], all: readonly TestFile[]): Selec
   if (shard < 1 || shard > shardCount) throw new Error(`invalid --shard '${values.shard}': use I/N, such as 1/4`);
 
   const scope = positionals.length > 0 ? selectPaths(positionals, all) : selectSuite(values.suite, values.quick, all);
-  const included = scope.files.filter(({ suite }) => !(values['no-e2e'] && suite === 'e2e'));
+  const included = scope.files
+    .filter(({ suite }) => !(values['no-e2e'] && suite === 'e2e'))
+    .filter(({ suite }) => !(values['no-docker'] && suite === 'docker'));
   const files = takeShard(included, shard, shardCount);
   if (files.length === 0) throw new Error('these options select no test file');
   return {

@@ -62,8 +62,8 @@ export function selectForCi(files: readonly TestFile[], budgetCoreSeconds = CI_B
 
 /** What a file takes from a machine with two cores. */
 function coreSeconds({ suite, needs, runsAlone, seconds, cpuSeconds }: TestFile): number {
-  // The CPU time of a file does not include Kubernetes and its pods.
-  if (suite === 'e2e') return seconds;
+  // The CPU time of a file does not include Kubernetes, Docker and their containers.
+  if (suite === 'e2e' || suite === 'docker') return seconds;
   const installSeconds = needs.some((name) => INSTALLERS.includes(name)) ? INSTALL_CORE_SECONDS : 0;
   return installSeconds + (runsAlone ? 2 * seconds : cpuSeconds);
 }
