@@ -234,6 +234,7 @@ function startExample(
       '--eval',
       (preamble + source)
         .replace(/'quorate[-/]client'/g, `'${import.meta.resolve('../../client/index.ts')}'`)
+        .replace('quorate-client/node', import.meta.resolve('../../client/node/index.ts'))
         .replace('./endpoints.ts', import.meta.resolve('../../examples/endpoints.ts'))
         .replace(/\['http.*?\]/, endpoints),
     ],

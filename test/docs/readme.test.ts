@@ -38,6 +38,7 @@ test('the application prints a value and its changes', async (t) => {
   await using cluster = await UpCluster.start();
   const [, example] = /```ts\n(.*?)```/s.exec(read('README.md'))!;
   const source = example!
+    .replace('quorate-client/node', './client/node/index.ts')
     .replace('quorate-client', './client/index.ts')
     .replace(/\['http.*?\]/, JSON.stringify(cluster.endpoints));
   const application = spawn(process.execPath, ['--input-type=module-typescript', '--eval', source], {
