@@ -26,6 +26,11 @@ export class Client {
   readonly host: Host;
   readonly connectedMs: number;
   readonly disconnect: () => void;
+  /**
+   * Handles an unexpected error in the code that serves this connection: closes the connection, which frees all that it
+   * holds, and reports the error. Never pass it an error of Raft, the log or the store, which must stop the member.
+   */
+  readonly contain: (error: unknown) => void;
   readonly usage: Usage = noUsage();
   /** The user of the latest authenticated request. */
   user: string | null = null;
@@ -40,7 +45,14 @@ export class Client {
   /** When `servedCount` last grew, or else when the client connected. */
   lastServedMs: number;
 
-  constructor(id: number, address: string, host: Host, nowMs: number, disconnect: () => void) {
+  constructor(
+    id: number,
+    address: string,
+    host: Host,
+    nowMs: number,
+    disconnect: () => void,
+    report: (error: unknown) => void = throwUncaught,
+  ) {
     this.id = id;
     this.address = address;
     this.host = host;
@@ -48,6 +60,21 @@ export class Client {
     this.lastActiveMs = nowMs;
     this.lastServedMs = nowMs;
     this.disconnect = disconnect;
+    this.contain = (error) => {
+      disconnect();
+      report(error);
+    };
+  }
+
+  /** Wraps a callback that serves this connection, so that its errors go to `contain`. */
+  guard<Args extends unknown[]>(callback: (...args: Args) => void): (...args: Args) => void {
+    return (...args) => {
+      try {
+        callback(...args);
+      } catch (error) {
+        this.contain(error);
+      }
+    };
   }
 
   noteServed(nowMs: number): void {
@@ -61,6 +88,13 @@ export class Client {
     const { calls, httpRequests, eventStreams } = this.usage;
     return calls + httpRequests + eventStreams;
   }
+}
+
+/** Throws outside the caller's stack, where no `catch` can hide the error. */
+export function throwUncaught(error: unknown): void {
+  queueMicrotask(() => {
+    throw error;
+  });
 }
 
 function noUsage(): Usage {

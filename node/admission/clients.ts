@@ -4,7 +4,7 @@
  * stream, and which gives way to newer guests.
  */
 import type { Clock } from '../runtime/clock.ts';
-import { Client, Host } from './client.ts';
+import { Client, Host, throwUncaught } from './client.ts';
 import { overloaded } from './limit-error.ts';
 import type { Limits } from './limits.ts';
 
@@ -30,6 +30,8 @@ export class Clients implements Iterable<Client> {
   maxConnections: number;
   /** The number of connections that were closed because of the limit. */
   evictedCount = 0;
+  /** Reports an error after `Client.contain`. The default fails any test that causes one. */
+  onContainedError: (error: unknown, client: Client) => void = throwUncaught;
   readonly #clock: Clock;
   readonly #limits: Limits;
   readonly #guests = new Set<Client>();
@@ -80,10 +82,12 @@ export class Clients implements Iterable<Client> {
     const port = socket.remotePort === undefined ? '' : `:${socket.remotePort}`;
     const address = `${ip.includes(':') ? `[${ip}]` : ip}${port}`;
     const host = this.#hosts.get(ip) ?? new Host(ip);
-    const client = new Client(++this.#lastId, address, host, this.#clock.nowMs(), () => {
+    const disconnect = (): void => {
       this.#remove(client);
       socket.destroy();
-    });
+    };
+    const report = (error: unknown): void => this.onContainedError(error, client);
+    const client: Client = new Client(++this.#lastId, address, host, this.#clock.nowMs(), disconnect, report);
     this.#bySocket.set(socket, client);
     if (socket.destroyed) return client;
     this.#hosts.set(ip, host);

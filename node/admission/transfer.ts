@@ -63,6 +63,8 @@ export class Transfer {
   #abort(): void {
     // The connection's close event comes later. Until then the budget would look spent, and abort other transfers too.
     this.#reservation.release();
-    this.#onAbort(this.#budget.refuse(this.#reservation.client));
+    const { client } = this.#reservation;
+    // The caller may be serving another client.
+    client.guard(this.#onAbort)(this.#budget.refuse(client));
   }
 }

@@ -6,6 +6,7 @@
  *     await startHttpServer({ …, http2: new Http2Server({ service: grpc, … }) });
  */
 import type { IncomingHttpHeaders } from 'node:http';
+import { RateLimitedLog } from '../runtime/rate-limited-log.ts';
 import { EtcdContext, type EtcdOptions } from './context.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { Gateway } from './gateway/gateway.ts';
@@ -21,6 +22,7 @@ import { trackIfMovable } from './movable-calls.ts';
 
 /** How far a gRPC message may exceed the request size limit. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
+const FAILURE_LINES_PER_METHOD_AND_MINUTE = 10;
 
 export type EtcdApi = { readonly grpc: GrpcServer; readonly gateway: Gateway; readonly lockCalls: LockCalls };
 
@@ -31,7 +33,12 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
   const served = options.started === undefined ? allMethods(etcd) : holdCalls(allMethods(etcd), options.started);
   const leader = new LeaderMonitor(member, etcd.mode, limits.electionTimeoutMs, options.started);
   const methods = leader.holdDuringElections(meter?.attach(served) ?? served);
-  const log = (cause: unknown, path: string): void => options.log('error', 'etcd_request_failed', { err: cause, path });
+  const failures = new RateLimitedLog(
+    (fields) => options.log('error', 'etcd_request_failed', fields),
+    member.admission.clock,
+    FAILURE_LINES_PER_METHOD_AND_MINUTE,
+  );
+  const log = (cause: unknown, path: string): void => failures.log(path, () => ({ err: cause, path }));
   const onStart = meter?.started.bind(meter);
   const observe = (path: string, code: Code, seconds: number): void => {
     onCall?.(path, codeName(code), seconds);

@@ -63,7 +63,7 @@ export class Connection implements FrameTarget, InputOwner {
     this.client = clients.of(socket);
     const hold = (stream: Stream): Transfer =>
       new Transfer(memory, this.client, 'response', () => this.#abortStream(stream));
-    this.#sender = new Sender(socket, options.flushScheduler, (stream) => this.#finished(stream), hold);
+    this.#sender = new Sender(this, options.flushScheduler, (stream) => this.#finished(stream), hold);
     this.#timer = setTimeout(() => this.#settingsTimeout(), options.settingsTimeoutMs ?? SETTINGS_TIMEOUT_MS).unref();
     const handler = new FrameHandler(this, this.#sender, this.#streams, options);
     this.#input = new PacedInput(this, options.admission, this.#sender, handler);
@@ -183,9 +183,13 @@ export class Connection implements FrameTarget, InputOwner {
   }
 
   fail(error: unknown): void {
-    if (this.#isOver) return;
     const fault = error instanceof HpackError ? new ConnectionError(ErrorCode.CompressionError, error.message) : error;
-    if (!(fault instanceof ConnectionError)) throw fault;
+    if (!(fault instanceof ConnectionError)) {
+      // No GOAWAY is sent: the state may be inconsistent, and a wrong stream ID would make the client repeat a write.
+      this.#isOver = true;
+      return this.client.contain(fault);
+    }
+    if (this.#isOver) return;
     if (fault.code === ErrorCode.EnhanceYourCalm) this.noteRefusal(fault.message);
     this.#sender.output.goAway(this.#streams.lastId, fault.code, fault.message);
     this.#end();

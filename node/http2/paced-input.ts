@@ -15,7 +15,7 @@ export type InputOwner = {
   readonly socket: Socket;
   readonly client: Client;
   readonly isOver: boolean;
-  /** Ends the connection after a protocol error, and rethrows any other error. */
+  /** Ends the connection after a protocol error, or after an unexpected one. */
   fail(error: unknown): void;
 };
 

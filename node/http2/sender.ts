@@ -15,7 +15,7 @@ import {
   MAX_WINDOW_BYTES,
 } from './protocol.ts';
 import type { SettingsChange } from './settings.ts';
-import { NO_TRAILERS, type Stream } from './stream.ts';
+import { NO_TRAILERS, type Stream, type StreamOwner } from './stream.ts';
 
 /** Maximum size of one write. Further data waits until the socket has accepted it. */
 const MAX_WRITE_BYTES = 256 * 1024;
@@ -28,6 +28,8 @@ const CHUNK_BYTES = 4096;
 export class Sender {
   /** Frames that flow control does not hold back. Call `schedule` after adding to it. */
   readonly output: Output = new Output();
+  /** Writes as much as flow control and the socket allow. */
+  readonly flush: () => void;
   readonly #socket: Socket;
   readonly #flushScheduler: FlushScheduler;
   /** Called when a stream has been completely sent. */
@@ -44,12 +46,13 @@ export class Sender {
   #isScheduled = false;
 
   constructor(
-    socket: Socket,
+    { socket, client }: Pick<StreamOwner, 'socket' | 'client'>,
     flushScheduler: FlushScheduler,
     onFinished: (stream: Stream) => void,
     hold: (stream: Stream) => Transfer,
   ) {
     this.#socket = socket;
+    this.flush = client.guard(() => this.#flush());
     this.#flushScheduler = flushScheduler;
     this.#onFinished = onFinished;
     this.#hold = hold;
@@ -170,21 +173,20 @@ export class Sender {
     this.#waitingBytes -= stream.waiting.bytes;
   }
 
-  /** Writes as much as flow control and the socket allow. */
-  flush(): void {
+  /** Writes all buffered output, then ends the socket. */
+  end(): void {
+    if (!this.#socket.writable) return;
+    this.#write();
+    this.#socket.end();
+  }
+
+  #flush(): void {
     this.#isScheduled = false;
     // A blocked socket emits 'drain' when it is writable again.
     if (!this.#socket.writable || this.isBlocked) return;
     this.#sendRoundRobin();
     this.#write();
     if (this.#ready.size > 0 && this.#window > 0 && !this.isBlocked) this.schedule();
-  }
-
-  /** Writes all buffered output, then ends the socket. */
-  end(): void {
-    if (!this.#socket.writable) return;
-    this.#write();
-    this.#socket.end();
   }
 
   #write(): void {

@@ -177,10 +177,16 @@ export class Stream {
     this.drained();
     const { receiver } = this;
     this.receiver = null;
-    receiver?.closed();
+    // Each of these frees something, so an error in one must not skip the others.
+    const { client } = this.session;
+    try {
+      receiver?.closed();
+    } catch (error) {
+      client.contain(error);
+    }
     const listeners = this.#onClose;
     this.#onClose = null;
-    if (listeners !== null) for (const listener of listeners) listener();
+    if (listeners !== null) for (const listener of listeners) client.guard(listener)();
   }
 
   #raise(bytes: number, windowBytes = 0): void {

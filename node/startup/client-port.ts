@@ -6,6 +6,7 @@
 import type { RequestListener } from 'node:http';
 import { resolve } from 'node:path';
 import type { Config } from '../config/config.ts';
+import { logContainedErrors } from '../diagnostics/contained-error-log.ts';
 import { logRefusals } from '../diagnostics/refusal-log.ts';
 import { logSlowRequests } from '../diagnostics/slow-log.ts';
 import { type EtcdLimits, fixedLimits } from '../etcd/context.ts';
@@ -96,6 +97,7 @@ export async function startClientPort({
     engineBacklog: () => member.engineBacklog(),
   });
   logAuthFailures(member.admission, log);
+  logContainedErrors(member.admission, log);
   logRefusals(member.admission, log);
   logSlowRequests(member.admission, config.slowRequestMs, log);
   health?.watch({ member, metrics: shownMetrics });

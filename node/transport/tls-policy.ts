@@ -5,6 +5,9 @@ import { type AllowedNames, allowedNamesProblem, callerAddressProblem } from './
 import type { RevocationList } from './revocation-list.ts';
 import type { TrustedCas, Usage } from './x509/verify-chain.ts';
 
+/** Handles an unexpected error in the check of a caller, or in the listeners that follow it. */
+export type ScreeningErrorHandler = (error: unknown, socket: TLSSocket) => void;
+
 export type TlsPolicy = {
   /** Whether listeners require a certificate. */
   readonly requireClientCert: boolean;
@@ -73,6 +76,7 @@ export function screenClients(
   policy: TlsPolicy,
   cas: () => TrustedCas,
   verifyCallerAddress: boolean,
+  onError: ScreeningErrorHandler = rethrow,
 ): void {
   if (!policy.requireClientCert && policy.allowed === null) return;
   // Node has no verification callback, and with `rejectUnauthorized: false`, a client without a certificate would get no
@@ -84,15 +88,17 @@ export function screenClients(
   server.on('secureConnection', (socket: TLSSocket) => {
     // Until the listeners run, nothing else handles errors.
     socket.on('error', () => socket.destroy());
-    void callerProblem(socket, policy, cas, verifyCallerAddress).then((problem) => {
-      if (socket.destroyed) return;
-      if (problem === null) {
-        for (const listener of listeners) listener.call(server, socket);
-        return;
-      }
-      socket.destroy();
-      server.emit('tlsClientError', new Error(problem), socket);
-    });
+    callerProblem(socket, policy, cas, verifyCallerAddress)
+      .then((problem) => {
+        if (socket.destroyed) return;
+        if (problem === null) {
+          for (const listener of listeners) listener.call(server, socket);
+          return;
+        }
+        socket.destroy();
+        server.emit('tlsClientError', new Error(problem), socket);
+      })
+      .catch((error: unknown) => onError(error, socket));
   });
 }
 
@@ -110,4 +116,8 @@ async function callerProblem(
   Object.assign(socket, { authorized: !(certificate instanceof Error), authorizationError: null });
   if (certificate instanceof Error) return certificate.message;
   return verifyAddress && address !== undefined ? callerAddressProblem(certificate, address) : null;
+}
+
+function rethrow(error: unknown): never {
+  throw error;
 }

@@ -36,6 +36,7 @@ import {
 import {
   contextOptions,
   restrictionProblem,
+  type ScreeningErrorHandler,
   screenClients,
   type TlsPolicy,
   verifiedCertificate,
@@ -147,8 +148,9 @@ export class ReloadingTls {
   }
 
   /** Applies the policy to the server's clients. Call it after adding the 'secureConnection' listeners. */
-  screen(server: Server, verifyCallerAddress: boolean): void {
-    if (this.#policy !== null) screenClients(server, this.#policy, () => this.#loaded.cas(), verifyCallerAddress);
+  screen(server: Server, verifyCallerAddress: boolean, onError?: ScreeningErrorHandler): void {
+    if (this.#policy !== null)
+      screenClients(server, this.#policy, () => this.#loaded.cas(), verifyCallerAddress, onError);
   }
 
   /**

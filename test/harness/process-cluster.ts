@@ -7,6 +7,7 @@ import { closeSync, openSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ContainedErrors } from './contained-errors.ts';
 import { endProcess } from './end-process.ts';
 import { freePorts } from './free-ports.ts';
 import { type CommandLine, loopbackUrl, type MemberSpec, type TlsPaths } from './member-commands.ts';
@@ -23,7 +24,7 @@ export type Launch = (member: MemberSpec, initialMembers: readonly MemberSpec[])
 export type ClusterOptions = {
   /** Routes peer connections through one relay per member, with this initial one-way delay. Default: no relays. */
   readonly peerDelayMs?: number | undefined;
-  /** Appends each member's output to NAME.log in the cluster's directory. Default: standard error is inherited. */
+  /** Appends each member's output to NAME.log in the cluster's directory. Default: standard error is forwarded. */
   readonly logsToFiles?: boolean;
   readonly tls?: TlsPaths | undefined;
 };
@@ -37,6 +38,7 @@ export class ProcessCluster {
   readonly members: Member[] = [];
   readonly #options: ClusterOptions;
   readonly #relays = new Map<string, TcpRelay>();
+  readonly #containedErrors = new ContainedErrors();
   #allocated = 0;
 
   /** @param directory an existing directory for the members' data and logs */
@@ -106,21 +108,34 @@ export class ProcessCluster {
     return relay;
   }
 
-  /** Kills all members and closes the relays. Data and logs remain. */
+  /** Returns the errors that members have contained since the last call. Each is a bug. */
+  takeContainedErrors(): string[] {
+    return this.#containedErrors.take();
+  }
+
+  /** Kills all members and closes the relays. Data and logs remain. @throws if a member has contained an error */
   async shutDown(): Promise<void> {
     await Promise.all(this.members.map((member) => this.kill(member)));
     await Promise.all([...this.#relays.values()].map((relay) => relay.close()));
+    const errors = this.takeContainedErrors();
+    if (errors.length > 0)
+      throw new Error(`a member closed a connection after an internal error:\n${errors.join('\n')}`);
   }
 
   /** Shuts the cluster down and deletes its directory. */
   async remove(): Promise<void> {
-    await this.shutDown();
-    await rm(this.directory, { recursive: true, force: true });
+    await this.shutDown().finally(() => rm(this.directory, { recursive: true, force: true }));
   }
 
   #spawn(name: string, [program, ...args]: CommandLine): ChildProcess {
-    if (!this.#options.logsToFiles) return spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit'] });
-    const log = openSync(join(this.directory, `${name}.log`), 'a');
+    if (!this.#options.logsToFiles) {
+      const child = spawn(program, args, { stdio: ['ignore', 'ignore', 'pipe'] });
+      this.#containedErrors.watchPipe(child.stderr);
+      return child;
+    }
+    const path = join(this.directory, `${name}.log`);
+    this.#containedErrors.watchFile(path);
+    const log = openSync(path, 'a');
     try {
       return spawn(program, args, { stdio: ['ignore', log, log] });
     } finally {

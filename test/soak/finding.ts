@@ -2,6 +2,7 @@
 export type Finding = {
   readonly kind:
     | 'MemberExited'
+    | 'ErrorContained'
     | 'MemoryAboveLimit'
     | 'NoRecovery'
     | 'CheckedClientFailed'

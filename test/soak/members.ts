@@ -51,9 +51,9 @@ export class Members {
     return this.all.map(peakMiB);
   }
 
-  /** Reports exits and excess memory. As in a container, a member that has exceeded its limit is killed. */
+  /** Reports exits, contained errors and excess memory. As in a container, a member that has exceeded its limit is killed. */
   async check(): Promise<Finding[]> {
-    const findings: Finding[] = [];
+    const findings = this.#cluster.takeContainedErrors().map((detail): Finding => ({ kind: 'ErrorContained', detail }));
     for (const member of this.all) {
       if (!isRunning(member)) findings.push({ kind: 'MemberExited', detail: this.#describeExit(member) });
       else if (peakMiB(member) <= MEMORY_LIMIT_MIB) resetPeak(member.process.pid!);

@@ -12,6 +12,8 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   certificate_created: 'The member generated a self-signed certificate for `--auto-tls` or `--peer-auto-tls`.',
   certificate_expired: "One of the member's own certificates has expired.",
   checksums_differ: 'The leader found that the checksums of the members differ at a revision.',
+  client_connection_failed:
+    "The member closed a client's connection after an internal error. Report a bug with this line.",
   client_disconnected: "An administrator closed a client's connections.",
   client_tls_refused: "A client's TLS handshake or certificate was rejected.",
   client_urls_not_saved: 'The client URLs of the other members could not be written to disk.',

@@ -7,6 +7,7 @@
 
 import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import { isInMemory } from '../../admission/chunk.ts';
+import type { Client } from '../../admission/client.ts';
 import { SharedLimit } from '../../admission/shared-limit.ts';
 import { streamChunks } from '../../admission/streamed-response.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
@@ -112,10 +113,8 @@ export class Gateway {
     }
     if (name === undefined) return false;
     this.#closeIfMoving(response);
-    this.#respond(name, request, response).catch((error: unknown) => {
-      this.#options.log(error, path);
-      response.destroy();
-    });
+    const client = this.#options.etcd.member.admission.clients.of(clientConnectionOf(request));
+    this.#respond(name, client, request, response).catch(client.contain);
     return true;
   }
 
@@ -129,7 +128,7 @@ export class Gateway {
     if (!response.headersSent && this.#options.etcd.mover.isMoving) response.setHeader('Connection', 'close');
   }
 
-  async #respond(name: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #respond(name: string, client: Client, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { etcd, methods, assertSameOrigin, before, observe, log } = this.#options;
     const route = gatewayRoutes.get(name);
     const method = route === undefined ? undefined : methods[route.method];
@@ -139,7 +138,6 @@ export class Gateway {
     const timeoutMs = parseTimeout(request.headers['grpc-timeout'] as string | undefined);
     if (Number.isNaN(timeoutMs)) return fail(response, 400, Code.InvalidArgument, 'malformed grpc-timeout');
     const { admission } = etcd.member;
-    const client = admission.clients.of(clientConnectionOf(request));
     const call = new Call(
       admission.begin(client, route.method),
       metadataOf(request.headers),
@@ -147,7 +145,6 @@ export class Gateway {
       timeoutMs,
       etcd.limits.requestTimeoutMs,
     );
-    this.#options.onStart?.(route.method, call.metadata('client-api-version'));
     call.request.isStream = method.kind !== 'Unary';
     // Converting a message to JSON blocks the event loop, so limit its size.
     call.maxReplyBytes = Math.max(MAX_JOINED_BYTES, etcd.limits.maxRequestBytes * 2);
@@ -159,6 +156,7 @@ export class Gateway {
     let code: Code = Code.Ok;
     let output: StreamOutput | null = null;
     try {
+      this.#options.onStart?.(route.method, call.metadata('client-api-version'));
       assertSameOrigin(request.headers);
       if (!this.#calls.allows(client, 0)) throw etcdError('tooManyRequests', 'gateway_calls');
       call.request.hold(requestOverheadBytes(request));
@@ -229,7 +227,7 @@ export class Gateway {
     // The response takes over the request's memory.
     call.request.end(codeName(Code.Ok));
     response.writeHead(200, { ...JSON_HEADERS, 'content-length': call.request.responseBytes });
-    void output.end(body);
+    output.end(body).catch(call.request.client.contain);
   }
 
   async #runStream(

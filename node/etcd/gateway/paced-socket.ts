@@ -53,6 +53,12 @@ export class PacedSocket {
   #readSlice(): boolean {
     const bytes = Math.min(this.#socket.readableLength, BYTES_PER_TURN);
     if (this.#socket.destroyed || (this.#isPaused && bytes > 0)) return false;
-    return this.#socket.read(bytes) !== null;
+    try {
+      // This runs the parser and all its listeners.
+      return this.#socket.read(bytes) !== null;
+    } catch (error) {
+      this.#client.contain(error);
+      return false;
+    }
   }
 }

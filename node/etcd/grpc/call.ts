@@ -168,7 +168,7 @@ export class Call {
     this.#timer?.cancel();
     const listeners = this.#onAbort;
     this.#onAbort = null;
-    if (listeners !== null) for (const listener of listeners) listener(reason);
+    if (listeners !== null) for (const listener of listeners) this.request.client.guard(listener)(reason);
   }
 }
 

@@ -94,9 +94,13 @@ export class PipelinedRequests implements Receiver {
 
   #respond(message: Buffer): void {
     this.#running += 1;
-    this.#call.request.requestBytes += message.length;
-    if (message.length > SMALL_MESSAGE_BYTES) this.#respondToLarge(message).catch(this.#failed);
-    else this.#run(message, this.#call).then(this.#succeeded, this.#failed);
+    const { request } = this.#call;
+    request.requestBytes += message.length;
+    const responding =
+      message.length > SMALL_MESSAGE_BYTES
+        ? this.#respondToLarge(message).catch(this.#failed)
+        : this.#run(message, this.#call).then(this.#succeeded, this.#failed);
+    responding.catch(request.client.contain);
   }
 
   /** Holds back the next message, because one compressed frame can contain several of the maximum size. */
@@ -118,7 +122,7 @@ export class PipelinedRequests implements Receiver {
     // not read them.
     const hasCapacity = this.#reply.send(frame);
     if (hasCapacity === undefined) this.#done();
-    else void hasCapacity.then(this.#done);
+    else hasCapacity.then(this.#done).catch(client.contain);
   };
 
   readonly #failed = (error: unknown): void => this.#terminate(error);

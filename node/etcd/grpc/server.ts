@@ -109,17 +109,33 @@ export class GrpcServer implements Http2Service {
     if (Number.isNaN(timeoutMs)) {
       return refuse(stream, new GrpcError(Code.Internal, 'malformed grpc-timeout'));
     }
-    const { admission, limits, before, errorOf, tooMany, overloaded } = this.#options;
+    const { admission, limits } = this.#options;
     const encoding = headers['grpc-encoding'];
     if (!ENCODINGS.has(encoding ?? '')) return refuseEncoding(stream, encoding!);
     const method = this.#methods.get(path);
     if (method === undefined) return refuse(stream, this.#unknownMethod(path));
-    const { client } = stream.session;
-    const request = admission.begin(client, path);
+    const request = admission.begin(stream.session.client, path);
     request.isStream = method.kind !== 'Unary';
-    const call = new Call(request, headers, stream, timeoutMs, limits.maxTimeoutMs);
-    this.#options.onStart?.(path, call.metadata('client-api-version'));
-    if (!this.#calls.allows(client, 1)) {
+    try {
+      return this.#start(stream, new Call(request, headers, stream, timeoutMs, limits.maxTimeoutMs), method);
+    } catch (error) {
+      // The stream has no receiver yet, which would end the request.
+      request.end(codeName(Code.Internal));
+      throw error;
+    }
+  }
+
+  /** Ends current and future streaming calls, and lets other calls finish. */
+  close(): void {
+    this.#isClosing = true;
+    for (const reply of this.#streamingCalls) reply.end(this.#options.stopped);
+  }
+
+  #start(stream: Stream, call: Call, method: Method): Receiver | null {
+    const { before, errorOf, tooMany, overloaded } = this.#options;
+    const { request } = call;
+    this.#options.onStart?.(call.path, call.metadata('client-api-version'));
+    if (!this.#calls.allows(request.client, 1)) {
       request.noteFailure({ limit: 'grpc_calls', message: `${this.#calls.used} calls are open` });
       return this.#fail(stream, call, method.kind === 'Unary' ? tooMany : overloaded);
     }
@@ -129,19 +145,18 @@ export class GrpcServer implements Http2Service {
     } catch (error) {
       return this.#fail(stream, call, errorOf(error, call));
     }
-    this.#calls.add(client, 1);
+    const receiver = this.#receiverOf(stream, call, method);
+    this.#calls.add(request.client, 1);
+    return receiver;
+  }
+
+  #receiverOf(stream: Stream, call: Call, method: Method): Receiver {
     if (method.kind === 'Unary') return new UnaryRequest(stream, call, method, this.#unary);
     if (method.kind === 'Pipelined') {
       return new PipelinedRequests(stream, call, method, this.#startReply(stream, call), this.#each);
     }
     if (method.kind === 'ServerStream') return this.#serveServerStream(stream, call, method);
     return this.#serveBidi(stream, call, method);
-  }
-
-  /** Ends current and future streaming calls, and lets other calls finish. */
-  close(): void {
-    this.#isClosing = true;
-    for (const reply of this.#streamingCalls) reply.end(this.#options.stopped);
   }
 
   readonly #callClosed = ({ request }: Call): void => {
@@ -171,31 +186,36 @@ export class GrpcServer implements Http2Service {
   }
 
   #runUnary(stream: Stream, call: Call, method: Unary, message: Buffer): void {
-    method.run(message, call).then(
-      (chunks) => {
-        call.request.responseBytes = totalBytes(chunks);
-        if (!isInMemory(chunks)) return this.#streamUnary(stream, call, chunks);
-        this.#end(call, Code.Ok);
-        replyOnce(stream, chunks);
-      },
-      (error: unknown) => this.#fail(stream, call, this.#options.errorOf(error, call)),
-    );
+    method
+      .run(message, call)
+      .then(
+        (chunks) => {
+          call.request.responseBytes = totalBytes(chunks);
+          if (!isInMemory(chunks)) return this.#streamUnary(stream, call, chunks);
+          this.#end(call, Code.Ok);
+          replyOnce(stream, chunks);
+        },
+        (error: unknown) => this.#fail(stream, call, this.#options.errorOf(error, call)),
+      )
+      .catch(call.request.client.contain);
   }
 
   #streamUnary(stream: Stream, call: Call, chunks: readonly Chunk[]): void {
     const reply = new StreamReply(stream, call.request);
     // The reply counts the bytes as it sends them.
     call.request.responseBytes = 0;
-    streamChunks(chunks, call.request, this.#options.admission.clock, reply.send).then(
-      () => this.#endReply(reply, call, null),
-      (error: unknown) => {
-        const failure = this.#streamErrorOf(error, call);
-        this.#end(call, failure.code);
-        // The message is incomplete, so grpc-go would ignore the status and not retry.
-        if (stream.isReadOnly && failure.code === Code.Unavailable) stream.refuse();
-        else reply.end(failure);
-      },
-    );
+    streamChunks(chunks, call.request, this.#options.admission.clock, reply.send)
+      .then(
+        () => this.#endReply(reply, call, null),
+        (error: unknown) => {
+          const failure = this.#streamErrorOf(error, call);
+          this.#end(call, failure.code);
+          // The message is incomplete, so grpc-go would ignore the status and not retry.
+          if (stream.isReadOnly && failure.code === Code.Unavailable) stream.refuse();
+          else reply.end(failure);
+        },
+      )
+      .catch(call.request.client.contain);
   }
 
   /** Ends a call that has not sent anything yet. */
@@ -239,10 +259,12 @@ export class GrpcServer implements Http2Service {
   }
 
   #endReplyAfter(running: Promise<void>, reply: StreamReply, call: Call): void {
-    running.then(
-      () => this.#endReply(reply, call, null),
-      (error: unknown) => this.#endReply(reply, call, error),
-    );
+    running
+      .then(
+        () => this.#endReply(reply, call, null),
+        (error: unknown) => this.#endReply(reply, call, error),
+      )
+      .catch(call.request.client.contain);
   }
 
   /** @param error the failure; null on success */

@@ -82,7 +82,7 @@ export class UnaryRequest<M> implements Receiver {
     this.#stream.pause();
     const waiting = upload.reserve(reader.announcedBytes);
     if (waiting === undefined) receive();
-    else waiting.then(receive, (error) => this.#isTaken || this.#fail(error));
+    else waiting.then(receive, (error) => this.#isTaken || this.#fail(error)).catch(this.#call.request.client.contain);
   }
 
   #fail(error: unknown): void {

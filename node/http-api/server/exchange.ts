@@ -131,11 +131,13 @@ export class Exchange {
     allHeaders.push('X-Content-Type-Options', 'nosniff', 'Content-Length', String(clientRequest.responseBytes));
     this.beginStream(200, allHeaders);
     const output = new Http1Output(response, memory, clientRequest.client);
-    streamChunks(chunks, clientRequest, clock, (chunk) => output.write(chunk)).then(
-      () => response.end(),
-      // A response to a pipelined request may not have the socket yet.
-      () => this.request.socket.destroy(),
-    );
+    streamChunks(chunks, clientRequest, clock, (chunk) => output.write(chunk))
+      .then(
+        () => response.end(),
+        // A response to a pipelined request may not have the socket yet.
+        () => this.request.socket.destroy(),
+      )
+      .catch(clientRequest.client.contain);
   }
 
   /** For a read whose result goes to `pagedJson`. */
@@ -156,7 +158,9 @@ export class Exchange {
       // Probes are never admitted, and must work even if the budget is spent.
       if (sizeBytes > LARGE_RESPONSE_BYTES && this.#isAdmitted) {
         const output = new Http1Output(response, this.api.member.admission.memory, this.clientRequest.client);
-        void output.end(typeof body === 'string' ? [Buffer.from(body)] : [body].flat());
+        output
+          .end(typeof body === 'string' ? [Buffer.from(body)] : [body].flat())
+          .catch(this.clientRequest.client.contain);
       } else {
         endWith(response, Array.isArray(body) ? Buffer.concat(body) : body, sizeBytes);
       }
@@ -208,11 +212,15 @@ export class Exchange {
       error.code === 'unauthenticated' &&
       member.auth().isEnabled &&
       (await hasAdminToken(this.request.headers.authorization, adminAuth.tokenFile, log));
-    if (isAdminToken) this.refuse('unauthenticated', ADMIN_TOKEN_IS_NO_USER);
-    else this.fail(error);
+    this.fail(isAdminToken ? new RequestError('unauthenticated', ADMIN_TOKEN_IS_NO_USER) : error);
   }
 
+  /** Responds with an error. It never throws, because it is the last handler of a request. */
   fail(error: unknown): void {
+    this.clientRequest.client.guard(() => this.#fail(error))();
+  }
+
+  #fail(error: unknown): void {
     if (error instanceof RequestError) {
       this.clientRequest.noteFailure(error);
       this.refuse(error.code, error.message, error.detail);

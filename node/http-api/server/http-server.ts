@@ -15,6 +15,7 @@ import type { TlsOptions } from 'node:tls';
 import type { ApiErrorCode } from '../../../client/api/errors.ts';
 import type { Admission } from '../../admission/admission.ts';
 import { BODY_CHECK_INTERVAL_MS, chargeBody } from '../../admission/body-pace.ts';
+import type { Clients } from '../../admission/clients.ts';
 import { LISTEN_BACKLOG } from '../../admission/scheduler.ts';
 import {
   alpnOptions,
@@ -27,6 +28,7 @@ import {
 import { emitHandshakesAsRequests, upgradeOptions } from '../../http2/websocket-handshake.ts';
 import { chooseCertificateName } from '../../server/auth/certificate-name.ts';
 import type { HttpApi } from '../http-api.ts';
+import { containErrors } from './contain-errors.ts';
 import { errorBody, errorTable } from './errors.ts';
 import { serveInTurns } from './request-turns.ts';
 import { type Refusal, TlsRejectionLog } from './tls-rejection-log.ts';
@@ -39,7 +41,7 @@ export type ServerTls = {
     /** Keeps the server's certificates in sync with the files. Changes apply to new connections. */
     keepFresh(server: HttpsServer): void;
     /** Rejects clients whose certificates are revoked or not allowed. */
-    screen(server: HttpsServer, verifyCallerAddress: boolean): void;
+    screen(server: HttpsServer, verifyCallerAddress: boolean, onError?: (error: unknown, socket: Socket) => void): void;
   };
   readonly clientCertificates: ClientCertificates;
   /** Which of a certificate's common names identifies a user. Default: the first. */
@@ -101,7 +103,7 @@ const idleCheckIntervalMs = 50;
 /** Rejects with the system's error (EADDRINUSE, EACCES) when it cannot listen. */
 export async function startHttpServer({ api, listen, tls, http2, admission }: HttpServerOptions): Promise<HttpServer> {
   const listener = admission ? serveInTurns(admission, api.listener) : api.listener;
-  const servers = createServers(listener, tls, http2);
+  const servers = createServers(listener, tls, http2, admission?.clients);
   const [{ server }] = servers;
   // Node's own connection list omits unfinished TLS handshakes and HTTP/2 connections.
   const sockets = new Set<Socket>();
@@ -118,6 +120,7 @@ export async function startHttpServer({ api, listen, tls, http2, admission }: Ht
     each.on('checkExpectation', refuseExpectation);
     each.on('clientError', rejectUnreadable);
     emitHandshakesAsRequests(each);
+    if (admission) containErrors(each, admission.clients);
   }
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
@@ -149,9 +152,14 @@ type SharedServer = {
 /** The first server listens, and passes TLS connections to the second. */
 type Servers = readonly [SharedServer] | readonly [SharedServer, SharedServer];
 
-function createServers(listener: RequestListener, tls: ServerTls | null, http2: Http2Acceptor | undefined): Servers {
+function createServers(
+  listener: RequestListener,
+  tls: ServerTls | null,
+  http2: Http2Acceptor | undefined,
+  clients: Clients | undefined,
+): Servers {
   if (tls === null) return [createPlainServer(listener, http2)];
-  const secure = createTlsServer(listener, tls, http2);
+  const secure = createTlsServer(listener, tls, http2, clients);
   if (tls.allowsPlaintext !== true) return [secure];
   // The TLS server never listens itself. Emit the event anyway, because it makes Node enforce header timeouts and
   // track idle connections.
@@ -177,13 +185,14 @@ function createTlsServer(
   listener: RequestListener,
   { files, clientCertificates, commonName, verifyCallerAddress = false, onRefused }: ServerTls,
   http2: Http2Acceptor | undefined,
+  clients: Clients | undefined,
 ): SharedServer & { readonly server: HttpsServer } {
   const alpn = http2 ? alpnOptions : {};
   const server = createHttpsServer({ ...settings, ...alpn, ...files.serverOptions(clientCertificates) }, listener);
   const connections = listConnections(server, 'secureConnection');
   if (http2) shareByAlpn(server, http2);
   if (commonName) server.prependListener('secureConnection', (socket) => chooseCertificateName(socket, commonName));
-  files.screen(server, verifyCallerAddress);
+  files.screen(server, verifyCallerAddress, clients && ((error, socket) => clients.of(socket).contain(error)));
   if (onRefused) new TlsRejectionLog(onRefused).watch(server);
   files.keepFresh(server);
   return { server, undecided: null, connections };

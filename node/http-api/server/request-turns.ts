@@ -61,7 +61,7 @@ class ConnectionQueue {
     this.#client = client;
     this.#scheduler = scheduler;
     this.#memory = memory;
-    this.#serve = serve;
+    this.#serve = client.guard(serve);
     this.#reservation = memory.reserve(client, 'request');
     // Node's parser resumes the socket after each request.
     socket.on('resume', () => {

@@ -31,6 +31,9 @@ export class TestMachine {
   readonly id: number;
   /** How far this machine's monotonic clock is ahead. Raise it to skip a wait. */
   aheadMs = 0;
+  onFatal = (error: unknown): void => {
+    throw error;
+  };
   readonly #network: MemoryNetwork;
   readonly #options: MemberOptions;
   readonly #disk = new MemoryDisk();
@@ -83,9 +86,7 @@ export class TestMachine {
       clock,
       random: sequenceFrom(this.id),
       observer: silentObserver,
-      onFatal: (error) => {
-        throw error;
-      },
+      onFatal: (error) => this.onFatal(error),
     });
   }
 
