@@ -12,7 +12,7 @@ import { RevocationList } from './revocation-list.ts';
 
 const REVOKED = ['01', '7fee', '0123456789abcdef0123456789abcdef'];
 const date = new Date(0);
-const { privateKey } = await crypto.subtle.generateKey({ name: 'Ed25519' }, false, ['sign']);
+const { privateKey } = (await crypto.subtle.generateKey({ name: 'Ed25519' }, false, ['sign'])) as CryptoKeyPair;
 const valid = await X509CrlGenerator.create({
   issuer: 'CN=ca',
   thisUpdate: date,

@@ -23,6 +23,7 @@ const sudo = process.getuid?.() === 0 ? '' : 'sudo ';
 export const programDirectories: readonly string[] = [
   'go',
   'etcd',
+  'etcd-3.4',
   'etcdctl-3.4',
   'helm',
   'kubectl',
@@ -70,17 +71,8 @@ export const prerequisites = {
       )
       .join(' && '),
   }),
-  // The package is only unpacked, so that it does not shadow the current etcdctl.
-  'etcdctl-3.4': programs(['etcdctl-3.4'], {
-    command: [
-      `mkdir -p "${programsDirectory}/etcdctl-3.4/bin"`,
-      `cd "${programsDirectory}/etcdctl-3.4"`,
-      `${sudo}apt-get update -q`,
-      "apt-get download 'etcd-client=3.4.*'",
-      'dpkg -x etcd-client_*.deb .',
-      'mv usr/bin/etcdctl bin/etcdctl-3.4',
-    ].join(' && '),
-  }),
+  'etcd-3.4': programs(['etcd-3.4'], fromDebiansEtcd('etcd-server', 'etcd')),
+  'etcdctl-3.4': programs(['etcdctl-3.4'], fromDebiansEtcd('etcd-client', 'etcdctl')),
   helm: programs(['helm'], fromCondaForge('helm', 'kubernetes-helm=3.19.0')),
   kubectl: programs(['kubectl'], fromCondaForge('kubectl', 'kubernetes-client=1.34.3')),
   'kube-apiserver': programs(['kube-apiserver'], fromCondaForge('kube-apiserver', 'kubernetes-server=1.34.3')),
@@ -148,6 +140,21 @@ function variables(description: string, ...names: readonly string[]): Prerequisi
 
 function fromApt(packages: string): Prerequisite['remedy'] {
   return { command: `${sudo}apt-get update -q && ${sudo}apt-get install -qy --no-install-recommends ${packages}` };
+}
+
+/** The package is only unpacked, so that it starts no service, and does not shadow the current version. */
+function fromDebiansEtcd(packageName: string, program: string): Prerequisite['remedy'] {
+  const directory = `${programsDirectory}/${program}-3.4`;
+  return {
+    command: [
+      `mkdir -p "${directory}/bin"`,
+      `cd "${directory}"`,
+      `${sudo}apt-get update -q`,
+      `apt-get download '${packageName}=3.4.*'`,
+      `dpkg -x ${packageName}_*.deb .`,
+      `mv usr/bin/${program} bin/${program}-3.4`,
+    ].join(' && '),
+  };
 }
 
 function fromCondaForge(name: string, spec: string): Prerequisite['remedy'] {

@@ -3,6 +3,7 @@ import { systemDisk } from '../../data-directory/system-disk.ts';
 import type { Entry } from '../snapshot-file/bolt-pages.ts';
 import { type BoltMeta, BoltReader, readMeta } from '../snapshot-file/bolt-reader.ts';
 import { readCompacted } from '../snapshot-file/etcd-header.ts';
+import { decodeEtcdLease } from '../snapshot-file/etcd-leases.ts';
 import { decodeNumber, encodeNumber } from '../snapshot-file/etcd-number.ts';
 import { entriesOf } from '../snapshot-file/etcd-users.ts';
 import { EntryHash } from './entry-hash.ts';
@@ -65,7 +66,7 @@ export function readBackend(path: string): Promise<Backend> {
     const term = await setting('meta', 'term');
     const negativeLeaseIds: string[] = [];
     for await (const page of buckets.bucket('lease')) {
-      const ids = page.map(({ key }) => key.readBigInt64BE(0)).filter((id) => id < 0n);
+      const ids = page.map((entry) => decodeEtcdLease(entry).id).filter((id) => id < 0n);
       negativeLeaseIds.push(...ids.slice(0, MAX_NAMED_LEASES - negativeLeaseIds.length).map((id) => id.toString(16)));
     }
     return {

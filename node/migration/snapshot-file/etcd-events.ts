@@ -2,13 +2,12 @@
  * Codec for events in etcd's `key` bucket. The key is the revision (u64), `_`, the sub-revision (u64) and, for a
  * delete, `t`. The value is a `mvccpb.KeyValue`.
  */
-import { SnapshotDamaged } from '../../data-directory/errors.ts';
 import { writeKeyValue } from '../../etcd/proto/key-value-codec.ts';
-import { ProtoReader } from '../../etcd/proto/reader.ts';
+import { MalformedMessage, ProtoReader } from '../../etcd/proto/reader.ts';
 import type { ProtoWriter } from '../../etcd/proto/writer.ts';
 import type { StoredEvent } from '../../store/layout/row-values.ts';
 import type { Entry } from './bolt-pages.ts';
-import { decodeNumber } from './etcd-number.ts';
+import { decodeNumber, validNumber } from './etcd-number.ts';
 
 const POSITION_BYTES = 17;
 const AFTER_DELETE = Buffer.from('t');
@@ -20,9 +19,9 @@ export type EtcdEvent = Pick<StoredEvent, 'kind' | 'item' | 'sub'>;
 /** The highest valid lease ID. */
 export const LAST_LEASE: bigint = 2n ** 63n - 1n;
 
-/** @throws MalformedMessage, SnapshotDamaged */
+/** @throws MalformedMessage */
 export function decodeEtcdEvent({ key: position, value: message }: Entry): EtcdEvent {
-  if (position.length < POSITION_BYTES) throw new SnapshotDamaged('an event in the etcd snapshot has no revision');
+  if (position.length < POSITION_BYTES) throw new MalformedMessage('an event has no revision');
   const modRevision = decodeNumber(position);
   const kind = position.length > POSITION_BYTES ? 'Delete' : 'Put';
   let key: Buffer = EMPTY;
@@ -33,8 +32,8 @@ export function decodeEtcdEvent({ key: position, value: message }: Entry): EtcdE
   const reader = new ProtoReader(message);
   for (let tag = reader.tag(); tag !== 0; tag = reader.tag()) {
     if (tag === 10) key = reader.bytes();
-    else if (tag === 16) createRevision = reader.integer();
-    else if (tag === 32) version = reader.integer();
+    else if (tag === 16) createRevision = validNumber(reader.integer());
+    else if (tag === 32) version = validNumber(reader.integer());
     else if (tag === 42) value = reader.bytes();
     else if (tag === 48) lease = BigInt.asUintN(64, reader.bigint());
     else reader.skip(tag);

@@ -4,7 +4,7 @@ import { ProtoReader } from '../../etcd/proto/reader.ts';
 import type { ProtoWriter } from '../../etcd/proto/writer.ts';
 import type { Lease } from '../../store/types.ts';
 import type { Entry } from './bolt-pages.ts';
-import { encodeNumber } from './etcd-number.ts';
+import { encodeNumber, validNumber } from './etcd-number.ts';
 
 /** @throws MalformedMessage */
 export function decodeEtcdLease({ value }: Entry): Lease {
@@ -13,7 +13,7 @@ export function decodeEtcdLease({ value }: Entry): Lease {
   let ttlSeconds = 0;
   for (let tag = reader.tag(); tag !== 0; tag = reader.tag()) {
     if (tag === 8) id = reader.bigint();
-    else if (tag === 16) ttlSeconds = reader.integer();
+    else if (tag === 16) ttlSeconds = validNumber(reader.integer());
     else reader.skip(tag);
   }
   // Ignore the remaining TTL. A new cluster gives every lease its full TTL.

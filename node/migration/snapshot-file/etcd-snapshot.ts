@@ -7,7 +7,7 @@ import { SnapshotDamaged } from '../../data-directory/errors.ts';
 import { withReadOnlyFile } from '../../data-directory/system-disk.ts';
 import { MalformedMessage } from '../../etcd/proto/reader.ts';
 import { SHA256_BYTES } from './bolt-pages.ts';
-import { type BoltMeta, BoltReader, readMeta } from './bolt-reader.ts';
+import { type BoltMeta, BoltReader, readMeta, USE_ANOTHER_SNAPSHOT } from './bolt-reader.ts';
 
 const READ_BYTES = 1 << 20;
 
@@ -36,8 +36,8 @@ export function withEtcdSnapshot<T>(path: string, use: (snapshot: EtcdSnapshot) 
       return await use({ buckets: new BoltReader(file, meta), sha256 });
     } catch (error) {
       if (!(error instanceof MalformedMessage)) throw error;
-      const what = `${path} is not in the snapshot format of etcd 3.4 to 3.7`;
-      throw new SnapshotDamaged(`${what}: ${error.message}`, { cause: error });
+      const what = `${path} is damaged, or not in the snapshot format of etcd 3.4 to 3.7`;
+      throw new SnapshotDamaged(`${what}: ${error.message}. ${USE_ANOTHER_SNAPSHOT}`, { cause: error });
     }
   });
 }

@@ -6,6 +6,7 @@ import {
   permissionTypes,
   permittedKeys,
 } from '../../etcd/proto/permission.ts';
+import { MalformedMessage } from '../../etcd/proto/reader.ts';
 import { type ReflectedCodec, reflected } from '../../etcd/proto/reflected.ts';
 import { ProtoWriter } from '../../etcd/proto/writer.ts';
 import { type AuthState, byName, type Role, type User } from '../../store/auth/state.ts';
@@ -43,15 +44,24 @@ export async function readUsers({ buckets, sha256 }: EtcdSnapshot): Promise<Auth
 }
 
 function userOf(message: Buffer, changedAt: number): User {
-  const { name, password, roles } = userCodec.decode(message);
+  const { name, password, roles } = decodeRecord(userCodec, 'user', message);
   const passwordHash = password.length === 0 ? null : password.toString();
   return { name: name.toString(), passwordHash, roles: [...roles].sort(), changedAt };
 }
 
 function roleOf(message: Buffer): Role {
-  const { name, keyPermission } = roleCodec.decode(message);
+  const { name, keyPermission } = decodeRecord(roleCodec, 'role', message);
   const permissions = keyPermission.map((one) => ({ right: permissionTypes[one.permType]!, ...permittedKeys(one) }));
   return { name: name.toString(), permissions };
+}
+
+/** protobufjs throws plain errors. @throws MalformedMessage */
+function decodeRecord<T>(codec: ReflectedCodec<T>, kind: 'user' | 'role', message: Buffer): T {
+  try {
+    return codec.decode(message);
+  } catch {
+    throw new MalformedMessage(`the record of a ${kind} cannot be decoded`);
+  }
 }
 
 /** The entries of the `auth` bucket. */

@@ -24,6 +24,8 @@ export class Host {
   hasInitialFlags = true;
   /** The entry point of `quorate etcd`, which may be that of an earlier release. */
   cli: string = CLI;
+  /** The program that `start('etcd')` runs. */
+  etcd = 'etcd';
   readonly #cluster: ProcessCluster;
   readonly #all: readonly MemberSpec[];
   #running: Member | null = null;
@@ -70,10 +72,9 @@ export class Host {
     const args = etcdCommand(this.spec, this.#all, flags)
       .filter((flag) => this.hasInitialFlags || !flag.startsWith('--initial-'))
       .slice(1);
-    const etcd: CommandLine = ['etcd', ...args];
     const commandLines: Record<Program, CommandLine> = {
-      etcd,
-      quorate: [process.execPath, this.cli, ...etcd],
+      etcd: [this.etcd, ...args],
+      quorate: [process.execPath, this.cli, 'etcd', ...args],
       'quorate node': quorateCommand(this.spec, { flags }),
     };
     this.#running = this.#cluster.start(this.spec, commandLines[program]);

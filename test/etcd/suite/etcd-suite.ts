@@ -87,7 +87,8 @@ async function writeLauncher(directory: string): Promise<string> {
   return path;
 }
 
-async function buildProgram(module: string): Promise<string> {
+/** Builds a program of the etcd release that the suite belongs to, and returns its path. */
+export async function buildProgram(module: string): Promise<string> {
   const path = join(BUILT, module);
   await go(['build', '-trimpath', '-ldflags', '-s -w', '-o', path, `go.etcd.io/etcd/${module}/v3`], {
     CGO_ENABLED: '0',
