@@ -30,5 +30,5 @@ export function isSameAddress(a: string, b: string): boolean {
 /** Advice for a member that advertises a different address than the one in the cluster's membership. */
 export function addressRemedy(etcdId: string, address: string): string {
   const command = `etcdctl member update ${etcdId} --peer-urls=http://${address}`;
-  return `restore the member's registered address, or register the new one: ${command}`;
+  return `restart the member with its listed address, or list the address that it uses: ${command}`;
 }

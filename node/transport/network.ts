@@ -158,7 +158,7 @@ class SocketNetwork implements TcpNetwork {
         this.#drop(id, link, hello);
       } else if (peer !== undefined) {
         link.isListed = true;
-        if (addressesOf(peer) !== addressesOf(link.peer)) link.redial(peer);
+        if (addressesOf(peer) !== addressesOf(link.peer)) link.changeAddress(peer);
       }
     }
     for (const [id, peer] of listed) {

@@ -33,16 +33,16 @@ type State =
 export class OutgoingStream {
   readonly #options: TcpNetworkOptions;
   readonly #own: Hello;
-  readonly #peer: Peer;
   readonly #traffic: Traffic;
   readonly #handler: OutgoingHandler;
+  #peer: Peer;
   #failures = 0;
   #state: State;
   /** The address that the peer advertises, if it differs from the listed one. Attempts alternate between the two. */
   #otherAddress: string | null = null;
   #isOtherNext = false;
   /** The listed addresses, beginning with the one to try next. */
-  readonly #listed: string[];
+  #listed: string[];
   /** The address at which the peer last responded. */
   address: string;
   /** Whether a member without a TLS listener takes the peer to have one. Each failed handshake reverses this. */
@@ -56,7 +56,7 @@ export class OutgoingStream {
     this.#peer = peer;
     this.#traffic = traffic;
     this.#handler = handler;
-    this.#listed = [peer.address, ...(peer.otherAddresses ?? [])];
+    this.#listed = listedAddressesOf(peer);
     this.address = peer.address;
     this.#state = this.#dial();
   }
@@ -94,13 +94,33 @@ export class OutgoingStream {
    */
   reconnectNow(calledFrom: string | null, advertised: string): void {
     const state = this.#state;
-    if (this.#listed.some((listed) => isSameAddress(listed, advertised))) this.#otherAddress = null;
-    else if (advertised !== this.#otherAddress) this.#noticeMove(advertised);
+    this.#noteAdvertised(advertised);
     this.#isOtherNext = true;
     if (state.kind === 'Waiting') state.timer.cancel();
     else if (state.kind === 'Dialing' && state.attempt.isConnecting && calledFrom !== null) state.attempt.cancel();
     else return;
     this.#state = this.#dial(calledFrom);
+  }
+
+  /**
+   * Uses the peer's new addresses from the next attempt on. A working stream stays, as in etcd: the peer may move only
+   * at its next restart, or the address may be mistyped.
+   *
+   * @param advertised null if the peer is not connected
+   */
+  changeAddress(peer: Peer, advertised: string | null): void {
+    const state = this.#state;
+    this.#peer = peer;
+    this.#listed = listedAddressesOf(peer);
+    this.#otherAddress = null;
+    if (advertised !== null) this.#noteAdvertised(advertised);
+    if (state.kind === 'Waiting') state.timer.cancel();
+    else if (state.kind === 'Dialing') state.attempt.cancel();
+    else return;
+    this.address = peer.address;
+    this.#failures = 0;
+    this.#loggedReasons.clear();
+    this.#state = this.#dial();
   }
 
   /** Resolves when the connection is closed. */
@@ -144,6 +164,11 @@ export class OutgoingStream {
     this.#isOtherNext = !this.#isOtherNext;
     const peer = { ...this.#peer, address, usesTls: this.usesTls, claim: this.#handler.claim() };
     return { kind: 'Dialing', attempt: dial(this.#options, this.#own, peer, 'Stream', handler, calledFrom) };
+  }
+
+  #noteAdvertised(advertised: string): void {
+    if (this.#listed.some((listed) => isSameAddress(listed, advertised))) this.#otherAddress = null;
+    else if (advertised !== this.#otherAddress) this.#noticeMove(advertised);
   }
 
   #noticeMove(advertised: string): void {
@@ -198,4 +223,8 @@ export class OutgoingStream {
     this.#loggedReasons.set(this.usesTls, reason);
     this.#options.log('warn', 'peer_not_connected', { peer: this.#peer.id, address: this.#peer.address, reason });
   }
+}
+
+function listedAddressesOf({ address, otherAddresses = [] }: Peer): string[] {
+  return [address, ...otherAddresses];
 }

@@ -19,8 +19,8 @@ export class PeerLink {
   readonly #own: Hello;
   readonly #events: NetworkEvents;
   readonly #skewLog: RateLimitedLog;
+  readonly #outgoing: OutgoingStream;
   #peer: Peer;
-  #outgoing: OutgoingStream;
   #incoming: IncomingStream | null = null;
   #hello: Hello | null = null;
   #messagesSent = 0;
@@ -107,11 +107,9 @@ export class PeerLink {
     return true;
   }
 
-  /** Reconnects to the peer at its new address. */
-  redial(peer: Peer): void {
+  changeAddress(peer: Peer): void {
     this.#peer = peer;
-    void this.#outgoing.stop('the address of this member has changed', null);
-    this.#outgoing = this.#connect();
+    this.#outgoing.changeAddress(peer, (this.#incoming?.hello ?? this.reached)?.peerAddress ?? null);
   }
 
   /** Closes both streams. Resolves when the peer has received the goodbye frames, or after a timeout. */

@@ -190,17 +190,49 @@ test('a peer whose name does not yet resolve to its new address is dialed at the
   await until(() => two.frames.length === 1);
 });
 
-test('a peer that moves is dialed at its new address', async (t) => {
+test('a new address keeps the stream that works, and is dialed when that ends', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
+  const [former, next] = [await startRelay(t, two), await startRelay(t, two)];
+  one.network.setPeers([{ ...two.peer(), address: former.address }], 2);
+  two.network.setPeers([one.peer()], 2);
+  await until(() => one.isConnectedTo(2) && two.isConnectedTo(1));
+  one.network.setPeers([{ ...two.peer(), address: next.address }], 2);
+  one.network.send(2, call(1));
+  assert.equal(one.network.peers()[0]!.messagesDropped, 0);
+  await until(() => two.frames.length === 1);
+  assert.deepEqual([one.disconnected, two.disconnected], [[], []]);
+  await former.close();
+  await until(() => next.connectionCount > 0 && one.isConnectedTo(2));
+});
+
+test('a peer that is listed at an address that it does not use yet is dialed at the one that it advertises', async (t) => {
+  const [port, unusedPort] = await freePorts(2).then((first) => [first, first + 1] as const);
+  const one = await startMember(t, 1);
+  const two = await startMember(t, 2, {
+    hello: { peerAddress: `127.0.0.1:${port}` },
+    options: { listen: { host: '127.0.0.1', port } },
+  });
   const relay = await startRelay(t, two);
-  await linkAll([one, two]);
   one.network.setPeers([{ ...two.peer(), address: relay.address }], 2);
-  await until(() => relay.connectionCount === 1 && one.isConnectedTo(2));
-  assert.deepEqual(one.disconnected, []);
-  assert.equal(
-    two.disconnected.every(({ isDeliberate }) => isDeliberate),
-    true,
+  two.network.setPeers([one.peer()], 2);
+  await until(() => one.isConnectedTo(2) && two.isConnectedTo(1));
+  one.network.setPeers([{ ...two.peer(), address: `127.0.0.1:${unusedPort}` }], 2);
+  await relay.close();
+  await until(() => one.connected.length === 2 && one.isConnectedTo(2));
+  assert.match(
+    String(one.logged.findLast(({ event }) => event === 'peer_address_differs')?.fields['remedy']),
+    /^restart /,
   );
+});
+
+test('a peer that was unreachable is dialed at its new address at once', async (t) => {
+  const one = await startMember(t, 1, { options: { reconnect: { minMs: 3_600_000, maxMs: 3_600_000 } } });
+  const two = await startMember(t, 2);
+  two.network.setPeers([{ ...one.peer(), address: 'nowhere' }], 2);
+  one.network.setPeers([{ ...two.peer(), address: 'nowhere' }], 2);
+  await until(() => one.logged.some(({ event }) => event === 'peer_not_connected'));
+  one.network.setPeers([two.peer()], 2);
+  await until(() => one.isConnectedTo(2));
 });
 
 test('an invalid address is logged and retried without stopping the network', async (t) => {
