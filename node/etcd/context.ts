@@ -198,8 +198,13 @@ export class EtcdContext {
    * `quorate node` reports ready, so a load balancer sends it every kind of call.
    * @throws GrpcError, RequestError
    */
-  assertServesAllCalls(): void {
-    if (this.member.position().isLearner && this.hasEtcdFlags) throw etcdError('notForLearner');
+  assertServesAllCalls(call: Call): void {
+    const { isLearner, membership, memberId } = this.member.position();
+    if (!isLearner || !this.hasEtcdFlags) return;
+    // A removed member is no voter either. clientv3 resumes a stream elsewhere only after `stopped`, but repeats a write
+    // only after the learner's error.
+    const isRemoved = membership?.members.every(({ id }) => id !== memberId) === true;
+    throw etcdError(isRemoved && call.request.isStream ? 'stopped' : 'notForLearner');
   }
 
   listFailedChecks(endpoint: HealthEndpoint, excludedAlarms?: readonly string[]): FailedCheck[] {

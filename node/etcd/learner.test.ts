@@ -1,6 +1,7 @@
 /** Calls every method on a learner. With etcd's flags, it must reject all except those listed here. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { WITH_LEARNER } from '../http-api/testing/test-member.ts';
 import { Code } from './grpc/status.ts';
 import { allMethods } from './methods.ts';
 import { enableAuth } from './testing/enable-auth.ts';
@@ -92,6 +93,25 @@ test('a learner of quorate etcd serves only local reads outside the Auth service
   // An empty message is valid for every type.
   for (const path of others) assert.deepEqual(await codeOf(path.slice(1), 'etcdserverpb.Status', {}), refused, path);
   assert.deepEqual(faults, []);
+});
+
+test('a removed member ends new streams with the error after which clients resume elsewhere', async (t) => {
+  const { client, member } = await startTestEtcd(t, { reconfiguration });
+  const position = member.position();
+  const others = { ...WITH_LEARNER, members: WITH_LEARNER.members.slice(1), voters: [2] };
+  t.mock.method(member, 'position', () => ({ ...position, isLearner: true, membership: others }));
+  const codeOf = callerOf(client);
+  const stopped = [Code.Unavailable, 'etcdserver: server stopped'];
+  assert.deepEqual(
+    await codeOf('etcdserverpb.Watch/Watch', 'etcdserverpb.Watch', { create_request: { key } }),
+    stopped,
+  );
+  assert.deepEqual(
+    await codeOf('etcdserverpb.Lease/LeaseKeepAlive', 'etcdserverpb.LeaseKeepAlive', { ID: 7 }),
+    stopped,
+  );
+  // clientv3 repeats a write on another member only after this error.
+  assert.deepEqual(await codeOf('etcdserverpb.KV/Put', 'etcdserverpb.Put', { key }), refused);
 });
 
 test('users log in and are managed through a learner of quorate etcd', async (t) => {

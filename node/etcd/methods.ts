@@ -54,7 +54,7 @@ const servedByLearners: ReadonlySet<string> = new Set([
 function ofVoters({ kind, run }: Method, etcd: EtcdContext): Method {
   const unlessLearner = (input: never, call: Call, send: Send<Buffer>): Promise<unknown> => {
     try {
-      etcd.assertServesAllCalls();
+      etcd.assertServesAllCalls(call);
     } catch (error) {
       return Promise.reject(error as Error);
     }

@@ -75,7 +75,7 @@ export function clusterMethods(etcd: EtcdContext): Methods {
       listResponse.encode,
       async ({ linearizable }, call) => {
         if (!linearizable) return listedHere(etcd, call);
-        etcd.assertServesAllCalls();
+        etcd.assertServesAllCalls(call);
         return listed(etcd, call);
       },
     ),

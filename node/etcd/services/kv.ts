@@ -86,7 +86,7 @@ export function kvMethods(etcd: EtcdContext): Methods {
 async function range(etcd: EtcdContext, request: RangeRequest, call: Call): Promise<Reply<RangeResult>> {
   call.markReadOnly();
   const consistency = request.serializable ? 'serializable' : 'linearizable';
-  if (consistency === 'linearizable') etcd.assertServesAllCalls();
+  if (consistency === 'linearizable') etcd.assertServesAllCalls(call);
   const result = await etcd.memberOf(call).range(toRange(request), readOptions(etcd, call, consistency));
   return { header: etcd.header(result.revision), result };
 }
@@ -114,7 +114,7 @@ async function txn(etcd: EtcdContext, request: DecodedTxn, call: Call): Promise<
   const command = checked(etcd, request.command);
   const isRead = isReadOnly(command);
   const consistency = isRead && request.isSerializable ? 'serializable' : 'linearizable';
-  if (consistency === 'linearizable') etcd.assertServesAllCalls();
+  if (consistency === 'linearizable') etcd.assertServesAllCalls(call);
   if (!isRead)
     return encodeWriteResult(
       await write(etcd, command, 'Txn', call, encodingOptions(call)),

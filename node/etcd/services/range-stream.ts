@@ -32,7 +32,7 @@ export async function rangeStream(
     throw new GrpcError(Code.Unimplemented, 'etcdserver: range stream does not support sorting or revision filters');
   }
   const consistency = request.serializable ? 'serializable' : 'linearizable';
-  if (consistency === 'linearizable') etcd.assertServesAllCalls();
+  if (consistency === 'linearizable') etcd.assertServesAllCalls(call);
   const options: ReadOptions = { timeoutMs: call.timeoutMs, request: call.request, consistency, encode: encodeItems };
   return (range.sort === null ? streamParts : streamSorted)(etcd, range, options, call, send);
 }
