@@ -19,12 +19,18 @@ import { LeaderMonitor } from './leader-monitor.ts';
 import type { LockCalls } from './lock-calls.ts';
 import { allMethods } from './methods.ts';
 import { trackIfMovable } from './movable-calls.ts';
+import { isStreamedList, StreamedLists } from './streamed-lists.ts';
 
 /** How far a gRPC message may exceed the request size limit. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 const FAILURE_LINES_PER_METHOD_AND_MINUTE = 10;
 
-export type EtcdApi = { readonly grpc: GrpcServer; readonly gateway: Gateway; readonly lockCalls: LockCalls };
+export type EtcdApi = {
+  readonly grpc: GrpcServer;
+  readonly gateway: Gateway;
+  readonly lockCalls: LockCalls;
+  readonly lists: StreamedLists;
+};
 
 /** @param assertSameOrigin the HTTP API's cross-origin check, reused by the gateway */
 export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: IncomingHttpHeaders) => void): EtcdApi {
@@ -44,10 +50,12 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
     onCall?.(path, codeName(code), seconds);
     meter?.ended(path, code, seconds);
   };
+  const lists = new StreamedLists();
   const before = (call: Call, kind: Method['kind']): void => {
     if (kind === 'Bidi' || kind === 'Pipelined') member.admission.clients.admitStream(call.request.client);
     if (kind !== 'Unary') trackIfMovable(call, mover);
     leader.admit(call);
+    if (isStreamedList(call)) lists.admit(call);
   };
   const grpc = new GrpcServer({
     methods,
@@ -62,9 +70,10 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
     onStart,
     observe,
     stopped: etcdError('stopped'),
+    outlastsClose: isStreamedList,
     tooMany: etcdError('tooManyRequests'),
     overloaded: etcdError('overloaded'),
   });
   const gateway = new Gateway({ etcd, methods, assertSameOrigin, before, onStart, observe, log });
-  return { grpc, gateway, lockCalls: etcd.lockCalls };
+  return { grpc, gateway, lockCalls: etcd.lockCalls, lists };
 }

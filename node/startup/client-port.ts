@@ -12,6 +12,7 @@ import { logSlowRequests } from '../diagnostics/slow-log.ts';
 import { type EtcdLimits, fixedLimits } from '../etcd/context.ts';
 import { createEtcdApi } from '../etcd/etcd-api.ts';
 import type { LockCalls } from '../etcd/lock-calls.ts';
+import type { StreamedLists } from '../etcd/streamed-lists.ts';
 import type { HealthServer } from '../http-api/health-server.ts';
 import { createHttpApi } from '../http-api/http-api.ts';
 import { type AdminAuth, adminCredentialsOf } from '../http-api/server/admin-auth.ts';
@@ -59,7 +60,11 @@ export type ClientPortParts = {
   readonly started: Promise<void> | undefined;
 };
 
-export type ClientPort = { readonly server: Pick<HttpServer, 'close'>; readonly lockCalls: LockCalls };
+export type ClientPort = {
+  readonly server: Pick<HttpServer, 'close'>;
+  readonly lockCalls: LockCalls;
+  readonly lists: StreamedLists;
+};
 
 export async function startClientPort({
   config,
@@ -126,7 +131,7 @@ export async function startClientPort({
     },
     rules?.authorize,
   );
-  const { grpc, gateway, lockCalls } = createEtcdApi(
+  const { grpc, gateway, lockCalls, lists } = createEtcdApi(
     {
       member,
       mover,
@@ -179,7 +184,7 @@ export async function startClientPort({
         log('warn', 'client_tls_refused', { ...refusal, reason: refusal.reason.replace('--client-tls-ca', caFlag) }),
     },
   });
-  return { server, lockCalls };
+  return { server, lockCalls, lists };
 }
 
 function apiLimits(config: Config): ApiLimits {

@@ -10,11 +10,15 @@ const HAND_OVER_TIMEOUT_MS = 2000;
 const FINISH_REQUESTS_MS = 1000;
 /** How much longer it waits for lock calls, whose entries would otherwise stay in their queues. */
 const FINISH_LOCK_CALLS_MS = 3000;
+/** How long the reader of an unfinished list has to receive its error. A stalled reader never does. */
+const READ_LIST_ENDS_MS = 1000;
 /** Beyond the stop timeout, the time after which an idle process counts as stuck, and exits with an error. */
 const STUCK_AFTER_MS = 10_000;
 
 /** @param port null if it has not opened yet */
 export async function shutDown(member: LocalMember, port: ClientPort | null, stopTimeoutMs: number): Promise<void> {
+  // The other half remains for closing the store. Docker kills a container after the default stop timeout.
+  const listsDeadlineMs = performance.now() + stopTimeoutMs / 2;
   await handOver(member);
   if (port === null) return stopMember(member, stopTimeoutMs);
   // GOAWAY comes first, so that the waiters retry on another member.
@@ -22,7 +26,11 @@ export async function shutDown(member: LocalMember, port: ClientPort | null, sto
   port.lockCalls.endWaiters();
   await waitAtMost(FINISH_REQUESTS_MS, closed);
   await waitAtMost(Math.min(FINISH_LOCK_CALLS_MS, stopTimeoutMs), port.lockCalls.close());
+  await waitAtMost(Math.max(0, listsDeadlineMs - performance.now()), port.lists.finished());
+  port.lists.end();
   await stopMember(member, stopTimeoutMs);
+  await waitAtMost(READ_LIST_ENDS_MS, port.lists.finished());
+  port.lists.disconnectReaders();
   await closed;
 }
 

@@ -34,6 +34,7 @@ async function startLooking(t: TestContext, look: (call: Call) => Promise<void>,
     observe: (...what) => void observed.push(what),
     errorOf: (error) => (error instanceof GrpcError ? error : new GrpcError(Code.Unknown, String(error))),
     stopped: new GrpcError(Code.Unavailable, 'stopped'),
+    outlastsClose: () => false,
     tooMany: new GrpcError(Code.ResourceExhausted, 'too many'),
     overloaded: new GrpcError(Code.Unavailable, 'too many'),
   });

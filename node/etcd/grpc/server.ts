@@ -48,6 +48,8 @@ export type GrpcServerOptions = {
   readonly observe?: (path: string, code: Code, seconds: number) => void;
   /** The error that ends streaming calls at shutdown. */
   readonly stopped: GrpcError;
+  /** Whether a streaming call is exempt from that, like a unary call. */
+  readonly outlastsClose: (call: Call) => boolean;
   readonly tooMany: GrpcError;
   /** Replaces `tooMany` for streams and aborted responses. Clients retry after this error, but not after `tooMany`. */
   readonly overloaded: GrpcError;
@@ -251,9 +253,10 @@ export class GrpcServer implements Http2Service {
 
   #startReply(stream: Stream, call: Call): StreamReply {
     const reply = new StreamReply(stream, call.request);
+    call.onAbort((reason) => reply.end(reason));
+    if (this.#options.outlastsClose(call)) return reply;
     this.#streamingCalls.add(reply);
     stream.once('close', () => this.#streamingCalls.delete(reply));
-    call.onAbort((reason) => reply.end(reason));
     if (this.#isClosing) reply.end(this.#options.stopped);
     return reply;
   }

@@ -11,8 +11,7 @@ import { testMover } from '../../http2/testing/test-mover.ts';
 import { etcdSnapshotOf } from '../../migration/snapshot-file/to-etcd.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
 import { EtcdContext, type EtcdLimits, type EtcdOptions, type EtcdPolicies, fixedLimits } from '../context.ts';
-import { createEtcdApi } from '../etcd-api.ts';
-import type { Gateway } from '../gateway/gateway.ts';
+import { createEtcdApi, type EtcdApi } from '../etcd-api.ts';
 import { GrpcClient, type Message } from './grpc-client.ts';
 
 export const testLimits: EtcdLimits = {
@@ -28,15 +27,16 @@ const NO_ADMINS = { tokenFile: null, certificateNames: null };
 
 export const testPolicies: EtcdPolicies = { anonymousStatus: true, bcryptCost: 4, grpcGateway: true };
 
-export type TestEtcd = TestApi & {
-  readonly client: GrpcClient;
-  /** The internal errors that the etcd API has logged. */
-  readonly faults: { readonly fields: object; readonly event: string }[];
-  /** The calls that have ended, as `path code`. */
-  readonly calls: string[];
-  /** Makes a unary `etcdserverpb` call, such as `call('KV/Put', 'PutRequest', { key })`. */
-  call(path: string, requestType: string, request: Message): Promise<Message>;
-};
+export type TestEtcd = TestApi &
+  Pick<EtcdApi, 'lockCalls' | 'lists'> & {
+    readonly client: GrpcClient;
+    /** The internal errors that the etcd API has logged. */
+    readonly faults: { readonly fields: object; readonly event: string }[];
+    /** The calls that have ended, as `path code`. */
+    readonly calls: string[];
+    /** Makes a unary `etcdserverpb` call, such as `call('KV/Put', 'PutRequest', { key })`. */
+    call(path: string, requestType: string, request: Message): Promise<Message>;
+  };
 
 export async function startTestEtcd(
   t: TestContext,
@@ -48,13 +48,13 @@ export async function startTestEtcd(
   const calls: string[] = [];
   const drain = options.drain ?? new Drain();
   const mover = options.mover ?? testMover();
-  let gateway: Gateway | null = null;
+  let etcd: EtcdApi | undefined;
   const api = await startTestApi(t, {
     ...options,
     drain,
     mover,
     http2: (member) => {
-      const etcd = createEtcdApi(
+      etcd = createEtcdApi(
         {
           member,
           mover,
@@ -74,7 +74,6 @@ export async function startTestEtcd(
         },
         assertSameOrigin,
       );
-      gateway = etcd.gateway;
       return new Http2Server({
         service: etcd.grpc,
         admission: member.admission,
@@ -84,17 +83,19 @@ export async function startTestEtcd(
     },
     before: (http) => ({
       listener: (request, response) => {
-        if (!gateway!.serve(request, response)) http.listener(request, response);
+        if (!etcd!.gateway.serve(request, response)) http.listener(request, response);
       },
       endStreams: () => {
         http.endStreams();
-        gateway!.endStreams();
+        etcd!.gateway.endStreams();
       },
     }),
   });
   const client = await GrpcClient.connect(t, api.url, { rejectUnauthorized: false });
   return {
     ...api,
+    lockCalls: etcd!.lockCalls,
+    lists: etcd!.lists,
     client,
     faults,
     calls,

@@ -15,11 +15,13 @@ import (
 	"sync"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3lock/v3lockpb"
+	"google.golang.org/grpc"
 )
 
 const patience = 120 * time.Second
@@ -331,6 +333,28 @@ func restarts(ctx context.Context, endpoints []string) {
 			}
 		}()
 	}
+	const listedKeys = 300
+	filler := connect(endpoints)
+	defer filler.Close()
+	for n := range listedKeys {
+		must(filler.Put(ctx, fmt.Sprintf("listed/%d", n), strings.Repeat("v", 10_000)))
+	}
+	// The client spreads its calls over the members, so one lister for each keeps them all busy.
+	for range endpoints {
+		working.Go(func() {
+			client := connect(endpoints)
+			defer client.Close()
+			for {
+				select {
+				case <-stop:
+					return
+				default:
+				}
+				count := streamList(ctx, client, "listed/")
+				check(count == listedKeys, "listed %d keys", count)
+			}
+		})
+	}
 	struck := bufio.NewScanner(os.Stdin)
 	for range strikes {
 		fmt.Println("strike")
@@ -338,6 +362,28 @@ func restarts(ctx context.Context, endpoints []string) {
 	}
 	close(stop)
 	working.Wait()
+}
+
+// streamList lists a prefix as Kubernetes 1.37 does, without retries, and returns the number of keys. This version of
+// the client has no GetStream, but a RangeStreamResponse has the encoding of a ResponseOp.
+func streamList(ctx context.Context, client *clientv3.Client, prefix string) int {
+	description := &grpc.StreamDesc{ServerStreams: true}
+	stream := must(client.ActiveConnection().NewStream(ctx, description, "/etcdserverpb.KV/RangeStream", grpc.WaitForReady(true), grpc.MaxCallRecvMsgSize(1<<30)))
+	request := &pb.RangeRequest{Key: []byte(prefix), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(prefix))}
+	// A failure also shows in RecvMsg.
+	_ = stream.SendMsg(request)
+	_ = stream.CloseSend()
+	for count := 0; ; {
+		var part pb.ResponseOp
+		err := stream.RecvMsg(&part)
+		if err == io.EOF {
+			return count
+		}
+		check(err == nil, "the list failed after %d keys: %v", count, err)
+		count += len(part.GetResponseRange().Kvs)
+		// Decoding takes a real client some time.
+		time.Sleep(50 * time.Millisecond)
+	}
 }
 
 func members(ctx context.Context, endpoints []string) {
