@@ -1,5 +1,6 @@
 import 'reflect-metadata';
 import assert from 'node:assert/strict';
+import type { webcrypto } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
@@ -12,7 +13,9 @@ import { RevocationList } from './revocation-list.ts';
 
 const REVOKED = ['01', '7fee', '0123456789abcdef0123456789abcdef'];
 const date = new Date(0);
-const { privateKey } = (await crypto.subtle.generateKey({ name: 'Ed25519' }, false, ['sign'])) as CryptoKeyPair;
+const { privateKey } = (await crypto.subtle.generateKey({ name: 'Ed25519' }, false, [
+  'sign',
+])) as unknown as webcrypto.CryptoKeyPair;
 const valid = await X509CrlGenerator.create({
   issuer: 'CN=ca',
   thisUpdate: date,

@@ -124,7 +124,11 @@ export class ProcessCluster {
 
   /** Shuts the cluster down and deletes its directory. */
   async remove(): Promise<void> {
-    await this.shutDown().finally(() => rm(this.directory, { recursive: true, force: true }));
+    try {
+      await this.shutDown();
+    } finally {
+      await rm(this.directory, { recursive: true, force: true });
+    }
   }
 
   #spawn(name: string, [program, ...args]: CommandLine): ChildProcess {

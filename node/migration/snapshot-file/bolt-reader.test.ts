@@ -5,6 +5,7 @@ import type { DiskFile } from '../../data-directory/disk.ts';
 import { BRANCH, ELEMENT_BYTES, type Entry, PAGE_HEAD_BYTES } from './bolt-pages.ts';
 import { BoltReader, readMeta } from './bolt-reader.ts';
 import { boltFile } from './bolt-writer.ts';
+import { entriesOf } from './etcd-users.ts';
 
 function fileOf(entries: readonly Entry[]): Promise<Buffer> {
   return buffer(
@@ -21,7 +22,7 @@ function fileOf(entries: readonly Entry[]): Promise<Buffer> {
 
 async function readKeyBucket(bytes: Buffer): Promise<Entry[]> {
   const file = { read: async (at: number, length: number) => bytes.subarray(at, at + length) } as DiskFile;
-  return (await Array.fromAsync(new BoltReader(file, (await readMeta(file))!).bucket('key'))).flat();
+  return entriesOf(new BoltReader(file, (await readMeta(file))!).bucket('key'));
 }
 
 test('leaves are yielded in the order of their branch, wherever they are in the file', async () => {
