@@ -132,6 +132,15 @@ test('an exception of the schema is an invalid value, and is not quoted', async 
   await assert.rejects(urls.get('a'), invalid('urls/a', 'made the schema throw an exception'));
 });
 
+test('an asynchronous Zod transform runs once, and its exception is no unhandled rejection', async (t) => {
+  const client = await start(t);
+  await client.put('urls/a', `{"url":"${SECRET}"}`);
+  const toUrl = t.mock.fn(async (url: string) => new URL(url));
+  const urls = collection(client, 'urls/', z.object({ url: z.string().transform(toUrl) }));
+  await assert.rejects(urls.get('a'), invalid('urls/a', 'made the schema throw an exception'));
+  assert.equal(toUrl.mock.callCount(), 1);
+});
+
 test("the calls take the client's options", async (t) => {
   const client = await start(t);
   const counts = collection(client, 'counts/', z.number());

@@ -5,7 +5,7 @@
 import { jsonField } from '../bytes.ts';
 import { InvalidValueError } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
-import type { Schema, SchemaIssue } from './schema.ts';
+import { type Schema, type SchemaIssue, validate } from './schema.ts';
 
 const MAX_LISTED_FIELDS = 10;
 const MAX_FIELD_LENGTH = 200;
@@ -49,7 +49,7 @@ function stringify(input: unknown): string | undefined {
 
 async function parse<Output>(schema: Schema<unknown, Output>, key: string, text: string): Promise<Output> {
   const input = await orInvalid(key, 'is not JSON', (): unknown => JSON.parse(text));
-  const result = await orInvalid(key, 'made the schema throw an exception', () => schema['~standard'].validate(input));
+  const result = await orInvalid(key, 'made the schema throw an exception', () => validate(schema, input));
   if (!result.issues) return result.value;
   const fields = [...new Set(result.issues.map(fieldOf))].filter((field) => field !== '').slice(0, MAX_LISTED_FIELDS);
   const where = fields.length === 0 ? '' : ` at ${fields.map((field) => `'${field}'`).join(', ')}`;
