@@ -169,6 +169,11 @@ test('a member is exempt three times per hour, and further replacements count', 
   assert.equal(readMarker(after(...earlier('db-2', 2, exempt), { name: 'db-2', at: minutesAgo(61), ...exempt })), true);
 });
 
+test('exempt replacements are bounded even if an older CRD drops their marker', () => {
+  assert.equal(readMarker(losing(emptied, 0, { replacements: earlier('db-2', 4) })), true);
+  assert.match(whyNot(losing(emptied, 0, { replacements: earlier('db-2', 5) })), /5 replacements in the last hour/);
+});
+
 test('a local disk is exempt after its timer if its Node is deleted, but not if it is out of service', () => {
   const afterLoss = (minutes: number, node: { isNodeDeleted?: true }) => {
     const pod = podOf(2, { isReady: false, createdMs: 0, phase: 'Pending', node: null });

@@ -18,12 +18,15 @@ export function admitReplacement(view: ClusterView, instance: Instance): Admissi
   const { status, spec, nowMs } = view;
   const recent = (status.replacements ?? []).filter(({ at }) => Date.parse(at) > nowMs - HOUR_MS);
   const entry = { name: instance.name, at: isoTime(nowMs) };
-  const exemptions = recent.filter(({ name, isExempt }) => name === instance.name && isExempt === true).length;
-  if (isDataGone(view, instance) && exemptions < MAX_EXEMPTIONS_PER_HOUR)
+  const allowed = spec.healing.maxReplacementsPerHour;
+  const own = recent.filter(({ name }) => name === instance.name);
+  const exemptions = own.filter(({ isExempt }) => isExempt === true).length;
+  // An older CRD drops the marker, so the member's total is bounded too.
+  const hasExemptionLeft = exemptions < MAX_EXEMPTIONS_PER_HOUR && own.length < MAX_EXEMPTIONS_PER_HOUR + allowed;
+  if (isDataGone(view, instance) && hasExemptionLeft)
     return { kind: 'Admitted', replacements: [...recent, { ...entry, isExempt: true }] };
 
   const counted = recent.filter(({ isExempt }) => isExempt !== true).length;
-  const allowed = spec.healing.maxReplacementsPerHour;
   if (counted < allowed) return { kind: 'Admitted', replacements: [...recent, entry] };
   const why = `${counted} replacements in the last hour, and spec.healing.maxReplacementsPerHour is ${allowed}`;
   return { kind: 'Limited', why };
