@@ -59,6 +59,15 @@ test('a member that may be serving needs all other voters, and any other member 
   }
 });
 
+test("a failed TLS handshake with a ready member's pod does not weaken the check", () => {
+  for (const tlsFailure of ['Closed', 'Certificate'] as const) {
+    const target = slotOf(4, { report: { kind: 'Unreachable', error: 'handshake', tlsFailure } });
+    const leader = slotOf(0, reporting(0, { peers: [2, 3, 4, 5].map(peerOf), last_index: 9 }));
+    const slots = [leader, slotOf(1), slotOf(2), slotOf(3, states.down(3)), target];
+    assert.match(verdict([], { slots, configuration: configurationOf(5) }), /^voter db-3 is not healthy/);
+  }
+});
+
 test('a refusal names the voter at fault, and says what to do', () => {
   assert.match(verdict(['down', 'healthy']), /^voter db-1 is not healthy: wait/);
   assert.match(verdict(['claimDeleted', 'healthy']), /depends on volume data-db-1, .*take a snapshot/);

@@ -27,9 +27,9 @@ export function manualReplacementRefusal(view: ClusterView, instance: Instance):
     : describeUndependable(view, unfit);
 }
 
-/** A member that the caller merely cannot reach must not get the weaker check. */
+/** A member that the caller merely cannot reach, also because of a TLS failure, must not get the weaker check. */
 export function mayBeHealthy(instance: Instance): boolean {
-  return instance.isHealthy || isReadyButUnreachable(instance);
+  return instance.isHealthy || isReadyButUnreachable({ ...instance, tlsFailure: null });
 }
 
 /** Whether the voter is healthy, and its data outlasts its pod. */
