@@ -110,7 +110,7 @@ const refusals: Readonly<Record<string, readonly [Changes, RegExp]>> = {
   ],
   'smaller volumes': [{ storage: fixedSize, slots: large }, /have 1Gi, less than today's 2Gi.*raise spec.storage.size/],
   'smaller volumes of an unreadable class': [{ storage: { kind: 'NotKnown', name: null }, slots: large }, /less than/],
-  'the replacement limit': [{ status: { replacements } }, /would not replace db-1 yet/],
+  'the replacement limit': [{ status: { replacements } }, /may not replace db-1 yet/],
   'an unhealthy voter': [{ slots: { 2: down(2) } }, /db-2 is not healthy/],
   'a second deleted claim': [
     { slots: { 1: claim(1, { isTerminating: true }), 2: claim(2, { isTerminating: true }) } },
@@ -124,6 +124,19 @@ for (const [name, [changes, expected]] of Object.entries(refusals))
 test('all refusals are listed at once', () => {
   const changes: Changes = { spec: { paused: true, healing: { mode: 'Disabled' } }, slots: { 2: down(2) } };
   assert.throws(() => order(changes, named('db-1')), /nothing was changed:\n- .*paused.*\n- healing.*\n- voter db-2/);
+});
+
+test('a failed voter precedes a serving member with a deleted claim, which could not stop without it', () => {
+  const changes = { spec: { replicas: 5 }, slots: { 1: claim(1, { isTerminating: true }), 2: down(2) } };
+  assert.equal(order(changes, named('db-2')), 'db-2 db-1');
+});
+
+test('at the replacement limit, a serving member is replaced only if the operator is known to exempt it', () => {
+  const counted = ['db-0', 'db-2'].map((name) => ({ name, at: since }));
+  assert.throws(() => order({ status: { replacements: counted } }, named('db-1')), /raise that limit/);
+  assert.equal(order({ status: { replacements: counted }, slots: { 1: down(1) } }, named('db-1')), 'db-1');
+  const withExempt = [...counted, { name: 'db-2', at: since, isExempt: true }];
+  assert.equal(order({ status: { replacements: withExempt } }, named('db-1')), 'db-1');
 });
 
 test('a run that would stop halfway does not start', () => {

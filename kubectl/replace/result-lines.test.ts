@@ -17,6 +17,11 @@ test('an interruption prints the command for the remaining members, in the same 
   ]);
 });
 
+test('an interruption after the last member prints no command', () => {
+  const result = { replaced: ['db-1'], remaining: [], successor: null };
+  assert.deepEqual(resultLines({ ...result, end: { kind: 'Interrupted' } }, named), ['Interrupted.', 'Replaced db-1.']);
+});
+
 test("a claim that stays unbound prints the operator's plan and the rollback", () => {
   const result = { replaced: [], remaining: ['db-0'], successor: { name: 'db-1', isClaimUnbound: true } };
   const end = { kind: 'Stopped', why: 'timed out', operatorPlan: 'db-1 cannot be scheduled' } as const;

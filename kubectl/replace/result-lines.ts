@@ -13,6 +13,8 @@ export function resultLines(result: Result, invocation: Invocation): readonly st
   const lines = [end.kind === 'Stopped' ? `Stopped: ${end.why}` : 'Interrupted.'];
   if (end.kind === 'Stopped' && end.operatorPlan !== null) lines.push(`The operator's plan: ${end.operatorPlan}`);
   const isByClass = invocation.selection.kind === 'OtherClass';
+  const isComplete = !isByClass && successor === null && result.remaining.length === 0;
+  if (isComplete) return [...lines, `Replaced ${listed(replaced)}.`];
   const rerun = formatCommand(invocation, isByClass ? ['--other-storage-class'] : result.remaining);
   if (successor === null) return [...lines, 'To continue, run:', rerun];
   lines.push(`The operator continues to replace ${successor.name}.`);

@@ -34,13 +34,14 @@ export function isUnfinished(situation: Situation, { volume }: Instance): boolea
 }
 
 /**
- * Unfinished and unhealthy members come first, because the others need them. Read replicas then try the new storage
- * before any voter does. The leader comes last, so that leadership moves only once.
+ * Unfinished and unhealthy members come first, because the others need them. An unfinished member that still serves can
+ * stop only after the unhealthy voters. Read replicas then try the new storage before any voter does. The leader comes
+ * last, so that leadership moves only once.
  */
 export function inOrder(situation: Situation, instances: readonly Instance[]): readonly Instance[] {
   const rank = (instance: Instance): number => {
-    if (isUnfinished(situation, instance)) return mayBeHealthy(instance) ? 1 : 0;
-    if (!mayBeHealthy(instance)) return instance.set === 'Voters' ? 2 : 3;
+    if (isUnfinished(situation, instance)) return mayBeHealthy(instance) ? 2 : 0;
+    if (!mayBeHealthy(instance)) return instance.set === 'Voters' ? 1 : 3;
     if (instance.set === 'Readers') return 4;
     return instance === situation.view.leader ? 6 : 5;
   };
