@@ -59,11 +59,23 @@ test('an occupied queue delays neither a first attempt nor another key', DEADLIN
 test('timeoutMs and signal end the wait in the queue', DEADLINE, async () => {
   const client = {};
   void runQueued(client, 'n', {}, never);
-  await assert.rejects(runQueued(client, 'n', { timeoutMs: 1 }, never), { code: 'timeout' });
+  assert.equal(await runQueued(client, 'n', { timeoutMs: 1 }, never), 'TimedOut');
   const controller = new AbortController();
   const waiting = runQueued(client, 'n', { signal: controller.signal }, never);
   controller.abort(new Error('gone'));
   await assert.rejects(waiting, /gone/);
+});
+
+test("a timeout in the queue names the key and the call's timeoutMs", DEADLINE, async (t) => {
+  const client = createClient({ endpoints: ['http://127.0.0.1:1'] });
+  t.mock.method(client, 'get', async () => null);
+  t.mock.method(client, 'put', () => Promise.reject(new QuorateError('precondition_failed', 'overtaken')));
+  t.mock.method(performance, 'now', () => 0);
+  void runQueued(client, 'n', {}, never);
+  await assert.rejects(client.update('n', increment, { timeoutMs: 5 }), {
+    code: 'timeout',
+    message: /^the update of 'n' did not finish within 5 ms/,
+  });
 });
 
 test('during an outage, queued retries do not wait for the timeout of each other', DEADLINE, async (t) => {

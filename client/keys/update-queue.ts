@@ -8,18 +8,19 @@ const queuesByClient = new WeakMap<object, Map<string, RequestQueue>>();
 /**
  * @param options limit the wait in the queue
  * @param attempt can call `admitNext` to let the next attempt start before this one ends
+ * @returns the result of `attempt`, or `TimedOut` if it did not start within `options.timeoutMs`
  */
 export async function runQueued<T>(
   client: object,
   key: Bytes,
   options: CallOptions,
   attempt: (admitNext: () => void) => Promise<T>,
-): Promise<T> {
+): Promise<T | 'TimedOut'> {
   const name = JSON.stringify(jsonField('key', key));
   const queues = queuesByClient.get(client) ?? new Map<string, RequestQueue>();
   const queue = queues.get(name) ?? new RequestQueue(1);
   queuesByClient.set(client, queues.set(name, queue));
-  let outcome!: Promise<T>;
+  let outcome: Promise<T> | undefined;
   const occupyQueue = (): Promise<unknown> =>
     new Promise((resolve, reject) => {
       outcome = attempt(() => resolve(undefined));
@@ -27,8 +28,10 @@ export async function runQueued<T>(
     });
   try {
     await queue.runOrFail(occupyQueue, options);
+  } catch (error) {
+    if (outcome !== undefined || options.signal?.aborted) throw error;
   } finally {
     if (queue.isIdle && queues.get(name) === queue) queues.delete(name);
   }
-  return outcome;
+  return outcome ?? 'TimedOut';
 }

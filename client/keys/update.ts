@@ -80,7 +80,9 @@ export async function update(
       const hasTime = pauseMs < deadline.remainingMs;
       if (hasTime) await waitMs(pauseMs, signal);
       if (!hasTime || deadline.remainingMs === 0) throw timedOut('other clients kept changing the key');
-      outcome = await runQueued(store, key, deadline.limits, attempt);
+      const retried = await runQueued(store, key, deadline.limits, attempt);
+      if (retried === 'TimedOut') throw timedOut("it was queued behind this client's other updates of the key");
+      outcome = retried;
     }
     return outcome;
   } finally {
