@@ -80,7 +80,7 @@ export class HistoryChangedError extends CompactedError {
   }
 }
 
-/** A value of a collection is not JSON, or does not match its schema. The error never contains the value. */
+/** A value of a collection is not JSON, or does not match its schema. The error quotes only its property names. */
 export class InvalidValueError extends QuorateError {
   /** The whole key, with the collection's prefix. */
   readonly key: string;

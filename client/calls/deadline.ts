@@ -23,6 +23,12 @@ export class Deadline {
     return { signal: this.#signal, timeoutMs: this.#atMs === null ? undefined : this.remainingMs };
   }
 
+  /** Waits for the application's code, which cannot be canceled. */
+  async run<T>(task: () => Promise<T>, tooLate: () => Error): Promise<T> {
+    this.#signal?.throwIfAborted();
+    return waitFor(task(), this.remainingMs, tooLate, this.#signal);
+  }
+
   /** Makes a request that may fail without affecting the call. If it is slow, it continues in the background. */
   async cleanUp(request: (options: CallOptions) => Promise<unknown>): Promise<void> {
     const done = request({ timeoutMs: CLEANUP_TIMEOUT_MS }).catch(() => undefined);

@@ -5,8 +5,12 @@ import { inspect } from 'node:util';
 import * as v from 'valibot';
 import { z } from 'zod';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
+import { until } from '../../test/harness/until.ts';
+import type { CallOptions } from '../calls/caller.ts';
 import { type Client, createClient } from '../client.ts';
 import { InvalidValueError } from '../errors.ts';
+import { KeyValue } from '../keys/key-value.ts';
+import { mockTime } from '../testing/mock-time.ts';
 import { type Collection, collection } from './collection.ts';
 
 type Input = { seconds: number; owner?: { name: string } | undefined; label?: string | undefined };
@@ -153,6 +157,44 @@ test("the calls take the client's options", async (t) => {
   assert.deepEqual(await Readable.from(counts.entries({ revision })).toArray(), [['a', 1]]);
   await assert.rejects(counts.delete('a', { ifRevision: revision }), { code: 'precondition_failed' });
   assert.equal((await counts.delete('a')).deleted, 1);
+});
+
+test('timeoutMs and signal end a call whose schema hangs', { timeout: 10_000 }, async (t) => {
+  const client = createClient({ endpoints: ['http://127.0.0.1:1'] });
+  const item = new KeyValue('n/a', '1', { createRevision: 1, modRevision: 1, version: 1, lease: null });
+  t.mock.method(client, 'get', async (key: string) => (key === item.key ? item : null));
+  t.mock.method(client, 'range', () => Readable.from([item]));
+  const validate = t.mock.fn(() => new Promise<never>(() => {}));
+  const counts = collection<number, number>(client, 'n/', { '~standard': { version: 1, validate } });
+  const callAll = (options: CallOptions) => [
+    counts.get('a', options),
+    counts.put('a', 1, options),
+    counts.update('a', () => 1, options),
+    counts.update('missing', () => 1, options),
+    counts.entries(options).next(),
+  ];
+  const controller = new AbortController();
+  const calls = callAll({ signal: controller.signal });
+  await until(() => validate.mock.callCount() === calls.length);
+  controller.abort(new Error('stopped'));
+  await Promise.all(calls.map((call) => assert.rejects(call, /stopped/)));
+  await Promise.all(
+    callAll({ timeoutMs: 1 }).map((call) => assert.rejects(call, { code: 'timeout', message: /'n\// })),
+  );
+});
+
+test('the write gets only the time that the validation has left', async (t) => {
+  const client = createClient({ endpoints: ['http://127.0.0.1:1'] });
+  const put = t.mock.method(client, 'put', async () => ({ revision: 1, previous: null }));
+  const time = mockTime(t);
+  const slowSchema = z.number().transform((durationMs) => time.block(durationMs));
+  const durations = collection(client, 'n/', slowSchema);
+  await durations.put('a', 400, { timeoutMs: 1_000 });
+  await assert.rejects(durations.put('a', 1_000, { timeoutMs: 1_000 }), { code: 'timeout' });
+  assert.deepEqual(
+    put.mock.calls.map((call) => call.arguments[2]?.timeoutMs),
+    [600],
+  );
 });
 
 test('entries yields the names without the prefix, and skips keys that have no name', async (t) => {

@@ -1,5 +1,6 @@
 /** Typed JSON values under a prefix, validated on every write and read. */
 import { callback, checkArgument, checkOptions, type Kind, text, wholeNumber } from '../arguments.ts';
+import { Deadline } from '../calls/deadline.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
@@ -9,6 +10,7 @@ import {
   type GetOptions,
   getOptions,
   type PutOptions,
+  putOptions,
   type RangeOptions,
   type UpdateOptions,
 } from '../options.ts';
@@ -71,24 +73,42 @@ export function collection<Input, Output>(
     if (name === '') throw new QuorateError('invalid_request', `a name in '${prefix}' must not be empty`);
     return prefix + name;
   };
+  // A schema can be asynchronous, so a call's limits also apply to it.
+  const decode = (item: KeyValue, deadline: Deadline) =>
+    deadline.run(
+      () => decodeValue(schema, item),
+      () => validationTimeout(item.key),
+    );
+  const encode = (key: string, input: Input, deadline: Deadline) =>
+    deadline.run(
+      () => encodeValue(schema, key, input),
+      () => validationTimeout(key),
+    );
   return {
-    async get(name, options) {
+    async get(name, options = {}) {
+      const deadline = new Deadline(options);
       const item = await client.get(keyOf(name), options);
-      return item === null ? null : decodeValue(schema, item);
+      return item === null ? null : decode(item, deadline);
     },
-    async put(name, value, options) {
+    async put(name, value, options = {}) {
       const key = keyOf(name);
-      return client.put(key, (await encodeValue(schema, key, value)).text, options);
+      checkOptions(options, putOptions);
+      const deadline = new Deadline(options);
+      const encoded = await encode(key, value, deadline);
+      // A put without time for its response would leave the outcome unknown.
+      if (deadline.remainingMs === 0) throw validationTimeout(key);
+      return client.put(key, encoded.text, { ...options, ...deadline.limits });
     },
-    async update(name, change, options) {
+    async update(name, change, options = {}) {
       const key = keyOf(name);
       checkArgument('the change', change, callback);
+      const deadline = new Deadline(options);
       let result: Output | null = null;
       const changeText = async (_: unknown, item: KeyValue | null): Promise<string | undefined> => {
-        result = item === null ? null : await decodeValue(schema, item);
+        result = item === null ? null : await decode(item, deadline);
         const input = await change(item === null ? null : (JSON.parse(item.value) as Input), item);
         if (input === undefined) return undefined;
-        const encoded = await encodeValue(schema, key, input);
+        const encoded = await encode(key, input, deadline);
         result = encoded.output;
         return encoded.text;
       };
@@ -100,9 +120,13 @@ export function collection<Input, Output>(
       checkOptions(options, { ...getOptions, limit: wholeNumber });
       for await (const item of client.range({ ...options, prefix })) {
         const name = nameWithin(prefix, item);
-        if (name !== null) yield [name, await decodeValue(schema, item)];
+        if (name !== null) yield [name, await decode(item, new Deadline(options))];
       }
     },
     live: (options) => startLive(client, prefix, schema, options),
   };
+}
+
+function validationTimeout(key: string): QuorateError {
+  return new QuorateError('timeout', `the schema did not finish validating '${key}' within the call's timeoutMs`);
 }
