@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import type { DiskFile } from '../../data-directory/disk.ts';
-import { BRANCH, ELEMENT_BYTES, type Entry, PAGE_HEAD_BYTES } from './bolt-pages.ts';
+import { BRANCH, ELEMENT_BYTES, type Entry, META_CHECKSUM, PAGE_HEAD_BYTES } from './bolt-pages.ts';
 import { BoltReader, readMeta } from './bolt-reader.ts';
 import { boltFile } from './bolt-writer.ts';
 import { entriesOf } from './etcd-users.ts';
@@ -80,3 +80,16 @@ for (const [staleKeys, message] of [
     });
   });
 }
+
+test('a file is accepted with one torn meta page, and refused with two', async () => {
+  const entries = [{ key: Buffer.of(1), value: Buffer.of(2) }];
+  const withTornPages = async (...pages: number[]): Promise<Buffer> => {
+    const bytes = await fileOf(entries);
+    for (const page of pages) bytes.writeBigUInt64LE(0n, page * 4096 + META_CHECKSUM);
+    return bytes;
+  };
+  assert.deepEqual(await readKeyBucket(await withTornPages(0)), entries);
+  // The first page describes the previous state, which is empty.
+  assert.deepEqual(await readKeyBucket(await withTornPages(1)), []);
+  await assert.rejects(readKeyBucket(await withTornPages(0, 1)), /both meta pages are damaged\. Save a new snapshot/);
+});
