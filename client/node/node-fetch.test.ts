@@ -161,6 +161,17 @@ test('a new connection presents the renewed certificate instead of resuming a se
   }
 });
 
+test('an abort rejects with its reason, even if that is null, before and during the response', async (t) => {
+  const url = await listen(t, (response) => response.req.url === '/body' && response.write(TEXT));
+  const [before, during] = [new AbortController(), new AbortController()];
+  const body = (await ours(`${url}/body`, { signal: during.signal })).text();
+  const outcomes = Promise.allSettled([ours(url, { signal: before.signal }), body]);
+  before.abort(null);
+  during.abort(null);
+  const aborted = { status: 'rejected', reason: null };
+  assert.deepEqual(await outcomes, [aborted, aborted]);
+});
+
 test('follows no redirect', async (t) => {
   const { outcome, received } = await observe(t, ours, requests[1]!, reply(307, { location: '/moved' }));
   assert.partialDeepStrictEqual(outcome, { status: 307, ok: false });

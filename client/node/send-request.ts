@@ -38,7 +38,8 @@ export function sendRequest(
     let message: IncomingMessage | undefined;
     const fail = (error: Error): void => {
       if (message?.complete) return;
-      reject(signal?.reason ?? new TypeError('fetch failed', { cause: toFetchCause(error, outgoing.socket) }));
+      if (signal?.aborted) reject(signal.reason);
+      else reject(new TypeError('fetch failed', { cause: toFetchCause(error, outgoing.socket) }));
       (message ?? outgoing).destroy(error);
     };
     const abort = () => fail(signal?.reason);

@@ -70,7 +70,8 @@ class MessageResponse implements PartsReader {
   }
 
   #toBodyError(error: Error): unknown {
-    return this.#signal?.reason ?? new TypeError('terminated', { cause: toFetchCause(error, this.#socket) });
+    if (this.#signal?.aborted) return this.#signal.reason;
+    return new TypeError('terminated', { cause: toFetchCause(error, this.#socket) });
   }
 }
 
