@@ -147,3 +147,30 @@ test('a member is unhealthy if no other member knows its client URL', async () =
     ['m4', null, 'no: not connected at its peer address m4:2380, so its client URL is unknown'],
   ]);
 });
+
+test('a dead member has one row if its endpoint is given, although no member knows its client URL', async () => {
+  const silent = await deadEndpoint();
+  await using first = await startHealthyMember(1, () => [listed(1), listed(2)]);
+  assert.deepEqual(await summarize([first.url, silent], false), [
+    ['m1', first.url, 'yes'],
+    [null, silent, 'no: connection refused'],
+  ]);
+});
+
+test('a silent endpoint hides no member if it is a default, belongs to another member, or is one too few', async () => {
+  const silent = await deadEndpoint();
+  const namesIn = async (others: object[], areEndpointsGuessed: boolean) => {
+    await using first = await startHealthyMember(1, () => [listed(1), ...others]);
+    return (await summarize([first.url, silent], areEndpointsGuessed)).map(([name]) => name);
+  };
+  const names = await Promise.all([
+    namesIn([listed(2)], true),
+    namesIn([listed(2, silent), listed(3)], false),
+    namesIn([listed(2), listed(3)], false),
+  ]);
+  assert.deepEqual(names, [
+    ['m1', 'm2'],
+    ['m1', 'm2', 'm3'],
+    ['m1', null, 'm2', 'm3'],
+  ]);
+});

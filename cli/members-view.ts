@@ -79,14 +79,18 @@ function unlocatedMembers(asked: readonly EndpointStatus[]): UnlocatedMember[] {
   const hasRow = ({ id, peer_address }: ApiMember): boolean =>
     members.some((listed) => listed.id === id && listed.client_url !== undefined) ||
     statuses.some((status) => status.member_id === id || status.peer_address === peer_address);
-  return [...new Map(members.map((member) => [member.id, member])).values()]
-    .filter((member) => !hasRow(member))
-    .map(({ name, peer_address }) => ({
-      name,
-      endpoint: null,
-      status: null,
-      problem: `not connected at its peer address ${peer_address}, so its client URL is unknown`,
-    }));
+  const unlocated = [...new Map(members.map((member) => [member.id, member])).values()].filter((one) => !hasRow(one));
+  // A user who lists every member's endpoint gets one row for each, so these rows already stand for those members.
+  const unidentified = asked.filter(
+    (one) => 'error' in one && !members.some(({ client_url }) => client_url === one.endpoint),
+  );
+  if (unidentified.length >= unlocated.length) return [];
+  return unlocated.map(({ name, peer_address }) => ({
+    name,
+    endpoint: null,
+    status: null,
+    problem: `not connected at its peer address ${peer_address}, so its client URL is unknown`,
+  }));
 }
 
 /** Queries only the endpoints. */
