@@ -174,3 +174,9 @@ test('a silent endpoint hides no member if it is a default, belongs to another m
     ['m1', null, 'm2', 'm3'],
   ]);
 });
+
+test('a silent default stays if members share a client URL, because it may be one of them', async () => {
+  const silent = await deadEndpoint();
+  await using first = await startHealthyMember(1, () => [listed(1, 'http://m1'), listed(2, 'http://m1')]);
+  assert.deepEqual((await summarize([first.url, silent], true)).slice(1), [[null, silent, 'no: connection refused']]);
+});

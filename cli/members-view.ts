@@ -55,7 +55,13 @@ const membersIn = (asked: readonly EndpointStatus[]): ApiMember[] =>
 /** Once a membership says which members exist, a silent endpoint outside it is not one of them. */
 function withoutWrongGuesses(asked: EndpointStatus[]): EndpointStatus[] {
   const members = membersIn(asked);
-  if (members.length === 0) return asked;
+  // Members that all advertise a URL such as http://0.0.0.0:2379 cannot be told apart by it.
+  const areUrlsAmbiguous = members.some(
+    (one) =>
+      one.client_url !== undefined &&
+      members.some(({ id, client_url }) => id !== one.id && client_url === one.client_url),
+  );
+  if (members.length === 0 || areUrlsAmbiguous) return asked;
   return asked.filter(
     (one) =>
       'status' in one ||

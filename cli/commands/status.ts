@@ -27,7 +27,8 @@ Examples:
 async function status(options: ConnectionOptions, command: Command): Promise<void> {
   const areEndpointsGuessed = command.getOptionValueSource('endpoints') === 'default';
   const views = await viewMembers(await connectBriefly(options), areEndpointsGuessed);
-  if (options.json) printJson(views);
+  // Scripts rely on `endpoint` being a string.
+  if (options.json) printJson(views.map((view) => ({ ...view, endpoint: view.endpoint ?? '' })));
   else printTable(views);
   if (views.some(({ problem }) => problem !== null)) process.exitCode = 1;
 }
