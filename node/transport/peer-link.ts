@@ -41,9 +41,14 @@ export class PeerLink {
     return this.#peer;
   }
 
-  /** The peer as the outgoing stream reaches it, for further connections. */
+  /**
+   * The peer as the outgoing stream reaches it, for further connections. The stream can outlast its address, so the
+   * listed one is the alternative.
+   */
   get dialed(): Peer {
-    return { ...this.#peer, address: this.#outgoing.address, usesTls: this.#outgoing.usesTls };
+    const { address, usesTls } = this.#outgoing;
+    const otherAddresses = address === this.#peer.address ? [] : [this.#peer.address];
+    return { ...this.#peer, address, otherAddresses, usesTls };
   }
 
   get reached(): Hello | undefined {

@@ -24,6 +24,8 @@ export class SnapshotTransfer {
   readonly #options: TcpNetworkOptions;
   readonly #own: Hello;
   readonly #peer: Peer;
+  /** The peer's addresses, beginning with the one to try next. */
+  readonly #addresses: string[];
   readonly #traffic: Traffic;
   readonly #bucket: TokenBucket;
   readonly #offer: SnapshotOffer;
@@ -46,6 +48,7 @@ export class SnapshotTransfer {
     this.#options = options;
     this.#own = own;
     this.#peer = peer;
+    this.#addresses = [peer.address, ...(peer.otherAddresses ?? [])];
     this.#traffic = traffic;
     this.#bucket = bucket;
     this.#offer = offer;
@@ -136,13 +139,17 @@ export class SnapshotTransfer {
   #connect(frames: FrameQueue): Promise<Connection> {
     return new Promise((resolve, reject) => {
       if (this.#stopped !== null) return reject(this.#stopped);
-      const attempt = dial(this.#options, this.#own, this.#peer, 'Snapshot', {
+      const peer = { ...this.#peer, address: this.#addresses[0]! };
+      const attempt = dial(this.#options, this.#own, peer, 'Snapshot', {
         connected: (connection) => {
           connection.established(frames, this.#traffic, true);
           this.#interrupt = null;
           resolve(connection);
         },
-        failed: (reason) => reject(new ConnectionLost(reason)),
+        failed: (reason) => {
+          this.#addresses.push(this.#addresses.shift()!);
+          reject(new ConnectionLost(reason));
+        },
       });
       this.#interrupt = () => {
         attempt.cancel();

@@ -42,10 +42,7 @@ test('a snapshot is transferred and installed, and the sender is notified', asyn
 
 test('a transfer interrupted at any byte resumes at the first missing chunk', async (t) => {
   const inbox = new Inbox();
-  const { one, two } = await pair(t, { snapshotOffered: inbox.offered });
-  const relay = await startRelay(t, two);
-  one.network.setPeers([{ ...two.peer(), address: relay.address }], 2);
-  await until(() => one.isConnectedTo(2));
+  const { one, relay } = await relayedPair(t, inbox);
   const cuts = fc.array(fc.integer({ min: 1, max: 15 * CHUNK_BYTES }), { minLength: 1, maxLength: 3 });
   await fc.assert(
     fc.asyncProperty(cuts, async (afterBytes) => {
@@ -63,6 +60,16 @@ test('a transfer interrupted at any byte resumes at the first missing chunk', as
     }),
     { numRuns: 12 },
   );
+});
+
+test('a snapshot uses the new address if the former one carries the stream, but accepts no more connections', async (t) => {
+  const inbox = new Inbox();
+  const { one, two, relay } = await relayedPair(t, inbox);
+  one.network.setPeers([two.peer()], 2);
+  relay.stopListening();
+  await one.network.sendSnapshot(2, OFFER, new Source(4).chunks);
+  assert.equal(inbox.isInstalled, true);
+  assert.deepEqual(one.disconnected, []);
 });
 
 test('a declined snapshot is not retried', async (t) => {
@@ -187,10 +194,7 @@ test('the sender gives up when the receiver stops permanently', async (t) => {
 
 test('a new offer waits until the previous transfer has ended on the receiver', async (t) => {
   const inbox = new Inbox();
-  const { one, two } = await pair(t, { snapshotOffered: inbox.offered });
-  const relay = await startRelay(t, two);
-  one.network.setPeers([{ ...two.peer(), address: relay.address }], 2);
-  await until(() => one.isConnectedTo(2));
+  const { one, relay } = await relayedPair(t, inbox);
   let release = (): void => {};
   inbox.beforeWrite = () => new Promise((resolve) => (release = resolve));
   const sending = one.network.sendSnapshot(2, OFFER, new Source(4).chunks);
@@ -239,6 +243,17 @@ async function pair(
   const [one, two] = [await startMember(t, 1, { options }), await startMember(t, 2, settingsOfTwo)];
   await linkAll([one, two]);
   return { one, two };
+}
+
+/** Member 1 reaches member 2 through a relay. */
+async function relayedPair(t: TestContext, inbox: Inbox) {
+  const [one, two] = [await startMember(t, 1), await startMember(t, 2, { snapshotOffered: inbox.offered })];
+  const relay = await startRelay(t, two);
+  // Without a call from member 2, member 1 knows no other address.
+  two.network.setPeers([{ ...one.peer(), address: 'nowhere' }], 2);
+  one.network.setPeers([{ ...two.peer(), address: relay.address }], 2);
+  await until(() => one.isConnectedTo(2));
+  return { one, two, relay };
 }
 
 /** A snapshot of numbered chunks. */

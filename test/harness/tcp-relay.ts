@@ -75,6 +75,11 @@ export class TcpRelay {
     for (const pipe of this.#pipes) pipe.discard();
   }
 
+  /** Refuses new connections, and keeps relaying the existing ones. */
+  stopListening(): void {
+    this.#server.close();
+  }
+
   async close(): Promise<void> {
     this.reset();
     await new Promise((resolve) => this.#server.close(resolve));
