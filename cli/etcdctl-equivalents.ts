@@ -38,7 +38,6 @@ export const flagAdvice: ReadonlyMap<string, string> = table([
   ['health --cluster', 'use quorate status'],
   ['get --rev, export --rev', 'use --revision'],
   ['watch --rev', 'use --start-revision'],
-  ['put --ttl', 'run quorate lease grant SECONDS, and pass the ID to put --lease'],
   ['-recurse, --recurse, --recursive', 'use get, del or watch with --prefix'],
   ['--prev-kv', 'use --prev'],
   ['get --print-value-only', 'omit it: get KEY prints only the value. With --prefix, pipe the output to cut -f2'],

@@ -19,7 +19,6 @@ for (const [line, advice] of [
   ['lease timetolive 1 --keys', /use quorate lease status/],
   ['lock jobs', /with etcdctl/],
   ['set k v', /'set': use quorate put\n$/],
-  ['put a b --ttl 10', /lease grant/],
   ['watch k -- echo changed', /while read/],
   ['kv get k', /omit 'kv'/],
   ['get -recurse k', /--prefix/],

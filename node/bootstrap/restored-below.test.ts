@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
@@ -31,6 +31,11 @@ test('other members, deeper restores and unreadable directories are ignored', as
   writeFileSync(join(volume, 'a', RECORD_NAME), 'not a record');
   // Root can read any directory, but not through a loop of links.
   symlinkSync(RECORD_NAME, join(volume, 'a/b', RECORD_NAME));
-  await assertNoRestoreBelow(volume, 'm1');
+  try {
+    await assertNoRestoreBelow(volume, 'm1');
+  } finally {
+    // Only root could remove it recursively.
+    rmdirSync(join(volume, 'lost+found'));
+  }
   await assertNoRestoreBelow(join(volume, 'missing'), 'm1');
 });
