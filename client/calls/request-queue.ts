@@ -62,10 +62,14 @@ export class RequestQueue {
     try {
       return await this.run(task, options);
     } catch (error) {
-      if (options.timeoutMs === undefined && error instanceof QuorateError && isTransientError(error))
-        this.#admitUpTo(Number.POSITIVE_INFINITY);
+      if (options.timeoutMs === undefined && error instanceof QuorateError && isTransientError(error)) this.admitAll();
       throw error;
     }
+  }
+
+  /** Starts all queued tasks, regardless of the limit. */
+  admitAll(): void {
+    this.#admitUpTo(Number.POSITIVE_INFINITY);
   }
 
   #admitUpTo(limit: number): void {

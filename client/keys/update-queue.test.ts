@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { until } from '../../test/harness/until.ts';
 import { type Client, createClient } from '../client.ts';
 import { QuorateError } from '../errors.ts';
+import { mockTime } from '../testing/mock-time.ts';
 import type { Change } from './update.ts';
 import { runQueued } from './update-queue.ts';
 
@@ -85,4 +87,49 @@ test('during an outage, queued retries do not wait for the timeout of each other
   for (let count = 0; count < 3; count++) void runQueued(client, 'n', {}, hang);
   await assert.rejects(failing, { code: 'unreachable' });
   await until(() => hang.mock.callCount() === 3);
+});
+
+/** Starts five updates that lose their first attempt, and queues their retries. Only `advance` moves the clock. */
+async function queueRetries(t: TestContext, retry: Change, readAgain: () => Promise<null>) {
+  const time = mockTime(t);
+  const client = createClient({ endpoints: ['http://127.0.0.1:1'] });
+  const isRetry = () => performance.now() > 0;
+  t.mock.method(client, 'get', async () => (isRetry() ? readAgain() : null));
+  t.mock.method(client, 'put', () => Promise.reject(new QuorateError('precondition_failed', 'overtaken')));
+  const change: Change = (value, item) => (isRetry() ? retry(value, item) : 'first');
+  const codes = Array.from({ length: 5 }, () =>
+    client.update('n', change, { timeoutMs: 1_000 }).then(String, (error: QuorateError) => error.code),
+  );
+  const advance = async (ms: number): Promise<void> => {
+    await setImmediate();
+    time.advance(ms);
+    await setImmediate();
+  };
+  await advance(1);
+  return { advance, codes };
+}
+
+const withoutWrite: Readonly<Record<string, Change>> = {
+  'leaves the key unchanged': () => undefined,
+  throws: () => Promise.reject(new Error('sold out')),
+  hangs: never,
+};
+
+for (const [what, change] of Object.entries(withoutWrite)) {
+  test(`after a change that ${what}, all queued retries start at once`, DEADLINE, async (t) => {
+    const read = t.mock.fn<() => Promise<null>>(never);
+    read.mock.mockImplementationOnce(async () => null);
+    const { advance } = await queueRetries(t, change, read);
+    await advance(250);
+    assert.equal(read.mock.callCount(), 5);
+  });
+}
+
+test('a retry that spent most of its time in the queue reports a timeout, not an outage', DEADLINE, async (t) => {
+  const response = Promise.withResolvers<null>();
+  const { advance, codes } = await queueRetries(t, increment, () => response.promise);
+  await advance(990);
+  response.reject(new QuorateError('unreachable', 'no response in time'));
+  // Only the first retry did not wait. The jitter decides which one that is.
+  assert.deepEqual((await Promise.all(codes)).toSorted(), ['timeout', 'timeout', 'timeout', 'timeout', 'unreachable']);
 });

@@ -7,14 +7,14 @@ const queuesByClient = new WeakMap<object, Map<string, RequestQueue>>();
 
 /**
  * @param options limit the wait in the queue
- * @param attempt can call `admitNext` to let the next attempt start before this one ends
+ * @param attempt can call `admitAll` to start all queued attempts, and to stop delaying later ones
  * @returns the result of `attempt`, or `TimedOut` if it did not start within `options.timeoutMs`
  */
 export async function runQueued<T>(
   client: object,
   key: Bytes,
   options: CallOptions,
-  attempt: (admitNext: () => void) => Promise<T>,
+  attempt: (admitAll: () => void) => Promise<T>,
 ): Promise<T | 'TimedOut'> {
   const name = JSON.stringify(jsonField('key', key));
   const queues = queuesByClient.get(client) ?? new Map<string, RequestQueue>();
@@ -23,7 +23,10 @@ export async function runQueued<T>(
   let outcome: Promise<T> | undefined;
   const occupyQueue = (): Promise<unknown> =>
     new Promise((resolve, reject) => {
-      outcome = attempt(() => resolve(undefined));
+      outcome = attempt(() => {
+        queue.admitAll();
+        resolve(undefined);
+      });
       outcome.then(resolve, reject);
     });
   try {

@@ -18,6 +18,8 @@ import { runQueued } from './update-queue.ts';
  */
 export type Change = (value: string | null, item: KeyValue | null) => Bytes | undefined | Promise<Bytes | undefined>;
 
+type Outcome = KeyValue | null | 'Conflict';
+
 /** The client methods that `update` uses. */
 type Store = LeaseStore & {
   get(key: Bytes, options: CallOptions): Promise<KeyValue | null>;
@@ -38,21 +40,27 @@ export async function update(
   const expiry = ttlSeconds === undefined ? null : new ExpiryLease(store, ttlSeconds, deadline);
   const timedOut = (why: string) =>
     new QuorateError('timeout', `the update of '${toText(key)}' did not finish within ${timeoutMs} ms: ${why}`);
+  const timedOutInQueue = () => timedOut("it was queued behind this client's other updates of the key");
+  const read = () => readWithMetadata(store, key, () => deadline.limits);
 
-  const compute = async (present: KeyValue | null, onSlowChange?: () => void): Promise<Bytes | undefined> => {
-    const changing = Promise.resolve(change(present?.value ?? null, present));
-    const timer = onSlowChange && setTimeout(onSlowChange, SLOW_CHANGE_MS);
+  /** The queue helps only attempts that write promptly. After any other, the queued ones are likely to be the same. */
+  const compute = async (present: KeyValue | null, admitAll?: () => void): Promise<Bytes | undefined> => {
+    const timer = admitAll && setTimeout(admitAll, SLOW_CHANGE_MS);
+    let value: Bytes | undefined;
     try {
-      if (typeof timeoutMs !== 'number') return await changing;
-      return await waitFor(changing, deadline.remainingMs, () => timedOut('its function is still running'));
+      const changing = Promise.resolve(change(present?.value ?? null, present));
+      value = await (typeof timeoutMs === 'number'
+        ? waitFor(changing, deadline.remainingMs, () => timedOut('its function is still running'))
+        : changing);
+      return value;
     } finally {
       clearTimeout(timer);
+      if (value === undefined) admitAll?.();
     }
   };
 
-  const attempt = async (onSlowChange?: () => void): Promise<KeyValue | null | 'Conflict'> => {
-    const present = await readWithMetadata(store, key, () => deadline.limits);
-    const value = await compute(present, onSlowChange);
+  const attempt = async (present: KeyValue | null, admitAll?: () => void): Promise<Outcome> => {
+    const value = await compute(present, admitAll);
     if (value === undefined) return present;
     checkArgument('value', value, textOrBytes);
     // A put without time for its response would leave the outcome unknown.
@@ -72,17 +80,29 @@ export async function update(
     }
   };
 
+  const retry = async (): Promise<Outcome> => {
+    const availableMs = deadline.remainingMs;
+    const outcome = await runQueued(store, key, deadline.limits, async (admitAll) => {
+      // If the queue took most of the time, a read without a response is no sign of an outage.
+      const isLate = deadline.remainingMs < availableMs / 2;
+      const present = await read().catch((error: unknown) => {
+        throw isLate && error instanceof QuorateError && error.code === 'unreachable' ? timedOutInQueue() : error;
+      });
+      return attempt(present, admitAll);
+    });
+    if (outcome === 'TimedOut') throw timedOutInQueue();
+    return outcome;
+  };
+
   try {
-    let outcome = await attempt();
+    let outcome = await attempt(await read());
     for (let conflicts = 0; outcome === 'Conflict'; conflicts++) {
       // Back off with jitter: if 1,000 clients all retried immediately, they would need half a million puts.
       const pauseMs = Math.min(LONGEST_PAUSE_MS, 2 ** conflicts) * Math.random();
       const hasTime = pauseMs < deadline.remainingMs;
       if (hasTime) await waitMs(pauseMs, signal);
       if (!hasTime || deadline.remainingMs === 0) throw timedOut('other clients kept changing the key');
-      const retried = await runQueued(store, key, deadline.limits, attempt);
-      if (retried === 'TimedOut') throw timedOut("it was queued behind this client's other updates of the key");
-      outcome = retried;
+      outcome = await retry();
     }
     return outcome;
   } finally {
