@@ -128,13 +128,12 @@ export function isLeaseGone(error: unknown): boolean {
 export function errorFromResponse(status: number, body: unknown, url: string): QuorateError {
   if (isGatewayError(body)) return errorOfLogIn(status, body.message.replace(/^etcdserver: /, ''), url);
   if (!isErrorBody(body)) {
-    return new QuorateError(
-      'invalid_answer',
-      `${url} returned HTTP ${status} without a Quorate error body; check that this is a member's client port`,
-      {
-        status,
-      },
-    );
+    const advice =
+      status === 413
+        ? 'raise the request size limit of the proxy in front of the member'
+        : "check that this is a member's client port";
+    const message = `${url} returned HTTP ${status} without a Quorate error body; ${advice}`;
+    return new QuorateError('invalid_answer', message, { status });
   }
   const { code, message, leader, leader_url, revision, compacted_revision } = body.error;
   const detail: QuorateErrorDetail = { status };

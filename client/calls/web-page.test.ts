@@ -74,3 +74,13 @@ test('a JSON call names a web page in its error, and accepts JSON that is labele
   await assert.rejects(put(HTML), { code: 'unreachable', message: /returned a web page/ });
   assert.equal((await put('{"revision":2}')).revision, 2);
 });
+
+test("a proxy's HTTP 413 points to the proxy's size limit", async () => {
+  const fetch = async () =>
+    new Response('<h1>Too large</h1>', { status: 413, headers: { 'content-type': 'text/html' } });
+  await assert.rejects(createClient({ endpoints: ['http://127.0.0.1:1'], fetch }).put('a', 'b'), {
+    code: 'invalid_answer',
+    status: 413,
+    message: /raise the request size limit of the proxy/,
+  });
+});
