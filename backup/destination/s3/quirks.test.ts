@@ -138,16 +138,29 @@ for (const status of [403, 501]) {
   });
 }
 
-test('does not write while HEAD fails temporarily', async () => {
+for (const [name, fault, message] of [
+  ['HTTP 503', { status: 503, code: '' }, /^s3:\/\/b\/p\/a: the request failed \(ServiceUnavailable\): HTTP 503$/],
+  ['a reset', 'lost', /ECONNRESET/],
+] as const) {
+  test(`creates objects, but overwrites none, if every HEAD fails with ${name}`, async () => {
+    const { store, destination } = await open({
+      ignoresWriteConditions: true,
+      fault: ({ operation }) => (operation === 'HeadObject' ? fault : null),
+    });
+    await using _ = store;
+    await destination.create('a-longer-name', pieces());
+    await destination.create('a', pieces(Buffer.from('first')));
+    await assert.rejects(destination.create('a', pieces(Buffer.from('second'))), { message });
+    assert.equal((await contentOf(destination, 'a')).toString(), 'first');
+  });
+}
+
+test('does not write while both HEAD and the listing fail temporarily', async () => {
   const { store, destination } = await open({
-    fault: ({ operation }) => (operation === 'HeadObject' ? { status: 503, code: '' } : null),
+    fault: ({ operation }) => (operation === 'PutObject' ? null : { status: 503, code: 'SlowDown' }),
   });
   await using _ = store;
-  await assert.rejects(destination.create('a', pieces()), (error) => {
-    assert.ok(error instanceof StoreUnavailable);
-    assert.equal(error.message, 's3://b/p/a: the request failed (ServiceUnavailable): HTTP 503');
-    return true;
-  });
+  await assert.rejects(destination.create('a', pieces()), StoreUnavailable);
   assert.equal(store.objects.size, 0);
 });
 

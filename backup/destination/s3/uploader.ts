@@ -6,6 +6,7 @@ import {
   CompleteMultipartUploadCommand,
   CreateMultipartUploadCommand,
   HeadObjectCommand,
+  ListObjectsV2Command,
   PutObjectCommand,
   type S3Client,
   UploadPartCommand,
@@ -128,12 +129,23 @@ export class S3Uploader {
   async #checkBeforeConditionalWrite(object: S3Object): Promise<string | null> {
     if (!(await hasCustomEndpoint(this.#client))) return null;
     try {
-      return await this.#uploadTagOf(object);
+      return await this.#uploadTagOf(object).catch(async (error: unknown) => {
+        // Some gateways fail every HEAD as if they were down. Unlike a store that is down, they still list objects.
+        if (error instanceof StoreUnavailable && !(await this.#isListed(object))) return null;
+        throw error;
+      });
     } catch (error) {
       if (error instanceof StoreUnavailable) throw error;
       // The credentials may permit writes but no reads.
       return null;
     }
+  }
+
+  async #isListed({ Bucket, Key }: S3Object): Promise<boolean> {
+    const { Contents = [] } = await this.#client.send(
+      new ListObjectsV2Command({ Bucket, Prefix: Key, Delimiter: '/' }),
+    );
+    return Contents.some((listed) => listed.Key === Key);
   }
 
   /** Returns null if the object does not exist. */
