@@ -2,7 +2,7 @@
 import { S3Client } from '@aws-sdk/client-s3';
 import { hasProxyVariable } from '../../../node/runtime/proxy/variables.ts';
 import { codeOf, toBackupError } from './errors.ts';
-import { createProxyHandler } from './proxy.ts';
+import { createProxyHandler, needsProxyHandler } from './proxy.ts';
 
 const CONNECT_WITHIN_MS = 10_000;
 /** Error codes of stores that require virtual-hosted addressing: Alibaba OSS, Tencent COS, Volcengine TOS. */
@@ -18,7 +18,6 @@ const PATH_STYLE_REFUSALS: ReadonlySet<string> = new Set([
  */
 export function openClient(address: string, endpoint: string | null, idleTimeoutMs: number): S3Client {
   const isElsewhere = endpoint !== null || process.env['AWS_ENDPOINT_URL_S3'] || process.env['AWS_ENDPOINT_URL'];
-  const isBehindProxy = hasProxyVariable();
   const timeouts = { connectionTimeout: CONNECT_WITHIN_MS, socketTimeout: idleTimeoutMs };
   const client = new S3Client({
     ...(endpoint === null ? {} : { endpoint }),
@@ -26,10 +25,10 @@ export function openClient(address: string, endpoint: string | null, idleTimeout
     forcePathStyle: Boolean(isElsewhere),
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
-    requestHandler: isBehindProxy ? createProxyHandler(timeouts) : timeouts,
+    requestHandler: needsProxyHandler() ? createProxyHandler(timeouts) : timeouts,
     // The SDK sends large bodies with `Expect: 100-continue` on a connection that bypasses the proxy, so disable that
     // header.
-    ...(isBehindProxy && { expectContinueHeader: false }),
+    ...(hasProxyVariable() && { expectContinueHeader: false }),
   });
   client.middlewareStack.add(
     (next) => async (call) => {

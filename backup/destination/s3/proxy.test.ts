@@ -99,6 +99,8 @@ test('a network error says which proxy variable was ignored, and the request sta
     [{ HTTPS_PROXY: `me:secret@${host}` }, /^(?!.*secret).*\); HTTPS_PROXY was ignored: start it with http:\/\//],
     [{ https_proxy: `socks5://${host}` }, /\); https_proxy was ignored: start it with http:\/\//],
     [{ HTTP_PROXY: url }, /^(?!.*secret).*\); HTTP_PROXY was ignored: set HTTPS_PROXY for an https: endpoint$/],
+    [{ ALL_PROXY: url }, /^(?!.*secret).*\); ALL_PROXY was ignored: set HTTPS_PROXY for an https: endpoint$/],
+    [{ all_proxy: url, NO_PROXY: '127.0.0.1' }, /^(?!.*ignored)/],
     [{ HTTPS_PROXY: host, NO_PROXY: '127.0.0.1' }, /^(?!.*ignored)/],
   ] as const) {
     await t.test(Object.keys(variables).join(), async (inner) => {

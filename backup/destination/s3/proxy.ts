@@ -1,16 +1,24 @@
 /** Sends each request of the SDK directly or through the proxy. Credential providers use the same handler. */
 import { S3Client } from '@aws-sdk/client-s3';
 import { isExemptFromProxy } from '../../../node/runtime/proxy/no-proxy.ts';
-import { PROXY_URL_ADVICE, readFirstVariable } from '../../../node/runtime/proxy/variables.ts';
+import { hasProxyVariable, PROXY_URL_ADVICE, readFirstVariable } from '../../../node/runtime/proxy/variables.ts';
 
 type Handler = S3Client['config']['requestHandler'];
 type Target = { readonly protocol: string; readonly hostname: string; readonly port?: number };
 type Timeouts = { readonly connectionTimeout: number; readonly socketTimeout: number };
 
+/** curl and the Azure SDK use these variables, but S3 requests never do. */
+const ALL_PROXY_VARIABLES = ['all_proxy', 'ALL_PROXY'];
+
 /** The proxy that each response or network error came through. */
 const proxies = new WeakMap<object, string>();
 /** The target of each network error that came through no proxy. */
 const directTargets = new WeakMap<object, Target>();
+
+/** Whether a variable is set that the handler either uses or reports as ignored. */
+export function needsProxyHandler(): boolean {
+  return hasProxyVariable() || readFirstVariable(...ALL_PROXY_VARIABLES) !== null;
+}
 
 export function createProxyHandler(timeouts: Timeouts): Pick<Handler, 'handle'> {
   const handlers = new Map<string | null, Handler>();
@@ -45,7 +53,9 @@ export function ignoredProxyOf(error: Error): string | null {
   const own = variablesFor(target.protocol);
   const unusable = own.find(isSet);
   if (unusable !== undefined) return `${unusable} was ignored: ${PROXY_URL_ADVICE}`;
-  const other = variablesFor(target.protocol === 'https:' ? 'http:' : 'https:').find(isSet);
+  const other = [...variablesFor(target.protocol === 'https:' ? 'http:' : 'https:'), ...ALL_PROXY_VARIABLES].find(
+    isSet,
+  );
   return other === undefined ? null : `${other} was ignored: set ${own[1]} for an ${target.protocol} endpoint`;
 }
 
