@@ -1,12 +1,13 @@
 /** `quorate snapshot` */
 
 import { createWriteStream, existsSync } from 'node:fs';
-import { mkdir, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, open, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Command, Option } from 'commander';
 import type { SnapshotSummary } from '../../node/restore/restore-snapshot.ts';
+import { explainFileError, formatFailure } from '../../node/runtime/source-failure.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect, readToken } from '../connection.ts';
 import { flagAlias } from '../flag-alias.ts';
@@ -240,16 +241,29 @@ async function verifyNativeSnapshot(file: string): Promise<SnapshotSummary> {
  */
 async function withSnapshotFile<T>(file: string, directory: string, use: (file: string) => Promise<T>): Promise<T> {
   if (file !== '-') {
-    const found = await stat(file).catch((error: NodeJS.ErrnoException) => {
-      throw error.code === 'ENOENT' ? new UserError(`${file} does not exist`) : error;
-    });
-    if (!found.isFile()) throw new UserError(`${file} is not a regular file`);
+    await assertReadable(file);
     return withDecompressed(file, directory, use);
   }
   return withTemporary(join(directory, 'standard-input'), async (copy) => {
     await pipeline(process.stdin, createWriteStream(copy, { mode: 0o600 }));
     return withDecompressed(copy, directory, use);
   });
+}
+
+/** The errors do not quote the path, because it may be a URL with a secret. */
+async function assertReadable(file: string): Promise<void> {
+  const refuse = (error: NodeJS.ErrnoException): never => {
+    const what =
+      error.code === 'ENOENT'
+        ? 'the snapshot file does not exist: check its path'
+        : `cannot read the snapshot file: ${formatFailure(explainFileError(error))}`;
+    throw new UserError(`${what}. If it is a URL, download it first with quorate snapshot fetch`);
+  };
+  const found = await stat(file).catch(refuse);
+  if (!found.isFile())
+    throw new UserError('the snapshot is not a regular file: give the path of a file, or - for standard input');
+  const handle = await open(file).catch(refuse);
+  await handle.close();
 }
 
 /** Parses a list of members, such as `m1=10.0.0.1:2380,m2=10.0.0.2:2380`. */
