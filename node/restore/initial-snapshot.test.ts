@@ -75,6 +75,21 @@ test('a missing file is not quoted, because it may be a URL with a wrong or no s
   }
 });
 
+test('an I/O error after a download points to the disk, not to the URL', async (t) => {
+  const { bring, serve } = await place(t);
+  const url = await serve((_, response) => response.end(content));
+  t.mock.method(fs, 'createReadStream', () => {
+    throw Object.assign(new Error('EIO: i/o error, read'), { code: 'EIO' });
+  });
+  syncBuiltinESMExports();
+  t.after(() => {
+    t.mock.restoreAll();
+    syncBuiltinESMExports();
+  });
+  const message = 'this member cannot read the snapshot: EIO: i/o error, read (check the disk)';
+  await assert.rejects(bring(`${url}?secret`), { code: 'invalid_request', message });
+});
+
 test('a relative path is opened even if it resembles a mistyped URL', async (t) => {
   const { bring, directory } = await place(t);
   const previous = process.cwd();

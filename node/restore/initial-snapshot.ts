@@ -45,7 +45,7 @@ export async function initialSnapshot(options: InitialSnapshotOptions): Promise<
     // Remove temporary files left by an earlier attempt that was killed.
     for (const path of [decompressed, converted, scratchDirectory]) await rm(path, { recursive: true, force: true });
     const { signal } = options;
-    const compression = await reading(fetched.path, compressionOf);
+    const compression = await (isUrl(options.source) ? reading : readingSource)(fetched.path, compressionOf);
     if (compression !== null) {
       await decompress(fetched.path, compression, decompressed, signal);
       await fetched.release();
@@ -101,8 +101,21 @@ function sha256OfFile(file: string): Promise<string> {
   });
 }
 
-/** @throws RequestError when the file cannot be read */
+/**
+ * Reads a file that this member has written, or has already read, so that its path is safe to show.
+ * @throws RequestError when the file cannot be read
+ */
 async function reading<T>(path: string, read: (path: string) => Promise<T>): Promise<T> {
+  try {
+    return await read(path);
+  } catch (error) {
+    const failure = { cause: (error as Error).message, advice: 'check the disk' };
+    throw new RequestError('invalid_request', `this member cannot read the snapshot: ${formatFailure(failure)}`);
+  }
+}
+
+/** Like `reading`, for the first read of the user's path, which may be a mistyped URL. */
+async function readingSource<T>(path: string, read: (path: string) => Promise<T>): Promise<T> {
   try {
     return await read(path);
   } catch (error) {
