@@ -505,7 +505,7 @@ test('a reused volume of another StorageClass is reported, and the cluster stays
   const status = statusWith({ storageClassName: 'encrypted' });
   assert.match(conditionIn(status, 'StorageReady').message, /data-db-0 has the StorageClass standard, not encrypted/);
   assert.equal(conditionIn(status, 'Ready').status, 'True');
-  for (const storage of [{}, { storageClassName: 'standard' }])
+  for (const storage of [{}, { storageClassName: '' }, { storageClassName: 'standard' }])
     assert.equal(conditionIn(statusWith(storage), 'StorageReady').reason, 'Bound');
 });
 
@@ -524,6 +524,7 @@ test('another StorageClass names the command that moves the data, once there are
   assert.match(storageWith({ storage }), /class, run: kubectl quorate replace db --other-storage-class -n apps$/);
   assert.match(storageWith({ storage, replicas: 1 }), /scale to three voters, and run: kubectl/);
   assert.match(storageWith({ storage: { ...storage, size: '5Gi' } }), /^CannotGrow: .* kubectl quorate replace/);
+  assert.match(storageWith({ storage: { storageClassName: '' } }), /^OtherStorageClass: StatefulSet db creates/);
   const reverted = storageWith({ storage: { storageClassName: 'standard' } }, 'fast');
   assert.match(reverted, /^OtherStorageClass: StatefulSet db creates volumes of another .* kubectl quorate replace/);
 });

@@ -100,9 +100,10 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
   }
   if (slots.every(({ volume }) => volume === null)) return unknown('NoVolumes', 'There are no volumes yet.');
   const wantedClass = cluster.spec.storage.storageClassName;
-  if (other !== null) {
+  // With an empty class, users bind their own volumes, which may have any class. That must not raise an alert.
+  if (other !== null && wantedClass !== '') {
     const found = `Volume ${other.name} has the StorageClass ${other.storageClass?.name ?? '""'}`;
-    return no('OtherStorageClass', `${found}, not ${wantedClass || '""'} as in the spec. ${adviseMove(cluster)}`);
+    return no('OtherStorageClass', `${found}, not ${wantedClass} as in the spec. ${adviseMove(cluster)}`);
   }
   const [outdatedSet] = listSetsWithOtherClass(view);
   if (outdatedSet !== undefined) {
