@@ -50,7 +50,10 @@ export const trimNode: Trim<Node> = ({ apiVersion, kind, metadata, spec, status 
   },
 });
 
-/** Keeps the disk's location, its provisioner and, while the volume is Available, the fields by which a claim selects it. */
+/**
+ * Keeps the disk's location and its provisioner. A Bound volume also keeps its class and its claim's name, and an
+ * Available one the fields by which a claim selects it.
+ */
 export const trimPersistentVolume: Trim<PersistentVolume> = ({ apiVersion, kind, metadata, spec = {}, status }) => {
   const { name, uid, resourceVersion, deletionTimestamp } = metadata;
   const { nodeAffinity, storageClassName, capacity, accessModes, volumeMode, claimRef } = spec;
@@ -61,6 +64,10 @@ export const trimPersistentVolume: Trim<PersistentVolume> = ({ apiVersion, kind,
     kind,
     metadata: { name, uid, resourceVersion, ...definedOf({ deletionTimestamp, annotations }) },
   };
+  if (status?.phase === 'Bound') {
+    const claim = definedOf({ namespace: claimRef?.namespace, name: claimRef?.name });
+    return { ...identity, spec: definedOf({ nodeAffinity, storageClassName, claimRef: claim }) };
+  }
   if (status?.phase !== 'Available') return { ...identity, spec: definedOf({ nodeAffinity }) };
   return {
     ...identity,

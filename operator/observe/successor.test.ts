@@ -112,6 +112,11 @@ const unspread = clusterOf({ scheduling: { defaults: 'Required', topologySpreadC
 
 const movedToSlow = clusterOf({ storage: { storageClassName: 'slow' } });
 const rivalOnSlow = { ...movedToSlow, status: lost, metadata: { ...meta('a'), namespace: 'apps' } };
+const rivalVolume = createVolume('n1', { claimRef: { namespace: 'apps', name: 'data-x-0', uid: 'claim' } });
+const rivalWithVolume = (phase: 'Bound' | 'Released'): Situation => ({
+  clusters: [rivalOnSlow],
+  spares: [createVolume('n3'), { ...rivalVolume, status: { phase } }],
+});
 const templateWith = (claimClass: string): Situation => ({
   sets: { Voters: { ...votersSet, claimClass }, Readers: null },
 });
@@ -201,13 +206,8 @@ const cases: Readonly<Record<string, readonly [Situation, SuccessorNeed | null]>
     null,
   ],
   'a lost member in a cluster of another class': [{ clusters: [rivalOnSlow] }, null],
-  'a lost member in a cluster that has only changed its spec': [
-    {
-      clusters: [rivalOnSlow],
-      spares: [createVolume('n3'), createVolume('n1', { claimRef: { namespace: 'apps', name: 'data-x-0' } })],
-    },
-    'UncontestedVolume',
-  ],
+  'a lost member in a cluster that has only changed its spec': [rivalWithVolume('Bound'), 'UncontestedVolume'],
+  'a lost member in a cluster that has left the class': [rivalWithVolume('Released'), null],
   'its own replacement': [beside('cluster-uid', { replacing }), null],
 };
 
