@@ -201,7 +201,7 @@ export const bugs: readonly Bug[] = [
     find: '  if (known !== null) return known;\n',
     replace: '',
     seeds: 50,
-    lastFoundBy: 3,
+    lastFoundBy: 5,
   },
   {
     name: 'retries a write whose outcome is unknown',
@@ -346,7 +346,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (lease === undefined || lease.isExpiring) return false;',
     replace: 'if (lease === undefined) return false;',
     seeds: 200,
-    lastFoundBy: 17,
+    lastFoundBy: 28,
   },
   {
     name: 'does not time existing leases after an election',
@@ -497,7 +497,7 @@ export const bugs: readonly Bug[] = [
         async *pages(range, options) { yield* (await live()).pages(range, options); },
       }));`,
     seeds: 400,
-    lastFoundBy: 99,
+    lastFoundBy: 111,
   },
   {
     name: 'lets a watch join a scan that lacks the events of a large delete',
@@ -506,7 +506,7 @@ export const bugs: readonly Bug[] = [
     find: '(this.#view === null || hasEventsFor(this.#view, watcher))',
     replace: 'true',
     seeds: 3000,
-    lastFoundBy: 2373,
+    lastFoundBy: 468,
   },
   {
     name: 'checks permissions only before it has caught up',
