@@ -12,6 +12,7 @@ export type Measurements = Readonly<Record<string, Command>>;
 export const PUBLISHED: Measurements = {
   'control-plane': bench('etcd', '--rounds', '5', '--only', 'control'),
   'small-requests': bench('etcd', '--rounds', '3', '--only', 'post-pause'),
+  'fixed-costs': bench('etcd', '--rounds', '3', '--only', 'fixed costs'),
   applications: bench('etcd', '--rounds', '3', '--only', 'application'),
   'node-clients': bench('etcd', '--rounds', '3', '--only', 'node client'),
   'large-requests': bench('etcd', '--rounds', '1', '--only', 'large values,bulk,list 30'),
@@ -20,7 +21,7 @@ export const PUBLISHED: Measurements = {
   recovery: bench('large', '--etcd', '--only', 'watches-return,many-watches-return,restart-all'),
   links: bench('links', '--seconds', '10'),
   failover: bench('failover'),
-  faults: bench('faults', '--only', 'slow-disk,stutter,packet-loss,one-link,crash-loop'),
+  faults: bench('faults', '--rounds', '3', '--only', 'slow-disk,stutter,packet-loss,one-link,crash-loop'),
   switchover: bench('switchover'),
   backups: bench('backup'),
   operator: bench('operator'),

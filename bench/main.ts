@@ -98,12 +98,25 @@ program
     parsePositive,
     40,
   )
+  .option('--rounds <n>', 'rounds per fault', parsePositive, 1)
   .option('--only <names>', 'comma-separated faults (default: all eight)', parseFaults)
   .option('--last-release', 'compare with the last release of Quorate instead; requires the git history', false)
-  .action(({ seconds, only, lastRelease }: { seconds: number; only?: readonly string[]; lastRelease: boolean }) => {
-    requirePrograms('iptables', 'strace');
-    return measureFaults(seconds * 1000, lastRelease ? 'last release' : 'etcd', only);
-  });
+  .action(
+    ({
+      seconds,
+      rounds,
+      only,
+      lastRelease,
+    }: {
+      seconds: number;
+      rounds: number;
+      only?: readonly string[];
+      lastRelease: boolean;
+    }) => {
+      requirePrograms('iptables', 'strace');
+      return measureFaults(seconds * 1000, rounds, lastRelease ? 'last release' : 'etcd', only);
+    },
+  );
 
 program
   .command('links')

@@ -18,6 +18,7 @@ import { table } from './comparison.ts';
 import { CONTROL_PLANE, prepareControlPlane } from './control-plane/run.ts';
 import { AFTER_DELETES, measureAfterDeletes } from './deleted-keys.ts';
 import { etcd } from './etcd.ts';
+import { FIXED_COSTS, measureFixedCosts } from './fixed-costs.ts';
 import { LARGE_LISTS, measureLargeLists, READ_GAP } from './large-lists.ts';
 import { type Load, loadsOf, manyKeys, QUICK_SHARE, RANGED_KEY, VALUE_BYTES, warmUp } from './loads.ts';
 import { leaderOf, type RunningCluster, type StartOptions, type System, withClient } from './member-process.ts';
@@ -32,7 +33,7 @@ import { measureWriteGap } from './write-gap.ts';
 
 const WRITE_GAP = 'Write downtime after kill -9 of the leader (ms)';
 const QUIET_MEMORY = 'Resident memory at the end of a pause (MiB)';
-const SCENARIOS = [NODE_CLIENTS, CONTROL_PLANE, LARGE_LISTS, AFTER_DELETES];
+const SCENARIOS = [NODE_CLIENTS, CONTROL_PLANE, LARGE_LISTS, AFTER_DELETES, FIXED_COSTS];
 
 type Options = {
   readonly quick: boolean;
@@ -91,6 +92,7 @@ export async function compareWithEtcd(options: Options): Promise<void> {
   if (isSelected(CONTROL_PLANE)) await compareControlPlanes(session);
   if (isSelected(LARGE_LISTS)) await alternate(session, (system, title) => runLargeLists(session, system, title));
   if (isSelected(AFTER_DELETES)) await alternate(session, (system, title) => runAfterDeletes(session, system, title));
+  if (isSelected(FIXED_COSTS)) await alternate(session, (system, title) => runFixedCosts(session, system, title));
 
   console.log(`\netcd ${etcdVersion()}, ${describeMachine()}, ${rounds} rounds, medians`);
   for (const baseline of baselines) {
@@ -221,6 +223,18 @@ async function runAfterDeletes(session: Session, system: System, title: string):
   try {
     const costs = await measureAfterDeletes(cluster, session.isQuick ? QUICK_SHARE : 1);
     for (const [load, cost] of costs) record(session, system, title, load, cost);
+  } finally {
+    await cluster.stop();
+  }
+}
+
+async function runFixedCosts(session: Session, system: System, title: string): Promise<void> {
+  const cluster = await system.start({ tls: await makeCertificates() });
+  try {
+    for (const [figure, value] of await measureFixedCosts(cluster, session.isQuick ? QUICK_SHARE : 1)) {
+      console.log(`${title}: ${figure}: ${Math.round(value)}`);
+      recordFigure(session, system, figure, value);
+    }
   } finally {
     await cluster.stop();
   }

@@ -5,6 +5,7 @@ import { InvalidArgumentError } from 'commander';
 import { etcdVersion } from '../etcd/version.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { lastReleaseProgram, shippedProgram } from '../program.ts';
+import { describeRounds } from './describe-rounds.ts';
 import { FAULTS } from './faults.ts';
 import type { Outcome, Run } from './run.ts';
 import { runIsolated } from './run-isolated.ts';
@@ -17,6 +18,7 @@ export function parseFaults(text: string): string[] {
 
 export async function measureFaults(
   durationMs: number,
+  rounds: number,
   baseline: 'etcd' | 'last release',
   faults: readonly string[] = Object.keys(FAULTS),
 ): Promise<void> {
@@ -31,10 +33,13 @@ export async function measureFaults(
     );
     // The load is light, so the four clusters of a row can run at once, and meet the same noise from the machine.
     const batches = FAULTS[fault]!.runsAlone ? runs.map((run) => [run]) : [runs];
-    const outcomes: Outcome[] = [];
-    for (const batch of batches) outcomes.push(...(await Promise.all(batch.map(measureOutcome))));
-    const cells = outcomes.map(({ share, leader }) => `${Math.round(100 * share)}% (${leader} leader)`);
-    console.error(`${fault}: ${cells.join(', ')}`);
+    const outcomes = new Map(runs.map((run): [typeof run, Outcome[]] => [run, []]));
+    for (let round = 0; round < rounds; round++) {
+      for (const batch of batches)
+        await Promise.all(batch.map(async (run) => outcomes.get(run)!.push(await measureOutcome(run))));
+    }
+    const cells = [...outcomes.values()].map(describeRounds);
+    console.error(`${fault}: ${cells.join(' | ')}`);
     rows.push([`\`${fault}\`: ${FAULTS[fault]!.description}`, ...cells]);
   }
   console.log(`Share of the clients' rate in the last ${durationMs / 2000} s, and the leader at the end:\n`);
