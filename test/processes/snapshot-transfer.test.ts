@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** Tests docs/guides/remote-learners.md: failover and planned switchover to remote learners. */
 
 import assert from 'node:assert/strict';

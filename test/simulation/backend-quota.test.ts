@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** Tests the backend quota and its NOSPACE alarm across restarts and a leader change. */
 
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** Tests members whose streams are narrow or stalled, beside their express connections. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** Tests the time in log entries, which expires idempotency keys. It advances only while there is a leader. */
 
 import assert from 'node:assert/strict';

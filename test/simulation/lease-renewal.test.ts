@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** Tests lease timers and keep-alives while entries are slow or repeated. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

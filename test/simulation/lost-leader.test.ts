@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Machine } from './machine/machine.ts';

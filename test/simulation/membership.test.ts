@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** Tests member removal in cases that depend on message order. */
 
 import assert from 'node:assert/strict';

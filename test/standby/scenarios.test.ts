@@ -1,3 +1,5 @@
+// @test {"alwaysRunsInCi": true}
+
 /** Scripted incidents on the simulated clusters, without random faults. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -10,8 +10,8 @@ export type Duration = {
 export type Durations = Readonly<Record<string, Duration>>;
 
 const FILE = 'test/durations.json';
-/** Most files are faster than this. Leaving them out keeps the record short. */
-const MIN_RECORDED_SECONDS = 3;
+/** Most files take less time than this, and no more CPU time. Leaving them out keeps the record short. */
+export const FAST_FILE: Duration = { seconds: 3, cpuSeconds: 0.4 };
 
 export function readDurations(): Durations {
   return existsSync(FILE) ? (JSON.parse(readFileSync(FILE, 'utf8')) as Durations) : {};
@@ -21,8 +21,9 @@ export function readDurations(): Durations {
 export function recordDurations(measured: readonly (Duration & { readonly file: string })[]): void {
   const durations = { ...readDurations() };
   for (const { file, seconds, cpuSeconds } of measured) {
-    if (seconds < MIN_RECORDED_SECONDS) delete durations[file];
-    else durations[file] = { seconds: Math.round(seconds), cpuSeconds: Math.round(cpuSeconds) };
+    const rounded = { seconds: Math.round(seconds), cpuSeconds: Math.round(10 * cpuSeconds) / 10 };
+    if (rounded.seconds < FAST_FILE.seconds && rounded.cpuSeconds <= FAST_FILE.cpuSeconds) delete durations[file];
+    else durations[file] = rounded;
   }
   const files = Object.keys(durations).filter(existsSync).sort();
   const lines = files.map((file) => `  ${JSON.stringify(file)}: ${JSON.stringify(durations[file])}`);

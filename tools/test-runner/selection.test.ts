@@ -8,8 +8,8 @@ const simulation = 'test/simulation/smoke.test.ts';
 const injectedBugs = 'test/simulation/bugs/bugs.test.ts';
 const endToEnd = 'test/e2e/drain.test.ts';
 const all = [
-  classify(unit, {}, { seconds: 9, cpuSeconds: 1 }),
-  classify(simulation, {}, { seconds: 8, cpuSeconds: 1 }),
+  classify(unit, {}, { seconds: 9, cpuSeconds: 0.3 }),
+  classify(simulation, {}, { seconds: 8, cpuSeconds: 0.3 }),
   classify(injectedBugs, {}, { seconds: 7, cpuSeconds: 14 }),
   classify(endToEnd, { suite: 'e2e' }, undefined),
 ];

@@ -13,8 +13,9 @@ test('a file is in the core suite unless it is slow, has prerequisites or declar
   assert.throws(() => classify('a', { suite: 'core', needs: ['go'] }, undefined), /may need only Node\.js/);
 });
 
-test('a file that protects data may be twice as slow in the core suite', () => {
-  assert.equal(classify('a', {}, taking(2)).suite, 'integration');
+test('a file that protects data may be slower than others in the core suite', () => {
+  assert.equal(classify('a', {}, taking(0.4)).suite, 'core');
+  assert.equal(classify('a', {}, taking(0.5)).suite, 'integration');
   assert.equal(classify('a', { alwaysRunsInCi: true }, taking(2)).suite, 'core');
   assert.equal(classify('a', { alwaysRunsInCi: true }, taking(3)).suite, 'integration');
 });
@@ -33,6 +34,13 @@ test('CI runs required and new files at any cost, and then the cheapest that fit
   assert.deepEqual(select(0), ['new', 'required']);
   assert.deepEqual(select(130), ['new', 'required', 'cheap']);
   assert.deepEqual(select(131), ['new', 'required', 'cheap', 'slow']);
+});
+
+test('a cheap file that leaves the core suite stays in CI, and displaces no other file', () => {
+  const files = [classify('cheap', {}, taking(2)), classify('other', {}, taking(10))];
+  const select = (budget: number) => selectForCi(files, budget).map(({ path }) => path);
+  assert.deepEqual(select(0), ['cheap']);
+  assert.deepEqual(select(10), ['cheap', 'other']);
 });
 
 test('CI runs every test of the charts, the CRDs, the dashboards, the plugin and released names, and the cheaper tests of the CLI', () => {
