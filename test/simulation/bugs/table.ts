@@ -146,8 +146,8 @@ export const bugs: readonly Bug[] = [
     file: 'node/data-directory/incoming-snapshot.ts',
     find: '      await engine.flush();\n',
     replace: '',
-    seeds: 400,
-    lastFoundBy: 33,
+    seeds: 1000,
+    lastFoundBy: 461,
   },
   {
     name: 'reports its incarnation before it is durable',
