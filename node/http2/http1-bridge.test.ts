@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer as createHttpServer, type RequestListener } from 'node:http';
+import {
+  createServer as createHttpServer,
+  type IncomingMessage,
+  type RequestListener,
+  type ServerResponse,
+} from 'node:http';
 import { connect, constants } from 'node:http2';
 import { type AddressInfo, createServer } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -8,6 +13,7 @@ import { text } from 'node:stream/consumers';
 import test, { type TestContext } from 'node:test';
 import { until } from '../../test/harness/until.ts';
 import { testAdmission } from '../admission/testing/test-admission.ts';
+import { Http1Bridge } from './http1-bridge.ts';
 import { Http2Server, http2Limits } from './server.ts';
 import { testMover } from './testing/test-mover.ts';
 
@@ -59,6 +65,29 @@ test('requests that wait outside the memory budget are bounded, and leave room f
   streams[0]!.close(constants.NGHTTP2_CANCEL);
   await until('the connection is freed', () => bridges[0]!.destroyed);
   assert.equal(await text(session.request({ ':path': '/quick' })), 'ok');
+});
+
+test('little of a body of unknown length can wait for a handler that reads slowly', async (t) => {
+  const { mock: arrivals } = t.mock.method(Http1Bridge.prototype, 'data');
+  const arrivedBytes = () => arrivals.calls.reduce((sum, call) => sum + call.arguments[0].length, 0);
+  let readBytes = 0;
+  let mostWaitingBytes = 0;
+  const readSlowly = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    for await (const chunk of request) {
+      readBytes += chunk.length;
+      // A round trip on the same connection lets the client use its window.
+      await text(session.request({ ':path': '/' }));
+      mostWaitingBytes = Math.max(mostWaitingBytes, arrivedBytes() - readBytes);
+    }
+    response.end(`${readBytes}`);
+  };
+  const { open } = await start(t, (request, response) =>
+    request.method === 'GET' ? response.end() : void readSlowly(request, response),
+  );
+  const session = open();
+  const upload = session.request({ ':method': 'PUT', ':path': '/' }).end(Buffer.alloc(2 << 20));
+  assert.equal(await text(upload), `${2 << 20}`);
+  assert.ok(mostWaitingBytes <= 192 << 10, `${mostWaitingBytes} bytes waited`);
 });
 
 test('a request that announces trailers is served, with or without a body', async (t) => {

@@ -2,7 +2,7 @@
 import { DEFAULT_WINDOW_BYTES } from './protocol.ts';
 
 export class ReceiveWindow {
-  readonly #maxSize: number;
+  #maxSize: number;
   #size: number;
   #available: number;
   #consumed = 0;
@@ -13,6 +13,11 @@ export class ReceiveWindow {
     this.#maxSize = maxSize;
     // A client may use the default window until it has received the settings (section 6.9.3).
     this.#available = size < maxSize ? Math.max(size, DEFAULT_WINDOW_BYTES) : size;
+  }
+
+  /** Lowers the size up to which the window doubles. */
+  limitGrowth(maxSize: number): void {
+    this.#maxSize = Math.min(this.#maxSize, maxSize);
   }
 
   /** Counts received bytes. Returns false if the peer exceeded the window. */

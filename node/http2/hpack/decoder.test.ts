@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import fc from '../../../test/fast-check.ts';
+import { collectGarbage } from '../../../test/harness/collect-garbage.ts';
 import { HpackDecoder } from './decoder.ts';
 import { encodeHeaders } from './encode.ts';
 import { HpackError } from './hpack-error.ts';
@@ -164,4 +166,15 @@ test('an oversized header list is rejected, but still updates the dynamic table'
   const small = encoder.encode([kept('b', 60)]);
   assert.equal(small.length, 1);
   assert.equal(decoder.decode(small, 0, 1)?.[0]?.name, 'b');
+});
+
+test('the decoder does not keep the buffer of its last block', async () => {
+  const decoder = new HpackDecoder(4096, 4096);
+  const block = new WeakRef(Buffer.from('82', 'hex'));
+  assert.equal(decoder.decode(block.deref()!, 0, 1)?.length, 1);
+  // A WeakRef holds its target until the current job ends.
+  await setImmediate();
+  collectGarbage();
+  assert.equal(block.deref(), undefined);
+  assert.deepEqual(decodeHex(decoder, '82'), [[':method', 'GET']]);
 });

@@ -6,6 +6,8 @@ import { HpackError } from './hpack-error.ts';
 import { decodeHuffman } from './huffman.ts';
 import { staticTable } from './static-table.ts';
 
+const EMPTY = Buffer.alloc(0);
+
 /** The largest accepted integer. It exceeds all of our limits and is safe for bit shifts. */
 const MAX_INTEGER = 0x7fffffff;
 
@@ -13,7 +15,7 @@ export class HpackDecoder {
   readonly #maxTableBytes: number;
   readonly #maxListBytes: number;
   readonly #table: DynamicTable;
-  #bytes: Buffer = Buffer.alloc(0);
+  #bytes: Buffer = EMPTY;
   #at = 0;
   #end = 0;
   #hasChanged = false;
@@ -58,6 +60,8 @@ export class HpackDecoder {
       listBytes += field.sizeBytes;
       if (listBytes <= this.#maxListBytes) fields.push(field);
     }
+    // The block is part of a socket read of up to 64 KiB, which each connection would keep alive.
+    this.#bytes = EMPTY;
     return listBytes <= this.#maxListBytes ? fields : null;
   }
 
