@@ -43,6 +43,15 @@ test('without the strict check, a change waits for a new leader to settle, but s
   await assert.rejects(remove(), /not enough started members$/);
 });
 
+test('with the strict check, a voter that responds late once does not fail a removal', async (t) => {
+  const reconfiguration = { strictReconfigCheck: true, maxLearners: null, connectedMs: () => 60_000 };
+  const { call, member } = await startTestEtcd(t, { reconfiguration });
+  const { mock } = t.mock.method(member, 'changeMembership', async () => ({ id: 2, configIndex: 9 }));
+  mock.mockImplementationOnce(() => Promise.reject(new RequestError('quorum_at_risk', '')));
+  await call('Cluster/MemberRemove', 'MemberRemoveRequest', { ID: 2n });
+  assert.equal(mock.callCount(), 2);
+});
+
 test('invalid peer URLs and member IDs are rejected', async (t) => {
   const { call } = await startTestEtcd(t);
   const add = (...peerURLs: string[]): Promise<unknown> => call('Cluster/MemberAdd', 'MemberAddRequest', { peerURLs });

@@ -94,26 +94,28 @@ export function clusterMethods(etcd: EtcdContext): Methods {
   };
 }
 
-/** The leader returns these errors during another change, such as a starting member's `Publish`. */
-const BUSY_ERRORS: readonly string[] = ['configuration_pending', 'config_index_mismatch'];
+/**
+ * The leader returns these errors during another change, such as a starting member's `Publish`, right after an election,
+ * and while a voter's heartbeat response is late.
+ */
+const TRANSIENT_ERRORS: readonly string[] = ['configuration_pending', 'config_index_mismatch', 'quorum_at_risk'];
 const RETRY_MS = 50;
 
 /**
- * With `--strict-reconfig-check=false`, etcd accepts a change right after an election. Quorate's leader always checks
- * for a quorum, so the change is retried for up to one election timeout.
+ * etcd checks only the connections between members. Quorate's leader also checks for a responsive quorum, so the change
+ * is retried for up to one election timeout.
  *
  * @returns the ID of the added or changed member
  */
 async function change(etcd: EtcdContext, wanted: MembershipChange, call: Call): Promise<number> {
   const retryForMs = etcd.reconfiguration === undefined ? 0 : etcd.limits.electionTimeoutMs;
-  const retried = etcd.reconfiguration?.strictReconfigCheck ? BUSY_ERRORS : [...BUSY_ERRORS, 'quorum_at_risk'];
   for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
     try {
       return (await etcd.memberOf(call).changeMembership(wanted, null, { timeoutMs: call.timeoutMs })).id;
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       if (error.code === 'member_exists') throw etcdError('peerUrlExists');
-      if (waitedMs >= retryForMs || !retried.includes(error.code)) throw error;
+      if (waitedMs >= retryForMs || !TRANSIENT_ERRORS.includes(error.code)) throw error;
       await sleep(RETRY_MS);
     }
   }
