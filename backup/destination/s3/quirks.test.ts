@@ -160,7 +160,11 @@ test('does not write while both HEAD and the listing fail temporarily', async ()
     fault: ({ operation }) => (operation === 'PutObject' ? null : { status: 503, code: 'SlowDown' }),
   });
   await using _ = store;
-  await assert.rejects(destination.create('a', pieces()), StoreUnavailable);
+  await assert.rejects(destination.create('a', pieces()), (error) => {
+    assert.ok(error instanceof StoreUnavailable);
+    assert.equal(error.message, 's3://b/p/a: as documented (SlowDown): HTTP 503');
+    return true;
+  });
   assert.equal(store.objects.size, 0);
 });
 
