@@ -43,7 +43,7 @@ export async function update(
   const timedOutInQueue = () => timedOut("it was queued behind this client's other updates of the key");
   const read = () => readWithMetadata(store, key, () => deadline.limits);
 
-  /** The queue helps only attempts that write promptly. After any other, the queued ones are likely to be the same. */
+  /** A change that is slow, throws or writes nothing admits all queued updates. In turn, such calls would time out. */
   const compute = async (present: KeyValue | null, admitAll?: () => void): Promise<Bytes | undefined> => {
     const timer = admitAll && setTimeout(admitAll, SLOW_CHANGE_MS);
     let value: Bytes | undefined;

@@ -10,7 +10,7 @@ export type Duration = {
 export type Durations = Readonly<Record<string, Duration>>;
 
 const FILE = 'test/durations.json';
-/** Most files take less time than this, and no more CPU time. Leaving them out keeps the record short. */
+/** Most files stay within both limits. Leaving them out keeps the record short. */
 export const FAST_FILE: Duration = { seconds: 3, cpuSeconds: 0.4 };
 
 export function readDurations(): Durations {

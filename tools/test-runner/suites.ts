@@ -9,9 +9,9 @@ export type TestFile = Duration & {
   readonly needs: readonly PrerequisiteName[];
   readonly alwaysRunsInCi: boolean;
   readonly runsAlone: boolean;
-  /** CI runs every cheap file. `npm test` runs the fast ones, and those that protect data (`alwaysRunsInCi`). */
+  /** CI runs every cheap file. `npm test` runs those within `FAST_FILE.cpuSeconds`, and those that protect data. */
   readonly isCheap: boolean;
-  /** Whether `--quick` runs the file: it is fast, or important enough to declare the core suite. */
+  /** Whether `--quick` runs the file: it ends within `FAST_FILE.seconds`, or declares the core suite. */
   readonly isQuick: boolean;
 };
 

@@ -95,8 +95,8 @@ export function clusterMethods(etcd: EtcdContext): Methods {
 }
 
 /**
- * The leader returns these errors during another change, such as a starting member's `Publish`, right after an election,
- * and while a voter's heartbeat response is late.
+ * The leader returns these errors in three cases: another change is in progress, such as a starting member's `Publish`;
+ * it was just elected; or a voter's heartbeat response is late.
  */
 const TRANSIENT_ERRORS: readonly string[] = ['configuration_pending', 'config_index_mismatch', 'quorum_at_risk'];
 const RETRY_MS = 50;
