@@ -8,5 +8,5 @@ type Exception = {
 };
 
 export const exceptionsByVersion: Readonly<Record<string, readonly Exception[]>> = {
-  '0.9.0': [],
+  '0.10.0': [],
 };

@@ -1,5 +1,5 @@
 /** The files that a release's tests import and that have moved since, each with the file that has its exports now. */
 
 export const movedFilesByVersion: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  '0.9.0': {},
+  '0.10.0': {},
 };
