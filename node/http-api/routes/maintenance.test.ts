@@ -7,6 +7,9 @@ import test from 'node:test';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 
+/** More than the socket buffers hold, so that the response stays open. */
+const LARGE_SNAPSHOT = Array<Buffer>(1000).fill(Buffer.alloc(1_000_000));
+
 test('compaction returns the compacted revision, and rejects compacted and future revisions', async (t) => {
   const { post, put } = await startTestApi(t);
   for (const value of ['1', '2', '3']) await put('/v1/kv/a', value);
@@ -47,7 +50,7 @@ test('an etcd-format snapshot has an etcd file name, and other formats are rejec
 
 test('a snapshot is closed when its client disconnects', async (t) => {
   const { port, member } = await startTestApi(t);
-  member.snapshotChunks = Array.from({ length: 1000 }, () => Buffer.alloc(1_000_000));
+  member.snapshotChunks = LARGE_SNAPSHOT;
   const request = httpRequest({ host: '127.0.0.1', port, path: '/v1/snapshot' }).end();
   const [response] = await once(request, 'response');
   response.resume();
@@ -59,7 +62,7 @@ test('a snapshot is closed when its client disconnects', async (t) => {
 
 test('a snapshot is closed when its client stalls', async (t) => {
   const { port, member } = await startTestApi(t, { limits: { maxStallMs: 50 } });
-  member.snapshotChunks = Array.from({ length: 1000 }, () => Buffer.alloc(1_000_000));
+  member.snapshotChunks = LARGE_SNAPSHOT;
   const request = httpRequest({ host: '127.0.0.1', port, path: '/v1/snapshot' }).end();
   const [response] = await once(request, 'response');
   await spinUntil(() => member.snapshotsOpen === 0);
@@ -92,7 +95,7 @@ test('a failed snapshot aborts the response, so that it cannot look complete', a
 
 test('concurrent snapshots are limited', async (t) => {
   const { request, member, port } = await startTestApi(t, { limits: { maxSnapshotStreams: 1 } });
-  member.snapshotChunks = Array.from({ length: 1000 }, () => Buffer.alloc(1_000_000));
+  member.snapshotChunks = LARGE_SNAPSHOT;
   const first = httpRequest({ host: '127.0.0.1', port, path: '/v1/snapshot' }).end();
   await once(first, 'response');
   const refused = await errorOf(await request('/v1/snapshot'));
