@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 /** Runs `kubectl quorate replace` against the operator on a simulated cluster, and disturbs it at every step. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -77,10 +79,21 @@ class Scene {
   async #send(write: Write): Promise<string | null> {
     const { checker, store } = this.stage;
     if (write.kind === 'DeleteClaim') checker.allowDeletion(store.get(CLAIM, NAMESPACE, write.claim.name)!);
+    const pods = this.#listRunningPods();
     const refusal = await send(this.#kubernetes, this.#members, write);
+    if (write.kind === 'OrphanSet') {
+      // The garbage collector deletes the pods that still name the StatefulSet as their owner.
+      this.stage.stepWorld();
+      assert.deepEqual(this.#listRunningPods(), pods, 'a pod did not survive the deletion of its StatefulSet');
+    }
     this.writes.push(`${write.kind} ${'member' in write ? write.member : ''}`.trim());
     this.#checkCopies();
     return refusal;
+  }
+
+  #listRunningPods(): readonly string[] {
+    const pods = this.stage.store.list('Pod').map(({ metadata }) => metadata);
+    return pods.filter(({ deletionTimestamp }) => deletionTimestamp === undefined).map(({ uid }) => uid);
   }
 
   async #proceed(): Promise<void> {
