@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "integration"}
 
 /** One member follows another over the real HTTP and gRPC APIs. */
 

@@ -1,4 +1,4 @@
-// @test {"needs": ["git-history"], "alwaysRunsInCi": true}
+// @test {"needs": ["git-history"]}
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -108,6 +108,19 @@ test('a passing run prints one line for each file, and the total', () => {
     lines.map((line) => line.replace(/ +node\/[ab]\.test\.ts \(.* s\)$/, '')),
     ['[1/2] ok', '[2/2] ok', '4 passed, 0 failed, 0 skipped'],
   );
+});
+
+test('a run says how many files it leaves out, except with --list', () => {
+  const files = {
+    'node/a.test.ts': `test('one', () => {});`,
+    'node/b.test.ts': '// @test {"suite": "integration"}',
+    'node/c.test.ts': '// @test {"suite": "integration", "releaseOnly": true}',
+  };
+  assert.deepEqual(runTestsOf(files, {}, ['--quick']).lines.slice(1), [
+    'Test files left out of this run: 2, of which 1 are releaseOnly.',
+    '1 passed, 0 failed, 0 skipped',
+  ]);
+  assert.deepEqual(runTestsOf(files, {}, ['--list']).lines, ['node/a.test.ts']);
 });
 
 test('the command that repeats a failure has the seed, and the test file rather than a module that it imports', () => {

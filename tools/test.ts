@@ -12,7 +12,15 @@ import { findMissingPrerequisites } from './test-runner/missing-prerequisites.ts
 import { precompile } from './test-runner/precompile.ts';
 import { programDirectories } from './test-runner/prerequisites.ts';
 import { bundleVariables } from './test-runner/programs-under-test.ts';
-import { addUp, describeProgress, describeSlowest, describeTime, type Part, summarize } from './test-runner/report.ts';
+import {
+  addUp,
+  describeLeftOut,
+  describeProgress,
+  describeSlowest,
+  describeTime,
+  type Part,
+  summarize,
+} from './test-runner/report.ts';
 import { ResultLog } from './test-runner/result-log.ts';
 import { type FileResult, formatError, hasPassed, runFile, type Totals, withSetup } from './test-runner/run-files.ts';
 import { type Schedule, schedule } from './test-runner/schedule.ts';
@@ -164,6 +172,7 @@ function report(): boolean {
     { ...setupTotals, repeatCommand: `${npmTest} ${process.argv.slice(2).join(' ')}` },
   ];
   if (selection.isVerbose && results.length > 1) console.log(describeSlowest(results));
+  if (selection.leftOut.length > 0) console.log(describeLeftOut(selection.leftOut));
   console.log(summarize(parts));
   return hasPassed(addUp(parts));
 }

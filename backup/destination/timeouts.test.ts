@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 /** No request to an object store waits forever, neither for the response nor for its body. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';

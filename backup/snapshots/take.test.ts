@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { put } from '../../node/store/testing/store-under-test.ts';

@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 /** Tests the client against a cluster with authentication enabled. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

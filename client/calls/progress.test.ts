@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "integration"}
 
 /** Tests that waiting calls make progress after outages and with few connections. The clock is simulated. */
 import assert from 'node:assert/strict';

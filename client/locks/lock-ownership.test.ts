@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "integration"}
 
 /** Tests that a lock reports every loss, and only real ones. */
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// @test {"suite": "integration", "releaseOnly": true}
+
 /** Repeats the client's tests of retries, locks and watches, with `nodeFetch` in place of `fetch`. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Every read of a damaged database returns the right rows, or reports the damage. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';

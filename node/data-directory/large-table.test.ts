@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';

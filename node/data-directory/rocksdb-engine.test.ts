@@ -1,5 +1,3 @@
-// @test {"suite": "core"}
-
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import {

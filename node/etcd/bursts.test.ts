@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 /** Ordinary bursts that exceed a limit wait or lose only their newest part. */
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';

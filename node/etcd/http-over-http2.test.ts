@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 /** Tests the HTTP API and the gateway over HTTP/2, as used by browsers, curl, and Go programs and proxies. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

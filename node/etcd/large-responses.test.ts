@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 /** Tests responses that span many encoded pages, over gRPC, the JSON gateway and the HTTP API. */
 
 import assert from 'node:assert/strict';

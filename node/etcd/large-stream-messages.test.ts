@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 /** A stream's messages count toward the memory budget for as long as they are in memory, and take turns. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "integration"}
 
 /** Tests that the HTTP API says why it rejects a user or a token. */
 import assert from 'node:assert/strict';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Randomized runs. To replay a failure, set the two environment variables in the test's title. */
 import { test } from 'node:test';
 import { RandomRun } from './testing/random-run.ts';

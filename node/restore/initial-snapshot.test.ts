@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import fs from 'node:fs';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Scripted rollbacks of a simulated cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** `quorate backup` with Azure Blob Storage and a workload identity instead of a key. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** `quorate backup` with an unreliable object store. */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';

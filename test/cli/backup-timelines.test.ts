@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** `quorate backup` across a rollback of all data directories. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

@@ -1,4 +1,4 @@
-// @test {"needs": ["python"]}
+// @test {"needs": ["python"], "releaseOnly": true}
 
 /** `quorate backup` with a real cluster and a directory. */
 import assert from 'node:assert/strict';

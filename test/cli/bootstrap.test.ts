@@ -1,4 +1,4 @@
-// @test {"needs": ["ipv6"]}
+// @test {"needs": ["ipv6"], "releaseOnly": true}
 
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';

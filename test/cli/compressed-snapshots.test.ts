@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Every `quorate snapshot` command that reads a file also reads it zipped or gzipped. */
 import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Starting Quorate with etcd's data directory, flags or environment variables. */
 import assert from 'node:assert/strict';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-// @test {"needs": ["zsh"]}
+// @test {"needs": ["zsh"], "releaseOnly": true}
 
 /** `quorate export`, `import` and `ls`, and the habits of etcdctl's users, against a real member. */
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests a standby cluster: replication, a planned switchover, and a failover after the source is lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

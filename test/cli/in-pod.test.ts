@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** The runbooks' commands must work in a member's pod with only what the operator provides there. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Prefix quotas in a real cluster: on every member, through every API, and after a restore. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

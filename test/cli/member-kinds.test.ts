@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Runs every command that calls a cluster against `quorate node` and against `quorate etcd`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** A restore from a server with a private CA, configured as `podTemplate` would for the fetching container. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

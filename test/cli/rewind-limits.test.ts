@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** `quorate rewind` under quotas, and with members that accept only small transactions. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Whether a command loads `fetch` can be seen only in a new process. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

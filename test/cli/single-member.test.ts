@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** How a member starts in a container: behind a published port, and on a volume that holds a restore. */
 import assert from 'node:assert/strict';
 import { cp } from 'node:fs/promises';

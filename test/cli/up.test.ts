@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

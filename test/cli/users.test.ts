@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Managing users and roles with only the CLI and a terminal. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

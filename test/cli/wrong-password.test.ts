@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Every command that logs in reports a wrong password as an error message, without a stack trace. */
 import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';

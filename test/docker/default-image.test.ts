@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Runs the quick start and the Compose example of docs/guides/docker.md, and a new user's likely mistakes. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// @test {"needs": ["docker", "curl", "binutils", "go"]}
+// @test {"needs": ["docker", "curl", "binutils", "go"], "releaseOnly": true}
 
 /** Runs the manual's examples for the etcd-compatible image. */
 import assert from 'node:assert/strict';

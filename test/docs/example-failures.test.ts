@@ -1,4 +1,4 @@
-// @test {"needs": [], "alwaysRunsInCi": true}
+// @test {"needs": []}
 
 /** Runs the lock, election, lease and watch examples from their own text, and injects a fault while they work. */
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Runs the walkthrough of the local tutorial in a terminal, against a cluster like that of `npm start` on other ports. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// @test {"needs": [], "alwaysRunsInCi": true}
+// @test {"needs": []}
 
 /** Runs the README's local tour and application, and checks its Kubernetes quick start against the tested tutorial. */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"]}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"], "releaseOnly": true}
 
 /** Tests that an application with TLS and a password does not notice planned operations. */
 import { X509Certificate } from 'node:crypto';

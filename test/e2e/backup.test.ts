@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests the operator's backups: scheduled, on demand, and failing. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

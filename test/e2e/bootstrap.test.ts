@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests that a cluster is bootstrapped only once, even if state is lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

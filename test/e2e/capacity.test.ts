@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"]}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"], "releaseOnly": true}
 
 /** Tests that additional pods that lack capacity block no rollout, drain or application. */
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Labels and annotations for all objects, under a policy that rejects claims without a label. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "upgrade-image"], "runsAlone": true}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "upgrade-image"], "runsAlone": true, "releaseOnly": true}
 
 /** Tests an operator upgrade while a member is dead. */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go", "node-faults"], "runsAlone": true}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go", "node-faults"], "runsAlone": true, "releaseOnly": true}
 
 /** Tests `healing.deadNodeAfterSeconds` with a node that keeps running its member, but has no network. */
 import assert from 'node:assert/strict';

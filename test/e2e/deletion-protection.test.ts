@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests deletion protection against the real garbage collector. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder"]}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder"], "releaseOnly": true}
 
 /** The other tests run the release's image. This one covers the Dockerfile, which the tutorial builds. */
 import assert from 'node:assert/strict';

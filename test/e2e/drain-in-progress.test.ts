@@ -1,4 +1,4 @@
-// @test {"runsAlone": true}
+// @test {"runsAlone": true, "releaseOnly": true}
 
 /**
  * Tests drains that overlap with other operations. Only this test's pods are evicted, but it must run alone: while a

@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"], "runsAlone": true}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"], "runsAlone": true, "releaseOnly": true}
 
 /** Tests that any single node can be drained without losing quorum or disturbing an application. */
 import { test } from 'node:test';

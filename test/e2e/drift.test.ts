@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests that the operator reverts external changes without restarting pods, and does not rewrite correct objects. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

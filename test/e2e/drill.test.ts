@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Runs `kubectl quorate drill` on a real cluster, with each fault once and a backup restore. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';

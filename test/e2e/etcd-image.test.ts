@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go", "binutils"]}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go", "binutils"], "releaseOnly": true}
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

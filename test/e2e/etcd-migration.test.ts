@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go", "binutils", "etcd"]}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go", "binutils", "etcd"], "releaseOnly": true}
 
 /** Stops a real etcd StatefulSet under write load, migrates it by each route, and rolls it back. */
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests that a cluster keeps or regains its quorum while its spec cannot run. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests a standby cluster and the switchover to it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests a member whose store has diverged from its log. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests pods that restart with their member identity, and the replacement of members that cannot. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

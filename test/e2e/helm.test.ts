@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests both charts as their users run them, with the `helm` on the PATH. Run this file with Helm 3 and with Helm 4. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests admin tokens, volume expansion, deletion policies, and recreating a cluster with the same name. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "upgrade-image"], "runsAlone": true}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "upgrade-image"], "runsAlone": true, "releaseOnly": true}
 
 /** Tests that a cluster defers a new operator's image to its maintenance window, but still replaces members. */
 import assert from 'node:assert/strict';

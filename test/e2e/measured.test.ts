@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /**
  * Measures the operator's figures in docs/reference/performance.md, except those for nodes and drains. They are
  * valid only when this file runs alone, because other tests compete for CPU.

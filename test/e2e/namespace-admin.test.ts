@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 import assert from 'node:assert/strict';
 import { readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';

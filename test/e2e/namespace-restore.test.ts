@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests a Velero-style restore of a namespace to an earlier state, followed by a point-in-time recovery. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go", "node-faults"], "runsAlone": true}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go", "node-faults"], "runsAlone": true, "releaseOnly": true}
 
 /** Tests a node that loses power or network. These tests run only if a node fault command is configured. */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "prometheus"]}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "prometheus"], "releaseOnly": true}
 
 /**
  * Tests that every query of the operator's dashboard returns data from a Prometheus that scrapes the installed operator

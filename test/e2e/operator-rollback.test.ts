@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder", "image-loader", "git-history"], "runsAlone": true}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder", "image-loader", "git-history"], "runsAlone": true, "releaseOnly": true}
 
 /** Upgrades the operator from the last release, uses the fields that the release lacks, and rolls back under writes. */
 import assert from 'node:assert/strict';

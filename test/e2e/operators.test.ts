@@ -1,4 +1,4 @@
-// @test {"runsAlone": true}
+// @test {"runsAlone": true, "releaseOnly": true}
 
 /**
  * Tests two operator replicas. If the leader is killed at any point, the other takes over. A paused leader that resumes

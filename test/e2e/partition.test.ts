@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go", "iproute2"]}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go", "iproute2"], "releaseOnly": true}
 
 /** Tests that clients of the Service leave a member that has lost its peers, unless no quorum serves elsewhere. */
 import assert from 'node:assert/strict';

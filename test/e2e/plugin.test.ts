@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Runs each `kubectl quorate` command on a real API server, against members that require certificates and a token. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests RaftClusters that are deleted and created again while their claims remain. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder", "image-loader", "git-history"], "alwaysRunsInCi": true}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder", "image-loader", "git-history"]}
 
 /** Loads the release images, which upgrade-from-release.test.ts needs later. */
 import assert from 'node:assert/strict';

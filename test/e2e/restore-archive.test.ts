@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests point-in-time recovery of a cluster that was lost together with its volumes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests clusters that are bootstrapped from a backup at a URL or on a volume. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

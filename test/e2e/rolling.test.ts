@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"]}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"], "releaseOnly": true}
 
 /** Tests changes that cause a rolling update, and changes that must not. */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"], "alwaysRunsInCi": true}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"]}
 
 /** Tests scaling up and down, reversing a scaling operation, and hibernation, under write load. */
 import assert from 'node:assert/strict';

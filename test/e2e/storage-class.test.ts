@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"]}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"], "releaseOnly": true}
 
 /** Changes the StorageClass of a running cluster with `kubectl quorate replace`. */
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests that a new TLS Secret reaches the pods, with or without a quorum. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

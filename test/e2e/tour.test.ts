@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "upgrade-image"], "runsAlone": true}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "upgrade-image"], "runsAlone": true, "releaseOnly": true}
 
 /**
  * Runs docs/getting-started/kubernetes.md line by line. The docker and kind commands are skipped, because the test

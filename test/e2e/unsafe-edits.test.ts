@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests sequences of edits that would take a cluster down or destroy its data if the operator simply obeyed them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

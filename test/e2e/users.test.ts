@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /**
  * Three teams share a cluster, each through its RaftUser's Secret. Tests permissions, a quota, a wrong password and
  * rotation.

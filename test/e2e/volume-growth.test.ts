@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests that volumes expand automatically before writes are rejected. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

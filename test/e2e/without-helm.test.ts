@@ -1,4 +1,4 @@
-// @test {"runsAlone": true}
+// @test {"runsAlone": true, "releaseOnly": true}
 
 /** Installs the operator from the manifest in deploy/, without Helm. */
 import assert from 'node:assert/strict';

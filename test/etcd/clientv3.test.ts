@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests etcd's Go client against three real members. Some scenarios kill the leader. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Compares authentication and authorization with etcd: the same requests from the same callers, field by field. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

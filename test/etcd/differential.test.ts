@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Compares Quorate's responses with etcd's: the same requests in the same order, field by field. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests the npm package `etcd3` against real members, including a leader failure. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

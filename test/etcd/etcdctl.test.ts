@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests etcdctl commands and their output against a real member. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Migrates from etcd under write load with `quorate follow`, and compares both stores field by field. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-// @test {"needs": ["etcd", "go", "etcd-3.4"]}
+// @test {"needs": ["etcd", "go", "etcd-3.4"], "releaseOnly": true}
 
 /** The checks of etcd's database must accept every file that etcd writes, and refuse one that has lost a page write. */
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** On a cluster in an unusual state, the import serves what etcd's majority would serve, or refuses before the fence. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** The life of an etcd data directory under `quorate etcd`: restarts, crashes, rollbacks, restores and refusals. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,4 +1,4 @@
-// @test {"needs": ["ipv6"]}
+// @test {"needs": ["ipv6"], "releaseOnly": true}
 
 /** Tests members whose client and peer listeners are IPv6-only. */
 import assert from 'node:assert/strict';

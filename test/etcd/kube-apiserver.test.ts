@@ -1,4 +1,4 @@
-// @test {"needs": ["kube-apiserver", "kubectl"]}
+// @test {"needs": ["kube-apiserver", "kubectl"], "releaseOnly": true}
 
 /** Tests a Kubernetes API server backed by three real members whose leader is killed. */
 import assert from 'node:assert/strict';

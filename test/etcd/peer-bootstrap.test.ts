@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Bootstraps clusters and changes their members with etcd's command line and the real etcdctl. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

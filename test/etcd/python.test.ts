@@ -1,4 +1,4 @@
-// @test {"needs": ["python"]}
+// @test {"needs": ["python"], "releaseOnly": true}
 
 /** Tests etcd's Python clients with real members. Their scenarios are in `python/`. */
 import assert from 'node:assert/strict';

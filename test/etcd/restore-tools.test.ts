@@ -1,4 +1,4 @@
-// @test {"needs": ["etcd", "go", "etcdctl-3.4"], "alwaysRunsInCi": true}
+// @test {"needs": ["etcd", "go", "etcdctl-3.4"]}
 
 /** A backup of `quorate etcd` starts after etcd's own tools have saved and restored it. */
 import assert from 'node:assert/strict';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /**
  * Migrates a random history by snapshot from etcd to Quorate and back to etcd, and compares all three stores field by
  * field.

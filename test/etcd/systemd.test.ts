@@ -1,4 +1,4 @@
-// @test {"needs": ["python"]}
+// @test {"needs": ["python"], "releaseOnly": true}
 
 /** Starts the launcher under the name `etcd`, as a unit with `Type=notify` does. */
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /**
  * Tests how GitOps tools assess a RaftCluster: kstatus (used by Flux and Helm), and the Argo CD health script in
  * examples/argocd/. The statuses come from the operator's own decision and status functions.

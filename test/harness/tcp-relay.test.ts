@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';

@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withDeadline } from './with-deadline.ts';

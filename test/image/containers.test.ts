@@ -1,4 +1,4 @@
-// @test {"needs": ["debian-12", "binutils", "go", "etcd", "openssl", "iproute2", "mount"]}
+// @test {"needs": ["debian-12", "binutils", "go", "etcd", "openssl", "iproute2", "mount"], "releaseOnly": true}
 
 /** Runs both images for this platform, with the settings of deployments that were written for etcd's or Bitnami's image. */
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /**
  * Tests the image as container runtimes and third-party tools see it. It is built once for this file, from its real
  * inputs.

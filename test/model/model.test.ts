@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Checks the Quint model of the Raft core, and that the core conforms to it. See docs/internals/testing.md. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** The operator changes only its own objects, and keeps maintaining those that have lost their metadata. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';

@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 /** The fields that the operator passes on to members, pods and Prometheus. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 /** The user controller with members that take seconds for each change. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Provisioning of RaftUsers: logins, Secrets, quotas and certificates. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';

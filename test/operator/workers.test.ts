@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 import { test } from 'node:test';
 import { until } from '../harness/until.ts';
 import { OperatorWorld } from './operator-world.ts';

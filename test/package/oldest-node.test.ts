@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Runs members without the pinned Node, as on macOS, with the oldest version that the launcher accepts. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,4 +1,4 @@
-// @test {"runsAlone": true}
+// @test {"runsAlone": true, "releaseOnly": true}
 // `npm pack` rewrites the package.json that other tests load and copy.
 
 /** Tests the npm packages as users get them: installed in an empty directory and run with the user's own Node. */

@@ -1,4 +1,4 @@
-// @test {"runsAlone": true}
+// @test {"runsAlone": true, "releaseOnly": true}
 // `npm pack` rewrites the package.json that other tests load and copy.
 
 /** Runs `quorate/testing` and the examples of its guide from the installed package. */

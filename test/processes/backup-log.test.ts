@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests that a cluster can be restored to every revision that its log archive covers. */
 import assert from 'node:assert/strict';
 import { createReadStream } from 'node:fs';

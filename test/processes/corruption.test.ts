@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests a member whose store has diverged from its log. */
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';

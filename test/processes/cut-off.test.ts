@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests a member that is partitioned from its peers but reachable by clients. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests that members automatically reclaim the disk space of deleted and compacted data. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

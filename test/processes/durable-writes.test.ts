@@ -1,4 +1,4 @@
-// @test {"needs": ["cc"], "alwaysRunsInCi": true}
+// @test {"needs": ["cc"]}
 
 /** Observes the real system calls of a durable write. The simulation replaces the disk, and `kill -9` loses no data. */
 import assert from 'node:assert/strict';

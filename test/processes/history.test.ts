@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests that current and historical reads across `kill -9` crashes all match the history that watches report. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests members that are killed (`kill -9`) or frozen under load. */
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';

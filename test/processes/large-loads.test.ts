@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /**
  * Runs a short version of `npm run bench -- large` against members with a small container's heap. Each workload checks
  * that no data is lost or duplicated.

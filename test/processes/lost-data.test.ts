@@ -1,4 +1,4 @@
-// @test {"needs": ["mount"]}
+// @test {"needs": ["mount"], "releaseOnly": true}
 
 /** Tests data directories that are wiped, damaged or on a full disk. */
 import assert from 'node:assert/strict';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests scaling a cluster up and down under load. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

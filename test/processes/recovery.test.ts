@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests recovery from permanent quorum loss with one surviving member. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

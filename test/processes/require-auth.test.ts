@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests a member with `--require-auth` through the steps in which the operator bootstraps and secures a cluster. */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';

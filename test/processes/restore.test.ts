@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests a new cluster that is bootstrapped from a snapshot, which each initial member fetches. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** A member gets SIGTERM while `Lock` calls wait on it. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "core"}
 
 /** Tests docs/guides/remote-learners.md: failover and planned switchover to remote learners. */
 

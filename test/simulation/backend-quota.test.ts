@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "core"}
 
 /** Tests the backend quota and its NOSPACE alarm across restarts and a leader change. */
 

@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 /** Runs the conformance suites of the real disk and engine against the simulated disk and the model engine. */
 import { diskConformance } from '../../node/data-directory/testing/disk-conformance.ts';
 import { engineConformance } from '../../node/data-directory/testing/engine-conformance.ts';

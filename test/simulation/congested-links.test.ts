@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "core"}
 
 /** Tests members whose streams are narrow or stalled, beside their express connections. */
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INCIDENTS } from './incidents/incidents.ts';

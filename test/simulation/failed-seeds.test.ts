@@ -1,4 +1,4 @@
-// @test {"suite": "integration", "alwaysRunsInCi": true}
+// @test {"suite": "integration"}
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests that a cluster that follows another store neither loses nor repeats revisions when members crash. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "core"}
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

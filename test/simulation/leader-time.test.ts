@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "core"}
 
 /** Tests the time in log entries, which expires idempotency keys. It advances only while there is a leader. */
 

@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "core"}
 
 /** Tests lease timers and keep-alives while entries are slow or repeated. */
 import assert from 'node:assert/strict';

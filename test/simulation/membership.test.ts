@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "core"}
 
 /** Tests member removal in cases that depend on message order. */
 

@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 /** Tests that a member stops at an entry in a newer format and leaves no request hanging. */
 
 import assert from 'node:assert/strict';

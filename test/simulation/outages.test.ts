@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 /** Tests which faults make a member report an outage, and thereby end the streams that require a leader. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "core"}
 
 /**
  * Tests that a timestamp maps to the same revision on all members, across a leader change, at no cost to an idle

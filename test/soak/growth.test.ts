@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { growingResources, type Resource, type Sample } from './growth.ts';

@@ -1,4 +1,4 @@
-// @test {"runsAlone": true}
+// @test {"runsAlone": true, "releaseOnly": true}
 // A single request timeout fails this test.
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "core"}
 
 /** Scripted incidents on the simulated clusters, without random faults. */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @test {"needs": ["git-history", "mmdebstrap"]}
+// @test {"needs": ["git-history", "mmdebstrap"], "releaseOnly": true}
 /** Installs Quorate as an ordinary user on several kinds of machine, starts a cluster, and writes a key. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';

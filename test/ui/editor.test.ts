@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests the editor's navigation, renaming and saving. */
 import assert from 'node:assert/strict';
 import test from 'node:test';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests the keys tab of the web UI at /ui, and its edit dialog. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';

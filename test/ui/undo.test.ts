@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests Undo after a delete in the console. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

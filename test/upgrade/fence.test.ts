@@ -1,4 +1,4 @@
-// @test {"needs": ["git-history", "etcd", "go"]}
+// @test {"needs": ["git-history", "etcd", "go"], "releaseOnly": true}
 
 /** The fence of an imported etcd directory across an upgrade from 0.3.0, and a rollback to it. */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @test {"needs": ["git-history", "etcd", "go"]}
+// @test {"needs": ["git-history", "etcd", "go"], "releaseOnly": true}
 
 /** Starts the initial members of a `quorate etcd` cluster partly on an earlier release, and partly on this tree. */
 import assert from 'node:assert/strict';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Runs the last release's reconciler in the operator simulation, and replaces it with the current one. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

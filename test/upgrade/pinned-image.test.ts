@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests that the current operator passes only known flags and variables to members pinned to a release's image. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// @test {"runsAlone": true}
+// @test {"runsAlone": true, "releaseOnly": true}
 // The releases' own tests allow one second for some commands.
 
 /**

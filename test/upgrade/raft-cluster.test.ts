@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests that a RaftCluster created with a release has the same meaning for the current operator. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests a lossless rolling upgrade under load, from each release to this version. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests that a release's flags, variables and configuration files have the same meaning in this version. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

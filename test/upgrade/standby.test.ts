@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** A standby that a release has created keeps working through the upgrade, with either version of `quorate follow`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

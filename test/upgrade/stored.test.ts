@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Tests that a release's data directories and backups open without loss, in every format that it supports. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests that the certificate from the cert-manager example is valid for every name that clients use for a member. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

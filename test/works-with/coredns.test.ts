@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests CoreDNS with its records in Quorate, configured as in docs/migration/compatible-software.md. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

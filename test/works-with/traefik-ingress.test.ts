@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Tests the Ingress example: Traefik reads it from a fake API server and routes clients to a member. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -14,8 +14,8 @@ const schema = z
   .strictObject({
     suite: z.enum(SUITES),
     needs: z.array(z.enum(Object.keys(prerequisites) as PrerequisiteName[])),
-    alwaysRunsInCi: z.boolean(),
     runsAlone: z.boolean(),
+    releaseOnly: z.boolean(),
   })
   .partial();
 

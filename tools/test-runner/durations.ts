@@ -1,4 +1,4 @@
-/** The recorded durations of test files. They are committed, so that every machine selects the same files. */
+/** The recorded durations of test files. They are committed, so that every machine computes the same shards. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 
 export type Duration = {

@@ -1,5 +1,6 @@
 /** Formats the progress and the summary of a run. */
 import { type FileResult, hasPassed, type Totals } from './run-files.ts';
+import type { TestFile } from './suites.ts';
 
 const SLOWEST_FILES_LISTED = 20;
 
@@ -21,6 +22,12 @@ export function describeTime({ file, seconds, cpuSeconds }: FileResult): string 
 export function describeSlowest(results: readonly FileResult[]): string {
   const slowest = results.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_FILES_LISTED);
   return ['Slowest files:', ...slowest.map((result) => `  ${describeTime(result)}`)].join('\n');
+}
+
+/** A passing run must not read as if every test had run. */
+export function describeLeftOut(leftOut: readonly TestFile[]): string {
+  const releaseOnlyCount = leftOut.filter(({ releaseOnly }) => releaseOnly).length;
+  return `Test files left out of this run: ${leftOut.length}, of which ${releaseOnlyCount} are releaseOnly.`;
 }
 
 export function addUp(parts: readonly Totals[]): Totals {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SUITES } from './declarations.ts';
 import { select } from './selection.ts';
 import { classify } from './suites.ts';
 
@@ -10,7 +11,7 @@ const endToEnd = 'test/e2e/drain.test.ts';
 const all = [
   classify(unit, {}, { seconds: 9, cpuSeconds: 0.3 }),
   classify(simulation, {}, { seconds: 8, cpuSeconds: 0.3 }),
-  classify(injectedBugs, {}, { seconds: 7, cpuSeconds: 14 }),
+  classify(injectedBugs, { suite: 'integration' }, { seconds: 7, cpuSeconds: 14 }),
   classify(endToEnd, { suite: 'e2e' }, undefined),
 ];
 
@@ -24,13 +25,26 @@ test('without arguments, the checks and the core suite run', () => {
   assert.deepEqual(selected('--no-e2e'), ['Static', unit, simulation]);
 });
 
-test('--quick runs the fast files and those that declare the core suite, without the checks', () => {
-  const quick = [
-    classify('important', { suite: 'core' }, { seconds: 9, cpuSeconds: 9 }),
-    classify('fast', {}, undefined),
-  ];
-  const { checks, files } = select(['--quick'], [...all, ...quick]);
-  assert.deepEqual([checks, files], ['None', quick]);
+test('--quick skips only the checks', () => {
+  assert.deepEqual(selected('--quick'), ['None', unit, simulation]);
+});
+
+test('npm test, CI and the three release commands together run every file once', () => {
+  const files = SUITES.flatMap((suite) => [
+    classify(suite, { suite }, { seconds: 9000, cpuSeconds: 9000 }),
+    ...(suite === 'core' ? [] : [classify(`${suite} release`, { suite, releaseOnly: true }, undefined)]),
+  ]);
+  const list = (...args: string[]) => select(args, files).files.map(({ path }) => path);
+  assert.deepEqual(list(), ['core']);
+  assert.deepEqual(list('--suite', 'ci'), SUITES.filter((suite) => suite !== 'core').sort());
+  assert.deepEqual(list('--release', 'e2e'), ['e2e release']);
+  assert.deepEqual(list('--release', 'compat'), ['compat release']);
+  assert.deepEqual(
+    list('--release', 'rest'),
+    SUITES.filter((suite) => !['core', 'e2e', 'compat'].includes(suite))
+      .map((suite) => `${suite} release`)
+      .sort(),
+  );
 });
 
 test('a named suite runs its own files, and all runs everything', () => {
@@ -60,6 +74,8 @@ test('shards divide the files by duration, and the checks run once', () => {
 
 test('a mistyped suite, option or path is an error even if other paths match', () => {
   assert.throws(() => selected('--suite', 'unit'), /unknown suite 'unit'/);
+  assert.throws(() => selected('--release', 'docker'), /unknown --release 'docker'/);
+  assert.throws(() => selected('--release', 'e2e', 'node'), /selects its own files/);
   assert.throws(() => selected('--fast'), /Unknown option '--fast'/);
   assert.throws(() => selected('node', 'node/raf'), /no tests found under node\/raf$/);
 });

@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util';
 import { SUITES } from './declarations.ts';
 import { takeShard } from './schedule.ts';
-import { selectForCi, type TestFile } from './suites.ts';
+import { RELEASE_PARTS, releasePartOf, type TestFile } from './suites.ts';
 
 export const USAGE = `Usage: npm test -- [OPTION]... [PATH]...
 
@@ -10,7 +10,9 @@ Without arguments, runs the static checks and the core suite.
 
   PATH          run only the test files under this path, from any suite, without the checks
   --suite NAME  run a suite: ${SUITES.join(', ')}, all, or ci (what .ci/run adds to core)
-  --quick       run the fastest and the most important files, without the checks
+  --release PART
+                run a part of the releaseOnly files: ${RELEASE_PARTS.join(', ')}
+  --quick       skip the static checks
   --no-e2e      leave out the tests that need a Kubernetes cluster
   --no-docker   leave out the tests that need a Docker engine
   --install     install missing prerequisites instead of failing
@@ -24,6 +26,7 @@ Without arguments, runs the static checks and the core suite.
 
 export type Selection = {
   readonly files: readonly TestFile[];
+  readonly leftOut: readonly TestFile[];
   readonly checks: 'None' | 'Static';
   readonly shouldInstall: boolean;
   readonly shouldResume: boolean;
@@ -39,7 +42,8 @@ export function select(args: readonly string[], all: readonly TestFile[]): Selec
     args,
     allowPositionals: true,
     options: {
-      suite: { type: 'string', default: 'core' },
+      suite: { type: 'string' },
+      release: { type: 'string' },
       quick: { type: 'boolean', default: false },
       'no-e2e': { type: 'boolean', default: false },
       'no-docker': { type: 'boolean', default: false },
@@ -52,19 +56,25 @@ export function select(args: readonly string[], all: readonly TestFile[]): Selec
       shard: { type: 'string', default: '1/1' },
     },
   });
-  if (![...SUITES, 'all', 'ci'].includes(values.suite)) throw new Error(`unknown suite '${values.suite}'`);
+  const { suite = 'core', release } = values;
+  if (![...SUITES, 'all', 'ci'].includes(suite)) throw new Error(`unknown suite '${suite}'`);
+  if (release !== undefined && (values.suite !== undefined || positionals.length > 0))
+    throw new Error('--release selects its own files: remove --suite and the paths');
   const [shard = 0, shardCount = 0] = /^(\d+)\/(\d+)$/.exec(values.shard)?.slice(1).map(Number) ?? [];
   if (shard < 1 || shard > shardCount) throw new Error(`invalid --shard '${values.shard}': use I/N, such as 1/4`);
 
-  const scope = positionals.length > 0 ? selectPaths(positionals, all) : selectSuite(values.suite, values.quick, all);
+  let scope: Scope;
+  if (release !== undefined) scope = selectReleasePart(release, all);
+  else scope = positionals.length > 0 ? selectPaths(positionals, all) : selectSuite(suite, all);
   const included = scope.files
-    .filter(({ suite }) => !(values['no-e2e'] && suite === 'e2e'))
-    .filter(({ suite }) => !(values['no-docker'] && suite === 'docker'));
+    .filter((file) => !(values['no-e2e'] && file.suite === 'e2e'))
+    .filter((file) => !(values['no-docker'] && file.suite === 'docker'));
   const files = takeShard(included, shard, shardCount);
   if (files.length === 0) throw new Error('these options select no test file');
   return {
     files,
-    checks: shard === 1 ? scope.checks : 'None',
+    leftOut: all.filter((file) => !files.includes(file)),
+    checks: shard === 1 && !values.quick ? scope.checks : 'None',
     shouldInstall: values.install,
     shouldResume: values.resume,
     shouldRecord: values.record,
@@ -80,10 +90,17 @@ function selectPaths(paths: readonly string[], all: readonly TestFile[]): Scope 
   return { files: [...new Set(paths.flatMap((path) => filesUnder(path, all)))], checks: 'None' };
 }
 
-function selectSuite(suite: string, isQuick: boolean, all: readonly TestFile[]): Scope {
-  const files = suite === 'ci' ? selectForCi(all) : all.filter((file) => suite === 'all' || file.suite === suite);
-  if (isQuick) return { files: files.filter((file) => file.isQuick), checks: 'None' };
-  return { files, checks: suite === 'core' || suite === 'all' ? 'Static' : 'None' };
+function selectSuite(suite: string, all: readonly TestFile[]): Scope {
+  if (suite === 'all') return { files: all, checks: 'Static' };
+  if (suite === 'ci')
+    return { files: all.filter((file) => file.suite !== 'core' && !file.releaseOnly), checks: 'None' };
+  return { files: all.filter((file) => file.suite === suite), checks: suite === 'core' ? 'Static' : 'None' };
+}
+
+function selectReleasePart(part: string, all: readonly TestFile[]): Scope {
+  if (!RELEASE_PARTS.some((known) => known === part))
+    throw new Error(`unknown --release '${part}': use ${RELEASE_PARTS.join(', ')}`);
+  return { files: all.filter((file) => releasePartOf(file) === part), checks: 'None' };
 }
 
 function filesUnder(typedPath: string, all: readonly TestFile[]): TestFile[] {

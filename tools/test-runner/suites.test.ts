@@ -1,59 +1,46 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { findTests } from './find-tests.ts';
-import { classify, selectForCi } from './suites.ts';
+import { classify } from './suites.ts';
 
-const taking = (seconds: number) => ({ seconds, cpuSeconds: seconds });
+const all = findTests();
+const releaseOnlyPaths = all.filter(({ releaseOnly }) => releaseOnly).map(({ path }) => path);
 
-test('a file is in the core suite unless it is slow, has prerequisites or declares another suite', () => {
+test('a file is in the core suite unless it has prerequisites or declares another suite, however slow it is', () => {
   assert.equal(classify('a', {}, undefined).suite, 'core');
-  assert.equal(classify('a', {}, taking(30)).suite, 'integration');
+  assert.equal(classify('a', {}, { seconds: 600, cpuSeconds: 600 }).suite, 'core');
   assert.equal(classify('a', { needs: ['go'] }, undefined).suite, 'integration');
-  assert.equal(classify('a', { suite: 'core' }, taking(30)).suite, 'core');
+  assert.equal(classify('a', { suite: 'compat' }, undefined).suite, 'compat');
+});
+
+test('the core suite accepts no file that has prerequisites or that CI would leave out', () => {
   assert.throws(() => classify('a', { suite: 'core', needs: ['go'] }, undefined), /may need only Node\.js/);
+  assert.throws(() => classify('a', { releaseOnly: true }, undefined), /a declares releaseOnly/);
 });
 
-test('a file that protects data may be slower than others in the core suite', () => {
-  assert.equal(classify('a', {}, taking(0.4)).suite, 'core');
-  assert.equal(classify('a', {}, taking(0.5)).suite, 'integration');
-  assert.equal(classify('a', { alwaysRunsInCi: true }, taking(2)).suite, 'core');
-  assert.equal(classify('a', { alwaysRunsInCi: true }, taking(3)).suite, 'integration');
-});
-
-test('CI runs required and new files at any cost, and then the cheapest that fit', () => {
-  const files = [
-    classify('core', {}, undefined),
-    classify('alone', { runsAlone: true }, taking(15)),
-    classify('installs', { needs: ['python'] }, taking(1)),
-    classify('slow', {}, taking(20)),
-    classify('cheap', {}, taking(10)),
-    classify('required', { alwaysRunsInCi: true }, taking(100)),
-    classify('new', { suite: 'e2e' }, undefined),
-  ];
-  const select = (budget: number) => selectForCi(files, budget).map(({ path }) => path);
-  assert.deepEqual(select(0), ['new', 'required']);
-  assert.deepEqual(select(130), ['new', 'required', 'cheap']);
-  assert.deepEqual(select(131), ['new', 'required', 'cheap', 'slow']);
-});
-
-test('a cheap file that leaves the core suite stays in CI, and displaces no other file', () => {
-  const files = [classify('cheap', {}, taking(2)), classify('other', {}, taking(10))];
-  const select = (budget: number) => selectForCi(files, budget).map(({ path }) => path);
-  assert.deepEqual(select(0), ['cheap']);
-  assert.deepEqual(select(10), ['cheap', 'other']);
-});
-
-test('CI runs every test of the charts, the CRDs, the dashboards, the plugin and released names, and the cheaper tests of the CLI', () => {
-  const all = findTests();
-  const selected = selectForCi(all);
-  const omitted = all.filter((file) => file.suite !== 'core' && !selected.includes(file));
+test('a file under test/ is in the core suite only if it declares so', () => {
+  const core = all.filter(({ path, suite }) => path.startsWith('test/') && suite === 'core');
   assert.deepEqual(
-    omitted.filter(
-      ({ path, cpuSeconds }) =>
-        /^test\/(chart|crd|monitoring|kubectl|upgrade\/interfaces)\//.test(path) ||
-        /differential|convergence/.test(path) ||
-        (path.startsWith('test/cli/') && cpuSeconds < 13),
-    ),
+    core.filter(({ path }) => !/^\/\/ @test .*"core"/m.test(readFileSync(path, 'utf8'))),
+    [],
+  );
+});
+
+test('CI runs every test of the charts, the CRDs, the dashboards, the plugin and released names', () => {
+  const required = /^test\/(chart|crd|monitoring|kubectl|upgrade\/interfaces)\/|differential|convergence/;
+  assert.deepEqual(
+    releaseOnlyPaths.filter((path) => required.test(path)),
+    [],
+  );
+});
+
+test('CI runs every test that the architecture page names for a guarantee', () => {
+  const named = readFileSync('docs/internals/architecture.md', 'utf8').match(/[\w/.-]+\.test\.ts/g) ?? [];
+  const inCi = new Set(all.filter(({ releaseOnly }) => !releaseOnly).map(({ path }) => path));
+  assert.ok(named.length > 0);
+  assert.deepEqual(
+    named.filter((path) => !inCi.has(path)),
     [],
   );
 });

@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "integration"}
 
 /** The documented quirks of S3-compatible stores and of special bucket configurations. */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @test {"needs": ["python"]}
+// @test {"needs": ["python"], "releaseOnly": true}
 
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';

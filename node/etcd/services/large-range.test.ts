@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "integration"}
 
 /** Results that exceed the memory budget, on every protocol. */
 import assert from 'node:assert/strict';

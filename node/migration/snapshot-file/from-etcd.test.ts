@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

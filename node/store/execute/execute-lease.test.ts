@@ -1,5 +1,3 @@
-// @test {"suite": "core"}
-
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { KeyBlocks } from '../counts/key-blocks.ts';

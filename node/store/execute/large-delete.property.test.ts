@@ -1,5 +1,3 @@
-// @test {"suite": "core"}
-
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { encodeResult } from '../codec/result-codec.ts';

@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "integration"}
 
 /** A wrong response can give a lock two holders. A wrong fill can make members diverge, because entries read the caches. */
 import assert from 'node:assert/strict';

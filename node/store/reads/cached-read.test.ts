@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { RangeCache } from '../caches/range-cache.ts';

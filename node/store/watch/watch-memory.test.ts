@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 /** Tests watches under the member's limits on memory and CPU time. */
 
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** A single member with the command, variables and health check that Milvus's Compose file gives its etcd. */
 import './enter-namespaces.ts';
 import assert from 'node:assert/strict';

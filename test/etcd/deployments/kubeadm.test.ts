@@ -1,4 +1,4 @@
-// @test {"needs": ["etcd", "go", "iproute2", "namespaces", "kubeadm", "kube-apiserver", "kubectl"]}
+// @test {"needs": ["etcd", "go", "iproute2", "namespaces", "kubeadm", "kube-apiserver", "kubectl"], "releaseOnly": true}
 
 /** The static pods and certificates that kubeadm generates, with a real kube-apiserver on top. */
 import './enter-namespaces.ts';

@@ -1,4 +1,4 @@
-// @test {"needs": ["etcd", "go", "iproute2", "namespaces", "python"]}
+// @test {"needs": ["etcd", "go", "iproute2", "namespaces", "python"], "releaseOnly": true}
 
 /**
  * Three members as the guides for Patroni set them up: a unit with `Type=notify` and `ExecStart=etcd`, and all settings

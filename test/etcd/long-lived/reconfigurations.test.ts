@@ -1,4 +1,4 @@
-// @test {"needs": ["go"]}
+// @test {"needs": ["go"], "releaseOnly": true}
 import { testLongLivedCalls } from './driver.ts';
 
 testLongLivedCalls(['removal', 'transfer']);

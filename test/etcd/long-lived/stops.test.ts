@@ -1,4 +1,4 @@
-// @test {"needs": ["go"], "alwaysRunsInCi": true}
+// @test {"needs": ["go"]}
 import { testLongLivedCalls } from './driver.ts';
 
 testLongLivedCalls(['SIGTERM', 'SIGKILL']);

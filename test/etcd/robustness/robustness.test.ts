@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Runs etcd's robustness tests against Quorate, and checks that they detect falsified responses. */
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';

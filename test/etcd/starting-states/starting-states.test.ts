@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** A sample of `npm run starting-states`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

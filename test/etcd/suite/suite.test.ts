@@ -1,4 +1,4 @@
-// @test {"runsAlone": true}
+// @test {"runsAlone": true, "releaseOnly": true}
 // etcd's tests allow ten seconds for most steps.
 
 /** Runs etcd's own end-to-end tests, which start the server with etcd's command line, against `quorate etcd`. */

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /**
  * Compares `quorate etcd` with etcd below the parsed response: statuses, headers, trailers, framing, and when a stream
  * ends. Both servers run the same scenarios in the same order, so their revisions are equal too.

@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Checks that the operator simulation finds injected bugs. */
 
 import assert from 'node:assert/strict';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 import { test } from 'node:test';
 import { assertSeedsPass, listFirstSeeds } from '../../simulation/passing-seeds.ts';
 

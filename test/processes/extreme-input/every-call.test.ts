@@ -1,4 +1,3 @@
-// @test {"alwaysRunsInCi": true}
 /** No request within the size limit stops a small member. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

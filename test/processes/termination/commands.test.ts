@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /**
  * Runs every command of both programs with a failing server, disk or key file, and checks that it exits with the
  * correct code and a message. The commands are discovered from the programs, so none can be missed.

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 import { test } from 'node:test';
 import { assertFound } from '../bugs/assert-found.ts';
 import { type Bug, readyWithoutProgress } from '../bugs/table.ts';

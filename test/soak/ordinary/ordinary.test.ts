@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';

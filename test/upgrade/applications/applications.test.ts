@@ -1,4 +1,3 @@
-// @test {"alwaysRunsInCi": true}
 /**
  * Runs the same applications with every released client and with this one, through a failover and two restores. With
  * this client, every application must work after every step.

@@ -1,4 +1,4 @@
-// @test {"runsAlone": true, "needs": ["git-history", "curl", "openssl", "etcd", "python", "ipv6", "zsh"]}
+// @test {"needs": ["git-history", "curl", "openssl", "etcd", "python", "ipv6", "zsh"], "runsAlone": true, "releaseOnly": true}
 
 /**
  * Runs the last release's own tests of the CLI, the client and the HTTP API against this tree's code. They stand for

@@ -1,5 +1,3 @@
-// @test {"suite": "core"}
-
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';

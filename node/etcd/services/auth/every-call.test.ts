@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "integration"}
 
 /**
  * Tests the authorization of every gRPC method, gateway path and HTTP route with authentication enabled. A call that is

@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "integration"}
 
 /**
  * Sends every gRPC method and HTTP route to a member that does not know yet that the caller has lost its permission.

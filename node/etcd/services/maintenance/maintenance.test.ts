@@ -1,4 +1,4 @@
-// @test {"alwaysRunsInCi": true}
+// @test {"suite": "integration"}
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';

@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 /** Clients that repeat `Lock` and `Campaign` with the same lease, while members freeze, stall, stop and are cut off. */
 import assert from 'node:assert/strict';
 import { after, afterEach, mock, test } from 'node:test';

@@ -1,5 +1,3 @@
-// @test {"suite": "core"}
-
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { spinUntil } from '../../../../test/harness/spin-until.ts';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /** Runs each of the administrator's tasks, and checks that the tasks find injected bugs. */
 
 import assert from 'node:assert/strict';

@@ -1,5 +1,3 @@
-// @test {"alwaysRunsInCi": true}
-
 /**
  * Changes each mutable field of the CRD on a running cluster, and then reverts it. Both times, the objects must equal
  * those of a new cluster with that spec (the differential oracle of Acto, SOSP 2023).

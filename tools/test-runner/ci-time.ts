@@ -1,0 +1,32 @@
+/** Estimates from the recorded durations how long the files of `.ci/run` take on two cores. */
+import type { PrerequisiteName } from './prerequisites.ts';
+import type { TestFile } from './suites.ts';
+
+/** With builds and empty caches, a slow machine needs about twice the recorded time, and CI stops after 90 minutes. */
+const MAX_MINUTES = 36;
+const CORES = 2;
+const SLOWEST_FILES_LISTED = 10;
+
+/** Files that need these install packages on their first run, which a recorded duration may not include. */
+const INSTALLERS: readonly PrerequisiteName[] = ['python', 'micromamba'];
+const INSTALL_CORE_SECONDS = 30;
+
+/** @returns a message that names the slowest files, or null if CI is within its limit */
+export function describeExcessTime(all: readonly TestFile[]): string | null {
+  const files = all.filter(({ releaseOnly }) => !releaseOnly).sort((a, b) => coreSeconds(b) - coreSeconds(a));
+  const minutes = files.reduce((sum, file) => sum + coreSeconds(file), 0) / CORES / 60;
+  if (minutes <= MAX_MINUTES) return null;
+  return [
+    `The files of .ci/run take ${minutes.toFixed(1)} minutes on two cores, and the limit is ${MAX_MINUTES}.`,
+    'Make files faster and record them again, or declare them releaseOnly. The slowest are:',
+    ...files.slice(0, SLOWEST_FILES_LISTED).map((file) => `  ${file.path}: ${Math.round(coreSeconds(file))} s`),
+  ].join('\n');
+}
+
+/** For how long the file occupies one core. */
+function coreSeconds({ suite, needs, runsAlone, seconds, cpuSeconds }: TestFile): number {
+  // The CPU time of a file does not include Kubernetes, Docker and their containers.
+  if (suite === 'e2e' || suite === 'docker') return seconds;
+  const installSeconds = needs.some((name) => INSTALLERS.includes(name)) ? INSTALL_CORE_SECONDS : 0;
+  return installSeconds + (runsAlone ? CORES * seconds : cpuSeconds);
+}
