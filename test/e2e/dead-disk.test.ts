@@ -1,9 +1,11 @@
+// @test {"releaseOnly": true}
+
 /** Tests the replacement of members that cannot start on their disks. */
 import assert from 'node:assert/strict';
-import { chmod, mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { createVolumeDirectory } from '../harness/volume-directory.ts';
 import { crashOnVolume, expectReplacement } from './dead-member.ts';
 import type { Kubectl } from './kubectl.ts';
 import {
@@ -19,8 +21,7 @@ import {
 /** Reserves a hostPath volume for the first claim with this name, and returns its directory. */
 async function reserveDisk(t: TestContext, kubectl: Kubectl, claim: string): Promise<string> {
   const { namespace } = kubectl;
-  const parent = await mkdtemp(join(process.env.QUORATE_E2E_SHARED_DIRECTORY ?? tmpdir(), 'quorate-disk-'));
-  t.after(() => rm(parent, { recursive: true, force: true }));
+  const parent = await createVolumeDirectory(t);
   const path = join(parent, 'disk');
   await mkdir(path);
   // The kubelet does not apply fsGroup to a hostPath volume.

@@ -1,8 +1,6 @@
 /** Local PersistentVolumes without a provisioner. Their StorageClass has the name of the test's namespace. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { createVolumeDirectory } from '../harness/volume-directory.ts';
 import type { Kubectl } from './kubectl.ts';
 
 export async function createStaticClass(t: TestContext, kubectl: Kubectl): Promise<string> {
@@ -22,8 +20,7 @@ export async function createStaticClass(t: TestContext, kubectl: Kubectl): Promi
 export async function createStaticVolume(t: TestContext, kubectl: Kubectl, node: string, pod?: string): Promise<void> {
   const { namespace } = kubectl;
   const name = `${namespace}-${pod ?? node}`;
-  const path = await mkdtemp(join(process.env.QUORATE_E2E_SHARED_DIRECTORY ?? tmpdir(), 'quorate-disk-'));
-  t.after(() => rm(path, { recursive: true, force: true }));
+  const path = await createVolumeDirectory(t);
   const onNode = { key: 'kubernetes.io/hostname', operator: 'In', values: [node] };
   await kubectl.apply({
     apiVersion: 'v1',
