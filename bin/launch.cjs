@@ -126,6 +126,13 @@ function findProblem(host) {
   );
 }
 
+/** As in node/process/journal.ts, the prefix marks the line as an error in systemd's journal. */
+function writeError(message) {
+  var stream = fs.fstatSync(2);
+  var priority = process.env.JOURNAL_STREAM === stream.dev + ':' + stream.ino ? '<3>' : '';
+  process.stderr.write(priority + 'quorate: ' + message + '\n');
+}
+
 /** The flags that make an older Node behave like the pinned one. */
 function listCompatibilityFlags(host) {
   var flags = [];
@@ -149,7 +156,7 @@ function launch(file, args) {
   libatomic.usePrivateCopy(host);
   var problem = findProblem(host);
   if (problem !== null) {
-    process.stderr.write('quorate: ' + problem + '\n');
+    writeError(problem);
     process.exitCode = 1;
     return;
   }
@@ -195,7 +202,7 @@ function runAsChild(node, args) {
     });
   });
   child.on('error', function (error) {
-    process.stderr.write('quorate: cannot run ' + node + ' (' + error.message + '). Run: npm install\n');
+    writeError('cannot run ' + node + ' (' + error.message + '). Run: npm install');
     process.exitCode = 1;
   });
   child.on('exit', function (code, signal) {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ApiStatus } from '../client/api/status.ts';
 import { createClient } from '../client/client.ts';
 import { deadEndpoint, FakeMember, json } from '../client/testing/fake-member.ts';
-import { statusRows, viewMembers } from './members-view.ts';
+import { statusRows, versionLines, viewMembers } from './members-view.ts';
 
 const status: ApiStatus = {
   name: 'm1',
@@ -179,4 +179,14 @@ test('a silent default stays if members share a client URL, because it may be on
   const silent = await deadEndpoint();
   await using first = await startHealthyMember(1, () => [listed(1, 'http://m1'), listed(2, 'http://m1')]);
   assert.deepEqual((await summarize([first.url, silent], true)).slice(1), [[null, silent, 'no: connection refused']]);
+});
+
+test('each version lists its members once', () => {
+  const members = [
+    { name: 'm1', version: '0.11.0' },
+    { name: 'm2', version: '0.10.0' },
+    { name: 'm3', version: '0.11.0' },
+    { name: 'm1', version: '0.11.0' },
+  ];
+  assert.deepEqual(versionLines(members), ['version 0.11.0: m1, m3', 'version 0.10.0: m2']);
 });

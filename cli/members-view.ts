@@ -4,6 +4,7 @@ import type { ApiMember } from '../client/api/membership.ts';
 import type { ApiStatus } from '../client/api/status.ts';
 import type { Client } from '../client/client.ts';
 import type { EndpointStatus } from '../client/cluster/diagnostics.ts';
+import { printable } from './terminal/printable.ts';
 import { type Cell, formatBytes } from './terminal/table.ts';
 
 export type MemberView = {
@@ -177,4 +178,11 @@ export function statusRows(views: readonly (MemberView | UnlocatedMember)[]): Ce
     const figures = [term ?? null, commit ?? null, applied ?? null, lag, size === undefined ? null : formatBytes(size)];
     return [name, endpoint, roleOf(status), ...figures, healthy];
   });
+}
+
+/** One line for each version, such as `version 0.11.0: m1, m2`. */
+export function versionLines(statuses: readonly Pick<ApiStatus, 'name' | 'version'>[]): string[] {
+  return [...Map.groupBy(statuses, ({ version }) => version)].map(([version, members]) =>
+    printable(`version ${version}: ${[...new Set(members.map(({ name }) => name))].join(', ')}`),
+  );
 }

@@ -4,6 +4,7 @@
 
 import { Command } from 'commander';
 import { ConnectionRefusedError } from '../client/errors.ts';
+import { writeStandardError } from '../node/process/journal.ts';
 import { VERSION } from '../node/process/version.ts';
 import { UserError } from '../node/text/user-error.ts';
 import { explainBindingError } from './binding-error.ts';
@@ -242,7 +243,7 @@ export async function quorateProgram(
     .exitOverride()
     .configureOutput({
       outputError: (message, write) => write(explainError(message)),
-      writeErr: (text) => void process.stderr.write(text.replace(/^error: /, 'quorate: ')),
+      writeErr: (text) => writeStandardError('error', text.replace(/^error: /, 'quorate: ')),
     })
     .showHelpAfterError('(use --help for usage)');
   for (const { name, summary, group, load } of definitions) {

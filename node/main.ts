@@ -23,6 +23,7 @@ import { metricsObserver } from './metrics/observer.ts';
 import type { Environment, Flags } from './process/configuration.ts';
 import { logOutputs } from './process/log-output.ts';
 import { createLogger, type Logger } from './process/logging.ts';
+import { SystemdNotifier } from './process/systemd.ts';
 import { VERSION } from './process/version.ts';
 import { systemClock } from './runtime/clock.ts';
 import { installDnsFallback } from './runtime/dns-fallback.ts';
@@ -40,6 +41,7 @@ import { lockOwnDirectory } from './startup/lock-own-directory.ts';
 import { memberOptions, RECONNECT } from './startup/member-options.ts';
 import { assertCanListen } from './startup/port-check.ts';
 import { registeredPeerAddress } from './startup/registered-address.ts';
+import { describeService } from './startup/service-status.ts';
 import { shutDown } from './startup/shut-down.ts';
 import { type Bootstrap, hasNoData, type StartContext, type StartMode, startModeOf } from './startup/start-mode.ts';
 import { loadTls, type MemberTls } from './startup/tls-files.ts';
@@ -103,11 +105,14 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
   });
   const { log } = logger;
   hooks.onStart(log);
+  const describe = () => describeService(member?.faults() ?? null);
+  // Like etcd, `quorate etcd` reports only its readiness.
+  const systemd = new SystemdNotifier(log, mode.etcdFlags === null ? describe : undefined);
   const completeTls = loadTls(config, log);
   const lifetime = untilSignal(log);
   const resources = new AsyncDisposableStack();
   try {
-    const site = await prepareSite({ config, mode, addresses, logger, lifetime }, completeTls, resources);
+    const site = await prepareSite({ config, mode, addresses, logger, lifetime, systemd }, completeTls, resources);
     const bootstrap = await mode.prepareBootstrap(site);
     const network = await peerNetwork(site, bootstrap, () => member);
     const metrics = await memberMetrics(config);
@@ -146,6 +151,7 @@ type Launch = Pick<StartContext, 'config' | 'addresses'> & {
   readonly mode: StartMode;
   readonly logger: Logger;
   readonly lifetime: Lifetime;
+  readonly systemd: SystemdNotifier;
 };
 
 /** What the process holds before the member starts. */
@@ -238,6 +244,7 @@ async function serve(site: Site, started: Started, hooks: MemberHooks): Promise<
       started: holdsCalls ? ready.promise : undefined,
     });
     log('info', 'serving', {
+      version: VERSION.quorate,
       client: addresses.advertiseClientUrl,
       peer: addresses.advertisePeer,
       data_dir: mode.directory,
@@ -248,6 +255,7 @@ async function serve(site: Site, started: Started, hooks: MemberHooks): Promise<
       // If this fails, the next login or token repeats it.
       tokens.prepare?.().catch(() => undefined);
       hooks.onReady?.(log);
+      site.systemd.reportReady();
     };
     void formed.then(() => whenReady(member, signal, onReady));
     return await ending.promise;

@@ -1,9 +1,10 @@
 import type { RetryPolicy } from '../../backup/destination/types.ts';
+import { writeStandardError } from '../../node/process/journal.ts';
 
 /** Retries for ten minutes if the object store becomes unavailable during a transfer, and prints the reason. */
 export const retryForTenMinutes: RetryPolicy = {
   retryForMs: 600_000,
-  onRetry: ({ message }) => void process.stderr.write(`${message}; retrying\n`),
+  onRetry: ({ message }) => writeStandardError('warn', `${message}; retrying\n`),
 };
 
 /** For callers that retry and report failures themselves. */

@@ -5,7 +5,6 @@ import { resolve } from 'node:path';
 import type { Flags } from '../../node/config/etcd/given-flags.ts';
 import { parseInvocation } from '../../node/config/etcd/invocation.ts';
 import { thisMachine } from '../../node/config/etcd/machine.ts';
-import { notifySystemd } from '../../node/process/systemd.ts';
 import type { Log } from '../../node/runtime/log.ts';
 import { reasonOf } from '../../node/text/file-error-reason.ts';
 import { documentText } from '../../node/text/utf8.ts';
@@ -63,11 +62,6 @@ function nameProcess(): void {
 function onReady(log: Log): void {
   // Scripts and test frameworks wait for these words. Testcontainers for Node.js waits for the status.
   log('info', 'ready', { msg: 'ready to serve client requests', status: 'SERVING' });
-  const socket = process.env['NOTIFY_SOCKET'];
-  if (!socket) return;
-  notifySystemd(socket, 'READY=1').catch((error: Error) =>
-    log('error', 'systemd_not_notified', { why: error.message }),
-  );
 }
 
 /** Returns the file descriptors of `--log-outputs`. Under systemd, standard error leads to the journal. */

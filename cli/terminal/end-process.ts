@@ -2,6 +2,7 @@
  * Exits the process when the command is done, even if a handle was left open. A forgotten socket could otherwise block
  * a script or cron job for minutes.
  */
+import { writeStandardError } from '../../node/process/journal.ts';
 
 /** How long remaining handles may take to close after the command is done. */
 const GRACE_MS = 1_000;
@@ -15,12 +16,15 @@ export async function endAfter(program: string, work: Promise<void>): Promise<vo
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     // A closed pipe, as with `head`, is not a failure, unless the command has already set an exit code.
     if (error.code === 'EPIPE') process.exit();
-    process.stderr.write(`${program}: cannot write to standard output: ${error.message}\n`);
+    writeStandardError('error', `${program}: cannot write to standard output: ${error.message}\n`);
     process.exit(1);
   });
   // Node exits with code 0 when the event loop is empty, even if the work is unfinished.
   const reportStandstill = (): never => {
-    process.stderr.write(`${program}: the command stopped before it finished; this is a bug, please report it\n`);
+    writeStandardError(
+      'error',
+      `${program}: the command stopped before it finished; this is a bug, please report it\n`,
+    );
     process.exit(1);
   };
   process.once('beforeExit', reportStandstill);

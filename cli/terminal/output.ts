@@ -1,6 +1,8 @@
 /** Prints command output as text, or as JSON with `--json`. */
+
 import { isUtf8 } from 'node:buffer';
 import type { Bytes } from '../../client/bytes.ts';
+import { writeStandardError } from '../../node/process/journal.ts';
 import { escapeHidden, printable } from './printable.ts';
 
 /** Each element stays one line, whatever text it quotes. Use `printable` for fields that must also be distinct. */
@@ -13,7 +15,7 @@ export function printJson(value: unknown): void {
 }
 
 export function printWarning(text: string): void {
-  process.stderr.write(`warning: ${escapeHidden(text, process.stderr.isTTY)}\n`);
+  writeStandardError('warn', `warning: ${escapeHidden(text, process.stderr.isTTY)}\n`);
 }
 
 /** Prints the result of a command. @param line a sentence, or the fields of a tab-separated line */

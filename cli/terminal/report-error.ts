@@ -1,5 +1,6 @@
 /** Prints an error, as one line if the user can fix it, and sets the exit code. */
 import { CommanderError } from 'commander';
+import { writeStandardError } from '../../node/process/journal.ts';
 import { reasonOf } from '../../node/text/file-error-reason.ts';
 import { ownerHint } from '../../node/text/file-owner-hint.ts';
 import { escapeHidden } from './printable.ts';
@@ -21,7 +22,7 @@ export function reportError(program: string, error: unknown, errorTexts: ErrorTe
   const exitCode = exitCodeOf(error);
   process.exitCode = exitCode;
   const print = (text: string, kept = '') =>
-    process.stderr.write(`${escapeHidden(text, process.stderr.isTTY, kept)}\n`);
+    writeStandardError('error', `${escapeHidden(text, process.stderr.isTTY, kept)}\n`);
   const isPrinted = error instanceof CommanderError;
   const message = isPrinted ? error.message.replace(/^error: /, '') : messageOf(error, errorTexts);
   // A member's message is one line, so a newline in it comes from a key or a name.

@@ -64,7 +64,8 @@ export class MemberProcess {
     };
     const args = Object.entries(settings).map(([flag, value]) => `--${flag}=${value}`);
     const child = spawn(process.execPath, [...listChildMemberFlags(), MAIN, 'node', ...args], {
-      env: { ...process.env, ...memberEnvironment },
+      // A unit that runs this command is not ready merely because one member is.
+      env: { ...process.env, ...memberEnvironment, NOTIFY_SOCKET: undefined },
       // Use a separate process group, so that Ctrl-C in the terminal does not reach all members at once.
       detached: true,
       // The IPC channel tells the member when its parent has exited.

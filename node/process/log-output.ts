@@ -4,6 +4,8 @@
  * if the reader has stopped, so the process never exits.
  */
 import { constants, readFileSync, write, writeSync } from 'node:fs';
+import type { LogLevel } from '../runtime/log.ts';
+import { isJournal, withPriority } from './journal.ts';
 
 const STANDARD_ERROR = 2;
 /** Maximum size of the buffered lines. Further lines are dropped until the reader catches up. */
@@ -19,7 +21,7 @@ const NEWLINE = 0x0a;
 type Gap = { readonly count: number; readonly reason: string };
 
 export type Destination = {
-  write(lines: string): void;
+  write(lines: string, level: LogLevel): void;
   flushSync?(): void;
   /** The listener is called when an output works again after it has lost lines. */
   onGap?(listener: (gap: Gap) => void): void;
@@ -31,8 +33,8 @@ export function logOutputs(descriptors: readonly number[] = [STANDARD_ERROR]): D
   if (descriptors.includes(STANDARD_ERROR)) void process.stderr;
   const outputs = descriptors.map((descriptor) => new LogOutput(descriptor));
   return {
-    write: (lines) => {
-      for (const output of outputs) output.write(lines);
+    write: (lines, level) => {
+      for (const output of outputs) output.write(lines, level);
     },
     flushSync: () => {
       for (const output of outputs) output.flushSync();
@@ -46,6 +48,7 @@ export function logOutputs(descriptors: readonly number[] = [STANDARD_ERROR]): D
 class LogOutput {
   reportGap: (gap: Gap) => void = () => {};
   readonly #descriptor: number;
+  readonly #isJournal: boolean;
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
   #isWriting = false;
@@ -55,11 +58,12 @@ class LogOutput {
 
   constructor(descriptor: number) {
     this.#descriptor = descriptor;
+    this.#isJournal = isJournal(descriptor);
   }
 
-  write(lines: string): void {
+  write(lines: string, level: LogLevel): void {
     if (this.#waitingBytes + lines.length > MAX_WAITING_BYTES) return this.#widenGap(1, 'the output is too slow');
-    this.#wait(Buffer.from(lines));
+    this.#wait(Buffer.from(this.#isJournal ? withPriority(level, lines) : lines));
     if (this.#isWriting) return;
     this.#isWriting = true;
     // Batch the lines of one event loop iteration. If the process exits first, `flushSync` writes them.

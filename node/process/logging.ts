@@ -2,8 +2,8 @@
  * Structured logging: one JSON line per named event. Event names are stable, because users search and alert on them. A
  * line never contains a user's values. Keys appear only in the fields `key` and `range_end`, which bug reports omit.
  */
-import { type Logger as PinoLogger, pino, stdTimeFunctions } from 'pino';
-import type { Log } from '../runtime/log.ts';
+import { levels, type Logger as PinoLogger, pino, stdTimeFunctions, symbols } from 'pino';
+import type { Log, LogLevel } from '../runtime/log.ts';
 import { type Destination, logOutputs } from './log-output.ts';
 
 export type Logger = {
@@ -50,6 +50,12 @@ export function openLines(
   base: Readonly<Record<string, string>> | null,
   stream: Destination = logOutputs(),
 ): { readonly lines: PinoLogger; readonly flush: () => void } {
+  // Before each write, pino sets `lastLevel` on a destination that has this symbol.
+  const destination = {
+    [symbols.needsMetadataGsym]: true,
+    lastLevel: 0,
+    write: (line: string): void => stream.write(line, levels.labels[destination.lastLevel] as LogLevel),
+  };
   const lines = pino(
     {
       level,
@@ -58,7 +64,7 @@ export function openLines(
       messageKey: 'event',
       formatters: { level: (label) => ({ level: label }) },
     },
-    stream,
+    destination,
   );
   return { lines, flush: () => stream.flushSync?.() };
 }

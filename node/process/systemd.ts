@@ -5,12 +5,57 @@
  */
 
 import { endianness } from 'node:os';
+import type { Log } from '../runtime/log.ts';
 import { loadFfi } from './ffi.ts';
 
 const AF_UNIX = 1;
 const SOCK_DGRAM = 2;
 const MSG_DONTWAIT = 0x40;
 const MAX_PATH_BYTES = 108;
+/** systemd ignores a message above 4 KiB. */
+const MAX_STATUS_CHARACTERS = 1000;
+const UPDATE_INTERVAL_MS = 1000;
+
+/**
+ * Keeps systemd informed, if it has asked for notifications. A message that fails is sent again, because systemd's
+ * socket can be full during a boot, and a unit without a start timeout would wait for the lost message forever.
+ */
+export class SystemdNotifier {
+  readonly #socket = process.env['NOTIFY_SOCKET'];
+  readonly #log: Log;
+  readonly #describe: (() => string) | undefined;
+  #isReady = false;
+  #lastSent = '';
+  #hasFailed = false;
+
+  /** @param describe returns the text for `systemctl status` */
+  constructor(log: Log, describe?: () => string) {
+    this.#log = log;
+    this.#describe = describe;
+    if (!this.#socket) return;
+    setInterval(() => this.#update(), UPDATE_INTERVAL_MS).unref();
+    this.#update();
+  }
+
+  reportReady(): void {
+    this.#isReady = true;
+    this.#update();
+  }
+
+  #update(): void {
+    if (!this.#socket) return;
+    // A newline would start another assignment.
+    const status = this.#describe?.().replaceAll('\n', ' ').slice(0, MAX_STATUS_CHARACTERS);
+    const message = [this.#isReady ? 'READY=1' : [], status === undefined ? [] : `STATUS=${status}`].flat().join('\n');
+    if (message === this.#lastSent) return;
+    this.#lastSent = message;
+    notifySystemd(this.#socket, message).catch((error: Error) => {
+      this.#lastSent = '';
+      if (!this.#hasFailed) this.#log('error', 'systemd_not_notified', { why: error.message });
+      this.#hasFailed = true;
+    });
+  }
+}
 
 /**
  * @param socket the value of NOTIFY_SOCKET: a path, or an abstract name that starts with `@`

@@ -105,7 +105,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   stepped_down: 'The member is no longer the leader.',
   stopped: 'The member has shut down.',
   stopping: 'The member received a signal, and is shutting down.',
-  systemd_not_notified: 'The member could not report its readiness to systemd.',
+  systemd_not_notified: 'The member could not notify systemd. It tries again every second.',
   tls_files_not_reloaded: 'The changed TLS files are unusable, so the member keeps the previous ones.',
   tls_files_reloaded: 'The member loaded changed TLS files.',
   token_rejected: 'A request had an invalid or expired token.',
