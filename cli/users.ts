@@ -2,9 +2,17 @@
 import { AuthApi } from '../client/gateway/auth-api.ts';
 import { type ConnectionOptions, clientOptions } from './connection.ts';
 import type { GrantedKeys } from './granted-keys.ts';
+import { warnIfUnknown } from './unknown-outcome.ts';
+
+class AdvisingAuthApi extends AuthApi {
+  override change(call: string, body: object): Promise<void> {
+    const advice = 'the change may have been applied: check with quorate user list, role list or auth status';
+    return warnIfUnknown(advice, () => super.change(call, body));
+  }
+}
 
 export async function connectToUsers(options: ConnectionOptions): Promise<AuthApi> {
-  return new AuthApi(await clientOptions(options));
+  return new AdvisingAuthApi(await clientOptions(options));
 }
 
 export type Permission = GrantedKeys & { readonly right: 'read' | 'write' | 'readwrite' };

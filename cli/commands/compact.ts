@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { parsePositive } from '../terminal/values.ts';
+import { warnIfUnknown } from '../unknown-outcome.ts';
 
 export function define(command: Command): void {
   addConnectionOptions(
@@ -24,7 +25,10 @@ Examples:
 
 async function compact(revision: number, options: ConnectionOptions): Promise<void> {
   const client = await connectBriefly(options);
-  const response = await client.compact(revision);
+  const response = await warnIfUnknown(
+    'the history may have been compacted: check compacted_revision in quorate status --json',
+    (call) => client.compact(revision, call),
+  );
   if (options.json) printJson(response);
   else printLines([`history now starts at revision ${response.compacted_revision}`]);
 }

@@ -5,6 +5,7 @@ import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '..
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { parseWhole } from '../terminal/values.ts';
+import { warnIfUnknown } from '../unknown-outcome.ts';
 import { suggestPrefix } from '../usage-advice.ts';
 
 type Options = ConnectionOptions & { prefix?: true; all?: true; ifRevision?: number; prev?: true };
@@ -36,11 +37,12 @@ async function del(key: string | undefined, options: Options): Promise<void> {
     throw new UserError('--if-revision cannot be used with --prefix or --all', 2);
   const { ifRevision, prev } = options;
   const client = await connectBriefly(options);
-  const response = options.all
-    ? await client.deleteAll()
-    : options.prefix
-      ? await client.deletePrefix(key!, { prev })
-      : await client.delete(key!, { ifRevision, prev });
+  const response = await warnIfUnknown('the delete may have been applied: check with quorate get', (call) => {
+    if (options.all) return client.deleteAll(call);
+    return options.prefix
+      ? client.deletePrefix(key!, { ...call, prev })
+      : client.delete(key!, { ...call, ifRevision, prev });
+  });
   const advice = response.deleted > 0 || options.all || options.prefix ? null : suggestPrefix(key!);
   if (advice !== null) printWarning(`key '${printable(key!)}' not found; ${advice}`);
   if (options.json) return printJson(response);

@@ -22,6 +22,7 @@ import {
 import { interruption } from '../interruption.ts';
 import { Progress, printJson, printLines } from '../terminal/output.ts';
 import { parseEndpoints } from '../terminal/values.ts';
+import { warnIfUnknown } from '../unknown-outcome.ts';
 
 type FollowOptions = ConnectionOptions &
   SourceAccessOptions & {
@@ -138,7 +139,9 @@ async function failOver({ standby, options, onMessage, signal }: Run, source: So
   const { failOver: promote } = await import('../../standby/failover.ts');
   const confirm = (question: string) => confirmed(question, options);
   const acceptsIncomplete = options.acceptIncomplete === true;
-  await promote({ standby, source, acceptsIncomplete, confirm, clock: systemClock, onMessage, signal });
+  await warnIfUnknown('the standby may have been promoted: repeat this command to find out, and to finish', () =>
+    promote({ standby, source, acceptsIncomplete, confirm, clock: systemClock, onMessage, signal }),
+  );
 }
 
 async function allowRecopy({ standby, options, onMessage }: Run): Promise<void> {

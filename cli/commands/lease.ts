@@ -7,6 +7,7 @@ import { printJson, printLines } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { renderTable } from '../terminal/table.ts';
 import { parseLease, parsePositive } from '../terminal/values.ts';
+import { warnIfUnknown } from '../unknown-outcome.ts';
 
 export function define(command: Command): void {
   command.addHelpText(
@@ -91,7 +92,9 @@ async function keepAlive(id: string, options: ConnectionOptions & { once?: true 
 
 async function revoke(id: string, options: ConnectionOptions): Promise<void> {
   const client = await connectBriefly(options);
-  const response = await client.revokeLease(id);
+  const response = await warnIfUnknown('the lease may have been revoked: check with quorate lease status', (call) =>
+    client.revokeLease(id, call),
+  );
   if (options.json) printJson(response);
   else printLines([`revoked at revision ${response.revision}`]);
 }

@@ -8,8 +8,11 @@ import { memberId, nameOf } from '../terminal/members.ts';
 import { Progress, printJson, printLines, printWarning } from '../terminal/output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { parsePositive } from '../terminal/values.ts';
+import { warnIfUnknown } from '../unknown-outcome.ts';
 
 type AddOptions = ConnectionOptions & { learner?: true; replace?: number };
+
+const MAY_HAVE_CHANGED = 'the membership may have changed: check with quorate member list';
 
 export function define(command: Command): void {
   command.addHelpText(
@@ -80,14 +83,16 @@ async function add(url: string, options: AddOptions): Promise<void> {
     );
   });
   const progress = new Progress();
-  const id = await joinCluster(client, newMember, {
-    replace: options.replace,
-    asLearner: options.learner,
-    patienceMs: options.timeout,
-    onProgress: (step) => progress.show(describe(name, step)),
-    onWait: (message) => progress.show(message),
-    onWarning: printWarning,
-  });
+  const id = await warnIfUnknown(`${MAY_HAVE_CHANGED}, and repeat this command to resume`, () =>
+    joinCluster(client, newMember, {
+      replace: options.replace,
+      asLearner: options.learner,
+      patienceMs: options.timeout,
+      onProgress: (step) => progress.show(describe(name, step)),
+      onWait: (message) => progress.show(message),
+      onWarning: printWarning,
+    }),
+  );
   progress.done(`${name} has joined as member ${id}`);
   if (options.json) printJson({ id });
 }
@@ -109,7 +114,9 @@ async function promote(member: string, options: ConnectionOptions): Promise<void
   const client = await connectBriefly(options);
   const cluster = await client.cluster();
   const id = memberId(cluster, member);
-  const response = await client.promoteMember(id, { expected_config_index: cluster.config_index });
+  const response = await warnIfUnknown(MAY_HAVE_CHANGED, (call) =>
+    client.promoteMember(id, { expected_config_index: cluster.config_index }, call),
+  );
   if (options.json) printJson(response);
   else printLines([`${nameOf(cluster, id)} is a voter`]);
 }
@@ -118,7 +125,9 @@ async function remove(member: string, options: ConnectionOptions): Promise<void>
   const client = await connectBriefly(options);
   const cluster = await client.cluster();
   const id = memberId(cluster, member);
-  const response = await client.removeMember(id, { expected_config_index: cluster.config_index });
+  const response = await warnIfUnknown(MAY_HAVE_CHANGED, (call) =>
+    client.removeMember(id, { expected_config_index: cluster.config_index }, call),
+  );
   if (options.json) printJson(response);
   else printLines([`removed ${nameOf(cluster, id)}; you can stop its process and delete its data directory`]);
 }
@@ -127,7 +136,9 @@ async function replaceVoters(members: readonly string[], options: ConnectionOpti
   const client = await connectBriefly(options);
   const cluster = await client.cluster();
   const voters = members.map((member) => memberId(cluster, member));
-  const response = await client.replaceVoters({ voters, expected_config_index: cluster.config_index });
+  const response = await warnIfUnknown(MAY_HAVE_CHANGED, (call) =>
+    client.replaceVoters({ voters, expected_config_index: cluster.config_index }, call),
+  );
   if (options.json) return printJson(response);
   const gone = cluster.members.filter(({ id, role }) => role === 'Voter' && !voters.includes(id));
   printLines([

@@ -6,6 +6,7 @@ import { readInput } from '../terminal/input.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { parseLease, parsePositive, parseWhole } from '../terminal/values.ts';
+import { warnIfUnknown } from '../unknown-outcome.ts';
 
 type Options = ConnectionOptions & { lease?: string; ttl?: number; ifRevision?: number; ifAbsent?: true; prev?: true };
 
@@ -45,7 +46,9 @@ async function put(key: string, value: string | undefined, options: Options): Pr
     printWarning(`the value is the text '${value}'; to store the file, use quorate put KEY < ${value.slice(1)}`);
   const client = await connectBriefly(options);
   const { lease, ttl: ttlSeconds, ifRevision, ifAbsent, prev } = options;
-  const { revision, previous } = await client.put(key, bytes, { lease, ttlSeconds, ifRevision, ifAbsent, prev });
+  const { revision, previous } = await warnIfUnknown('the key may have been written: check with quorate get', (call) =>
+    client.put(key, bytes, { ...call, lease, ttlSeconds, ifRevision, ifAbsent, prev }),
+  );
   if (options.json) return printJson({ revision, ...(previous === null ? {} : { previous }) });
   printLines([`revision ${revision}`, ...(previous === null ? [] : [`was ${printable(previous.valueBytes)}`])]);
 }

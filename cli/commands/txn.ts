@@ -7,6 +7,7 @@ import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '..
 import { readDocument } from '../terminal/input.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
+import { warnIfUnknown } from '../unknown-outcome.ts';
 
 export function define(command: Command): void {
   addConnectionOptions(
@@ -51,7 +52,10 @@ async function txn(file: string | undefined, options: ConnectionOptions): Promis
     );
   }
   const client = await connectBriefly(options);
-  const response = await client.txn(transaction);
+  const response = await warnIfUnknown(
+    'the transaction may have been applied: check its keys with quorate get',
+    (call) => client.txn(transaction, call),
+  );
   if (options.json) printJson(response);
   else printLines(describe(response));
 }

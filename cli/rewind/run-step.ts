@@ -1,9 +1,13 @@
 /** Runs one step (one transaction) of a rewind or an import, unless one of its keys has changed since it was read. */
+
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
+import { warnIfUnknown } from '../unknown-outcome.ts';
 import { fitsTransaction, type Step, transactionOf, type Write } from './steps.ts';
+
+const MAY_HAVE_CHANGED = 'the last changes may have been applied: repeat the command to apply any that remain';
 
 /** Members accept 64 KiB for the URL and the headers together. */
 const MAX_URL_KEY_BYTES = 60 * 1024;
@@ -36,7 +40,9 @@ function fitsUrl(key: Uint8Array): boolean {
 }
 
 async function runTogether(client: Client, step: Step): Promise<number> {
-  const { succeeded, revision, results } = await client.txn(transactionOf(step));
+  const { succeeded, revision, results } = await warnIfUnknown(MAY_HAVE_CHANGED, (call) =>
+    client.txn(transactionOf(step), call),
+  );
   if (succeeded) return revision;
   const changed = step.filter(({ modRevision }, index) => {
     const result = results[index]!;
@@ -50,7 +56,11 @@ async function putAlone(client: Client, change: Write): Promise<number> {
   const { key, modRevision, past } = change;
   const condition = modRevision === 0 ? { ifAbsent: true } : { ifRevision: modRevision };
   try {
-    return (await client.put(key, past!.valueBytes, { ...condition, lease: past!.lease ?? undefined })).revision;
+    return (
+      await warnIfUnknown(MAY_HAVE_CHANGED, (call) =>
+        client.put(key, past!.valueBytes, { ...call, ...condition, lease: past!.lease ?? undefined }),
+      )
+    ).revision;
   } catch (error) {
     throw error instanceof QuorateError && error.code === 'precondition_failed' ? changedSince([change]) : error;
   }
