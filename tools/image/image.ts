@@ -7,25 +7,15 @@ import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type ArchiveEntry, filesBelow } from '../archive/entries.ts';
 import { tarOf } from '../archive/tar.ts';
-import { isForeignCodeCache } from '../package/write-code-caches.ts';
 import type { Descriptor } from './blobs.ts';
 import { type ImageConfig, imageConfig } from './image-config.ts';
 import { writeLayer } from './layer.ts';
-import { isModuleFileWanted } from './module-files.ts';
 import { type ImageMetadata, layoutFiles, type PlatformImage, writeIndex, writeManifest } from './oci-layout.ts';
-import type { Platform } from './platforms.ts';
+import { moduleFiles, type PlatformParts, type ProgramParts, programFiles } from './program-parts.ts';
 import { systemFiles } from './system-files.ts';
 
-/** The directories and files of the image, already fetched or compiled. */
-export type ImageParts = {
-  /** The compiled program. */
-  readonly program: string;
-  /** The program's `node_modules`, for all platforms. */
-  readonly modules: string;
-  readonly nodeVersion: string;
-  /** The platform-specific parts: the Node binary and the unpacked Debian packages. */
-  readonly platforms: readonly { readonly platform: Platform; readonly node: string; readonly debian: string }[];
-};
+/** The directories and files of the image. `debian` is the directory with a platform's unpacked Debian packages. */
+export type ImageParts = ProgramParts<PlatformParts & { readonly debian: string }>;
 
 /** What distinguishes one published image from another. */
 export type ImageVariant = {
@@ -72,20 +62,19 @@ export async function writeImage(
 
 async function writePlatform(
   work: string,
-  { program, modules }: ImageParts,
+  parts: ImageParts,
   own: ImageParts['platforms'][number],
   variant: ImageVariant,
   metadata: ImageMetadata,
   gzipLevel: number,
 ): Promise<PlatformImage> {
   const { platform } = own;
-  const isWanted = (file: string): boolean => isModuleFileWanted(file, platform.npm);
   // The files that change least come first, in their own layer. A Kubernetes node that has the previous release then
   // pulls only the other layers.
   const layers = [
-    systemFiles(platform, { ...own, modules }),
-    filesBelow(modules, 'app/node_modules', isWanted),
-    filesBelow(program, 'app', (file) => !isForeignCodeCache(file, platform.npm)),
+    systemFiles(platform, { ...own, modules: parts.modules }),
+    moduleFiles(parts, platform, 'app'),
+    programFiles(parts, platform, 'app'),
     ...variant.extraLayers(own, path.join(work, platform.npm)),
   ];
   const blobs = path.join(work, BLOBS);

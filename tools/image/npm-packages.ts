@@ -4,7 +4,7 @@
  */
 import { copyFileSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
-import { downloadNode, readPinnedNode } from '../package/node-binary.ts';
+import { downloadNode, type NodeFiles, readPinnedNode } from '../package/node-binary.ts';
 import { declareBundledIn } from '../package/packed-manifest.ts';
 import { runCommand } from '../run-command.ts';
 import type { Platform } from './platforms.ts';
@@ -32,7 +32,6 @@ export function pinnedNodeVersion(): string {
   return readPinnedNode('linux-x64').version;
 }
 
-/** @returns the path of the pinned Node for this platform */
-export function fetchNode({ npm }: Platform, directory: string): string {
-  return downloadNode(`linux-${npm}`, directory).program;
+export function fetchNode({ npm }: Platform, directory: string): NodeFiles {
+  return downloadNode(`linux-${npm}`, directory);
 }

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { Command } from 'commander';
+import { writeDebianPackages } from '../deb/debian-package.ts';
 import { linkedModules } from '../image/etcd/etcd-tools.ts';
 import { etcdVariant } from '../image/etcd/variant.ts';
 import { defaultVariant, type ImageVariant, writeImage } from '../image/image.ts';
@@ -72,6 +73,8 @@ async function release({ out, repository, signingKey, mirrors }: ReleaseOptions)
     const digest = await write(defaultVariant);
     console.log('etcd-compatible image');
     const etcdImage = { digest: await write(etcdVariant), goModules: platforms.flatMap(linkedModules) };
+    console.log('Debian packages');
+    await writeDebianPackages(directory, path.join(work, 'deb'), parts, { version, createdAt });
     console.log('chart, manifest, notes');
     await writeReleaseFiles(directory, work, { ...parts, digest }, etcdImage, metadata);
     console.log('kubectl quorate');

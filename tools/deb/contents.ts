@@ -1,0 +1,33 @@
+/** The files that the Debian package installs. None is in /etc/quorate or /var/lib/quorate, so no purge deletes those. */
+import { readdirSync } from 'node:fs';
+import path from 'node:path';
+import { type ArchiveEntry, filesBelow } from '../archive/entries.ts';
+import { moduleFiles, type PlatformParts, type ProgramParts, programFiles } from '../image/program-parts.ts';
+
+const EXAMPLES = path.join(import.meta.dirname, '../../examples/machines');
+/** These examples run the image. */
+const CONTAINER_EXAMPLES = ['compose.yaml', 'kubeadm.yaml'];
+
+/** Has no version in it, because a running member reads files here after an upgrade. */
+const HOME = 'usr/lib/quorate';
+
+export function listUnits(): readonly string[] {
+  return readdirSync(EXAMPLES).filter(isUnit).sort();
+}
+
+export function installedFiles(parts: ProgramParts, own: PlatformParts): readonly ArchiveEntry[] {
+  return [
+    ...['etc', 'usr'].flatMap((top) => filesBelow(path.join(import.meta.dirname, 'root', top), top)),
+    ...programFiles(parts, own.platform, HOME),
+    ...moduleFiles(parts, own.platform, HOME),
+    { path: `${HOME}/bin/node`, content: { copyOf: own.node }, mode: 0o755 },
+    ...filesBelow(EXAMPLES, 'usr/lib/systemd/system', isUnit),
+    ...filesBelow(EXAMPLES, 'usr/share/quorate', (name) => !isUnit(name) && !CONTAINER_EXAMPLES.includes(name)),
+    { path: 'usr/share/doc/quorate/copyright', content: { copyOf: path.join(parts.program, 'LICENSE') } },
+    { path: 'usr/share/doc/quorate/copyright.nodejs', content: { copyOf: own.nodeLicense } },
+  ];
+}
+
+function isUnit(name: string): boolean {
+  return /\.(?:service|timer)$/.test(name);
+}
