@@ -1,9 +1,10 @@
 # /etc/quorate/member.yaml, identical on every machine. Each member is named after its host: m1, m2 or m3 here.
 data-dir: /var/lib/quorate
-listen-client: "{{private}}:2379"
-listen-peer: "{{private}}:2380"
+# Replace eth0 with the interface that has this machine's address in initial-cluster. `ip -brief address` lists them.
+listen-client: "{{interface eth0}}:2379"
+listen-peer: "{{interface eth0}}:2380"
 # Health checks and metrics, over plain HTTP.
-listen-health: "{{private}}:2381"
+listen-health: "{{interface eth0}}:2381"
 # Anyone who knows this key can mark the member unready through that port. Generate your own: openssl rand -hex 16
 prestop-key: replace-with-a-random-key
 initial-cluster: m1=https://10.0.0.1:2379,m2=https://10.0.0.2:2379,m3=https://10.0.0.3:2379

@@ -15,10 +15,16 @@ export type Line = { readonly text: string; readonly shown: readonly string[] };
  */
 export function linesOf(page: string, heading?: string): readonly Line[] {
   const text = readFileSync(path.join(root, page), 'utf8');
+  const lines = linesIn(heading === undefined ? text : sectionOf(text, heading));
+  assert.ok(lines.length > 0, `${page} has no commands${heading === undefined ? '' : ` in "${heading}"`}`);
+  return lines;
+}
+
+/** Returns the commands of the `console` blocks in this Markdown. */
+export function linesIn(markdown: string): readonly Line[] {
   const lines: { text: string; shown: string[] }[] = [];
-  const part = heading === undefined ? text : sectionOf(text, heading);
   // A block inside a list item is indented.
-  for (const [, indent, indented] of part.matchAll(/^( *)```console\n([\s\S]*?)^\1```/gm)) {
+  for (const [, indent, indented] of markdown.matchAll(/^( *)```console\n([\s\S]*?)^\1```/gm)) {
     const block = indented!.replaceAll(new RegExp(`^${indent}`, 'gm'), '');
     for (const line of block.replaceAll('\\\n', ' ').split('\n')) {
       const last = lines.at(-1);
@@ -27,7 +33,6 @@ export function linesOf(page: string, heading?: string): readonly Line[] {
       else if (line !== '') last!.shown.push(line);
     }
   }
-  assert.ok(lines.length > 0, `${page} has no commands${heading === undefined ? '' : ` in "${heading}"`}`);
   return lines;
 }
 

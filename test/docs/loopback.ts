@@ -22,7 +22,7 @@ export class Loopback {
   exchange(text: string, machine = 1): string {
     return text
       .replace(/(?:10\.[01]\.0\.|\bm)(\d):(23\d\d)/g, (_, n, port) => this.#at(Number(n), port))
-      .replace(/(?:\{\{\w+\}\}|0\.0\.0\.0):(23\d\d)/g, (_, port) => this.#at(machine, port))
+      .replace(/(?:\{\{[\w ]+\}\}|0\.0\.0\.0):(23\d\d)/g, (_, port) => this.#at(machine, port))
       .replaceAll('10.0.0.$n', '127.0.0.1');
   }
 

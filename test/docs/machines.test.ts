@@ -1,12 +1,11 @@
 /**
  * Runs the commands of docs/guides/deploy-on-machines.md and the files in examples/machines/, with loopback ports in
- * place of the three machines. Steps that need root are omitted.
+ * place of the three machines. The steps that need root run in test/machines/.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { parse } from 'yaml';
 import { type Program, start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
@@ -22,16 +21,14 @@ test('the three commands form a cluster', async () => {
   await using directory = await temporaryDirectory();
   const loopback = await Loopback.reserve();
   const shell = shellIn(directory.path);
-  const dataDirectory: string = parse(example('member.yaml'))['data-dir'];
   await using members = new AsyncDisposableStack();
-  for (const line of linesOf(PAGE, 'Bootstrap a cluster')) {
+  for (const line of linesOf(PAGE, 'Run without systemd')) {
     const text = loopback.exchange(line.text);
     const [, name] = /^quorate node --name (\w+) /.exec(text) ?? [];
-    assert.ok(name === undefined || text.includes(`--data-dir ${dataDirectory} `), 'enabling TLS must keep the data');
     // A follower may have to catch up before all are healthy.
     if (text === 'quorate status') await until('all members to be healthy', () => shell.run(text).catch(() => null));
     else if (name === undefined) assertPrints(line, await shell.run(text));
-    else members.use(start(text.replace(dataDirectory, `${directory.path}/${name}`).split(/ +/).slice(1)));
+    else members.use(start(text.replace('quorate-data', `${directory.path}/${name}`).split(/ +/).slice(1)));
   }
 });
 
@@ -47,7 +44,8 @@ test('with the documented certificates, the systemd unit starts members that req
     return start(args!.replace('/etc/quorate', etc).split(' '), { env: { QUORATE_NAME: `m${n}` } });
   };
   await using members = new AsyncDisposableStack();
-  for (const line of linesOf(PAGE, 'TLS')) {
+  const lines = [...linesOf(PAGE, 'TLS'), ...linesOf(PAGE, 'Run with systemd')];
+  for (const line of lines.filter(({ text }) => !/\b(?:sudo|scp) /.test(text))) {
     // Start the members after the certificates exist and before the first client command.
     if (line.text.startsWith('export QUORATE_ENDPOINTS')) for (const n of numbers) members.use(startMember(n));
     assertPrints(line, await shell.run(loopback.exchange(line.text)));
