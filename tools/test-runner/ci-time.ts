@@ -25,8 +25,8 @@ export function describeExcessTime(all: readonly TestFile[]): string | null {
 
 /** For how long the file occupies one core. */
 function coreSeconds({ suite, needs, runsAlone, seconds, cpuSeconds }: TestFile): number {
-  // The CPU time of a file does not include Kubernetes, Docker and their containers.
-  if (suite === 'e2e' || suite === 'docker') return seconds;
+  // The CPU time of a file does not include Kubernetes, Docker, their containers and the test machines.
+  if (suite === 'e2e' || suite === 'docker' || suite === 'machines') return seconds;
   const installSeconds = needs.some((name) => INSTALLERS.includes(name)) ? INSTALL_CORE_SECONDS : 0;
   return installSeconds + (runsAlone ? CORES * seconds : cpuSeconds);
 }

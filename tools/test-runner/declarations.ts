@@ -4,7 +4,7 @@ import path from 'node:path';
 import { z } from 'zod';
 import { type PrerequisiteName, prerequisites } from './prerequisites.ts';
 
-export const SUITES = ['core', 'integration', 'compat', 'packaging', 'docker', 'e2e'] as const;
+export const SUITES = ['core', 'integration', 'compat', 'packaging', 'docker', 'machines', 'e2e'] as const;
 export type SuiteName = (typeof SUITES)[number];
 
 const DIRECTORY_FILE = 'tests.json';

@@ -53,6 +53,8 @@ export const prerequisites = {
     remedy: fromApt('python3-venv'),
   },
   'ssh-keygen': programs(['ssh-keygen'], fromApt('openssh-client')),
+  // The test machines share this machine's programs, and reach no mirror.
+  systemd: programs(['systemctl', 'sudo', 'adduser', 'ip'], fromApt('systemd sudo adduser iproute2')),
   'system-node': {
     description: 'a Node in /usr/bin or /usr/local/bin, besides the pinned one',
     isMet: () => ['/usr/bin/node', '/usr/local/bin/node'].some(isInstalled),
@@ -116,6 +118,11 @@ export const prerequisites = {
     isMet: () =>
       Boolean(process.env['DOCKER_HOST']) && succeeds('docker', 'version') && succeeds('docker', 'compose', 'version'),
     remedy: { advice: 'start Docker, and run: export DOCKER_HOST=unix:///var/run/docker.sock' },
+  },
+  machines: {
+    description: 'a script that boots machines with systemd (QUORATE_MACHINES), and root',
+    isMet: () => existsSync(process.env['QUORATE_MACHINES'] ?? '') && process.getuid?.() === 0,
+    remedy: { advice: 'see "Machine tests" in docs/internals/testing.md, or pass --no-machines' },
   },
   kubernetes: variables('a disposable Kubernetes cluster', 'QUORATE_E2E_CONTEXT', 'QUORATE_E2E_IMAGE'),
   'upgrade-image': variables('a second tag of the image', 'QUORATE_E2E_UPGRADE_IMAGE'),

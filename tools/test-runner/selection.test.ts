@@ -53,13 +53,15 @@ test('a named suite runs its own files, and all runs everything', () => {
   assert.deepEqual(selected('--suite', 'all', '--no-e2e'), ['Static', unit, simulation, injectedBugs]);
 });
 
-test('--no-docker leaves out only the Docker suite', () => {
-  const docker = classify('test/docker/manual.test.ts', { suite: 'docker' }, undefined);
-  assert.deepEqual(
-    select(['--suite', 'all', '--no-docker'], [...all, docker]).files,
-    select(['--suite', 'all'], all).files,
-  );
-});
+for (const suite of ['docker', 'machines'] as const) {
+  test(`--no-${suite} leaves out only that suite`, () => {
+    const file = classify(`test/${suite}/manual.test.ts`, { suite }, undefined);
+    assert.deepEqual(
+      select(['--suite', 'all', `--no-${suite}`], [...all, file]).files,
+      select(['--suite', 'all'], all).files,
+    );
+  });
+}
 
 test('paths select files from any suite, each once', () => {
   assert.deepEqual(selected('./test/simulation/', simulation), ['None', simulation, injectedBugs]);

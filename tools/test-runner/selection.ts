@@ -15,6 +15,7 @@ Without arguments, runs the static checks and the core suite.
   --quick       skip the static checks
   --no-e2e      leave out the tests that need a Kubernetes cluster
   --no-docker   leave out the tests that need a Docker engine
+  --no-machines leave out the tests that need machines with systemd
   --install     install missing prerequisites instead of failing
   --resume      skip the files that have already passed on this code
   --shard I/N   run part I of N; only part 1 runs the checks
@@ -47,6 +48,7 @@ export function select(args: readonly string[], all: readonly TestFile[]): Selec
       quick: { type: 'boolean', default: false },
       'no-e2e': { type: 'boolean', default: false },
       'no-docker': { type: 'boolean', default: false },
+      'no-machines': { type: 'boolean', default: false },
       install: { type: 'boolean', default: false },
       resume: { type: 'boolean', default: false },
       record: { type: 'boolean', default: false },
@@ -66,9 +68,8 @@ export function select(args: readonly string[], all: readonly TestFile[]): Selec
   let scope: Scope;
   if (release !== undefined) scope = selectReleasePart(release, all);
   else scope = positionals.length > 0 ? selectPaths(positionals, all) : selectSuite(suite, all);
-  const included = scope.files
-    .filter((file) => !(values['no-e2e'] && file.suite === 'e2e'))
-    .filter((file) => !(values['no-docker'] && file.suite === 'docker'));
+  const omitted: readonly string[] = (['e2e', 'docker', 'machines'] as const).filter((name) => values[`no-${name}`]);
+  const included = scope.files.filter((file) => !omitted.includes(file.suite));
   const files = takeShard(included, shard, shardCount);
   if (files.length === 0) throw new Error('these options select no test file');
   return {

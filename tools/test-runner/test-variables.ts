@@ -1,5 +1,5 @@
 /** Variables such as QUORATE_SEED change what a file tests. Those that locate a cluster, an engine or a browser do not. */
-const TEST_VARIABLE = /^QUORATE_(?!E2E_|DOCKER_|LOCAL_KUBE$|CHROMIUM$)/;
+const TEST_VARIABLE = /^QUORATE_(?!E2E_|DOCKER_|LOCAL_KUBE$|MACHINES$|CHROMIUM$)/;
 /** The shell may hold the CLI's credentials, which must not appear in a test log. */
 const CREDENTIAL = /TOKEN|PASSWORD|USER/;
 

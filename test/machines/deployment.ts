@@ -1,0 +1,43 @@
+/** Deploys Quorate with the commands of the deployment guide. */
+import { until } from '../harness/until.ts';
+import { currentPackage } from './debian-package.ts';
+import type { Machine } from './machines.ts';
+import { Section } from './manual.ts';
+
+export const DEPLOYMENT_GUIDE = 'docs/guides/deploy-on-machines.md';
+
+export async function installPackage(machines: readonly Machine[]): Promise<void> {
+  const { file, placeholders } = await currentPackage();
+  const lines = new Section(DEPLOYMENT_GUIDE, 'Install Quorate', placeholders).lines();
+  await Promise.all(machines.map((machine) => machine.receive(file).then(() => machine.follow(lines))));
+}
+
+/**
+ * Starts a cluster with TLS on m1 to m3, which have Quorate installed.
+ * @param admin gets the CAs in its home directory, and the CLI's settings in its shell; it may be a member
+ */
+export async function startCluster(members: readonly Machine[], admin: Machine): Promise<void> {
+  const tls = new Section(DEPLOYMENT_GUIDE, 'TLS');
+  const systemd = new Section(DEPLOYMENT_GUIDE, 'Run with systemd');
+  await admin.follow([1, 2, 3].flatMap((step) => tls.step(step)));
+  await Promise.all(members.map((member) => member.follow([...tls.step(4), ...systemd.step(1), ...systemd.step(3)])));
+  // A busy machine may take longer than the guide's timeout.
+  await untilReady(members);
+  await admin.follow(systemd.step(4));
+}
+
+/** Waits until each member's health port reports that it is ready. */
+export async function untilReady(members: readonly Machine[]): Promise<void> {
+  for (const member of members) {
+    await until(`${member.name} to be ready`, () => isReady(member), {
+      timeoutMs: 240_000,
+      maxIntervalMs: 1000,
+      describeState: () => member.runAsRoot('journalctl --unit quorate --lines 30'),
+    });
+  }
+}
+
+export async function isReady(member: Machine): Promise<boolean> {
+  const curl = `curl --silent --output /dev/null --write-out '%{http_code}' ${member.address}:2381/readyz || true`;
+  return (await member.runAsRoot(curl)) === '200';
+}
