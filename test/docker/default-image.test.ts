@@ -3,12 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { linesOf, root } from '../docs/console-lines.ts';
+import { linesOf, root, subsectionsOf } from '../docs/console-lines.ts';
 import { until } from '../harness/until.ts';
 import { provideImage } from './engine.ts';
-import { Project } from './project.ts';
+import { PAGE, Project } from './project.ts';
 
-const PAGE = 'docs/guides/docker.md';
 const quickStart = linesOf(PAGE, 'Run one member');
 
 const image = await provideImage('default');
@@ -50,18 +49,23 @@ test('without flags, the member and the client point to the listen address', asy
 
 test('the Compose example works', async (t) => {
   const project = await Project.create(t, image);
-  project.write('compose.yaml', readFileSync(path.join(root, 'examples/machines/compose.yaml'), 'utf8'));
-  for (const line of linesOf(PAGE, 'Run three members with Compose')) {
-    await project.follow(line);
-    if (!line.text.includes('until docker compose exec')) continue;
-    assert.match(await project.run("docker compose ps --format '{{.Image}}'"), /^(?:\S+:next\n){3}$/);
-
-    // Docker assigns the IP addresses in the order of the starts. After its restart, m1 has never heard from m3.
-    await project.run('docker compose stop && docker compose start m2 && docker compose start m1');
-    await project.run('docker compose exec m1 quorate get greeting --timeout 1m');
-    await assert.rejects(project.run('docker compose exec m1 quorate status'), /\nm1 .*\nm2 .*\nm3 .* no: /);
+  for (const subsection of subsectionsOf(PAGE, 'Run three members with Compose')) {
+    // A user may go straight to any subsection, so it gets neither the file nor the images of an earlier one.
+    project.write('compose.yaml', readFileSync(path.join(root, 'examples/machines/compose.yaml'), 'utf8'));
+    for (const line of subsection) await project.follow(line);
+    if (subsection.some(({ text }) => text.includes('until docker compose exec'))) await checkUpgraded(project);
+    await project.removeImagesOf(subsection);
   }
 });
+
+async function checkUpgraded(project: Project): Promise<void> {
+  assert.match(await project.run("docker compose ps --format '{{.Image}}'"), /^(?:\S+:next\n){3}$/);
+
+  // Docker assigns the IP addresses in the order of the starts. After its restart, m1 has never heard from m3.
+  await project.run('docker compose stop && docker compose start m2 && docker compose start m1');
+  await project.run('docker compose exec m1 quorate get greeting --timeout 1m');
+  await assert.rejects(project.run('docker compose exec m1 quorate status'), /\nm1 .*\nm2 .*\nm3 .* no: /);
+}
 
 test('Compose accepts the monitoring example, whose other images the tests do not have', async (t) => {
   const project = await Project.create(t, image);

@@ -29,7 +29,7 @@ export async function removeAllNamed(name: string): Promise<void> {
   await remove('image', ['--format={{.Repository}}:{{.Tag}}']);
 }
 
-export type Image = AsyncDisposable & { readonly name: string };
+export type Image = AsyncDisposable & { readonly name: string; readonly variant: keyof typeof VARIANTS };
 
 const VARIANTS = {
   default: { variable: 'QUORATE_DOCKER_IMAGE', flags: [], suffix: '' },
@@ -40,12 +40,12 @@ const VARIANTS = {
 export async function provideImage(variant: keyof typeof VARIANTS): Promise<Image> {
   const { variable, flags, suffix } = VARIANTS[variant];
   const given = process.env[variable];
-  if (given) return { name: given, [Symbol.asyncDispose]: () => Promise.resolve() };
+  if (given) return { name: given, variant, [Symbol.asyncDispose]: () => Promise.resolve() };
 
   await using directory = await temporaryDirectory();
   const [tag, archive] = [uniqueName(), path.join(directory.path, 'image.tar')];
   const build = [path.join(root, 'tools/image/main.ts'), ...flags, '--tag', tag, '--out', archive];
   await promisify(execFile)(process.execPath, build);
   await docker('load', '--input', archive);
-  return { name: `localhost/quorate:${tag}${suffix}`, [Symbol.asyncDispose]: () => removeAllNamed(tag) };
+  return { name: `localhost/quorate:${tag}${suffix}`, variant, [Symbol.asyncDispose]: () => removeAllNamed(tag) };
 }

@@ -8,12 +8,11 @@ import path from 'node:path';
 import { after, test } from 'node:test';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
-import { root } from '../docs/console-lines.ts';
+import { linesOf, root } from '../docs/console-lines.ts';
 import { until } from '../harness/until.ts';
 import { provideImage } from './engine.ts';
-import { Project } from './project.ts';
+import { PAGE, Project } from './project.ts';
 
-const PAGE = 'docs/guides/docker.md';
 /** Not devDependencies, because every checkout would install their many packages for one test. */
 const TESTCONTAINERS = ['@testcontainers/etcd@12.1.0', 'testcontainers@12.1.0'];
 
@@ -24,8 +23,14 @@ function firstBlockOf(page: string, language: string): string {
   return readFileSync(path.join(root, page), 'utf8').split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
 }
 
+/** Gives the image the name that it has in a registry. */
+async function pushImage(project: Project): Promise<void> {
+  for (const line of linesOf(PAGE, 'Run a CI service container')) await project.follow(line);
+}
+
 test('the CI service becomes healthy, and serves the host', async (t) => {
   const project = await Project.create(t, image);
+  await pushImage(project);
   const { image: name, env, ports, options } = parse(firstBlockOf(PAGE, 'yaml')).services.quorate;
   const variables = Object.entries(env).map((variable) => `--env ${variable.join('=')}`);
   await project.run(`docker run --detach --name my-quorate -p ${ports[0]} ${variables.join(' ')} ${options} ${name}`);
@@ -48,6 +53,7 @@ test("Testcontainers' etcd module starts a member", async (t) => {
 
 test("the Compose service for Bitnami's users keeps its data", async (t) => {
   const project = await Project.create(t, image);
+  await pushImage(project);
   project.write(
     'compose.yaml',
     `${firstBlockOf('docs/migration/from-bitnami.md', 'yaml')}volumes: { etcd_data: {} }\n`,
@@ -59,7 +65,7 @@ test("the Compose service for Bitnami's users keeps its data", async (t) => {
 
 test("a member does not start empty beside data in the default image's working directory", async (t) => {
   const project = await Project.create(t, image);
-  const volume = '-v my-quorate-data:/data REGISTRY/quorate:VERSION-etcd';
+  const volume = '-v my-quorate-data:/data localhost/quorate:test-etcd';
   await project.run(`docker run --detach --name my-quorate --workdir /data ${volume}`);
   await project.run('docker exec my-quorate quorate put greeting hello --timeout 1m && docker stop my-quorate');
   await assert.rejects(project.run(`docker run --rm ${volume}`), /set --data-dir to \/data\/default\.etcd/);

@@ -20,6 +20,15 @@ export function linesOf(page: string, heading?: string): readonly Line[] {
   return lines;
 }
 
+/** Returns the commands of a section's introduction, and then those of each `###` subsection. */
+export function subsectionsOf(page: string, heading: string): (readonly Line[])[] {
+  const subsections = sectionOf(readFileSync(path.join(root, page), 'utf8'), heading)
+    .split('\n### ')
+    .map(linesIn);
+  assert.ok(subsections.flat().length > 0, `${page} has no commands in "${heading}"`);
+  return subsections;
+}
+
 /** Returns the commands of the `console` blocks in this Markdown. */
 export function linesIn(markdown: string): readonly Line[] {
   const lines: { text: string; shown: string[] }[] = [];
