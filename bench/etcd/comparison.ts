@@ -39,7 +39,7 @@ const columns: readonly Column[] = [
   { title: 'resident MiB', of: (cost) => cost.residentBytes / 2 ** 20, digits: 0, up: false },
 ];
 
-/** The comparison as a Markdown table. */
+/** The comparison as Markdown: a table of the workloads, if there are any, and a paragraph for each single figure. */
 export function table(ours: Rounds, theirs: Rounds): string {
   const rows: string[][] = [];
   for (const [load, mine] of ours.costs) {
@@ -47,10 +47,10 @@ export function table(ours: Rounds, theirs: Rounds): string {
     const cells = columns.map(({ of, digits, up }) => cell(mine.map(of), other.map(of), digits, up));
     rows.push([load, ...cells]);
   }
-  const lines = [markdownTable(['workload', ...columns.map(({ title }) => title)], rows)];
+  const blocks = rows.length === 0 ? [] : [markdownTable(['workload', ...columns.map(({ title }) => title)], rows)];
   for (const [title, mine] of ours.figures)
-    lines.push('', `${title}: ${cell(mine, theirs.figures.get(title)!, 0, false)}`);
-  return lines.join('\n');
+    blocks.push(`${title}: ${cell(mine, theirs.figures.get(title)!, 0, false)}`);
+  return blocks.join('\n\n');
 }
 
 /**

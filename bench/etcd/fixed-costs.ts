@@ -7,7 +7,7 @@ export const FIXED_COSTS = 'fixed costs';
 const IDLE = 'CPU time of an idle member (µs/s)';
 const CONNECTION = 'CPU time of a new TLS connection with one serializable read (µs)';
 /** A member that has just started still compiles code and collects garbage. */
-const SETTLE_MS = 10_000;
+const SETTLE_MS = 60_000;
 const IDLE_MS = 15_000;
 const CONNECTIONS = 500;
 

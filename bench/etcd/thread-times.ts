@@ -65,6 +65,7 @@ const columns: readonly { readonly title: string; readonly of: (times: ThreadTim
  * for each thread type would not add up.
  */
 export function threadTable(loads: ReadonlyMap<string, readonly Round[]>): string | null {
+  if (loads.size === 0) return null;
   const rows: string[][] = [];
   for (const [load, rounds] of loads) {
     const middle = medianRounds(rounds);
