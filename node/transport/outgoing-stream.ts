@@ -1,9 +1,11 @@
 /** Maintains the outgoing stream to a peer, reconnecting with backoff. */
 
 import { backoffMs } from '../runtime/backoff.ts';
-import { addressRemedy, isSameAddress } from './address.ts';
+import type { Timer } from '../runtime/clock.ts';
+import { addressRemedy } from './address.ts';
 import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
 import { type DialAttempt, type DialHandler, dial } from './dial.ts';
+import { afterFailure, type DialOrder, dialOrderOf, takeAddress, withAdvertised } from './dial-order.ts';
 import { ExpressSender } from './express-sender.ts';
 import { EXPRESS_FORMAT } from './messages.ts';
 import type { TcpNetworkOptions } from './options.ts';
@@ -20,7 +22,7 @@ export type OutgoingHandler = {
 };
 
 type State =
-  | { readonly kind: 'Waiting'; readonly timer: { cancel(): void } }
+  | { readonly kind: 'Waiting'; readonly attempt: Timer }
   | { readonly kind: 'Dialing'; readonly attempt: DialAttempt }
   | {
       readonly kind: 'Connected';
@@ -30,6 +32,9 @@ type State =
     }
   | { readonly kind: 'Stopped' };
 
+/** A reason can contain text from the peer, so the set of logged failures starts again at this size. */
+const MAX_LOGGED_FAILURES = 64;
+
 export class OutgoingStream {
   readonly #options: TcpNetworkOptions;
   readonly #own: Hello;
@@ -38,17 +43,13 @@ export class OutgoingStream {
   #peer: Peer;
   #failures = 0;
   #state: State;
-  /** The address that the peer advertises, if it differs from the listed one. Attempts alternate between the two. */
-  #otherAddress: string | null = null;
-  #isOtherNext = false;
-  /** The listed addresses, beginning with the one to try next. */
-  #listed: string[];
+  #order: DialOrder;
   /** The address at which the peer last responded. */
   address: string;
   /** Whether a member without a TLS listener takes the peer to have one. Each failed handshake reverses this. */
   #expectsTls = false;
-  /** The last logged reason with and without TLS, so that a long outage does not fill the log. */
-  readonly #loggedReasons = new Map<boolean, string>();
+  /** The addresses and reasons that were logged during this outage, so that a long one does not fill the log. */
+  readonly #loggedFailures = new Set<string>();
 
   constructor(options: TcpNetworkOptions, own: Hello, peer: Peer, traffic: Traffic, handler: OutgoingHandler) {
     this.#options = options;
@@ -56,7 +57,7 @@ export class OutgoingStream {
     this.#peer = peer;
     this.#traffic = traffic;
     this.#handler = handler;
-    this.#listed = listedAddressesOf(peer);
+    this.#order = dialOrderOf(peer);
     this.address = peer.address;
     this.#state = this.#dial();
   }
@@ -95,11 +96,9 @@ export class OutgoingStream {
   reconnectNow(calledFrom: string | null, advertised: string): void {
     const state = this.#state;
     this.#noteAdvertised(advertised);
-    this.#isOtherNext = true;
-    if (state.kind === 'Waiting') state.timer.cancel();
-    else if (state.kind === 'Dialing' && state.attempt.isConnecting && calledFrom !== null) state.attempt.cancel();
-    else return;
-    this.#state = this.#dial(calledFrom);
+    this.#order = { ...this.#order, isUnlistedNext: true };
+    const keepsAttempt = state.kind === 'Dialing' && (!state.attempt.isConnecting || calledFrom === null);
+    if (!keepsAttempt) this.#redial(calledFrom);
   }
 
   /**
@@ -109,33 +108,37 @@ export class OutgoingStream {
    * @param advertised null if the peer is not connected
    */
   changeAddress(peer: Peer, advertised: string | null): void {
-    const state = this.#state;
     this.#peer = peer;
-    this.#listed = listedAddressesOf(peer);
-    this.#otherAddress = null;
+    this.#order = dialOrderOf(peer);
     if (advertised !== null) this.#noteAdvertised(advertised);
-    if (state.kind === 'Waiting') state.timer.cancel();
-    else if (state.kind === 'Dialing') state.attempt.cancel();
-    else return;
+    if (this.#state.kind === 'Connected') return;
     this.address = peer.address;
     this.#failures = 0;
-    this.#loggedReasons.clear();
-    this.#state = this.#dial();
+    this.#loggedFailures.clear();
+    this.#redial(null);
   }
 
   /** Resolves when the connection is closed. */
   async stop(reason: string, refusal: RefusedHandshake | null): Promise<void> {
     const state = this.#state;
     this.#state = { kind: 'Stopped' };
-    if (state.kind === 'Waiting') state.timer.cancel();
-    if (state.kind === 'Dialing') state.attempt.cancel();
+    if ('attempt' in state) state.attempt.cancel();
     if (state.kind !== 'Connected') return;
     state.express?.close();
     state.connection.close({ reason, refusal });
     await state.connection.closed;
   }
 
+  /** Replaces the scheduled or running attempt, if there is one. */
+  #redial(calledFrom: string | null): void {
+    if (!('attempt' in this.#state)) return;
+    this.#state.attempt.cancel();
+    this.#state = this.#dial(calledFrom);
+  }
+
   #dial(calledFrom: string | null = null): State {
+    const [address, later] = takeAddress(this.#order);
+    this.#order = later;
     const handler: DialHandler = {
       connected: (connection, hello) => {
         this.address = address;
@@ -153,26 +156,21 @@ export class OutgoingStream {
         this.#connected(connection, hello, express);
       },
       failed: (reason, refusal, wasReached) => {
-        if (address === this.#peer.address || !this.#listed.includes(address)) this.#logOnce(reason);
-        if (address === this.#listed[0]) this.#listed.push(this.#listed.shift()!);
+        this.#logOnce(address, reason);
+        this.#order = afterFailure(this.#order, address);
         if (wasReached && refusal === null) this.#expectsTls = !peer.usesTls;
         this.#state = this.#wait();
         if (refusal !== null) this.#handler.refused(refusal);
       },
     };
-    const address = (this.#isOtherNext ? this.#otherAddress : null) ?? this.#listed[0]!;
-    this.#isOtherNext = !this.#isOtherNext;
     const peer = { ...this.#peer, address, usesTls: this.usesTls, claim: this.#handler.claim() };
     return { kind: 'Dialing', attempt: dial(this.#options, this.#own, peer, 'Stream', handler, calledFrom) };
   }
 
   #noteAdvertised(advertised: string): void {
-    if (this.#listed.some((listed) => isSameAddress(listed, advertised))) this.#otherAddress = null;
-    else if (advertised !== this.#otherAddress) this.#noticeMove(advertised);
-  }
-
-  #noticeMove(advertised: string): void {
-    this.#otherAddress = advertised;
+    const known = this.#order.unlisted;
+    this.#order = withAdvertised(this.#order, advertised);
+    if (this.#order.unlisted === null || advertised === known) return;
     const { id, address } = this.#peer;
     this.#options.log('warn', 'peer_address_differs', {
       peer: id,
@@ -184,10 +182,10 @@ export class OutgoingStream {
 
   #wait(): State {
     const delayMs = backoffMs(this.#options.reconnect, ++this.#failures, this.#options.random);
-    const timer = this.#options.clock.after(delayMs, () => {
+    const attempt = this.#options.clock.after(delayMs, () => {
       this.#state = this.#dial();
     });
-    return { kind: 'Waiting', timer };
+    return { kind: 'Waiting', attempt };
   }
 
   #connected(connection: Connection, hello: Hello, express: ExpressSender | null): void {
@@ -195,7 +193,7 @@ export class OutgoingStream {
     const sinceMs = clock.nowMs();
     this.#state = { kind: 'Connected', connection, hello, express };
     connection.messageFormat = hello.messageFormat;
-    this.#loggedReasons.clear();
+    this.#loggedFailures.clear();
     log('info', 'peer_connected', { peer: this.#peer.id, address: this.address });
     connection.established(
       {
@@ -207,7 +205,7 @@ export class OutgoingStream {
           // other's streams, and would otherwise do so in a tight loop.
           if (clock.nowMs() - sinceMs >= reconnect.maxMs) this.#failures = 0;
           express?.close();
-          this.#logOnce(end.reason);
+          this.#logOnce(this.address, end.reason);
           this.#state = this.#wait();
           this.#handler.disconnected(end);
         },
@@ -218,13 +216,11 @@ export class OutgoingStream {
     this.#handler.connected(hello);
   }
 
-  #logOnce(reason: string): void {
-    if (reason === this.#loggedReasons.get(this.usesTls)) return;
-    this.#loggedReasons.set(this.usesTls, reason);
-    this.#options.log('warn', 'peer_not_connected', { peer: this.#peer.id, address: this.#peer.address, reason });
+  #logOnce(address: string, reason: string): void {
+    const failure = `${address} ${reason}`;
+    if (this.#loggedFailures.has(failure)) return;
+    if (this.#loggedFailures.size === MAX_LOGGED_FAILURES) this.#loggedFailures.clear();
+    this.#loggedFailures.add(failure);
+    this.#options.log('warn', 'peer_not_connected', { peer: this.#peer.id, address, reason });
   }
-}
-
-function listedAddressesOf({ address, otherAddresses = [] }: Peer): string[] {
-  return [address, ...otherAddresses];
 }

@@ -225,6 +225,30 @@ test('a peer that is listed at an address that it does not use yet is dialed at 
   );
 });
 
+test('a peer that has stopped after a change of its address is logged once for each address', async (t) => {
+  const [port, unusedPort] = await freePorts(2).then((first) => [first, first + 1] as const);
+  const [former, next] = [`127.0.0.1:${port}`, `127.0.0.1:${unusedPort}`];
+  const random = t.mock.fn(timing.random);
+  const one = await startMember(t, 1, { options: { random } });
+  const two = await startMember(t, 2, {
+    hello: { peerAddress: former },
+    options: { listen: { host: '127.0.0.1', port } },
+  });
+  await linkAll([one, two]);
+  one.network.setPeers([{ ...two.peer(), address: next }], 2);
+  await two.network.close();
+  // Each failed attempt draws one backoff.
+  const drawn = random.mock.callCount();
+  await until(() => random.mock.callCount() >= drawn + 8);
+  const refusals = one.logged.flatMap(({ event, fields: { address, reason } }) =>
+    event === 'peer_not_connected' && String(reason).includes('ECONNREFUSED') ? [`${address}: ${reason}`] : [],
+  );
+  assert.deepEqual(
+    refusals.toSorted(),
+    [former, next].map((address) => `${address}: connect ECONNREFUSED ${address}`).toSorted(),
+  );
+});
+
 test('a peer that was unreachable is dialed at its new address at once', async (t) => {
   const one = await startMember(t, 1, { options: { reconnect: { minMs: 3_600_000, maxMs: 3_600_000 } } });
   const two = await startMember(t, 2);
