@@ -22,6 +22,8 @@ import { StandbyLag } from './standby-lag.ts';
 export type LeaderDutiesDependencies = {
   readonly store: Store;
   readonly clock: Clock;
+  /** The time by which leases count down. See `Leadership.freezeLeases`. */
+  readonly leaseClock: Pick<Clock, 'nowMs'>;
   readonly compactor: AutoCompactor;
   readonly leaderTimeMs: () => number;
   readonly observer: Observer;
@@ -159,8 +161,10 @@ export class LeaderDuties {
   }
 
   #countLeases(): LeaseManager {
-    const { store, clock, propose } = this.#deps;
-    return new LeaseManager(store.leases(), clock, propose, (ids, maxKeys) => store.reads.countLeaseKeys(ids, maxKeys));
+    const { store, leaseClock, propose } = this.#deps;
+    return new LeaseManager(store.leases(), leaseClock, propose, (ids, maxKeys) =>
+      store.reads.countLeaseKeys(ids, maxKeys),
+    );
   }
 
   /** Proposes a command and ignores the outcome. If the command is lost, the duty that needs it proposes it again. */

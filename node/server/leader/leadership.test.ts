@@ -99,6 +99,25 @@ test('a queued expiry is dropped in a later term, in which the same leader may h
   assert.deepEqual(proposed, ['LeaseExpire']);
 });
 
+test('frozen leases keep their remaining time, also in a later term, and a renewal restores the TTL', async () => {
+  const { clock, writes, leadership, proposed, lead } = setUp();
+  const remainingMsAfterMinute = (): number | undefined => {
+    clock.advance(60_000);
+    leadership.tick();
+    writes.handOver();
+    return leadership.duties?.leases.remainingMs(lease.id);
+  };
+  lead(3);
+  clock.advance(4000);
+  leadership.freezeLeases();
+  assert.equal(remainingMsAfterMinute(), 6000);
+  assert.equal(await leadership.duties?.leases.renew(lease), true);
+  assert.equal(remainingMsAfterMinute(), 10_000);
+  lead(5);
+  assert.equal(remainingMsAfterMinute(), 10_000);
+  assert.deepEqual(proposed, []);
+});
+
 test('a command unknown to older members stays out of the log even if a leader duty omits the format check', async () => {
   const { world, store, writes, leadership, proposed, lead } = setUp();
   lead(3);

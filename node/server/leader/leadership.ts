@@ -34,6 +34,7 @@ export class Leadership {
   readonly #compactor: AutoCompactor;
   #hasRecalledTimes = false;
   #duties: LeaderDuties | null = null;
+  #leasesFrozenAtMs: number | null = null;
 
   constructor(dependencies: LeadershipDependencies) {
     this.#deps = dependencies;
@@ -57,6 +58,14 @@ export class Leadership {
     const hasBegun = isWanted() && this.#deps.raft.transferLeadership(to);
     this.#deps.schedule();
     return hasBegun;
+  }
+
+  /**
+   * Stops the countdown of all leases for good, in this term and in later ones. Call when clients can no longer reach
+   * this member: a holder may have no other one. Renewals that other members forward still restore the full TTL.
+   */
+  freezeLeases(): void {
+    this.#leasesFrozenAtMs ??= this.#deps.clock.nowMs();
   }
 
   roleChanged(): void {
@@ -97,6 +106,7 @@ export class Leadership {
     return new LeaderDuties({
       store: state.servingStore(),
       clock,
+      leaseClock: { nowMs: () => this.#leasesFrozenAtMs ?? clock.nowMs() },
       observer,
       compactor: this.#compactor,
       leaderTimeMs: () => writes.leaderTimeMs,

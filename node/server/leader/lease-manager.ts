@@ -19,7 +19,7 @@ type CountKeys = (ids: readonly LeaseId[], maxKeys: number) => Promise<ReadonlyM
 
 export class LeaseManager {
   readonly #leases = new LeaseClock();
-  readonly #clock: Clock;
+  readonly #clock: Pick<Clock, 'nowMs'>;
   readonly #propose: (command: Command) => Promise<Result>;
   readonly #countKeys: CountKeys;
   /**
@@ -38,7 +38,7 @@ export class LeaseManager {
    */
   constructor(
     leases: Iterable<Lease>,
-    clock: Clock,
+    clock: Pick<Clock, 'nowMs'>,
     propose: (command: Command) => Promise<Result>,
     countKeys: CountKeys,
   ) {
