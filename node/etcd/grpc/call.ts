@@ -61,6 +61,10 @@ export class Call {
     this.#stream.isReadOnly = true;
   }
 
+  get isReadOnly(): boolean {
+    return this.#stream.isReadOnly === true;
+  }
+
   /** Returns a metadata value. Repeated values are joined with commas. */
   metadata(name: string): string | undefined {
     const value = this.#headers[name];
