@@ -47,6 +47,23 @@ test('a user is ignored if the source has authentication disabled', async (t) =>
   assert.equal((await connection.position()).revision, 5);
 });
 
+test('after the source has enabled authentication, a denied call without a token causes one login', async (t) => {
+  const source = { hasAuth: false, permitsUser: true, logins: 0 };
+  const connection = await connectTo(t, ROOT, (name, token) => {
+    if (name === 'Authenticate') {
+      if (!source.hasAuth) fail(Code.FailedPrecondition, 'etcdserver: authentication is not enabled');
+      return { token: `token ${++source.logins}` };
+    }
+    const isPermitted = !source.hasAuth || (token !== undefined && source.permitsUser);
+    return isPermitted ? REPLY : fail(Code.PermissionDenied, 'etcdserver: permission denied');
+  });
+  source.hasAuth = true;
+  assert.equal((await connection.position()).revision, 5);
+  source.permitsUser = false;
+  await assert.rejects(connection.position(), { name: 'FollowError', message: /root role/ });
+  assert.equal(source.logins, 1);
+});
+
 test('wrong or missing credentials are errors for the user that name the flag', async (t) => {
   const expected = { name: 'FollowError', message: /--source-user/ };
   const wrong = () => fail(Code.InvalidArgument, 'etcdserver: authentication failed, invalid user ID or password');

@@ -311,7 +311,8 @@ class MemberConnection implements SourceConnection {
       try {
         return await this.#grpc.call<object, Reply>(called, request, headers, TIMEOUT_MS, maxBytes);
       } catch (error) {
-        if (this.#options.user === null || !needsLogin(error)) throw translated(error);
+        const mayLackToken = attempt === 1 && headers['token'] === undefined;
+        if (this.#options.user === null || !needsLogin(error, mayLackToken)) throw translated(error);
         if (attempt === 2) throw new SourceUnavailable(`the source rejected a new token: ${error.message}`);
         if (this.#login === login) this.#login = null;
       }
@@ -356,9 +357,13 @@ function parseStatus(body: string): ApiStatus {
   }
 }
 
-function needsLogin(error: unknown): error is GrpcError {
+/**
+ * @param mayLackToken whether the source may have enabled authentication since the last login. It then takes the client
+ * certificate's name for the user, and denies permission.
+ */
+function needsLogin(error: unknown, mayLackToken: boolean): error is GrpcError {
   const cause = classifyRefusal(error);
-  return cause === 'TokenOutdated' || cause === 'TokenMissing';
+  return cause === 'TokenOutdated' || cause === 'TokenMissing' || (cause === 'PermissionDenied' && mayLackToken);
 }
 
 /** Turns a gRPC error into a transient error or into a message for the user. */

@@ -26,7 +26,8 @@ type RequestOwner = {
 
 type AuthFailure =
   | { readonly kind: 'Login'; readonly user: string; readonly reason: string }
-  | { readonly kind: 'Token'; readonly token: string; readonly reason: string };
+  | { readonly kind: 'Token'; readonly token: string; readonly reason: string }
+  | { readonly kind: 'Certificate'; readonly user: string };
 
 export class ClientRequest implements Pacer {
   readonly client: Client;

@@ -193,6 +193,11 @@ export class EtcdContext {
     });
   }
 
+  /** Checks the permission for the status, the members and the alarms. @throws RequestError */
+  requireHealthAccess(call: Call): void {
+    this.memberOf(call).require(this.hasEtcdFlags ? 'checkHealth' : 'describeCluster');
+  }
+
   /**
    * Rejects the call on a learner of `quorate etcd`, which serves only local reads, as in etcd. A learner of
    * `quorate node` reports ready, so a load balancer sends it every kind of call.

@@ -11,6 +11,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   bootstrap_failed: 'The member could not bootstrap or join a cluster.',
   certificate_created: 'The member generated a self-signed certificate for `--auto-tls` or `--peer-auto-tls`.',
   certificate_expired: "One of the member's own certificates has expired.",
+  certificate_user_unknown: 'A request without a token was refused, because its client certificate names no user.',
   checksums_differ: 'The leader found that the checksums of the members differ at a revision.',
   client_connection_failed:
     "The member closed a client's connection after an internal error. Report a bug with this line.",

@@ -74,9 +74,12 @@ export function clusterMethods(etcd: EtcdContext): Methods {
       listRequest.decode,
       listResponse.encode,
       async ({ linearizable }, call) => {
-        if (!linearizable) return listedHere(etcd, call);
-        etcd.assertServesAllCalls(call);
-        return listed(etcd, call);
+        if (linearizable) {
+          etcd.assertServesAllCalls(call);
+          etcd.requireHealthAccess(call);
+          await etcd.member.readBarrier({ timeoutMs: call.timeoutMs });
+        }
+        return listedHere(etcd, call);
       },
     ),
     '/etcdserverpb.Cluster/MemberPromote': unary(
@@ -156,7 +159,7 @@ async function listed(etcd: EtcdContext, call: Call): Promise<Members> {
 
 async function listedHere(etcd: EtcdContext, call: Call): Promise<Members> {
   const status = await etcd.member.status();
-  etcd.memberOf(call).require('describeCluster');
+  etcd.requireHealthAccess(call);
   const header = headerMessage(etcd.header());
   const membership = status.state === 'Parked' ? null : status.membership;
   return { header, members: membership === null ? [] : membersOf(etcd, membership) };

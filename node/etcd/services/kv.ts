@@ -1,6 +1,7 @@
 /** `etcdserverpb.KV`. */
 
 import { maxHeldResultBytes } from '../../admission/streamed-response.ts';
+import { UnknownCertificateUser } from '../../server/auth/authorized-member.ts';
 import { encodeWriteResult } from '../../server/reads/paced-encoding.ts';
 import type { ReadOptions, WriteOptions } from '../../server/types.ts';
 import { payloadBytes } from '../../store/commands.ts';
@@ -87,8 +88,13 @@ async function range(etcd: EtcdContext, request: RangeRequest, call: Call): Prom
   call.markReadOnly();
   const consistency = request.serializable ? 'serializable' : 'linearizable';
   if (consistency === 'linearizable') etcd.assertServesAllCalls(call);
-  const result = await etcd.memberOf(call).range(toRange(request), readOptions(etcd, call, consistency));
-  return { header: etcd.header(result.revision), result };
+  try {
+    const result = await etcd.memberOf(call).range(toRange(request), readOptions(etcd, call, consistency));
+    return { header: etcd.header(result.revision), result };
+  } catch (error) {
+    // `etcdctl endpoint health` reads a key, and counts only this refusal as healthy.
+    throw error instanceof UnknownCertificateUser && etcd.hasEtcdFlags ? etcdError('permissionDenied') : error;
+  }
 }
 
 function decodeTxnWithinBudget(etcd: EtcdContext, message: Buffer, call: Call): DecodedTxn {

@@ -51,6 +51,7 @@ type HandlerWork = keyof typeof HANDLER_NEEDS;
 /** A call to the leader is repeated if users or roles change between its check and its effect. */
 const MAX_LEADER_ATTEMPTS = 3;
 const CONFIRMATION: RequestOptions = { timeoutMs: 60_000 };
+const TOKEN_REQUIRED = 'authentication is enabled: send a token from POST /v3/auth/authenticate';
 
 class Caller {
   readonly #member: Member;
@@ -275,7 +276,8 @@ class Caller {
       if (this.#credentials.areRequired && sourceOf(this.#member.replication()) === null) throw authRequired();
       return;
     }
-    const { rank, keys, exempts } = 'rule' in asked ? needsOf(asked) : asked;
+    const { rank, keys, exempts, acceptsAnyCertificate } = 'rule' in asked ? needsOf(asked) : asked;
+    if (acceptsAnyCertificate && this.#unknownUserIn(state) !== null) return;
     const user = this.#userIn(state, keys.length > 0);
     if (rank === 'Root' && !isRoot(state, user.name) && !exempts?.(user)) throw rootRequired(user.name);
     const missing = keys.find((need) => !permits(state, user.name, need));
@@ -341,10 +343,29 @@ class Caller {
       token === undefined
         ? state.users.find(({ name }) => name === certificateName())
         : tokens.userOf(state, token, nowMs(), concernsKeys);
-    if (!user) throw unauthenticated('authentication is enabled: send a token from POST /v3/auth/authenticate');
+    if (!user) {
+      const unknown = this.#unknownUserIn(state);
+      if (unknown === null) throw unauthenticated(TOKEN_REQUIRED);
+      this.#request.authFailure = { kind: 'Certificate', user: unknown };
+      throw new UnknownCertificateUser();
+    }
     this.#verified = { user, tokenKey: state.tokenKey };
     this.#recordUser(user.name);
     return user;
+  }
+
+  /** The certificate's name, if it is the request's only credential and no user has it. */
+  #unknownUserIn({ users }: AuthState): string | null {
+    const { token, certificateName } = this.#credentials;
+    const name = token() === undefined ? certificateName() : null;
+    return name && !users.some((user) => user.name === name) ? name : null;
+  }
+}
+
+/** To the client, this looks like missing credentials, so that a client with a password logs in. */
+export class UnknownCertificateUser extends RequestError {
+  constructor() {
+    super('unauthenticated', TOKEN_REQUIRED);
   }
 }
 

@@ -1,4 +1,4 @@
-/** Logs failed logins and rejected tokens. A line never contains a password or a token. */
+/** Logs failed logins, rejected tokens and certificates without a user. A line never contains a password or a token. */
 import type { Admission } from '../../admission/admission.ts';
 import type { Log } from '../../runtime/log.ts';
 import { RateLimitedLog } from '../../runtime/rate-limited-log.ts';
@@ -10,8 +10,14 @@ export function logAuthFailures(admission: Admission, log: Log): void {
   const limited = (event: string) =>
     new RateLimitedLog((line) => log('warn', event, line), admission.clock, LINES_PER_HOST);
   const logs = { Login: limited('login_failed'), Token: limited('token_rejected') };
+  // Every probe of `etcdctl endpoint health` with such a certificate causes a refusal, so it is no warning.
+  const certificates = new RateLimitedLog((line) => log('info', 'certificate_user_unknown', line), admission.clock, 1);
   admission.onRequestEnd(({ authFailure: failure, client, method }) => {
     if (failure === null) return;
+    if (failure.kind === 'Certificate') {
+      const user = failure.user.slice(0, MAX_NAME_CHARACTERS);
+      return certificates.log(`${client.host.address} ${user}`, () => ({ client: client.address, user, method }));
+    }
     logs[failure.kind].log(client.host.address, () => ({
       client: client.address,
       user: (failure.kind === 'Login' ? failure.user : claimedUserOf(failure.token))?.slice(0, MAX_NAME_CHARACTERS),

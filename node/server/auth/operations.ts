@@ -68,6 +68,8 @@ export const OPERATIONS: { readonly [N in keyof Operations]: Rule<Parameters<Ope
 export const HANDLER_NEEDS = {
   /** The status, members and alarms, where they are not public. */
   describeCluster: () => ANY_USER,
+  /** The same over the gRPC API of `quorate etcd`, where the certificates of probes often name no user. */
+  checkHealth: (): Needs => ({ ...ANY_USER, acceptsAnyCertificate: true }),
   /** An error that says whether a lease exists or is valid. */
   describeLease: () => ANY_USER,
   getUser: (name: string): Needs => ({ ...ROOT_ROLE, exempts: (user) => user.name === name }),

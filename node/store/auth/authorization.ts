@@ -17,6 +17,8 @@ export type Needs = {
   readonly leases: readonly bigint[];
   /** Whether this user can do without the root role. */
   readonly exempts?: (user: User) => boolean;
+  /** Whether a request without a token can do without a user, if it has a verified client certificate. */
+  readonly acceptsAnyCertificate?: true;
 };
 
 export const ANY_USER: Needs = { rank: 'User', keys: [], leases: [] };

@@ -44,7 +44,7 @@ async function respond(etcd: EtcdContext, request: AlarmRequest, call: Call): Pr
   const caller = etcd.memberOf(call);
   switch (request.action) {
     case GET: {
-      caller.require('describeCluster');
+      etcd.requireHealthAccess(call);
       await member.readBarrier({ timeoutMs: call.timeoutMs });
       const raised = await raisedAlarms(member, call.timeoutMs);
       caller.recheck();

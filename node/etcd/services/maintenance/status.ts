@@ -32,7 +32,7 @@ export async function status(etcd: EtcdContext, call: Call): Promise<StatusRespo
   // After a restart, wait for the member to catch up, so that clients do not see its position go backward. If that
   // takes too long, report the current position before the client times out.
   await etcd.member.caughtUp({ timeoutMs: etcd.limits.requestTimeoutMs / 2 }).catch(() => undefined);
-  if (!etcd.policies.anonymousStatus) etcd.memberOf(call).require('describeCluster');
+  if (!etcd.policies.anonymousStatus) etcd.requireHealthAccess(call);
   const own = await etcd.member.status();
   const running = own.state === 'Parked' ? null : own;
   const membership = running?.membership ?? null;

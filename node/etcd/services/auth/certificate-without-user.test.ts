@@ -1,0 +1,86 @@
+/** A client certificate from the trusted CA, whose common name is not a user. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { type TestContext, test } from 'node:test';
+import { logAuthFailures } from '../../../server/auth/failure-log.ts';
+import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
+import { issue, makeCa, makeTlsPaths } from '../../../transport/testing/certificates.ts';
+import { ReloadingTls } from '../../../transport/tls.ts';
+import { enableAuth } from '../../testing/enable-auth.ts';
+import { GrpcClient, type Message } from '../../testing/grpc-client.ts';
+
+const OK = '0';
+const USER_EMPTY = '3 etcdserver: user name is empty';
+const AS_ETCD = { reconfiguration: { strictReconfigCheck: false, maxLearners: null, connectedMs: () => null } };
+
+type Row = readonly [path: string, type: string, request: Message];
+
+const key = Buffer.from('k');
+const HEALTH_CHECKS: readonly Row[] = [
+  ['Maintenance/Status', 'Status', {}],
+  ['Cluster/MemberList', 'MemberList', {}],
+  ['Cluster/MemberList', 'MemberList', { linearizable: true }],
+  ['Maintenance/Alarm', 'Alarm', {}],
+];
+const RANGE: Row = ['KV/Range', 'Range', { key }];
+const OTHER_CALLS: readonly Row[] = [
+  ['KV/Put', 'Put', { key }],
+  ['KV/Txn', 'Txn', { success: [{ request_range: { key } }] }],
+  ['Lease/LeaseGrant', 'LeaseGrant', { TTL: 60 }],
+  ['Lease/LeaseTimeToLive', 'LeaseTimeToLive', { ID: 7 }],
+  ['Lease/LeaseLeases', 'LeaseLeases', {}],
+  ['Cluster/MemberRemove', 'MemberRemove', { ID: 404 }],
+  ['Maintenance/Alarm', 'Alarm', { action: 'DEACTIVATE' }],
+  ['Maintenance/Alarm', 'Alarm', { action: 'ACTIVATE', alarm: 'NOSPACE' }],
+  ['Maintenance/HashKV', 'HashKV', {}],
+  ['Auth/UserList', 'AuthUserList', {}],
+];
+
+const [ca, foreignCa] = await Promise.all([makeCa('clients'), makeCa('others')]);
+
+async function start(t: TestContext, flags: object, issuer = ca) {
+  const [server, probe] = [makeTlsPaths(t), makeTlsPaths(t)];
+  await Promise.all([issue(ca, server, ['127.0.0.1']), issue(issuer, probe, ['probe'])]);
+  const tls = { files: new ReloadingTls(server, () => undefined), clientCertificates: 'Request' } as const;
+  const etcd = await enableAuth(t, new SimpleTokens(), { tls }, { anonymousStatus: false, ...flags });
+  const pair = { ca: ca.pem, cert: readFileSync(probe.certPath, 'utf8'), key: readFileSync(probe.keyPath, 'utf8') };
+  const client = await GrpcClient.connect(t, etcd.url, pair);
+  const assertAll = async (rows: readonly Row[], expected: string, headers = {}): Promise<void> => {
+    for (const [path, type, request] of rows) {
+      const types = [`etcdserverpb.${type}Request`, `etcdserverpb.${type}Response`] as const;
+      const { code, message } = await client.outcome(`/etcdserverpb.${path}`, types, request, headers);
+      assert.equal(`${code} ${message}`.trim(), expected, path);
+    }
+  };
+  return { etcd, assertAll };
+}
+
+test("with etcd's flags, it can check health and nothing else", async (t) => {
+  const { etcd, assertAll } = await start(t, AS_ETCD);
+  const logged: unknown[] = [];
+  logAuthFailures(etcd.member.admission, (_level, event, fields) => logged.push([event, (fields as Message)['user']]));
+  etcd.member.calls.length = 0;
+  await assertAll(HEALTH_CHECKS, OK);
+  assert.equal(etcd.member.calls.filter(([name]) => name === 'readBarrier').length, 2);
+  assert.deepEqual(logged, []);
+  await assertAll([RANGE], '7 etcdserver: permission denied');
+  await assertAll(OTHER_CALLS, USER_EMPTY);
+  assert.deepEqual(logged, [['certificate_user_unknown', 'probe']]);
+});
+
+test('a token decides alone, whether it is valid or not', async (t) => {
+  const { etcd, assertAll } = await start(t, AS_ETCD);
+  await assertAll([...HEALTH_CHECKS, RANGE], '16 etcdserver: invalid auth token', { token: 'expired' });
+  await assertAll([...HEALTH_CHECKS, RANGE], OK, { token: await etcd.tokenOf('root', 'secret') });
+});
+
+test('a certificate from another CA cannot check health', async (t) => {
+  const { assertAll } = await start(t, AS_ETCD, foreignCa);
+  const rejected = `${USER_EMPTY}: the client certificate was rejected (UNABLE_TO_VERIFY_LEAF_SIGNATURE)`;
+  await assertAll([...HEALTH_CHECKS, RANGE], rejected);
+});
+
+test("without etcd's flags, it counts as no credentials", async (t) => {
+  const { assertAll } = await start(t, {});
+  await assertAll([...HEALTH_CHECKS, RANGE], USER_EMPTY);
+});
