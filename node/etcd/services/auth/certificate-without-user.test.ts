@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 /** A client certificate from the trusted CA, whose common name is not a user. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
