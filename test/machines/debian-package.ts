@@ -26,6 +26,19 @@ export function currentPackage(): Promise<DebianPackage> {
   return buildOnce(version, `"$NODE" tools/deb/main.ts --arch ${ARCH} --compression none --out "$WORK"`);
 }
 
+/** The same code as a later release, with that version in the package's metadata and in the program. */
+export async function nextPackage(): Promise<DebianPackage> {
+  const { file } = await currentPackage();
+  const next = `${Number.parseInt(version, 10) + 1}.0.0`;
+  return buildOnce(
+    next,
+    `dpkg-deb --raw-extract '${file}' "$WORK/tree"; cd "$WORK/tree"
+    sed -i 's/^Version: .*/Version: ${next}/' DEBIAN/control
+    find usr/lib/quorate/cli -name '*.js' -exec sed -i 's/version: "${version}"/version: "${next}"/' {} +
+    dpkg-deb -Znone --build . "$WORK"`,
+  );
+}
+
 /** @param script writes the package into the empty directory `$WORK` */
 async function buildOnce(packageVersion: string, script: string): Promise<DebianPackage> {
   const file = path.join(directory, `quorate_${packageVersion}_${ARCH}.deb`);

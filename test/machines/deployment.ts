@@ -1,4 +1,5 @@
 /** Deploys Quorate with the commands of the deployment guide. */
+import type { Line } from '../docs/console-lines.ts';
 import { until } from '../harness/until.ts';
 import { currentPackage } from './debian-package.ts';
 import type { Machine } from './machines.ts';
@@ -23,7 +24,34 @@ export async function startCluster(members: readonly Machine[], admin: Machine):
   await Promise.all(members.map((member) => member.follow([...tls.step(4), ...systemd.step(1), ...systemd.step(3)])));
   // A busy machine may take longer than the guide's timeout.
   await untilReady(members);
-  await admin.follow(systemd.step(4));
+  await admin.follow(withLongTimeouts(systemd.step(4)));
+}
+
+/** Starts a cluster of only m1, with the example configuration but without TLS. */
+export async function startSingleMember(member: Machine): Promise<void> {
+  await member.run(`sudo mkdir /etc/quorate
+    sed '/-tls-/d; s#^initial-cluster:.*#initial-cluster: m1=http://10.0.0.1:2379#' /usr/share/quorate/member.yaml |
+      sudo tee /etc/quorate/member.yaml
+    sudo systemctl enable --now quorate`);
+}
+
+/**
+ * Follows the guide to users, and answers its password prompts from a file. Afterward, the administrator's certificate
+ * has the root role, and the user `me` has the password `secret`.
+ */
+export async function enableAuthentication(admin: Machine): Promise<void> {
+  const answerPrompts = (command: string): string =>
+    command
+      .replace(/user add (?:root|me)/, '$& --new-password-file password')
+      .replace(/--user \w+/, '$& --password-file password');
+  const lines = new Section('docs/guides/users.md', 'Enable authentication').lines();
+  await admin.run('echo secret >password');
+  await admin.follow(withLongTimeouts(lines.map((line) => ({ ...line, text: answerPrompts(line.text) }))));
+}
+
+/** A busy machine may exceed the CLI's default of five seconds. */
+export function withLongTimeouts(lines: readonly Line[]): readonly Line[] {
+  return lines.map((line) => ({ ...line, text: line.text.replace(/^quorate .*/, '$& --timeout 1m') }));
 }
 
 /** Waits until each member's health port reports that it is ready. */
@@ -37,7 +65,7 @@ export async function untilReady(members: readonly Machine[]): Promise<void> {
   }
 }
 
-export async function isReady(member: Machine): Promise<boolean> {
+async function isReady(member: Machine): Promise<boolean> {
   const curl = `curl --silent --output /dev/null --write-out '%{http_code}' ${member.address}:2381/readyz || true`;
   return (await member.runAsRoot(curl)) === '200';
 }

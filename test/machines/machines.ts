@@ -62,7 +62,8 @@ export class Machine {
 
   /** Runs a command as an ordinary user with sudo. Variables and functions persist, so run one command at a time. */
   run(command: string): Promise<string> {
-    return this.#shell.run(command).catch((error: Error) => {
+    // `set -e` alone ignores the failure of `a` in `a && b`.
+    return this.#shell.run(`${command}\n(exit $?)`).catch((error: Error) => {
       throw new Error(`on ${this.name}: ${error.message}`);
     });
   }

@@ -35,7 +35,7 @@ Description: replicated key-value store with the etcd v3 API
 }
 
 /** Only a tilde sorts a prerelease, such as 1.0.0-rc.1, before its release. */
-export function toDebianVersion(version: string): string {
+function toDebianVersion(version: string): string {
   return version.replaceAll('-', '~');
 }
 

@@ -43,6 +43,7 @@ export const prerequisites = {
   },
   curl: programs(['curl'], fromApt('curl')),
   iproute2: programs(['ip'], fromApt('iproute2')),
+  jq: programs(['jq'], fromApt('jq')),
   mmdebstrap: programs(['mmdebstrap', 'ip', 'newuidmap'], fromApt('mmdebstrap iproute2 uidmap')),
   openssl: programs(['openssl'], fromApt('openssl')),
   zsh: programs(['zsh'], fromApt('zsh')),

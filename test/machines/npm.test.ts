@@ -1,0 +1,84 @@
+// @test {"needs": ["machines", "systemd", "curl", "openssl", "git-history", "system-node"], "releaseOnly": true}
+
+/** A cluster that was installed from 0.10.0's npm package moves to the Debian package. The tests run in order. */
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { after, before, test } from 'node:test';
+import { VERSION } from '../../node/process/version.ts';
+import { releases } from '../../tools/release/releases.ts';
+import { runCommand } from '../../tools/run-command.ts';
+import { root } from '../docs/console-lines.ts';
+import { releasedTree } from '../upgrade/released-tree.ts';
+import { currentPackage } from './debian-package.ts';
+import { DEPLOYMENT_GUIDE, startCluster, untilReady } from './deployment.ts';
+import { underLoad } from './load.ts';
+import { bootMachines, type Machine } from './machines.ts';
+import { Section } from './manual.ts';
+
+const released = await releasedTree(releases.find(({ version }) => version === '0.10.0')!);
+const { file, placeholders } = await currentPackage();
+
+const machines = await bootMachines(3);
+after(() => machines[Symbol.asyncDispose]());
+const members = machines.all;
+const [admin, m2] = members as [Machine, Machine, Machine];
+
+/** The machines reach no registry, so npm links a tree that has its dependencies, instead of installing a tarball. */
+function shareTree(tree: string, name: string): string {
+  const copy = 'cp --archive --link "$0" "$1" || { rm -rf "$1"; cp --archive "$0" "$1"; }; chmod 755 "$1"';
+  runCommand('sh', ['-c', copy, tree, path.join(machines.share, name)]);
+  return `--ignore-scripts --offline /share/${name}`;
+}
+
+async function readVersion(member: Machine): Promise<string> {
+  return JSON.parse(
+    await admin.run(
+      `curl -sS --cacert $QUORATE_CA --cert $QUORATE_CERT --key $QUORATE_KEY https://${member.address}:2379/version`,
+    ),
+  ).quorate;
+}
+
+before(async () => {
+  const source = shareTree(released, 'released');
+  const lines = new Section(DEPLOYMENT_GUIDE, 'Install with npm').lines();
+  for (const member of members) {
+    for (const name of ['quorate.service', 'member.yaml'])
+      await member.receive(path.join(released, 'examples/machines', name));
+    await member.follow(lines.map((line) => ({ ...line, text: line.text.replace(/\S+\.tgz/, source) })));
+  }
+  await startCluster(members, admin);
+});
+
+test("0.10.0's unit runs this version unchanged", async () => {
+  assert.equal(await readVersion(m2), '0.10.0');
+  await m2.run(`sudo npm install --global ${shareTree(root, 'current')}; sudo systemctl restart quorate`);
+  await untilReady([m2]);
+  assert.equal(await m2.show('quorate', 'Type'), 'simple');
+  assert.equal(await readVersion(m2), VERSION.quorate);
+});
+
+test("with npm's launcher, the current unit also waits for the member, and reports a failed start", async () => {
+  await m2.receive(path.join(root, 'examples/machines/quorate.service'));
+  await m2.run('sudo cp quorate.service /etc/systemd/system/; sudo systemctl daemon-reload');
+  await m2.run("echo 'log-levle: debug' | sudo tee --append /etc/quorate/member.yaml");
+  await assert.rejects(m2.run('sudo systemctl restart quorate'), /Job for quorate.service failed/);
+  await m2.run('sudo systemctl stop quorate; sudo sed -i /log-levle/d /etc/quorate/member.yaml');
+  await m2.run('sudo systemctl start quorate');
+  assert.equal(await readVersion(m2), VERSION.quorate);
+});
+
+test('the members move to the Debian package one at a time, and no write fails', async (t) => {
+  const lines = new Section('docs/guides/upgrading.md', 'Move from npm to the Debian package', placeholders).lines();
+  await underLoad(t, admin, members, async () => {
+    for (const member of members) {
+      await member.receive(file);
+      await member.follow(lines);
+    }
+  });
+  for (const member of members) {
+    const program = await member.runAsRoot(`readlink /proc/${await member.show('quorate', 'MainPID')}/exe`);
+    assert.equal(program, '/usr/lib/quorate/bin/node');
+    assert.equal(await member.show('quorate', 'UnitFileState'), 'enabled');
+  }
+  assert.equal(await admin.run('quorate get greeting --timeout 1m'), 'hello');
+});
