@@ -9,6 +9,7 @@ import { createClient } from '../../client/client.ts';
 import { calls, key } from '../../node/etcd/testing/every-call.ts';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
 import { readEvents } from '../../node/http-api/testing/read-events.ts';
+import { RequestError } from '../../node/runtime/request-error.ts';
 import type { LocalMember } from '../../node/server/member.ts';
 import { PATIENT, startTestCluster, startWithFollower } from '../../node/server/testing/test-cluster.ts';
 import { proposeAsRoot } from '../../node/server/testing/test-users.ts';
@@ -85,6 +86,15 @@ test('a write that times out after it was forwarded reports an unknown outcome',
   follower.aheadMs += 61_000;
   assert.match(((await (await overHttp).json()) as ApiErrorBody).error.code, /^(timeout|outcome_unknown)$/);
   assert.match((await overGrpc).message, /^etcdserver: request timed out/);
+});
+
+test('the etcd API reports every unknown outcome as a timeout, which clients do not retry blindly', async (t) => {
+  const { member, caller } = await startAlone(t);
+  for (const code of ['timeout', 'outcome_unknown'] as const) {
+    t.mock.method(member, 'propose', () => Promise.reject(new RequestError(code, 'injected')), { times: 1 });
+    const { message } = await caller.open('etcdserverpb.KV/Put', { key }).ended;
+    assert.match(message, /^etcdserver: request timed out/, code);
+  }
 });
 
 test('a command with a condition changes nothing unless the condition holds', async (t) => {
