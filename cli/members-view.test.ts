@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ApiStatus } from '../client/api/status.ts';
 import { createClient } from '../client/client.ts';
 import { deadEndpoint, FakeMember, json } from '../client/testing/fake-member.ts';
-import { statusRows, versionLines, viewMembers } from './members-view.ts';
+import { statusRows, summaryLines, viewMembers } from './members-view.ts';
 
 const status: ApiStatus = {
   name: 'm1',
@@ -181,12 +181,18 @@ test('a silent default stays if members share a client URL, because it may be on
   assert.deepEqual((await summarize([first.url, silent], true)).slice(1), [[null, silent, 'no: connection refused']]);
 });
 
-test('each version lists its members once', () => {
+test('each cluster ID and each version lists its members once, by name', () => {
   const members = [
-    { name: 'm1', version: '0.11.0' },
-    { name: 'm2', version: '0.10.0' },
-    { name: 'm3', version: '0.11.0' },
-    { name: 'm1', version: '0.11.0' },
+    { name: 'm3', version: '0.11.0', cluster_id: 'a1' },
+    { name: 'm2', version: '0.10.0', cluster_id: 'b2' },
+    { name: 'm1', version: '0.11.0', cluster_id: 'a1' },
+    { name: 'm1', version: '0.11.0', cluster_id: 'a1' },
+    { name: 'm4', version: '0.11.0' },
   ];
-  assert.deepEqual(versionLines(members), ['version 0.11.0: m1, m3', 'version 0.10.0: m2']);
+  assert.deepEqual(summaryLines(members), [
+    'cluster a1: m1, m3',
+    'cluster b2: m2',
+    'version 0.11.0: m1, m3, m4',
+    'version 0.10.0: m2',
+  ]);
 });

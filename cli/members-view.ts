@@ -180,9 +180,13 @@ export function statusRows(views: readonly (MemberView | UnlocatedMember)[]): Ce
   });
 }
 
-/** One line for each version, such as `version 0.11.0: m1, m2`. */
-export function versionLines(statuses: readonly Pick<ApiStatus, 'name' | 'version'>[]): string[] {
-  return [...Map.groupBy(statuses, ({ version }) => version)].map(([version, members]) =>
-    printable(`version ${version}: ${[...new Set(members.map(({ name }) => name))].join(', ')}`),
+/** One line for each cluster ID and each version, such as `version 0.11.0: m1, m2`. */
+export function summaryLines(statuses: readonly Pick<ApiStatus, 'name' | 'cluster_id' | 'version'>[]): string[] {
+  const facts = [
+    ...statuses.flatMap(({ name, cluster_id: id }) => (id === undefined ? [] : { name, fact: `cluster ${id}` })),
+    ...statuses.map(({ name, version }) => ({ name, fact: `version ${version}` })),
+  ];
+  return [...Map.groupBy(facts, ({ fact }) => fact)].map(([fact, members]) =>
+    printable(`${fact}: ${[...new Set(members.map(({ name }) => name))].sort().join(', ')}`),
   );
 }

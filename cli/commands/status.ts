@@ -5,8 +5,8 @@ import {
   type MemberView,
   statusHeaders,
   statusRows,
+  summaryLines,
   type UnlocatedMember,
-  versionLines,
   viewMembers,
 } from '../members-view.ts';
 import { replicationLine } from '../replication-line.ts';
@@ -20,7 +20,8 @@ export function define(command: Command): void {
         'after',
         `
 Each member reports its own view. LAG is the number of committed entries that it has not applied yet.
-The members' versions and the newest revision follow on standard error. The exit code is 1 if any member is unhealthy.
+The members' cluster IDs and versions, and the newest revision, follow on standard error.
+The exit code is 1 if any member is unhealthy.
 Every member of the cluster has a row. A default endpoint has none if it is silent and belongs to no member.
 
 Examples:
@@ -45,7 +46,7 @@ function printTable(views: readonly (MemberView | UnlocatedMember)[]): void {
   const line = replicationLine(statuses.find(({ role }) => role === 'Leader') ?? statuses[0] ?? {});
   printLines([...renderTable(statusHeaders, statusRows(views)), ...(line === null ? [] : ['', line])]);
   const revisions = statuses.flatMap(({ revision }) => revision ?? []);
-  const summary = [...versionLines(statuses), ...(revisions.length > 0 ? [`revision ${Math.max(...revisions)}`] : [])];
+  const summary = [...summaryLines(statuses), ...(revisions.length > 0 ? [`revision ${Math.max(...revisions)}`] : [])];
   // Scripts read the columns of standard output by position, and treat each line as a member.
   if (summary.length > 0) process.stderr.write(`\n${summary.join('\n')}\n`);
 }

@@ -71,7 +71,11 @@ async function checkCommands(t: TestContext, { hasTls }: { readonly hasTls: bool
       { env },
     );
     assert.equal(code, 0, `${command}: ${stderr}`);
-    assert.match(stderr, command === 'status' ? /^\nversion \S+: db-0\nrevision 2\n$/ : /^$/, command);
+    assert.match(
+      stderr,
+      command === 'status' ? /^\ncluster \w+: db-0\nversion \S+: db-0\nrevision 2\n$/ : /^$/,
+      command,
+    );
     assert.match(stdout, /db-0/, command);
   }
 }
