@@ -10,7 +10,7 @@ import type { Credentials, RunningCall, Token } from './credentials.ts';
 import { FailureSummary } from './failure-summary.ts';
 import { IDEMPOTENCY_HEADER, type Request } from './http-request.ts';
 import { readJson } from './response-body.ts';
-import { type FailureListener, tooLateToRetry, unknownAfter } from './retry.ts';
+import { type FailureListener, isProxyError, tooLateToRetry, unknownAfter } from './retry.ts';
 import { type Read, Transport, type TransportOptions } from './transport.ts';
 
 export type CallOptions = {
@@ -24,7 +24,12 @@ export const callOptions: Kinds<CallOptions> = { signal: abortSignal, timeoutMs:
 
 /** The key of an internal call option, which receives each transient failure while the call is still retrying. */
 export const ON_FAILURE: unique symbol = Symbol('onFailure');
-export type ObservedCallOptions = CallOptions & { readonly [ON_FAILURE]?: FailureListener };
+/** The key of an internal call option, which marks the calls of established work. See `isOutage`. */
+export const IS_ESTABLISHED: unique symbol = Symbol('isEstablished');
+export type InternalCallOptions = CallOptions & {
+  readonly [ON_FAILURE]?: FailureListener;
+  readonly [IS_ESTABLISHED]?: boolean;
+};
 
 export type CallerOptions = TransportOptions & {
   readonly endpoints: readonly string[];
@@ -79,21 +84,24 @@ export class Caller {
   }
 
   /** Makes a call. `read` runs inside the attempt, so a truncated response is retried like a missing one. */
-  async call<T>(request: Request, options: ObservedCallOptions, read: Read<T>): Promise<T> {
+  async call<T>(request: Request, options: InternalCallOptions, read: Read<T>): Promise<T> {
     checkOptions(options, request.takes ?? callOptions);
     const { credentials, timeouts } = this.#options;
-    const { signal, [ON_FAILURE]: onFailure } = options;
+    const { signal, [ON_FAILURE]: onFailure, [IS_ESTABLISHED]: isEstablished = false } = options;
     const budget = new CallBudget(timeouts, describeCall(request, options, this.endpoints.length), performance.now());
-    const running = { budget, signal, onFailure };
+    const running = { budget, signal, onFailure, isEstablished };
     const callWith = (token: Token) => this.#tryEndpoints(withToken(request, token), running, read);
     try {
       return await (credentials === null ? callWith(null) : credentials.showTo(callWith, running));
     } catch (error) {
+      // The work repeats this call. No attempt has reported the error if it came from a login or the only attempt.
+      if (isEstablished && isProxyError(error)) this.#options.onRetry(error as QuorateError);
       throw budget.isInDoubt && signal?.aborted !== true ? unknownAfter(error) : error;
     }
   }
 
-  async #tryEndpoints<T>(request: Request, { budget, signal, onFailure }: RunningCall, read: Read<T>): Promise<T> {
+  async #tryEndpoints<T>(request: Request, running: RunningCall, read: Read<T>): Promise<T> {
+    const { budget, signal, onFailure, isEstablished } = running;
     const tokenWaitMs = this.#options.credentials === null ? 0 : performance.now() - budget.startedAtMs;
     const failures = new FailureSummary(budget, tokenWaitMs);
     const webPageEndpoints = new Set<number>();
@@ -109,13 +117,14 @@ export class Caller {
       else if ('value' in result) this.#preferred = at;
       if ('value' in result) return result.value;
 
+      const certainty = isEstablished && isProxyError(result.error) ? 'Unknown' : result.certainty;
       // The member may be hung. Start the next call at another member, so that it does not fail in the same way.
-      if (result.certainty === 'Unknown') this.leave(endpoint);
+      if (certainty === 'Unknown') this.leave(endpoint);
       if (result.error instanceof WebPageError && !request.retriesWebPages) webPageEndpoints.add(at);
       // A login page does not go away, so do not wait for the timeout.
       if (webPageEndpoints.size === this.endpoints.length) throw result.error;
       failures.add(endpoint, result.error, limits);
-      const step = budget.recordFailure(result, timer.report(), Math.random());
+      const step = budget.recordFailure({ ...result, certainty }, timer.report(), Math.random());
       if (step.kind === 'NotRetryable') throw result.error;
       if (step.kind === 'OutOfTime') throw failures.explain(result.error);
       this.#options.onRetry(result.error);

@@ -11,13 +11,14 @@ import { backoffMs, type FailureListener, isTokenRefused } from './retry.ts';
 /** A bearer token, or null to send none. */
 export type Token = string | null;
 
-type FetchToken = (onFailure: FailureListener) => Promise<Token>;
+type FetchToken = (onFailure: FailureListener, signal: AbortSignal) => Promise<Token>;
 /** `delayCause` returns the error that is delaying the current login, or null if none is known. */
 type Login = { readonly delayCause: () => QuorateError | null };
 export type RunningCall = {
   readonly budget: CallBudget;
   readonly signal: AbortSignal | undefined;
   readonly onFailure: FailureListener | undefined;
+  readonly isEstablished: boolean;
 };
 
 export class Credentials {
@@ -80,9 +81,14 @@ export class Credentials {
 
   #present(): Promise<Token> {
     if (this.#token === null) {
+      const abandoned = new AbortController();
       const token = this.#fetch((error) => {
         for (const { onFailure } of this.#waitingCalls) onFailure?.(error);
-      });
+        if (this.#waitingCalls.size > 0) return;
+        // Retries that no call waits for would keep a stopping process alive.
+        this.#token = this.#first;
+        abandoned.abort(error);
+      }, abandoned.signal);
       token.catch(() => {
         this.#token = this.#first;
       });

@@ -33,7 +33,7 @@ export function logIn(
     isReadOnly: true,
   };
   let delayCause: QuorateError | null = null;
-  const fetchToken = async (onFailure: FailureListener) => {
+  const fetchToken = async (onFailure: FailureListener, signal: AbortSignal) => {
     delayCause = null;
     const onRetry = (error: QuorateError): void => {
       delayCause = moreInformative(delayCause, error);
@@ -42,7 +42,7 @@ export function logIn(
     };
     const caller = new Caller({ ...anonymous, endpoints: endpoints(), onRetry });
     try {
-      return (await caller.json<{ token: string }>(request, {})).token;
+      return (await caller.json<{ token: string }>(request, { signal })).token;
     } catch (error) {
       throw error instanceof QuorateError ? moreInformative(delayCause, error) : error;
     }

@@ -71,6 +71,22 @@ export function isTransientError(error: QuorateError): boolean {
 }
 
 /**
+ * Whether work that runs in the background should wait for this error to pass.
+ *
+ * A proxy responds with 404 or 500 while it has no route to a member, as during a restart. So does a wrong endpoint,
+ * which waiting would hide. Only established work has ruled that out: a watch that has connected once, a lease that was
+ * granted, or a lock call that has joined its queue.
+ */
+export function isOutage(error: unknown, isEstablished: boolean): boolean {
+  return isProxyError(error) ? isEstablished : error instanceof QuorateError && isTransientError(error);
+}
+
+/** Whether this is a 404 or 500 that did not come from a member. */
+export function isProxyError(error: unknown): boolean {
+  return error instanceof QuorateError && error.code === 'invalid_answer' && [404, 500].includes(error.status);
+}
+
+/**
  * Errors that prove that no attempt of a write was applied. A member returns them only after it has checked the
  * idempotency key, which would have revealed an earlier success.
  *

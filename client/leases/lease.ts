@@ -1,8 +1,8 @@
 /** A lease that is renewed automatically until it is released. */
 import { checkOptions } from '../arguments.ts';
-import type { CallOptions } from '../calls/caller.ts';
+import { type CallOptions, type InternalCallOptions, IS_ESTABLISHED } from '../calls/caller.ts';
 import { getRequestQueue } from '../calls/request-queue.ts';
-import { isTransientError } from '../calls/retry.ts';
+import { isOutage } from '../calls/retry.ts';
 import { isLeaseGone, QuorateError } from '../errors.ts';
 import { writeOptions } from '../options.ts';
 import { waitMs } from '../wait.ts';
@@ -98,7 +98,8 @@ export class HeldLease {
   async #renewOnce(remainingMs: number, signal: AbortSignal): Promise<number | null> {
     const send = async (timeoutMs?: number): Promise<number> => {
       const sentAtMs = performance.now();
-      await this.#leases.keepAlive(this.id, { signal, timeoutMs });
+      const options: InternalCallOptions = { signal, timeoutMs, [IS_ESTABLISHED]: true };
+      await this.#leases.keepAlive(this.id, options);
       return sentAtMs;
     };
     // Only similar TTLs share a queue, because one attempt for a long lease can outlast a short lease.
@@ -106,7 +107,7 @@ export class HeldLease {
     try {
       return await queue.run(send, { signal, timeoutMs: remainingMs });
     } catch (error) {
-      if (error instanceof QuorateError && isTransientError(error)) return null;
+      if (isOutage(error, true)) return null;
       if (error instanceof QuorateError)
         throw new QuorateError('lease_lost', `lease ${this.id}: ${error.message}`, { cause: error });
       throw error;

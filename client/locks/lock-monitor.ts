@@ -5,8 +5,8 @@
  * which only makes the detection faster. A watch occupies a connection that lease renewals may need, and `fetch` does
  * not reveal the size of its pool. So the watches close whenever a poll stalls.
  */
-import { ON_FAILURE } from '../calls/caller.ts';
-import { isTransientError } from '../calls/retry.ts';
+import { IS_ESTABLISHED, ON_FAILURE } from '../calls/caller.ts';
+import { isOutage } from '../calls/retry.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import { type Entry, isSameEntry } from './lock-queue.ts';
@@ -141,7 +141,7 @@ class LockMonitor {
     try {
       const reads = batch.map(({ entry }) => ({ get: { key: entry.key, keys_only: true } }));
       // Without an idempotency key, a read-only transaction is a linearizable read, and writes no log entry.
-      const options = { signal, idempotencyKey: null, [ON_FAILURE]: recordFailure };
+      const options = { signal, idempotencyKey: null, [ON_FAILURE]: recordFailure, [IS_ESTABLISHED]: true };
       const { results } = await this.#client.txn({ then: reads }, options);
       for (const outage of this.#outageTimers()) outage.reset();
       for (const [at, { entry, resolve }] of batch.entries()) {
@@ -150,7 +150,7 @@ class LockMonitor {
       }
     } catch (error) {
       if (signal.aborted) return;
-      if (error instanceof QuorateError && isTransientError(error)) {
+      if (error instanceof QuorateError && isOutage(error, true)) {
         // A poll is not retried after a lost response. Repeat it soon, or one failed member would look like an outage.
         if (this.#outageTimers().length > 0) this.#pollWithin(FIRST_POLL_MS);
         return recordFailure(error);

@@ -1,17 +1,23 @@
 /** Decides how long a lock call keeps trying. */
-import { type ObservedCallOptions, ON_FAILURE } from '../calls/caller.ts';
+import { type InternalCallOptions, IS_ESTABLISHED, ON_FAILURE } from '../calls/caller.ts';
 import { getRequestQueue, type Priority } from '../calls/request-queue.ts';
-import { isTransientError } from '../calls/retry.ts';
+import { isOutage } from '../calls/retry.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import { waitMs } from '../wait.ts';
 import { OutageTimer } from './outage-timer.ts';
 
 /** A lock call in progress. `signal` is aborted when the call must give up. */
-export type Contender = { readonly client: Client; readonly signal: AbortSignal; readonly outage: OutageTimer };
+export type Contender = {
+  readonly client: Client;
+  readonly signal: AbortSignal;
+  readonly outage: OutageTimer;
+  /** Whether the call has ever waited in the lock's queue, even if it has since lost its place. */
+  readonly isEstablished: boolean;
+};
 
 type Limits = { readonly signal?: AbortSignal | undefined; readonly lockOutageTimeoutMs?: number | undefined };
-type Call<T> = (options: ObservedCallOptions) => Promise<T>;
+type Call<T> = (options: InternalCallOptions) => Promise<T>;
 
 const LONGEST_RETRY_PAUSE_MS = 1_000;
 
@@ -32,7 +38,7 @@ export async function contend<T>(
   const cancel = () => ended.abort(signal?.reason);
   signal?.addEventListener('abort', cancel, { once: true });
   try {
-    return await run({ client, signal: ended.signal, outage });
+    return await run({ client, signal: ended.signal, outage, isEstablished: false });
   } finally {
     signal?.removeEventListener('abort', cancel);
     outage.reset();
@@ -41,7 +47,7 @@ export async function contend<T>(
 
 /** Makes one call, and reports its failures and its success to the contender's timer and to `others`. */
 export async function observeCall<T>(
-  { signal, outage }: Contender,
+  { signal, outage, isEstablished }: Contender,
   call: Call<T>,
   others: Iterable<OutageTimer> = [],
 ): Promise<T> {
@@ -49,18 +55,18 @@ export async function observeCall<T>(
     for (const timer of [outage, ...others]) timer.recordFailure(error);
   };
   try {
-    const result = await call({ signal, [ON_FAILURE]: recordFailure });
+    const result = await call({ signal, [ON_FAILURE]: recordFailure, [IS_ESTABLISHED]: isEstablished });
     for (const timer of [outage, ...others]) timer.reset();
     return result;
   } catch (error) {
-    if (!signal.aborted && error instanceof QuorateError && isTransientError(error)) recordFailure(error);
+    if (!signal.aborted && error instanceof QuorateError && isOutage(error, isEstablished)) recordFailure(error);
     throw error;
   }
 }
 
 /** Repeats a waiter's call until it succeeds or fails permanently. */
 export async function retryCall<T>(contender: Contender, call: Call<T>, priority: Priority = 'High'): Promise<T> {
-  const { client, signal, outage } = contender;
+  const { client, signal, outage, isEstablished } = contender;
   const queued = queuedByClient.get(client) ?? new Set();
   queuedByClient.set(client, queued);
   const send = (): Promise<T> => {
@@ -78,7 +84,7 @@ export async function retryCall<T>(contender: Contender, call: Call<T>, priority
       // that a clock step has cut short is no sign of that.
       if (!client.hasConnected && error.code !== 'outcome_unknown') throw error;
       // A compaction can interrupt the reading of a queue that has several pages.
-      if (!isTransientError(error) && error.code !== 'compacted') throw error;
+      if (!isOutage(error, isEstablished) && error.code !== 'compacted') throw error;
     }
     await waitMs(LONGEST_RETRY_PAUSE_MS * Math.random(), signal);
   }

@@ -71,13 +71,20 @@ function acquire(client: Client, name: string, options: LockOptions): Promise<He
 async function claimInTurn(contender: Contender, name: string, options: LockOptions): Promise<HeldLock> {
   const { client, signal } = contender;
   const { ttlSeconds = TTL_SECONDS, value = '' } = options;
+  let isEstablished = false;
   for (;;) {
+    const candidate: Contender = { ...contender, isEstablished };
     let lost: AbortSignal | undefined;
     try {
       // Waiters that already have a lease go first. Otherwise a burst would renew all its leases before it got any lock.
-      const lease = await retryCall(contender, (call) => client.holdLease(ttlSeconds, call), 'Low');
+      const lease = await retryCall(candidate, (call) => client.holdLease(ttlSeconds, call), 'Low');
       lost = lease.lost;
-      return (await claim(contender, lease, (waiter) => waitForTurn(waiter, name, value, lease)))!;
+      const held = await claim(candidate, lease, async (waiter) => {
+        const place = await retryCall(waiter, (call) => joinQueue(client, name, value, lease, call));
+        isEstablished = true;
+        return waitForTurn({ ...waiter, isEstablished }, place, lease);
+      });
+      return held!;
     } catch (error) {
       signal.throwIfAborted();
       const hasLeaseEnded = lost?.aborted || (error instanceof QuorateError && error.code === 'lease_not_found');
@@ -185,10 +192,9 @@ async function claim(
   }
 }
 
-async function waitForTurn(waiter: Contender, name: string, value: string, lease: HeldLease): Promise<Place> {
+async function waitForTurn(waiter: Contender, place: Place, lease: HeldLease): Promise<Place> {
   const { client, signal, outage } = waiter;
   const monitor = getMonitor(client);
-  const place = await retryCall(waiter, (call) => joinQueue(client, name, value, lease, call));
   for (;;) {
     const ahead = await retryCall(waiter, (call) => readAhead(client, place, call));
     if (ahead === 'Nobody') return place;

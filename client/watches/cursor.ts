@@ -6,7 +6,7 @@
 import { apiHeaders } from '../api/headers.ts';
 import type { ApiRangeResponse } from '../api/keys.ts';
 import { type Bytes, toBytes } from '../bytes.ts';
-import type { Caller } from '../calls/caller.ts';
+import type { Caller, InternalCallOptions } from '../calls/caller.ts';
 import { readRequest } from '../calls/requests.ts';
 import { rangeOfKey, rangeQuery } from '../keys/reads.ts';
 
@@ -16,10 +16,10 @@ export type Cursor = { readonly revision: number; readonly history: string | nul
 export type WatchedKeys = { readonly key: Bytes } | { readonly prefix: Bytes };
 
 /** Reads the cluster's newest revision linearizably. It requires only the permission to read `keys`. */
-export function readCursor(caller: Caller, keys: WatchedKeys, signal: AbortSignal | undefined): Promise<Cursor> {
+export function readCursor(caller: Caller, keys: WatchedKeys, options: InternalCallOptions): Promise<Cursor> {
   const first = 'key' in keys ? keys.key : keys.prefix;
   const query = rangeQuery({ ...rangeOfKey(toBytes(first).length === 0 ? '\0' : first), keysOnly: true });
-  return caller.call(readRequest('/v1/kv', query), { signal }, async (response) => ({
+  return caller.call(readRequest('/v1/kv', query), options, async (response) => ({
     revision: ((await response.json()) as ApiRangeResponse).revision,
     history: response.headers.get(apiHeaders.history),
   }));

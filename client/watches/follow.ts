@@ -7,15 +7,15 @@
  */
 import { abortSignal, checkArgument, checkOptions, type Kinds, textOrBytes } from '../arguments.ts';
 import { type Bytes, jsonField } from '../bytes.ts';
-import type { Caller } from '../calls/caller.ts';
-import { isTransientError } from '../calls/retry.ts';
+import { type Caller, type InternalCallOptions, IS_ESTABLISHED } from '../calls/caller.ts';
+import { isOutage } from '../calls/retry.ts';
 import { HistoryChangedError, QuorateError, type QuorateErrorCode } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { rangeOfKey, readPages } from '../keys/reads.ts';
 import { waitMs } from '../wait.ts';
 import { readCursor, type WatchedKeys } from './cursor.ts';
 import { interruptible } from './interruptible.ts';
-import { Watch } from './watch.ts';
+import { type Connection, Watch } from './watch.ts';
 
 export type FollowOptions = {
   /** Ends the iteration without an error. */
@@ -69,24 +69,27 @@ export function follow(
 async function* states(caller: Caller, options: Followed): AsyncGenerator<State, void, void> {
   const { signal } = options;
   const isOver = () => signal?.aborted === true;
+  const connection: Connection = { isEstablished: false };
+  const call = (): InternalCallOptions => ({ signal, [IS_ESTABLISHED]: connection.isEstablished });
   /** The yielded keys, while a gap has left them in doubt. */
   let unverified: Items | null = null;
   for (let hasBegun = false; !isOver(); ) {
     try {
       // Identify the history first, so that the watch also notices a cluster that is replaced during the read.
-      const { history } = await readCursor(caller, options, signal);
-      const { items, revision, isUnchanged } = await read(caller, options, unverified);
+      const { history } = await readCursor(caller, options, call());
+      const { items, revision, isUnchanged } = await read(caller, options, call(), unverified);
       hasBegun = true;
       unverified = null;
       const verify = async (atRevision: number): Promise<void> => {
         unverified = items;
         await waitMs(LONGEST_JITTER_MS * Math.random(), signal);
-        if (!(await read(caller, options, items, atRevision)).isUnchanged)
+        if (!(await read(caller, options, call(), items, atRevision)).isUnchanged)
           throw new HistoryChangedError(`the keys at revision ${atRevision} have changed`);
         unverified = null;
       };
+      const origin = { known: { revision, history }, verify, connection };
       // The watch connects only after the yield, but the time until then counts as a gap.
-      const watch = new Watch(caller, { ...options, startRevision: revision + 1 }, { revision, history }, verify);
+      const watch = new Watch(caller, { ...options, startRevision: revision + 1 }, origin);
       if (!isUnchanged) yield { items, changedKeys: 'Unknown' };
       for await (const { events } of watch) {
         const changedKeys: string[] = [];
@@ -102,7 +105,7 @@ async function* states(caller: Caller, options: Followed): AsyncGenerator<State,
       if (isOver()) return;
       if (error instanceof QuorateError && OUTDATED.has(error.code)) continue;
       // Like a watch, this retries unavailable members indefinitely, but only after the first successful read.
-      if (!hasBegun || !(error instanceof QuorateError) || !isTransientError(error)) throw error;
+      if (!hasBegun || !isOutage(error, connection.isEstablished)) throw error;
       await waitMs(PAUSE_MS, signal).catch(() => undefined);
     }
   }
@@ -111,15 +114,16 @@ async function* states(caller: Caller, options: Followed): AsyncGenerator<State,
 /** Reads the keys, and compares them with `expected` page by page. */
 async function read(
   caller: Caller,
-  options: Followed,
+  keys: WatchedKeys,
+  call: InternalCallOptions,
   expected: Items | null,
   atRevision?: number,
 ): Promise<{ items: Map<string, KeyValue>; revision: number; isUnchanged: boolean }> {
   const items = new Map<string, KeyValue>();
   let revision = 0;
   let areAllExpected = true;
-  const range = 'key' in options ? rangeOfKey(options.key) : { prefix: options.prefix };
-  for await (const page of readPages(caller, { ...range, revision: atRevision, signal: options.signal })) {
+  const range = 'key' in keys ? rangeOfKey(keys.key) : { prefix: keys.prefix };
+  for await (const page of readPages(caller, { ...range, ...call, revision: atRevision })) {
     revision = page.revision;
     for (const item of page.items) {
       const name = nameOf(item);

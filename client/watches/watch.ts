@@ -7,9 +7,9 @@ import { apiHeaders } from '../api/headers.ts';
 import type { ApiWatchEvents, ApiWatchProgress } from '../api/watches.ts';
 import { abortSignal, checkOptions, flag, type Kinds, textOrBytes, wholeNumber } from '../arguments.ts';
 import { type Bytes, setParameter } from '../bytes.ts';
-import type { Caller } from '../calls/caller.ts';
-import { isTokenRefused, isTransientError } from '../calls/retry.ts';
-import { errorFromResponse, HistoryChangedError, QuorateError } from '../errors.ts';
+import { type Caller, IS_ESTABLISHED } from '../calls/caller.ts';
+import { isOutage, isTokenRefused, isTransientError } from '../calls/retry.ts';
+import { errorFromResponse, HistoryChangedError } from '../errors.ts';
 import { KeyValue } from '../keys/key-value.ts';
 import { waitMs } from '../wait.ts';
 import { type Cursor, readCursor, relationOf, type WatchedKeys } from './cursor.ts';
@@ -45,8 +45,20 @@ export type WatchEvent = {
 /** All matching events of one revision. */
 export type WatchBatch = { readonly revision: number; readonly events: readonly WatchEvent[] };
 
-/** Throws unless the cluster's keys at this revision are those that the watch has delivered. */
-type Verify = (revision: number) => Promise<void>;
+/** What `follow` passes to the watch that continues its read. */
+type Origin = {
+  /** The revision and the history of that read. */
+  readonly known: Cursor;
+  /**
+   * Called before the watch resumes after a long time without a connection. Throws unless the cluster's keys at this
+   * revision are those that the watch has delivered.
+   */
+  readonly verify: (revision: number) => Promise<void>;
+  readonly connection: Connection;
+};
+
+/** Established once a member has accepted the watch. The successive watches of one `follow` share it. */
+export type Connection = { isEstablished: boolean };
 
 /** Work in progress, and the signal that cancels it. */
 type Task<T> = { readonly signal: AbortSignal | undefined; readonly done: Promise<T> };
@@ -67,21 +79,19 @@ export class Watch implements AsyncIterable<WatchBatch> {
   #firstConnection: Task<number> | null = null;
   #lastIteration: Task<void> | null = null;
   #isClosed = false;
-  readonly #verify: Verify | undefined;
+  readonly #verify: Origin['verify'] | undefined;
+  readonly #connection: Connection;
   #gaps = new GapDetector();
   readonly #onAbort = (): void => void this.#leaveStream();
 
-  /**
-   * @param known the origin of `startRevision`, if it was read from the cluster
-   * @param verify called before the watch resumes after a long time without a connection
-   */
-  constructor(caller: Caller, options: WatchOptions, known: Cursor = { revision: 0, history: null }, verify?: Verify) {
+  constructor(caller: Caller, options: WatchOptions, origin?: Origin) {
     checkOptions(options, watchOptions);
     this.#caller = caller;
     this.#options = options;
     this.#next = options.startRevision ?? null;
-    this.#known = known;
-    this.#verify = verify;
+    this.#known = origin?.known ?? { revision: 0, history: null };
+    this.#verify = origin?.verify;
+    this.#connection = origin?.connection ?? { isEstablished: false };
   }
 
   /**
@@ -195,7 +205,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
       try {
         return await this.#open(signal);
       } catch (error) {
-        if (!(error instanceof QuorateError) || !isTransientError(error)) throw error;
+        if (!isOutage(error, this.#connection.isEstablished)) throw error;
         // Pause to avoid a busy loop: with a short timeout, the call may have failed without any backoff.
         await this.#pause(signal);
       }
@@ -239,7 +249,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
         hasRawResponse: true,
         retriesWebPages: true,
       },
-      { signal },
+      { signal, [IS_ESTABLISHED]: this.#connection.isEstablished },
       async (response, endpoint) => {
         if (response.body === null) throw new Error('the response has no body');
         this.#endpoint = endpoint;
@@ -247,6 +257,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
         return { stream: new EventStream(response.body, isAlive, () => this.#gaps.recordContact()), response };
       },
     );
+    this.#connection.isEstablished = true;
     try {
       await this.#checkHistory(opened.response.headers, signal);
     } catch (error) {
@@ -263,7 +274,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
     if (relation === 'Unrelated') throw new HistoryChangedError(`${this.#endpoint} now belongs to a different cluster`);
     // A member with a lower revision may only be lagging, so a linearizable read decides.
     if (relation === 'SameCluster' && Number(headers.get(apiHeaders.revision)) < revision) {
-      const newest = await readCursor(this.#caller, this.#options, signal);
+      const newest = await readCursor(this.#caller, this.#options, { signal, [IS_ESTABLISHED]: true });
       if (newest.revision < revision)
         throw new HistoryChangedError(`the cluster went back from revision ${revision} to ${newest.revision}`);
     }
