@@ -6,13 +6,19 @@ import type { KeyValue } from '../keys/key-value.ts';
 import { reportError } from '../report-error.ts';
 import { waitFor, waitMs } from '../wait.ts';
 import { type ChangedKeys, type ObservedFollowOptions, ON_CHANGED_KEYS } from '../watches/follow.ts';
+import { ChangeNotifier } from './change-notifier.ts';
 import type { Schema } from './schema.ts';
 import { decodeValue, nameWithin } from './values.ts';
 
 export type LiveOptions<Value> = {
   /** Stops the updates without an error. Before the first read has finished, `live` rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** Called after the map has changed, with the names that were set or deleted. It is not called for the first read. */
+  /**
+   * Called after the map has changed, with the names that were set or deleted. It is not called for the first read.
+   *
+   * Asynchronous calls can overlap. If one finishes after a later one, it is called once more when none is running, with
+   * empty `changedNames`. So the last call to finish has seen the newest values.
+   */
   readonly onChange?: ((values: ReadonlyMap<string, Value>, changedNames: ReadonlySet<string>) => unknown) | undefined;
   /**
    * Receives these errors:
@@ -69,10 +75,11 @@ export async function startLive<Value>(
       );
     }
   };
+  const notifier = new ChangeNotifier(reportChange, signal);
   const keepCurrent = async (): Promise<void> => {
     try {
       for (let names = await applyNext(); names !== null; names = await applyNext())
-        if (names.size > 0) void reportChange(names);
+        if (names.size > 0) void notifier.notify(names);
     } catch (error) {
       if (!signal?.aborted) reportError(onError, error);
     } finally {
