@@ -3,6 +3,7 @@
  * Keeps a key present while the process runs. Unlike a lock, a registration protects nothing, so the loss of its lease
  * or key is repaired instead of ending it.
  */
+import type { ApiCompare } from '../api/keys.ts';
 import { callback, checkArgument, checkOptions, type Kinds, textOrBytes, ttl } from '../arguments.ts';
 import { type Bytes, jsonField, keyPath, toText } from '../bytes.ts';
 import { type CallOptions, callOptions } from '../calls/caller.ts';
@@ -14,6 +15,7 @@ import { reportError } from '../report-error.ts';
 import { waitMs } from '../wait.ts';
 import type { KeyValue } from './key-value.ts';
 import { rangeOfKey } from './reads.ts';
+import { RegisteredValue } from './registered-value.ts';
 import { compare, operation } from './transaction.ts';
 
 /** `signal` and `timeoutMs` limit only the call of `register`. Use `release` to end the registration. */
@@ -28,7 +30,10 @@ export type RegisterOptions = CallOptions & {
 };
 
 export type Registration = {
-  /** Ends the registration, and deletes the key unless another client has overwritten it. */
+  /**
+   * Ends the registration, and deletes the key unless another client has overwritten it. During an outage, it retries
+   * until `timeoutMs` like any write. Even if it rejects, the renewals have stopped, so the key expires.
+   */
   release(options?: CallOptions): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 };
@@ -43,8 +48,8 @@ const MAX_REMEMBERED_LEASES = 16;
 
 /**
  * Writes a key with a lease, and writes it again whenever it is missing, as after an outage, a deletion or a restore.
- * The first write replaces any value. Later writes never replace another client's. The registration keeps the process
- * alive until it is released.
+ * The first write replaces any value. Later writes never replace another client's. A value that `Client.update` has set
+ * survives the loss of the lease, but not a deletion. The registration keeps the process alive until it is released.
  *
  *     await using registration = await register(client, `services/api/${hostname()}`, '10.0.0.7:8080');
  *
@@ -67,7 +72,7 @@ export async function register(
 class RegisteredKey {
   readonly #client: Client;
   readonly #key: Bytes;
-  readonly #value: Bytes;
+  readonly #value: RegisteredValue;
   readonly #ttlSeconds: number;
   readonly #onError: RegisterOptions['onError'];
   readonly #released = new AbortController();
@@ -83,7 +88,7 @@ class RegisteredKey {
   constructor(client: Client, key: Bytes, value: Bytes, options: RegisterOptions) {
     this.#client = client;
     this.#key = key;
-    this.#value = value;
+    this.#value = new RegisteredValue(value);
     this.#ttlSeconds = options.ttlSeconds ?? DEFAULT_TTL_SECONDS;
     this.#onError = options.onError;
   }
@@ -112,7 +117,9 @@ class RegisteredKey {
   async #putUnconditionally(deadline: Deadline): Promise<boolean> {
     try {
       const { id } = await this.#holdNewLease(deadline.limits);
-      await this.#client.put(this.#key, this.#value, { ...deadline.limits, lease: id });
+      const { registered } = this.#value;
+      const { revision } = await this.#client.put(this.#key, registered, { ...deadline.limits, lease: id });
+      this.#value.noteResponse({ lease: id, modRevision: revision, valueBytes: registered });
       return true;
     } catch (error) {
       if (!isLeaseGone(error) || deadline.remainingMs === 0) throw error;
@@ -124,6 +131,7 @@ class RegisteredKey {
     const lease = await this.#client.holdLease(this.#ttlSeconds, options);
     this.#ownLeases = [...this.#ownLeases, lease].slice(-MAX_REMEMBERED_LEASES);
     this.#lease = lease;
+    this.#value.noteGrant(lease.id);
     return lease;
   }
 
@@ -140,6 +148,7 @@ class RegisteredKey {
 
   async #followKey(): Promise<void> {
     for await (const item of this.#client.follow({ key: this.#key, signal: this.#released.signal })) {
+      this.#value.noteWatched(item);
       if (this.#isCurrent(item)) this.#isOverwritten = false;
       else this.#requestRepair();
     }
@@ -167,6 +176,7 @@ class RegisteredKey {
     const { signal } = this.#released;
     // The followed state can be outdated, as after an outage.
     const item = await this.#read();
+    this.#value.noteResponse(item);
     if (item !== null && !this.#ownLeases.some(({ id }) => id === item.lease)) return this.#noteOverwritten();
     this.#isOverwritten = false;
     if (this.#isCurrent(item)) return;
@@ -175,13 +185,16 @@ class RegisteredKey {
       lease = await this.#holdNewLease({ signal });
       this.#repairOnLoss(lease);
     }
-    // Compare the lease, because a restore can give the same revision to another client's write.
-    const isUnchanged =
-      item === null ? compare.absent(this.#key) : { ...jsonField('key', this.#key), lease: item.lease! };
-    const put = operation.put(this.#key, this.#value, { lease: lease.id });
+    await this.#replace(item, lease.id);
+  }
+
+  async #replace(item: KeyValue | null, lease: string): Promise<void> {
+    const valueBytes = this.#value.prepareWrite(item, lease);
+    const txn = { if: compareUnchanged(this.#key, item), then: [operation.put(this.#key, valueBytes, { lease })] };
     try {
-      const { succeeded } = await this.#client.txn({ if: [isUnchanged], then: [put] }, { signal });
-      if (!succeeded) this.#isRepairDue = true;
+      const { succeeded, revision } = await this.#client.txn(txn, { signal: this.#released.signal });
+      if (succeeded) this.#value.noteResponse({ lease, modRevision: revision, valueBytes });
+      else this.#isRepairDue = true;
     } catch (error) {
       if (isLeaseGone(error)) this.#lease = null;
       throw error;
@@ -218,4 +231,10 @@ class RegisteredKey {
   #report(error: unknown): void {
     if (!this.#released.signal.aborted) reportError(this.#onError, error);
   }
+}
+
+function compareUnchanged(key: Bytes, item: KeyValue | null): ApiCompare[] {
+  if (item === null) return [compare.absent(key)];
+  // The revision is not enough, because a restore can give the same one to another client's write.
+  return [compare.modRevision(key, '=', item.modRevision), { ...jsonField('key', key), lease: item.lease! }];
 }
