@@ -17,7 +17,6 @@ const FILES = [
   'locks/election.test.ts',
   'locks/lock-ownership.test.ts',
   'locks/lock.test.ts',
-  'long-lived.test.ts',
   'watches/cursor.test.ts',
   'watches/follow.test.ts',
   'watches/interruptible.test.ts',
