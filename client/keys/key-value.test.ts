@@ -18,11 +18,11 @@ test('a copy of a pair keeps bytes that are not text', () => {
 test('a key-value pair gives the same bytes and lease as a copy, as JSON and from JSON', () => {
   const revisions = { createRevision: 2, modRevision: 3, version: 2 };
   const binary = new KeyValue(Uint8Array.of(255), Uint8Array.of(254), { ...revisions, lease: '7' });
-  const { keyBytes, valueBytes } = { ...binary } as KeyValue;
+  const { keyBytes, valueBytes } = structuredClone(binary);
   assert.deepEqual([[...keyBytes], [...valueBytes]], [[255], [254]]);
   assert.deepEqual(KeyValue.fromApi(binary.toJSON()), binary);
 
   const text = new KeyValue('a', 'b', { ...revisions, lease: null });
-  assert.deepEqual({ ...text }, { key: 'a', value: 'b', ...revisions, lease: null });
+  assert.deepEqual(structuredClone(text), { key: 'a', value: 'b', ...revisions, lease: null });
   assert.deepEqual(text.toJSON(), { key: 'a', value: 'b', create_revision: 2, mod_revision: 3, version: 2 });
 });

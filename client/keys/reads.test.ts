@@ -60,7 +60,7 @@ test('the reads that updates, locks and watches depend on are linearizable', asy
   await scenario.direct.delete('service');
   await scenario.passUntil(async () => (await client.get('service')) !== null);
   assert.deepEqual(
-    sent.filter(({ query, init }) => `${query}${init.body}`.includes('serializable')),
+    sent.filter(({ query, json }) => `${query}${json}`.includes('serializable')),
     [],
   );
 });

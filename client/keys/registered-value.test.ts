@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import type { Bytes } from '../bytes.ts';
 import { createClient } from '../client.ts';
-import { before, type Intercept, passOn, refusal, Scenario, silence } from '../testing/scenario.ts';
+import { after, before, type Intercept, passOn, refusal, Scenario, silence } from '../testing/scenario.ts';
 import { register } from './registration.ts';
 
 const KEY = 'service';
@@ -26,7 +26,11 @@ async function start(t: TestContext, intercept: Intercept = passOn) {
   const registration = await register(link.client, KEY, 'up', { onError: ({ code }) => codes.push(code) });
   t.after(() => void registration.release().catch(() => undefined));
   await scenario.settle();
-  const set = (value: Bytes) => direct.update(KEY, () => value).finally(() => scenario.settle());
+  const set = async (value: Bytes) => {
+ const item = await direct.update(KEY, () => value);
+ await scenario.settle();
+ return item;
+ };
   const lease = (await direct.get(KEY))!.lease!;
   /** Waits until the key has a lease other than `old`. */
   const repaired = async (old: string | null = lease, client = direct) => {
@@ -107,7 +111,7 @@ test('a deletion while the lease lives restores the registered value for good', 
 test("a repair's late response does not replace a newer value", async (t) => {
   const { scenario, direct, link, outage, repaired } = await start(t);
   const response = Promise.withResolvers<void>();
-  link.intercept = ({ route }, send) => (route === TXN ? send().finally(() => response.promise) : send());
+  link.intercept = after(TXN, () => response.promise);
   await direct.delete(KEY);
   await repaired(null);
   await direct.update(KEY, () => 'draining');
@@ -191,4 +195,36 @@ test('the first write replaces a lease that has expired, unless the time is over
   link.intercept = before('PUT', () => scenario.expireLeases());
   await using _ = await register(link.client, KEY, 'up', { ttlSeconds: 30 });
   assert.deepEqual(await scenario.direct.leases(), [{ id: (await scenario.direct.get(KEY))?.lease, ttl_seconds: 30 }]);
+});
+
+test('a lease that is lost during the first write is replaced', async (t) => {
+  const scenario = await Scenario.start(t);
+  const link = scenario.connect({ attemptTimeoutMs: 60_000 });
+  const response = Promise.withResolvers<void>();
+  link.intercept = (request, send) =>
+    request.route.endsWith('keepalive') ? silence(request) : after('PUT', () => response.promise)(request, send);
+  const starting = register(link.client, KEY, 'up');
+  await scenario.pass(TTL_MS);
+  const { lease } = (await scenario.direct.get(KEY))!;
+  response.resolve();
+  await using _ = await starting;
+  await scenario.passUntil(async () => (await scenario.direct.get(KEY))?.lease !== lease);
+});
+
+test('the loss of a lease that was already replaced is not reported, and causes no write', async (t) => {
+  const { scenario, direct, codes, repaired } = await start(t);
+  await scenario.expireLeases();
+  const item = await repaired();
+  codes.length = 0;
+  await scenario.pass(TTL_MS);
+  assert.deepEqual([await direct.get(KEY), codes], [item, []]);
+});
+
+test('a takeover is reported even if it precedes the first read of the key', async (t) => {
+  const scenario = await Scenario.start(t);
+  const link = scenario.connect();
+  link.intercept = after('PUT', () => scenario.direct.put(KEY, 'foreign'));
+  const codes: string[] = [];
+  await using _ = await register(link.client, KEY, 'up', { onError: ({ code }) => codes.push(code) });
+  await scenario.passUntil(() => codes.includes('precondition_failed'));
 });

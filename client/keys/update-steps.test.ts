@@ -140,3 +140,15 @@ test('behind a proxy that removes headers, a key that is deleted between the two
   link.intercept = withoutHeaders(before(RANGE, () => direct.delete(KEY)));
   assert.equal((await client.update(KEY, increment))?.value, '1');
 });
+
+test('behind such a proxy, an abort during the second read does not let the function run', async (t) => {
+  const { direct, link, client } = await start(t);
+  await direct.put(KEY, '5');
+  const controller = new AbortController();
+  link.intercept = (request) => {
+    if (request.route === GET) return new Response('5', { headers: { etag: '"2"' } });
+    controller.abort(new Error('stopped'));
+    return silence(request);
+  };
+  await assert.rejects(client.update(KEY, () => assert.fail('the call has ended'), { signal: controller.signal }), /stopped/);
+});

@@ -124,9 +124,9 @@ test('a write returns the previous values only on request', async (t) => {
   }
 });
 
-const expiringWrites = {
-  put: (client: Client) => client.put('new', 'v', { ttlSeconds: 60, timeoutMs: 1_000 }),
-  update: (client: Client) => client.update('new', () => 'v', { ttlSeconds: 60, timeoutMs: 1_000 }),
+const expiringWrites: Record<string, (client: Client) => Promise<unknown>> = {
+  put: (client) => client.put('new', 'v', { ttlSeconds: 60, timeoutMs: 1_000 }),
+  update: (client) => client.update('new', () => 'v', { ttlSeconds: 60, timeoutMs: 1_000 }),
 };
 
 const doubts: Record<string, () => Response> = {

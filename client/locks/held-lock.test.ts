@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { compare, operation } from '../keys/transaction.ts';
 import { joinQueue } from '../testing/long-lived-features.ts';
-import { before, passOn, refusal, Scenario, silence, track } from '../testing/scenario.ts';
+import { after, before, passOn, refusal, Scenario, silence, track } from '../testing/scenario.ts';
 import { campaign, observeLeader } from './election.ts';
 import { acquireLock, type Lock, lockHolder, tryLock, withLock } from './lock.ts';
 
@@ -148,7 +148,7 @@ test("a deletion's own signal is aborted only after its response, or after a sec
     const { key, lost } = await acquireLock(client, 'job');
     await scenario.pass(300);
     const response = Promise.withResolvers<void>();
-    link.intercept = ({ route }, send) => (route.includes(key) ? send().finally(() => response.promise) : send());
+    link.intercept = after(`DELETE /v1/kv/${key}`, () => response.promise);
     const deleting = client.delete(key);
     await scenario.pass(delayMs);
     assert.equal(lost.aborted, isAborted);
@@ -233,7 +233,7 @@ test('a call that does not get the lock leaves neither a key nor a lease', async
 
 test('a call whose key is deleted before its turn rejects', async (t) => {
   const { scenario, direct, link, client } = await start(t);
-  link.intercept = ({ route }, send) => send().finally(() => route.startsWith(JOIN) && direct.deletePrefix('job/'));
+  link.intercept = after(JOIN, () => direct.deletePrefix('job/'));
   for (const acquire of [acquireLock, tryLock])
     await assert.rejects(scenario.finish(acquire(client, 'job')), { code: 'lease_lost' });
 });

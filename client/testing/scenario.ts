@@ -17,6 +17,8 @@ export type Sent = {
   readonly route: string;
   readonly query: URLSearchParams;
   readonly init: RequestInit;
+  /** The body, if it is JSON. */
+  readonly json: string;
   readonly atMs: number;
 };
 
@@ -61,7 +63,8 @@ export class Scenario {
       const { pathname, searchParams: query } = new URL(url as string);
       // An idle watch sends its probes in real time.
       if (this.#t.signal.aborted || pathname === '/livez') return this.fetch(url, init);
-      const request = { route: `${init.method} ${decodeURIComponent(pathname)}`, query, init, atMs: performance.now() };
+      const route = `${init.method} ${decodeURIComponent(pathname)}`;
+      const request = { route, query, init, json: typeof init.body === 'string' ? init.body : '', atMs: performance.now() };
       link.sent.push(request);
       return link.intercept(request, () => this.fetch(url, init));
     };
@@ -151,6 +154,15 @@ export function silence({ init: { signal } }: Sent): Promise<never> {
     signal!.throwIfAborted();
     signal!.addEventListener('abort', () => reject(signal!.reason));
   });
+}
+
+/** Holds back the responses to requests that start with `route`, until `action` has finished. */
+export function after(route: string, action: () => unknown): Intercept {
+  return async (request, send) => {
+    const response = await send();
+    if (request.route.startsWith(route)) await action();
+    return response;
+  };
 }
 
 /** Runs `action` before the first request that starts with `route`. */

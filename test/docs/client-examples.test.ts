@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { createClient } from '../../client/index.ts';
-import { FakeMember, failure, inTurn, json, type Responder } from '../../client/testing/fake-member.ts';
+import { type Asked, FakeMember, failure, inTurn, json, type Responder } from '../../client/testing/fake-member.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { Program } from '../cli/testing/program.ts';
 import { endProcess } from '../harness/end-process.ts';
@@ -38,12 +38,13 @@ async function assertSucceeds(program: Program): Promise<void> {
 function refusingRevocations(url: string): Responder {
   // Only a call with the default timeout has the time for a retry.
   const noLeader = failure(503, 'no_leader', { 'retry-after': '10' });
-  return async (response, asked) => {
-    const { method, query, body } = asked;
-    if (method === 'DELETE') return noLeader(response, asked);
-    if (asked.path === '/v1/watch') return;
-    const forwarded = await fetch(`${url}${asked.path}?${query}`, { method, body: body || null });
-    json(forwarded.status, await forwarded.json())(response, asked);
+  const forward = async ({ method, path: route, query, body }: Asked): Promise<Responder> => {
+    const forwarded = await fetch(`${url}${route}?${query}`, { method, body: body || null });
+    return json(forwarded.status, await forwarded.json());
+  };
+  return (response, asked) => {
+    if (asked.method === 'DELETE') noLeader(response, asked);
+    else if (asked.path !== '/v1/watch') void forward(asked).then((respond) => respond(response, asked));
   };
 }
 
