@@ -2,7 +2,7 @@
  * A change whose response is lost may still take effect. A user who reads the error as a failure might repeat the change
  * elsewhere, or restore an older backup.
  */
-import { type ObservedCallOptions, ON_FAILURE } from '../client/calls/caller.ts';
+import { type InternalCallOptions, ON_FAILURE } from '../client/calls/caller.ts';
 import { classifyConnectionError, describeConnectionFailure } from '../client/calls/connection-errors.ts';
 import { failureOfResponse, isInDoubt } from '../client/calls/retry.ts';
 import { QuorateError } from '../client/errors.ts';
@@ -15,7 +15,7 @@ import { QuorateError } from '../client/errors.ts';
  */
 export async function warnIfUnknown<T>(
   advice: string,
-  change: (options: ObservedCallOptions) => Promise<T>,
+  change: (options: InternalCallOptions) => Promise<T>,
 ): Promise<T> {
   let hasLostResponse = false;
   const observe = (error: QuorateError): void => {

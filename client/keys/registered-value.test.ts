@@ -27,10 +27,10 @@ async function start(t: TestContext, intercept: Intercept = passOn) {
   t.after(() => void registration.release().catch(() => undefined));
   await scenario.settle();
   const set = async (value: Bytes) => {
- const item = await direct.update(KEY, () => value);
- await scenario.settle();
- return item;
- };
+    const item = await direct.update(KEY, () => value);
+    await scenario.settle();
+    return item;
+  };
   const lease = (await direct.get(KEY))!.lease!;
   /** Waits until the key has a lease other than `old`. */
   const repaired = async (old: string | null = lease, client = direct) => {

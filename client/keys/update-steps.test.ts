@@ -150,5 +150,8 @@ test('behind such a proxy, an abort during the second read does not let the func
     controller.abort(new Error('stopped'));
     return silence(request);
   };
-  await assert.rejects(client.update(KEY, () => assert.fail('the call has ended'), { signal: controller.signal }), /stopped/);
+  await assert.rejects(
+    client.update(KEY, () => assert.fail('the call has ended'), { signal: controller.signal }),
+    /stopped/,
+  );
 });

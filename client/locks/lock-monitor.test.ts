@@ -93,7 +93,10 @@ test('many locks are polled once per second, in batches that write no log entry'
   const locks = await hold(110);
   await scenario.pass(200);
   const polls = await pollsIn(2_000);
-  assert.deepEqual(polls.map(countKeys).toSorted((a, b) => a - b), [10, 10, 100, 100]);
+  assert.deepEqual(
+    polls.map(countKeys).toSorted((a, b) => a - b),
+    [10, 10, 100, 100],
+  );
   for (const { init } of polls) assert.ok(!new Headers(init.headers).has('idempotency-key'));
   for (const at of [50, 109]) await direct.delete(locks[at]!.key);
   await scenario.pass(1_000);
@@ -108,14 +111,16 @@ test("polls adopt a member's lower limit on operations, but not after a forbidde
   const locks = await hold(6);
   await scenario.pass(200);
   assert.deepEqual((await pollsIn(1_000)).map(countKeys), [3, 3]);
-  link.intercept = ({ json }, send) =>
-    json.includes('held-4/') ? refusal(403, 'permission_denied') : send();
+  link.intercept = ({ json }, send) => (json.includes('held-4/') ? refusal(403, 'permission_denied') : send());
   await scenario.pass(2_000);
   assert.deepEqual(
     locks.map(({ lost }) => lost.reason?.cause.code),
     [...Array(4), 'permission_denied', undefined],
   );
-  assert.deepEqual((await pollsIn(1_000)).map(countKeys).toSorted((a, b) => a - b), [2, 3]);
+  assert.deepEqual(
+    (await pollsIn(1_000)).map(countKeys).toSorted((a, b) => a - b),
+    [2, 3],
+  );
 });
 
 test('a stalled poll closes the watches for 30 seconds, and no second poll joins it', async (t) => {

@@ -64,7 +64,13 @@ export class Scenario {
       // An idle watch sends its probes in real time.
       if (this.#t.signal.aborted || pathname === '/livez') return this.fetch(url, init);
       const route = `${init.method} ${decodeURIComponent(pathname)}`;
-      const request = { route, query, init, json: typeof init.body === 'string' ? init.body : '', atMs: performance.now() };
+      const request = {
+        route,
+        query,
+        init,
+        json: typeof init.body === 'string' ? init.body : '',
+        atMs: performance.now(),
+      };
       link.sent.push(request);
       return link.intercept(request, () => this.fetch(url, init));
     };
