@@ -61,15 +61,14 @@ test('live validates a large read in batches, between which other work runs', as
   const scenario = await Scenario.start(t, { limits: { maxTxnOperations: 512 } });
   const { direct: client } = scenario;
   await client.txn({ then: Array.from({ length: 512 }, (_, at) => operation.put(`a/${at}`, '0')) });
-  const validate = t.mock.fn(anyValue['~standard'].validate);
-  const starting = collection(client, 'a/', { '~standard': { version: 1, validate } }).live({
-    signal: t.signal,
-    onError: assert.ifError,
-  });
-  await scenario.settle();
-  while (validate.mock.callCount() === 0) await scenario.settle();
-  assert.equal(validate.mock.callCount(), 256);
-  assert.deepEqual([(await scenario.finish(starting)).size, validate.mock.callCount()], [512, 512]);
+  const timesMs: number[] = [];
+  const validate = () => ({ value: timesMs.push(performance.now()) });
+  const values = collection(client, 'a/', { '~standard': { version: 1, validate } });
+  assert.equal((await scenario.finish(values.live({ signal: t.signal, onError: assert.ifError }))).size, 512);
+  assert.deepEqual(
+    [...Map.groupBy(timesMs, (atMs) => atMs).values()].map(({ length }) => length),
+    [256, 256],
+  );
 });
 
 test('after a reread, live reports a value that was written again, and not one that it had seen deleted', async (t) => {

@@ -146,3 +146,13 @@ test('polls replace a watch that is refused', async (t) => {
   await scenario.pass(200);
   assert.deepEqual([outcome(), link.sent.filter(({ route }) => route === WATCH).length], ['resolved', 1]);
 });
+
+test('a watch that fails later is replaced by a poll at once', async (t) => {
+  const { scenario, link, wait, pollsIn } = await start(t);
+  t.mock.method(Math, 'random', () => 0);
+  await wait('a');
+  await scenario.pass(200);
+  link.intercept = ({ route }, send) => (route === WATCH ? refusal(403, 'permission_denied') : send());
+  link.switchTo(scenario.api.url);
+  assert.ok((await pollsIn(200)).length > 0);
+});

@@ -86,6 +86,13 @@ export class Scenario {
 
   /** Lets the clients do everything that needs no time. */
   async settle(): Promise<void> {
+    await this.#waitForResponses();
+    // An event or the end of a connection has no response to wait for, but arrives before that of a later request.
+    await (await this.fetch(`${this.api.url}/livez`)).text();
+    await this.#waitForResponses();
+  }
+
+  async #waitForResponses(): Promise<void> {
     // A body, or the event of a watch, can arrive an iteration of the event loop after a response.
     for (let quietCount = 0; quietCount < 3; quietCount++) {
       if (this.#inTransit.size > 0) quietCount = 0;
@@ -98,6 +105,7 @@ export class Scenario {
     const endAtMs = performance.now() + durationMs;
     await this.settle();
     while (performance.now() < endAtMs) await this.#step(endAtMs - performance.now());
+    await this.settle();
   }
 
   async passUntil(check: () => boolean | Promise<boolean>): Promise<void> {
@@ -122,7 +130,7 @@ export class Scenario {
 
   #step(limitMs: number): Promise<void> {
     this.clock.advance(Math.min(limitMs, LONGEST_STEP_MS, this.clock.nextTimerInMs));
-    return this.settle();
+    return this.#waitForResponses();
   }
 
   /** The clock waits for the requests of this function. */
