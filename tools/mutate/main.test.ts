@@ -50,10 +50,11 @@ test('survivors are listed with their replay commands, and fail the run', () => 
   assert.match(output, /3 of 5 mutants killed \(60%\)/);
 });
 
-test('a mutant that hangs its test is killed', () => {
+test('a mutant that hangs its test is killed, and the summary says how', () => {
   const { status, output } = mutate('small.countDown(3)', 'node/small.ts:8:17');
   assert.equal(status, 0);
   assert.match(output, /timed out node\/small.ts:8:17/);
+  assert.match(output, /1 of these only timed out/);
 });
 
 test('the seed selects the sample', () => {

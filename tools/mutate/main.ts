@@ -76,11 +76,13 @@ async function mutate({ paths, count, seed, testCount, minPercent }: Options): P
     });
   }
   const survivors: string[] = [];
+  let timeouts = 0;
   for (const mutant of mutants) {
     const verdict = await sandbox.check(
       mutant,
       nearestTests(mutant.file, importers).filter(canJudge).slice(0, testCount),
     );
+    if (verdict.kind === 'TimedOut') timeouts++;
     if (verdict.kind !== 'Survived') {
       console.log(`${verdict.kind === 'Killed' ? 'killed' : 'timed out'} ${mutant.position} in ${verdict.test}`);
       continue;
@@ -96,6 +98,7 @@ SURVIVED ${mutant.position}, which ${verdict.tests.length} test files execute
   const killed = mutants.length - survivors.length;
   const percent = Math.floor((100 * killed) / mutants.length);
   console.log(`${survivors.join('')}\n${killed} of ${mutants.length} mutants killed (${percent}%)`);
+  if (timeouts > 0) console.log(`${timeouts} of these only timed out: replay them if the machine was overloaded`);
   return percent >= minPercent;
 }
 

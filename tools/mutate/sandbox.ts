@@ -23,6 +23,7 @@ export type Verdict =
   /** `tests` are those that executed the mutated code. */
   | { readonly kind: 'Survived'; readonly tests: readonly string[] };
 
+type Outcome = 'Passed' | 'Failed' | 'TimedOut';
 type Baseline = { readonly ms: number; readonly scripts: readonly Profiler.ScriptCoverage[] };
 
 const EXIT_ON_FAILURE = import.meta.resolve('./exit-on-failure.ts');
@@ -39,6 +40,7 @@ export class Sandbox implements Disposable {
   readonly #root = path.join(this.#directory, 'tree');
   /** Holds the temporary files of one test run, which a killed test cannot remove. */
   readonly #scratch = path.join(this.#directory, 'tmp');
+  readonly #cached: NodeJS.ProcessEnv = { NODE_COMPILE_CACHE: path.join(this.#directory, 'compiled') };
   readonly #mutatedUrls: ReadonlySet<string>;
   readonly #baselines = new Map<string, Baseline>();
   #killTest = (): void => {};
@@ -55,17 +57,16 @@ export class Sandbox implements Disposable {
    * @throws {Error} if a test fails without the mutant
    */
   async check(mutant: Mutant, candidates: readonly string[]): Promise<Verdict> {
-    const file = path.join(this.#root, mutant.file);
-    const source = readFileSync(file, 'utf8');
     const tests: string[] = [];
     for (const test of candidates) {
       const { ms, scripts } = this.#baselines.get(test) ?? (await this.#runBaseline(test));
       if (!scripts.some((script) => script.url === this.#urlOf(mutant.file) && executes(script, mutant))) continue;
-      writeFileSync(file, mutated(source, mutant));
-      const outcome = await this.#run(test, TIMEOUT_FACTOR * ms + TIMEOUT_SLACK_MS, {
-        NODE_COMPILE_CACHE: path.join(this.#directory, 'compiled'),
-      });
-      writeFileSync(file, source);
+      let outcome = await this.#runMutant(test, mutant, ms);
+      if (outcome === 'TimedOut') {
+        // The machine may have become busier since the baseline ran.
+        const currentMs = await this.#timeWithoutMutant(test, this.#cached);
+        if (currentMs > ms) outcome = await this.#runMutant(test, mutant, currentMs);
+      }
       if (outcome !== 'Passed') return { kind: outcome === 'Failed' ? 'Killed' : outcome, test };
       tests.push(test);
     }
@@ -79,14 +80,8 @@ export class Sandbox implements Disposable {
 
   async #runBaseline(test: string): Promise<Baseline> {
     const coverage = path.join(this.#scratch, 'coverage');
-    const beganMs = performance.now();
     // V8 has no block coverage for code from the compile cache.
-    const outcome = await this.#run(test, BASELINE_TIMEOUT_MS, {
-      NODE_V8_COVERAGE: coverage,
-      NODE_COMPILE_CACHE: undefined,
-    });
-    if (outcome !== 'Passed') throw new Error(`${test} fails without a mutant: run "npm test -- ${test}" and fix it`);
-    const ms = performance.now() - beganMs;
+    const ms = await this.#timeWithoutMutant(test, { NODE_V8_COVERAGE: coverage, NODE_COMPILE_CACHE: undefined });
     const scripts = globSync(path.join(coverage, '*.json'))
       .flatMap((report): Profiler.ScriptCoverage[] => JSON.parse(readFileSync(report, 'utf8')).result)
       .filter(({ url }) => this.#mutatedUrls.has(url));
@@ -94,7 +89,24 @@ export class Sandbox implements Disposable {
     return { ms, scripts };
   }
 
-  async #run(test: string, timeoutMs: number, env: NodeJS.ProcessEnv): Promise<'Passed' | 'Failed' | 'TimedOut'> {
+  async #timeWithoutMutant(test: string, env: NodeJS.ProcessEnv): Promise<number> {
+    const beganMs = performance.now();
+    const outcome = await this.#run(test, BASELINE_TIMEOUT_MS, env);
+    if (outcome !== 'Passed') throw new Error(`${test} fails without a mutant: run "npm test -- ${test}" and fix it`);
+    return performance.now() - beganMs;
+  }
+
+  /** @param usualMs how long the test takes without the mutant */
+  async #runMutant(test: string, mutant: Mutant, usualMs: number): Promise<Outcome> {
+    const file = path.join(this.#root, mutant.file);
+    const source = readFileSync(file, 'utf8');
+    writeFileSync(file, mutated(source, mutant));
+    const outcome = await this.#run(test, TIMEOUT_FACTOR * usualMs + TIMEOUT_SLACK_MS, this.#cached);
+    writeFileSync(file, source);
+    return outcome;
+  }
+
+  async #run(test: string, timeoutMs: number, env: NodeJS.ProcessEnv): Promise<Outcome> {
     rmSync(this.#scratch, { recursive: true, force: true, maxRetries: 3 });
     mkdirSync(this.#scratch);
     const child = spawn('sh', ['-c', WITH_MEMORY_LIMIT, process.execPath, `--import=${EXIT_ON_FAILURE}`, test], {
