@@ -85,3 +85,48 @@ test('events for pod deletion, member removal and scaling include the reason', (
     'Deleted pod db-1: its node n1 is out of service.',
   );
 });
+
+test('each action is reported with its own reason, and as a warning if it puts data or access at risk', () => {
+  const reasons: { readonly [Kind in Action['kind']]: string } = {
+    Record: 'Warning QuorumLost',
+    Bootstrap: 'Normal FoundersTold',
+    AddLearner: 'Normal MemberAdded',
+    Join: 'Normal MemberJoining',
+    Promote: 'Normal MemberPromoted',
+    SetVoters: 'Normal VotersChanged',
+    TransferLeader: 'Normal LeaderTransferred',
+    SetAuthentication: 'Normal AuthenticationSet',
+    RemoveMember: 'Normal MemberRemoved',
+    MarkVolume: 'Normal VolumeMarked',
+    DeleteVolume: 'Normal VolumeDeleted',
+    ShieldVolumes: 'Normal VolumesShielded',
+    ReleaseVolume: 'Normal VolumeReleased',
+    GrowVolume: 'Normal VolumeGrown',
+    ScaleSet: 'Normal Scaled',
+    EvictPod: 'Normal PodEvicted',
+    DeletePod: 'Normal PodDeleted',
+    RecoverQuorum: 'Warning QuorumRecovered',
+    DisposeVolume: 'Normal VolumeDeleted',
+    LetStop: 'Normal MembersLetGo',
+    LeaveServices: 'Normal LeavingServices',
+    AddFinalizer: 'Normal Guarded',
+    MarkCluster: 'Normal ClusterMarked',
+    StopCascade: 'Warning DeletionHeldBack',
+    RemoveFinalizer: 'Normal Finalized',
+  };
+  for (const action of Object.values(actions)) {
+    const { type, reason } = doneEvent(action, plan('why'));
+    assert.equal(`${type} ${reason}`, reasons[action.kind]);
+  }
+  assert.equal(doneEvent({ kind: 'SetAuthentication', isEnabled: false }, plan('why')).type, 'Warning');
+});
+
+test('an event names the volume, and the member and cluster if the volume holds their data', () => {
+  const messageOf = (action: Action): string => doneEvent(action, plan('why')).message;
+  for (const action of Object.values(actions).filter(({ kind }) => kind.includes('Volume')))
+    assert.match(messageOf(action), /db-1/, action.kind);
+  const marked = (memberId: number | null, clusterId: string | null): string =>
+    messageOf({ ...actions.MarkVolume, memberId, clusterId });
+  assert.match(marked(4, 'c1'), /\b4\b.*\bc1\b/);
+  assert.doesNotMatch(marked(null, 'c1') + marked(4, null), /null|undefined/);
+});

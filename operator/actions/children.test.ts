@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { labels } from '../api/names.ts';
-import { serviceKind, statefulSetKind } from '../kube/kinds.ts';
+import { annotations, labels } from '../api/names.ts';
+import { jobKind, serviceKind, statefulSetKind } from '../kube/kinds.ts';
 import type { KubeObject, Stored } from '../kube/types.ts';
 import type { ChildObject } from '../resources/types.ts';
-import { type ChildWrite, childWrites, writeChild } from './children.ts';
+import { type ChildWrite, childWrites, hadNoEffect, mutatedFields, writeChild } from './children.ts';
 import { fenceOf } from './fence.ts';
 import { NameTaken } from './ownership-proof.ts';
 import { MemoryApi } from './testing/memory-api.ts';
@@ -44,8 +44,8 @@ test('external changes are reverted, and changes to the desired state are applie
   );
   const other = { kind: serviceKind, object: { metadata, spec: {} } as KubeObject };
   assert.deepEqual(
-    childWrites([other], [], () => written(write!)).map(({ verb }) => verb),
-    ['Change'],
+    childWrites([other], [], () => written(write!)).map(({ verb, fields }) => [verb, ...fields]),
+    [['Change']],
   );
 });
 
@@ -80,6 +80,8 @@ test('a StatefulSet is not applied if only its size differs', () => {
 test('a StatefulSet is applied at the version that was read, and created only if it is missing', async () => {
   const api = new MemoryApi();
   const [creation] = childWrites([set(1)], [], () => null);
+  assert.equal((await writeChild(creation!, api, fence))?.isNew, true);
+  assert.deepEqual(api.writes[0]?.options, { notAfterMs: 1000 });
   api.put('StatefulSet', { ...written(creation!), metadata: { ...metadata, uid: 'x', resourceVersion: '2' } });
   await assert.rejects(writeChild(creation!, api, fence), { code: 'AlreadyExists' });
   const stale = { ...written(creation!), spec: {} };
@@ -117,13 +119,64 @@ test('fields set when a StatefulSet is created can be removed by a later apply',
   const api = new MemoryApi();
   const [write] = childWrites([set(1)], [], () => null);
   const created = { manager: 'quorate', operation: 'Update', fieldsV1: { 'f:spec': { 'f:template': {} } } };
-  const scaled = { manager: 'quorate', operation: 'Update', fieldsV1: { 'f:spec': { 'f:replicas': {} } } };
+  const applied = { ...created, operation: 'Apply', fieldsV1: { 'f:spec': { 'f:template': { 'f:spec': {} } } } };
+  const others = [
+    { ...created, fieldsV1: { 'f:spec': { 'f:replicas': {} } } },
+    { ...created, fieldsV1: { 'f:metadata': {} } },
+    { ...created, fieldsV1: undefined },
+    { ...created, subresource: 'scale' },
+    { ...created, manager: 'kubectl' },
+    { ...applied, manager: 'argocd' },
+  ];
   const live = written(write!);
-  const managed = { ...live, spec: {}, metadata: { ...live.metadata, managedFields: [scaled, created] } };
+  const managed = { ...live, spec: {}, metadata: { ...live.metadata, managedFields: [...others, applied, created] } };
   api.put('StatefulSet', managed);
   const [apply] = childWrites([set(1)], [], () => managed as unknown as Stored<KubeObject>);
   await writeChild(apply!, api, fence);
-  assert.deepEqual(api.writes[0]?.body, { metadata: { managedFields: [scaled, { ...created, operation: 'Apply' }] } });
-  assert.equal(api.writes[0]?.verb, 'patch');
-  assert.deepEqual(api.writes[1]?.body, apply!.object);
+  const options = { uid: 'x', resourceVersion: '1', notAfterMs: 1000 };
+  const managedFields = [...others, { ...created, operation: 'Apply' }];
+  assert.deepEqual(api.writes, [
+    { verb: 'patch', object: 'StatefulSet/db', options, body: { metadata: { managedFields } } },
+    { verb: 'apply', object: 'StatefulSet/db', options, body: apply!.object },
+  ]);
+});
+
+test('a Job is created instead of applied, because the operator may not patch Jobs', async () => {
+  const api = new MemoryApi();
+  const [write] = childWrites([{ kind: jobKind, object: { metadata } }], [], () => null);
+  assert.equal((await writeChild(write!, api, fence))?.isNew, true);
+  assert.equal(api.writes[0]?.verb, 'create');
+});
+
+test('a selector key or an owner that survives the apply is removed by a patch of that version', async (t) => {
+  const spec = { selector: { cluster: 'db' } };
+  const { ownerReferences: _, ...detached } = metadata;
+  for (const [wanted, kept, patch] of [
+    [metadata, { selector: { cluster: 'db', app: 'x' } }, { spec: { selector: { cluster: 'db', app: null } } }],
+    [
+      { ...detached, annotations: { [annotations.ownerUid]: 'u1' } },
+      spec,
+      { spec, metadata: { ownerReferences: null } },
+    ],
+  ] as const) {
+    const child = { kind: serviceKind, object: { metadata: wanted, spec } };
+    const stored = written(childWrites([child], [], () => null)[0]!, { spec: kept });
+    const live = { ...stored, metadata: { ...stored.metadata, ownerReferences: [owner] } };
+    const api = new MemoryApi();
+    api.put('Service', live);
+    t.mock.method(api, 'apply', async () => live);
+    await writeChild(childWrites([child], [], () => live)[0]!, api, fence);
+    const options = { uid: 'x', resourceVersion: '1', notAfterMs: 1000 };
+    assert.deepEqual(api.writes, [{ verb: 'patch', object: 'Service/db', options, body: patch }]);
+  }
+});
+
+test("a webhook's change is found, and a revert that the webhook undoes has no effect", () => {
+  const [creation] = childWrites([service], [], () => null);
+  const mutated = written(creation!, { spec: { type: 'NodePort' } });
+  assert.deepEqual(mutatedFields({ write: creation!, stored: mutated }), ['spec.type']);
+  const [revert] = childWrites([service], [], () => mutated);
+  assert.equal(hadNoEffect({ write: revert!, stored: mutated }), true);
+  assert.equal(hadNoEffect({ write: revert!, stored: written(creation!) }), false);
+  assert.equal(hadNoEffect({ write: creation!, stored: mutated }), false);
 });

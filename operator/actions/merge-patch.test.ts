@@ -14,3 +14,21 @@ test('the patch nulls removed fields, includes new ones and replaces lists whole
   );
   assert.deepEqual(patch, { gone: null, deep: { gone: null }, list: [1, 2], new: {} });
 });
+
+test('a change of one list entry or of the type of a value is patched', () => {
+  for (const [from, to] of [
+    [
+      [1, 2],
+      [1, 3],
+    ],
+    [[{ a: 1 }], [{ a: 2 }]],
+    [[{}], [1]],
+    [[], {}],
+    [{}, []],
+    [{}, 1],
+    [null, {}],
+    ['', []],
+    [[], ''],
+  ])
+    assert.deepEqual(mergePatch({ value: from }, { value: to }), { value: to });
+});

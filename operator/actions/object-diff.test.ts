@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { differences, holds, withoutAdditions } from './object-diff.ts';
+import { differences, holds, partNamedBy, withoutAdditions } from './object-diff.ts';
 
 test('fields added by the API server are ignored', () => {
   const wanted = { spec: { ports: [{ port: 1 }], selector: { a: 'b' } } };
@@ -23,12 +23,16 @@ test('an extra list entry is a difference', () => {
 test('quantities are compared by value, and other strings literally', () => {
   assert.equal(holds({ limits: { memory: '1Gi', cpu: 1 } }, { limits: { memory: '1024Mi', cpu: '1000m' } }), true);
   assert.equal(holds({ limits: { memory: '1Gi' } }, { limits: { memory: '2Gi' } }), false);
+  assert.equal(holds({ limits: { memory: 'much' } }, { limits: { memory: 'little' } }), false);
   assert.equal(holds({ label: '1000m' }, { label: '1' }), false);
 });
 
 test('empty values may be omitted', () => {
   assert.equal(holds({}, { endpoints: [], annotations: {}, paused: false, value: '' }), true);
   assert.equal(holds({ endpoints: [{ addresses: ['10.0.0.1'] }] }, { endpoints: [] }), false);
+  assert.equal(holds({}, { start: 0 }), true);
+  assert.equal(holds({ a: 1, b: 1 }, { a: null, b: undefined }), true);
+  assert.equal(holds({}, { replicas: 1 }), false);
   assert.equal(holds({ paused: true }, { paused: false }), false);
 });
 
@@ -52,4 +56,22 @@ test('differing fields are reported by path', () => {
     spec: { selector: { cluster: 'db', app: 'x' }, ports: [{ port: 2 }], type: 'x' },
   };
   assert.deepEqual(differences(actual, wanted), ['metadata.labels[a/b]', 'spec.selector.app', 'spec.ports[0].port']);
+});
+
+test('a patch removes additions only from selectors, and restores a missing selector', () => {
+  const wanted = { labels: { a: '1' }, nodeSelector: { a: '1' }, matchLabels: { a: '1' } };
+  const actual = { labels: { a: '1', b: '2' }, nodeSelector: { a: '1', b: '2' }, other: 1 };
+  assert.deepEqual(withoutAdditions(actual, wanted), { ...wanted, nodeSelector: { a: '1', b: null } });
+  assert.deepEqual(differences(actual, wanted), ['nodeSelector.b', 'matchLabels']);
+});
+
+test("the operator's part of an object omits defaults, but includes additions to lists and selectors", () => {
+  const wanted = { ports: [{ port: 1 }], env: [{ name: 'A' }], selector: { a: '1' }, gone: { a: 1 }, lost: [1] };
+  const additions = { env: [{ name: 'A', value: '' }, { name: 'B' }], selector: { a: '1', b: '2' } };
+  assert.deepEqual(partNamedBy(wanted, { ports: [{ port: 2, protocol: 'TCP' }], type: 'ClusterIP', ...additions }), {
+    ports: [{ port: 2 }],
+    ...additions,
+    gone: undefined,
+    lost: undefined,
+  });
 });

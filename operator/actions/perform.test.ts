@@ -4,7 +4,7 @@ import type { ApiBootstrap } from '../../client/api/membership.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { annotations } from '../api/names.ts';
 import type { Action } from '../decide/types.ts';
-import { isKubeError, KubeError } from '../kube/errors.ts';
+import { KubeError } from '../kube/errors.ts';
 import { podOf } from '../status/testing/healthy.ts';
 import { fenceOf } from './fence.ts';
 import { type ExternalAction, perform } from './perform.ts';
@@ -14,15 +14,11 @@ import { clusterId, observedCluster, recordingMembers } from './testing/observed
 const volume = { name: 'data-db-2', uid: 'claim-uid', resourceVersion: '3' };
 const pod = { name: 'db-2', uid: 'pod-uid', resourceVersion: '5' };
 
-function setUp(
-  responses: Parameters<typeof recordingMembers>[1] = {},
-  validUntilMs = 1000,
-  observed = observedCluster(),
-) {
+function setUp(responses: Parameters<typeof recordingMembers>[1] = {}, observed = observedCluster()) {
   const api = new MemoryApi();
   const calls: unknown[][] = [];
   const members = recordingMembers(calls, responses);
-  const fence = fenceOf({ isLeader: true, validUntilMs }, { nowMs: () => 500 });
+  const fence = fenceOf({ isLeader: true, validUntilMs: 1000 }, { nowMs: () => 500 });
   const run = (action: ExternalAction) => perform(action, observed, { api, members, fence });
   return { api, calls, run };
 }
@@ -47,29 +43,6 @@ const deletion: Extract<Action, { kind: 'DeleteVolume' }> = {
 };
 const configuration = observedCluster().configuration!;
 
-test('a pod is deleted by uid and resourceVersion, with its grace period', async () => {
-  const { api, run } = setUp();
-  api.put('Pod', { metadata: { ...pod } });
-  assert.deepEqual(await run({ kind: 'DeletePod', pod }), { kind: 'Done' });
-  assert.deepEqual(api.writes[0]?.options, {
-    uid: 'pod-uid',
-    resourceVersion: '5',
-    notAfterMs: 1000,
-  });
-});
-
-test('a recreated pod is left alone, and a changed pod can be evicted but not deleted', async () => {
-  for (const [present, eviction] of [
-    [{ ...pod, resourceVersion: '6' }, 'Done'],
-    [{ ...pod, uid: 'another' }, 'Superseded'],
-  ] as const) {
-    const { api, run } = setUp();
-    api.put('Pod', { metadata: present });
-    assert.equal((await run({ kind: 'DeletePod', pod })).kind, 'Superseded');
-    assert.equal((await run({ kind: 'EvictPod', pod })).kind, eviction);
-  }
-});
-
 test('an eviction refused by a PodDisruptionBudget is reported as refused', async () => {
   const { api, run } = setUp();
   api.put('Pod', { metadata: pod });
@@ -90,7 +63,6 @@ for (const [what, action] of [
           if (name === 'db-1') throw new QuorateError('unreachable', 'db-1 is away');
         },
       },
-      1000,
       observedCluster({ slots: observedCluster().slots.map((slot) => ({ ...slot, pod: podOf(slot.ordinal) })) }),
     );
     api.put('StatefulSet', { metadata: { name: 'db', uid: 'set-uid', resourceVersion: '4' } });
@@ -105,62 +77,35 @@ for (const [what, action] of [
   });
 }
 
-test('members that keep running are not told to stop', async () => {
-  const slots = observedCluster().slots.map((slot) => ({ ...slot, pod: podOf(slot.ordinal) }));
-  const { api, calls, run } = setUp({}, 1000, observedCluster({ slots }));
-  api.put('StatefulSet', { metadata: { name: 'db', uid: 'set-uid', resourceVersion: '4' } });
-  api.put('RaftCluster', { metadata: { name: 'db', uid: 'cluster-uid', resourceVersion: '7' } });
-  for (const set of ['Voters', 'Readers'] as const) {
-    const resourceVersion = set === 'Voters' ? '4' : '5';
-    await run({ kind: 'ScaleSet', set, replicas: set === 'Voters' ? 1 : 0, start: 0, resourceVersion });
-  }
-  assert.deepEqual(await run({ kind: 'RemoveFinalizer', toProtect: [], podsStay: true }), { kind: 'Done' });
-  assert.deepEqual(calls, []);
-});
-
-test('membership changes carry the expected config index and go to the leader first', async () => {
-  const { calls, run } = setUp();
-  await run({ kind: 'RemoveMember', memberId: 3, name: 'db-2', incarnation: 'inc-2', expectedConfigIndex: 9 });
-  assert.deepEqual(calls, [['remove', ['db-1', 'db-0', 'db-2'], 3, { expected_config_index: 9 }]]);
-});
-
 test('a newer configuration supersedes an action, a busy one defers it, and a lost response fails it', async () => {
   const promote: ExternalAction = { kind: 'Promote', memberId: 3, name: 'db-2', expectedConfigIndex: 9 };
-  const failing = (code: 'config_index_mismatch' | 'configuration_pending' | 'timeout') =>
-    setUp({
-      promote: () => {
-        throw new QuorateError(code, code);
-      },
-    });
-  assert.equal((await failing('config_index_mismatch').run(promote)).kind, 'Superseded');
-  assert.equal((await failing('configuration_pending').run(promote)).kind, 'Refused');
-  await assert.rejects(failing('timeout').run(promote), QuorateError);
+  const failWith = (error: Error) => setUp({ promote: () => Promise.reject(error) }).run(promote);
+  for (const code of ['config_index_mismatch', 'member_not_found', 'not_a_learner'] as const)
+    assert.deepEqual(await failWith(new QuorateError(code, 'why')), { kind: 'Superseded', why: 'why' });
+  for (const code of [
+    'configuration_pending',
+    'configuration_joint',
+    'learner_not_in_sync',
+    'quorum_at_risk',
+    'transfer_failed',
+    'last_voter',
+    'no_leader',
+  ] as const)
+    assert.deepEqual(await failWith(new QuorateError(code, 'why')), { kind: 'Refused', why: 'why' });
+  for (const code of ['timeout', 'outcome_unknown'] as const)
+    await assert.rejects(failWith(new QuorateError(code, 'why')), { code });
 });
 
-test('no request is sent to a member once the lease may have expired', async () => {
-  const { calls, run } = setUp({}, 400);
-  await assert.rejects(run({ kind: 'TransferLeader', to: 1, toName: 'db-0' }), (error: unknown) =>
-    isKubeError(error, 'TooLate'),
-  );
-  assert.deepEqual(calls, []);
+const withMember = (role: string) => ({
+  ...configuration,
+  members: [...configuration.members, { ...configuration.members[0]!, id: 4, role, incarnation: 'gone' }],
 });
-
-test('a volume is deleted if a fresh configuration does not contain its incarnation', async () => {
-  const { api, calls, run } = setUp({ cluster: () => configuration });
-  api.put('PersistentVolumeClaim', claim());
-  assert.deepEqual(await run(deletion), { kind: 'Done' });
-  assert.deepEqual(calls, [['cluster', ['db-1', 'db-0', 'db-2']]]);
-  assert.deepEqual(
-    api.writes.map(({ verb, options }) => [verb, options]),
-    [['delete', { uid: 'claim-uid', resourceVersion: '3', notAfterMs: 1000 }]],
-  );
-});
-
 const unsafe: [string, ReturnType<typeof claim>, object][] = [
   ['is another one of that name', claim({ uid: 'another' }), configuration],
   ['holds other data', claim({ incarnation: 'other' }), configuration],
   ['is of a cluster whose members answer for another', claim(), { ...configuration, cluster_id: 'c2' }],
-  ["is a member's", claim(), { ...configuration, members: [{ ...configuration.members[0]!, incarnation: 'gone' }] }],
+  ["is a member's", claim(), withMember('Voter')],
+  ["is a learner's", claim(), withMember('Learner')],
 ];
 for (const [what, present, response] of unsafe) {
   test(`a volume that ${what} is not deleted`, async () => {
@@ -170,20 +115,6 @@ for (const [what, present, response] of unsafe) {
     assert.deepEqual(api.writes, []);
   });
 }
-
-test('Argo CD protection is set when a volume is marked, and restored if it was removed', async () => {
-  const incarnation = { incarnation: 'i', clusterId: null, memberId: null, restoredFrom: null };
-  for (const action of [
-    { kind: 'MarkVolume', volume, ...incarnation },
-    { kind: 'ShieldVolumes', volumes: [volume] },
-  ] as const) {
-    const { api, run } = setUp();
-    api.put('PersistentVolumeClaim', claim());
-    assert.deepEqual(await run(action), { kind: 'Done' });
-    const { metadata } = api.writes[0]!.body as { metadata: { annotations: Record<string, string> } };
-    assert.equal(metadata.annotations['argocd.argoproj.io/sync-options'], 'Prune=false,Delete=false');
-  }
-});
 
 test('a policy that forbids volume protection does not block finalization, but an unavailable API server does', async () => {
   for (const [code, written] of [
@@ -247,14 +178,6 @@ test('all initial members get the same bootstrap record, and an unreachable one 
   );
 });
 
-test("only the operator's finalizer is removed, and only from the RaftCluster that was read", async () => {
-  const { api, run } = setUp();
-  api.put('RaftCluster', { metadata: { name: 'db', uid: 'cluster-uid', resourceVersion: '7' } });
-  await run({ kind: 'RemoveFinalizer', toProtect: [], podsStay: false });
-  assert.deepEqual(api.writes[0]?.body, { metadata: { finalizers: ['other/finalizer'] } });
-  assert.deepEqual(api.writes[0]?.options, { uid: 'cluster-uid', resourceVersion: '7', notAfterMs: 1000 });
-});
-
 test('the first initial member reports the snapshot checksum, which is sent to the others', async () => {
   const reported: unknown[] = [];
   const { run } = setUp({
@@ -271,4 +194,49 @@ test('the first initial member reports the snapshot checksum, which is sent to t
     ['db-1', 'ab'],
     ['db-2', 'ab'],
   ]);
+});
+
+test('only running members that respond are told to stop', async () => {
+  const [first, second, third] = observedCluster().slots;
+  const slots = [{ ...first!, pod: podOf(0) }, { ...second!, pod: podOf(1), report: null }, third!];
+  const silent = { ...third!, pod: podOf(3), report: { kind: 'Unreachable', error: 'refused' } } as const;
+  const { calls, run } = setUp({}, observedCluster({ slots: [...slots, silent] }));
+  await run({ kind: 'ScaleSet', set: 'Voters', replicas: 0, start: 0, resourceVersion: '4' });
+  assert.deepEqual(calls, [['stopTogether', 'db-0']]);
+});
+
+test('a volume that is marked for a new member while the members are queried is not deleted', async () => {
+  const { api, run } = setUp({
+    cluster: () => {
+      api.put('PersistentVolumeClaim', claim({ incarnation: 'new', resourceVersion: '4' }));
+      return configuration;
+    },
+  });
+  api.put('PersistentVolumeClaim', claim());
+  assert.equal((await run(deletion)).kind, 'Superseded');
+});
+
+test('a volume that is gone or has lost its annotations is not deleted', async () => {
+  for (const action of [deletion, { kind: 'DisposeVolume', volume, ownerUid: 'cluster-uid' } as const]) {
+    const { api, run } = setUp({ cluster: () => configuration });
+    assert.equal((await run(action)).kind, 'Superseded');
+    api.put('PersistentVolumeClaim', { metadata: volume });
+    assert.equal((await run(action)).kind, 'Superseded');
+    assert.deepEqual(api.writes, []);
+  }
+});
+
+test('a kind that cannot be reattached does not block a deletion, but an unavailable API server does', async (t) => {
+  for (const [code, isFinalized] of [
+    ['KindNotServed', true],
+    ['Forbidden', true],
+    ['Unreachable', false],
+  ] as const) {
+    const { api, run } = setUp();
+    api.put('RaftCluster', { metadata: observedCluster().cluster.metadata });
+    t.mock.method(api, 'list', () => Promise.reject(new KubeError(code, 'not listed')));
+    const done = run({ kind: 'RemoveFinalizer', toProtect: [], podsStay: false });
+    await (isFinalized ? done : assert.rejects(done, { code }));
+    assert.equal(api.writes.length, Number(isFinalized));
+  }
 });

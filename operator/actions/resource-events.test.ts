@@ -3,7 +3,14 @@ import { test } from 'node:test';
 import { endpointSliceKind, podDisruptionBudgetKind, serviceKind } from '../kube/kinds.ts';
 import type { KubeObject, Stored } from '../kube/types.ts';
 import type { ChildWrite } from './children.ts';
-import { leaderEvent, refusedWriteEvent, stalledEvent, writeEvents } from './resource-events.ts';
+import {
+  expiringCaEvent,
+  leaderEvent,
+  mutatedEvent,
+  refusedWriteEvent,
+  stalledEvent,
+  writeEvents,
+} from './resource-events.ts';
 import type { ResourceWrite } from './resource-writes.ts';
 
 const pod = (name: string) => ({ name, uid: 'u', resourceVersion: '1' });
@@ -97,7 +104,20 @@ test('a stalled cluster gets one event per cause, unless an action already repor
   const [well, full] = [waiting('False', 'NotStalled'), waiting('True', 'NoSpace')];
   assert.deepEqual(stalledEvent(well, full), { type: 'Warning', reason: 'NoSpace', message: 'Do this.' });
   assert.equal(stalledEvent({}, well), null);
+  assert.equal(stalledEvent({}, { conditions: [{ ...full.conditions[0]!, type: 'Ready' }] }), null);
   assert.equal(stalledEvent(full, full), null);
   assert.equal(stalledEvent(full, waiting('True', 'CannotGrow'))?.reason, 'CannotGrow');
   assert.equal(stalledEvent(well, waiting('True', 'QuorumLost')), null);
+});
+
+test('the events for a reused object, a mutated object and an expiring CA name the object', () => {
+  for (const [event, reason, names] of [
+    [writeEvents([{ verb: 'Reuse', kind: 'Secret', names: ['a', 'b'] }])[0]!, 'ObjectsChanged', /Secret a.*Secret b/],
+    [mutatedEvent([child('Create', serviceKind, 'db', ['a', 'b', 'c'])]), 'ObjectsAltered', /Service db \(a, b, c\)/],
+    [mutatedEvent([child('Create', serviceKind, 'db')]), 'ObjectsAltered', /Service db\.$/],
+    [expiringCaEvent('db', 'db-peer-ca', '2030-01-01'), 'CaExpiring', /db-peer-ca.*2030-01-01/],
+  ] as const) {
+    assert.equal(event.reason, reason);
+    assert.match(event.message, names);
+  }
 });

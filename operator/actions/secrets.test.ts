@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
+import { annotations, argoCdProtection, labels } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import { issueCa, issueCertificate } from '../certificates/issue.ts';
 import { KubeError } from '../kube/errors.ts';
 import { secretKind } from '../kube/kinds.ts';
+import { childMeta } from '../resources/child-meta.ts';
 import { clusterOf } from '../resources/testing/specs.ts';
 import { fenceOf } from './fence.ts';
-import { checkSecrets, type ReadSecret, writeSecrets } from './secrets.ts';
+import { checkSecrets, findTakenSecrets, type ReadSecret, secretNames, writeSecrets } from './secrets.ts';
 import { MemoryApi } from './testing/memory-api.ts';
 
 const fence = fenceOf({ isLeader: true, validUntilMs: 1000 }, { nowMs: () => 500 });
@@ -45,11 +47,21 @@ test('due Secrets are issued once and stay valid until renewal', async () => {
     api.writes.map(({ verb, object }) => `${verb} ${object}`),
     all.map((name) => `create Secret/${name}`),
   );
-  const { due, certificates } = checkSecrets(cluster, await secretsIn(api), { nowMs, clusterDomain });
+  assert.deepEqual(secretNames(cluster), all);
+  for (const { options } of api.writes) assert.deepEqual(options, { notAfterMs: 1000 });
+  const read = await secretsIn(api);
+  const { due, certificates } = checkSecrets(cluster, read, { nowMs, clusterDomain });
   assert.deepEqual(due, []);
   assert.deepEqual(
-    certificates.map(({ name }) => name),
-    ['db-peer-tls', 'db-client-tls'],
+    certificates,
+    ['db-peer-tls', 'db-client-tls'].map((name) => ({
+      name,
+      notAfter: new X509Certificate(atob(read(name)!.data!['tls.crt']!)).validToDate.toISOString(),
+    })),
+  );
+  assert.deepEqual(
+    await writeSecrets(cluster, 'peer', { nowMs, clusterDomain }, new MemoryApi(), fence),
+    all.slice(1, 3),
   );
   await writeAll(cluster, nowMs, api);
   assert.equal(api.writes.length, all.length);
@@ -71,6 +83,11 @@ test('an emptied Secret is reissued along with the Secrets that depend on it', a
   const read = await secretsIn(api);
   const withoutCa: ReadSecret = (name) => (name === 'db-peer-ca' ? { ...read(name)!, data: {} } : read(name));
   assert.deepEqual(dueOf(clusterOf(), withoutCa, nowMs), ['db-peer-ca', 'db-peer-tls']);
+  for (const key of ['tls.crt', 'tls.key', 'ca.crt']) {
+    const { [key]: _, ...data } = read('db-peer-tls')!.data!;
+    const without: ReadSecret = (name) => (name === 'db-peer-tls' ? { ...read(name)!, data } : read(name));
+    assert.deepEqual(dueOf(clusterOf(), without, nowMs), ['db-peer-tls'], key);
+  }
 });
 
 test('the client certificate covers names in the cluster domain and external names', async () => {
@@ -94,6 +111,15 @@ test('the client certificate covers names in the cluster domain and external nam
   ];
   for (const name of [...names, 'db.example.org']) assert.ok(certificate.checkHost(name) !== undefined, name);
   assert.ok(certificate.checkIP('192.0.2.7') !== undefined);
+  assert.doesNotMatch(certificate.subjectAltName!, /\*\.db-peers(\.apps)?(,|$)/);
+  const peer = new X509Certificate(atob((await secretsIn(api))('db-peer-tls')!.data!['tls.crt']!));
+  assert.deepEqual(
+    peer
+      .subjectAltName!.split(', ')
+      .filter((name) => name.startsWith('DNS:'))
+      .sort(),
+    ['DNS:*.db-peers.apps.svc', 'DNS:*.db-peers.apps.svc.k8s.example', 'DNS:localhost'],
+  );
 });
 
 test('Secrets orphaned by a deleted RaftCluster are adopted without changing their data', async () => {
@@ -177,4 +203,130 @@ test('spec.secretTemplate is patched into every generated Secret, and removed ag
   assert.deepEqual(dueOf(labeled, await secretsIn(api), nowMs), []);
   const removed = { labels: { team: null }, annotations: { 'quorate.dev/template-keys': null } };
   assert.deepEqual(await patchesFor(clusterOf({ tls })), Array(all.length).fill({ metadata: removed }));
+});
+
+/** The Secrets of a cluster with the default spec, and the writes that follow. */
+async function issued(cluster = clusterOf()) {
+  const nowMs = Date.now();
+  const api = new MemoryApi();
+  await writeAll(cluster, nowMs, api);
+  const read = await secretsIn(api);
+  api.writes.length = 0;
+  const edit = (name: string, metadata: object, data = read(name)!.data): void =>
+    api.put('Secret', { ...read(name), data, metadata: { ...read(name)!.metadata, ...metadata } });
+  const patchOf = (name: string, body: object) => {
+    const { uid, resourceVersion } = read(name)!.metadata;
+    return { verb: 'patch', object: `Secret/${name}`, options: { uid, resourceVersion, notAfterMs: 1000 }, body };
+  };
+  return { nowMs, around: { nowMs, clusterDomain }, api, read, edit, patchOf };
+}
+
+const stripped = { labels: undefined, ownerReferences: undefined };
+
+test('deletion protection replaces the owner of a Secret with annotations, and its end restores the owner', async () => {
+  const [unprotected, protectedCluster] = [clusterOf(), clusterOf({ deletionProtection: true })];
+  const marks = { ...argoCdProtection, [annotations.ownerUid]: unprotected.metadata.uid };
+  const attached = await issued(unprotected);
+  await writeSecrets(protectedCluster, 'token', attached.around, attached.api, fence);
+  assert.deepEqual(attached.api.writes, [
+    attached.patchOf('db-admin-token', { metadata: { ownerReferences: null, annotations: marks } }),
+  ]);
+
+  const { nowMs, around, api, read, edit, patchOf } = await issued(protectedCluster);
+  assert.deepEqual(dueOf(protectedCluster, read, nowMs), []);
+  for (const name of all.slice(0, 3)) assert.equal(read(name)!.metadata.ownerReferences, undefined);
+  const { ownerReferences } = childMeta(unprotected, '');
+  const removals = Object.fromEntries(Object.keys(marks).map((key) => [key, null]));
+  await writeSecrets(unprotected, 'token', around, api, fence);
+  // The user's own options for Argo CD stay.
+  const edited = Object.fromEntries(Object.keys(argoCdProtection).map((key) => [key, 'theirs']));
+  edit('db-admin-token', { annotations: { ...marks, ...edited } });
+  await writeSecrets(unprotected, 'token', around, api, fence);
+  edit('db-admin-token', { annotations: undefined });
+  assert.deepEqual(dueOf(protectedCluster, await secretsIn(api), nowMs), ['db-admin-token']);
+  await writeSecrets(unprotected, 'token', around, api, fence);
+  assert.deepEqual(
+    api.writes,
+    [{ annotations: removals }, { annotations: { [annotations.ownerUid]: null } }, {}].map((metadata) =>
+      patchOf('db-admin-token', { metadata: { ownerReferences, ...metadata } }),
+    ),
+  );
+});
+
+test('a labeled Secret of the user or of another controller gets neither an owner nor the template', async () => {
+  const { nowMs, api, edit } = await issued();
+  edit('db-admin-token', { labels: { [labels.cluster]: 'db' }, ownerReferences: undefined });
+  edit('db-peer-ca', { ownerReferences: [{ kind: 'SealedSecret', name: 'x', uid: 'x', controller: true }] });
+  const read = await secretsIn(api);
+  assert.deepEqual(dueOf(clusterOf(), read, nowMs), []);
+  assert.deepEqual(dueOf(clusterOf({ deletionProtection: true }), read, nowMs), ['db-peer-tls']);
+  const labeled = clusterOf({ secretTemplate: { labels: { team: 'shop' } } });
+  assert.deepEqual(dueOf(labeled, read, nowMs), ['db-peer-ca', 'db-peer-tls']);
+});
+
+test("an unlabeled token and CA are used unchanged, and only the CA's certificate gets its label back", async () => {
+  const { nowMs, api, edit, patchOf } = await issued();
+  edit('db-admin-token', stripped, { token: btoa('token') });
+  for (const name of ['db-peer-ca', 'db-peer-tls']) edit(name, stripped);
+  const read = await secretsIn(api);
+  assert.deepEqual(await findTakenSecrets(clusterOf(), { nowMs, clusterDomain: 'changed' }, api), []);
+  assert.deepEqual(dueOf(clusterOf(), read, nowMs), ['db-peer-tls']);
+  await writeAll(clusterOf(), nowMs, api);
+  assert.deepEqual(api.writes, [patchOf('db-peer-tls', { metadata: { labels: { [labels.cluster]: 'db' } } })]);
+});
+
+test('only a CA that the operator may not rotate is reported, from 90 days before it expires', async () => {
+  const { api, read, edit } = await issued();
+  const notAfter = new X509Certificate(atob(read('db-peer-ca')!.data!['ca.crt']!)).validToDate;
+  const expiring = async (leftMs: number) =>
+    checkSecrets(clusterOf(), await secretsIn(api), { nowMs: notAfter.getTime() - leftMs, clusterDomain }).expiringCas;
+  assert.deepEqual(await expiring(DAY_MS), []);
+  edit('db-peer-ca', stripped);
+  assert.deepEqual(await expiring(90 * DAY_MS), []);
+  assert.deepEqual(await expiring(90 * DAY_MS - 1), [{ name: 'db-peer-ca', notAfter: notAfter.toISOString() }]);
+});
+
+test('an unusable Secret of another application is reported as taken, and nothing in its group is written', async () => {
+  const { read } = await issued();
+  const other = await issued();
+  for (const [group, name, data] of [
+    ['token', 'db-admin-token', { token: '' }],
+    ['token', 'db-admin-token', undefined],
+    ['peer', 'db-peer-ca', { theirs: 'eA==' }],
+    ['peer', 'db-peer-tls', other.read('db-peer-tls')!.data],
+  ] as const) {
+    const api = new MemoryApi();
+    for (const own of all.slice(0, 3)) api.put('Secret', read(own)!);
+    api.put('Secret', { metadata: { name }, data });
+    assert.deepEqual(await findTakenSecrets(clusterOf(), other.around, api), [name]);
+    assert.deepEqual(checkSecrets(clusterOf(), await secretsIn(api), other.around).due, [{ group, names: [name] }]);
+    await assert.rejects(writeSecrets(clusterOf(), group, other.around, api, fence), { name: 'NameTaken' });
+    assert.deepEqual(api.writes, []);
+  }
+});
+
+test('a renewal replaces the data of the version that was read, and does not wait for the template', async () => {
+  const { nowMs, api, read, edit, patchOf } = await issued();
+  edit('db-peer-tls', {}, { ...read('db-peer-tls')!.data, obsolete: 'eA==' });
+  const cluster = clusterOf({ secretTemplate: { labels: { team: 'shop' } } });
+  const later = { nowMs: nowMs + 61 * DAY_MS, clusterDomain };
+  assert.deepEqual(await writeSecrets(cluster, 'peer', later, api, fence), ['db-peer-tls']);
+  const { data } = api.writes[0]!.body as { data: Record<string, string | null> };
+  assert.deepEqual(api.writes, [patchOf('db-peer-tls', { data })]);
+  assert.deepEqual(
+    Object.keys(data).filter((key) => data[key] === null),
+    ['obsolete'],
+  );
+
+  api.writes.length = 0;
+  assert.deepEqual(await writeSecrets(cluster, 'token', later, api, fence), []);
+  assert.deepEqual(api.writes, [patchOf('db-admin-token', api.writes[0]!.body as object)]);
+});
+
+test('a failure other than a refusal ends the writes', async (t) => {
+  const { nowMs, api } = await issued();
+  const { mock } = t.mock.method(api, 'patch', () => Promise.reject(new KubeError('Conflict', 'changed')));
+  const later = { nowMs: nowMs + 61 * DAY_MS, clusterDomain };
+  await assert.rejects(writeSecrets(clusterOf({ deletionProtection: true }), 'peer', later, api, fence), KubeError);
+  assert.equal(mock.callCount(), 1);
 });

@@ -6,7 +6,7 @@ import { HttpKubeApi } from './api.ts';
 import { isKubeError } from './errors.ts';
 import { configMapKind, nodeKind, podKind, statefulSetKind } from './kinds.ts';
 import { ScriptedServer, status } from './testing/scripted-server.ts';
-import type { KubeErrorCode } from './types.ts';
+import type { KubeApi, KubeErrorCode } from './types.ts';
 
 const name = { namespace: 'ns', name: 'db' };
 const stored = { apiVersion: 'v1', kind: 'Pod', metadata: { ...name, uid: 'u1', resourceVersion: '7' } };
@@ -126,6 +126,14 @@ test('apply and patch send the requested preconditions', async () => {
   await fails(patched, 'Conflict', /^patch Pod ns\/db: the object has been modified$/);
 });
 
+test('an apply that must not replace an object sends a version that no object has', async () => {
+  const applied = api.apply(configMapKind, { metadata: name }, { mustBeAbsent: true });
+  const request = await server.next();
+  assert.deepEqual(request.json['metadata'], { ...name, resourceVersion: '1' });
+  request.respond(200, stored);
+  await applied;
+});
+
 test('an apply that must not create the object requires its UID', async () => {
   await assert.rejects(api.apply(configMapKind, { metadata: name }, { resourceVersion: '7' }), TypeError);
 });
@@ -235,6 +243,20 @@ test('the client-side rate limit is enforced', async () => {
   clock.advance(500);
   (await server.next()).respond(200, stored);
   await both;
+});
+
+test('no kind of write is sent after notAfterMs', async () => {
+  const late = { notAfterMs: clock.nowMs() };
+  const writes: Record<Exclude<keyof KubeApi, 'get' | 'list' | 'watch'>, () => Promise<unknown>> = {
+    create: () => api.create(podKind, stored, late),
+    apply: () => api.apply(podKind, stored, late),
+    patch: () => api.patch(podKind, name, {}, late),
+    delete: () => api.delete(podKind, name, late),
+    evict: () => api.evict(name, late),
+  };
+  // A request that is sent fails as unreachable.
+  await server.kill();
+  for (const write of Object.values(writes)) await fails(write(), 'TooLate');
 });
 
 test('no request is sent after notAfterMs, even if throttling delayed it', async () => {

@@ -171,6 +171,27 @@ test('release writes nothing for a candidate that never led or has lost the leas
   assert.ok(one.election.isLeader);
 });
 
+test("a former leader that has not noticed its successor does not release the successor's lease", async () => {
+  const server = new LeaseServer();
+  const one = startProcess(server, 'one');
+  await settle(server);
+  const two = startProcess(server, 'two');
+  await advance(server, 20_000, two);
+  await Promise.all([one.election.release(), settle(server)]);
+  assert.equal(server.holder, 'two');
+});
+
+test('a candidate does not lead if the response to its acquisition arrives after the renew deadline', async () => {
+  const server = new LeaseServer();
+  const one = startProcess(server, 'one');
+  await until('it reads', () => server.calls.length === 1);
+  server.settleAll();
+  await until('it writes', () => server.calls.length === 1);
+  one.clock.sleepThrough(times.renewDeadlineMs);
+  await settle(server);
+  assert.deepEqual([server.holder, one.log], ['one', []]);
+});
+
 test('timestamps in the lease and wall clock jumps are ignored', async () => {
   const server = new LeaseServer();
   const one = startProcess(server, 'one');

@@ -5,6 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { mockTime } from '../../client/testing/mock-time.ts';
 import { MemberConnections } from './connections.ts';
 import { httpMembers } from './http-members.ts';
+import type { Members } from './types.ts';
 
 type Reply = { status: number; body: object };
 
@@ -43,6 +44,46 @@ function membersWith(fetch: typeof globalThis.fetch) {
 }
 
 const noLeader = { status: 503, body: { error: { code: 'no_leader', message: 'nobody leads' } } };
+
+test('every call reaches the named member with its arguments and preconditions', async () => {
+  const expected = { expected_config_index: 4 };
+  const bootstrap = { cluster_id: 'c1', founders: [], snapshot_sha256: 'ab' };
+  const join = { cluster_id: 'c1', member_id: 3, incarnation: 'i', peers: [] };
+  const recovery = { cluster_id: 'c2', nonce: 'n' };
+  const learner = { name: 'db-3', peer_address: 'db-3:2380', incarnation: 'i', ...expected };
+  const voters = { voters: [1, 3], ...expected };
+  const names = ['db-1', 'db-0'];
+  type Call = readonly [(members: Members) => Promise<unknown>, request: string, body?: object];
+  const calls: Record<Exclude<keyof Members, 'isOpening' | 'leaveServices' | 'users'>, Call> = {
+    status: [(members) => members.status('db-1'), 'GET /v1/status'],
+    cluster: [(members) => members.cluster(names), 'GET /v1/cluster'],
+    bootstrap: [(members) => members.bootstrap('db-1', bootstrap), 'POST /v1/bootstrap', bootstrap],
+    join: [(members) => members.join('db-1', join), 'POST /v1/join', join],
+    recover: [(members) => members.recover('db-1', recovery), 'POST /v1/recover', recovery],
+    stopTogether: [(members) => members.stopTogether('db-1'), 'POST /v1/stop-together'],
+    quorumElsewhere: [(members) => members.quorumElsewhere('db-1'), 'POST /v1/quorum-elsewhere'],
+    addMember: [(members) => members.addMember(names, learner), 'POST /v1/cluster/members', learner],
+    promote: [(members) => members.promote(names, 3, expected), 'POST /v1/cluster/members/3/promote', expected],
+    remove: [(members) => members.remove(names, 3, expected), 'DELETE /v1/cluster/members/3', expected],
+    replaceVoters: [(members) => members.replaceVoters(names, voters), 'PUT /v1/cluster/members', voters],
+    transferLeader: [(members) => members.transferLeader(names, 3), 'POST /v1/cluster/transfer-leader', { to: 3 }],
+  };
+  for (const [call, request, body] of Object.values(calls)) {
+    const sent: unknown[] = [];
+    await call(
+      membersWith(async (input, init) => {
+        const { origin, pathname } = new URL(input as string);
+        sent.push([
+          origin,
+          `${init?.method} ${pathname}`,
+          init?.body ? await new Response(init.body).json() : undefined,
+        ]);
+        return Response.json({});
+      }),
+    );
+    assert.deepEqual(sent, [['http://db-1.db-peers.ns.svc:2379', request, body]]);
+  }
+});
 
 test('each member is tried only once', async (t) => {
   let calls = 0;

@@ -14,3 +14,11 @@ test('scaling needs recent reports only if it stops a pod', () => {
   assert.equal(isDropped(1, 3, 30_001), true);
   assert.equal(isDropped(0, 4, 30_001), false);
 });
+
+test('an action that stops a pod or takes a vote away needs recent reports, and other actions do not', () => {
+  const isDropped = (kind: Action['kind']): boolean =>
+    whyOutdated({ kind } as Action, settledOf({}, {}), 30_001) !== null;
+  for (const kind of ['EvictPod', 'DeletePod', 'RemoveMember', 'SetVoters', 'RecoverQuorum'] as const)
+    assert.ok(isDropped(kind), kind);
+  for (const kind of ['AddLearner', 'MarkVolume', 'RemoveFinalizer'] as const) assert.ok(!isDropped(kind), kind);
+});

@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 /**
  * Backups of a simulated cluster. The operator is killed after each write in turn, and its successor knows only the
  * stored state. Each scheduled time must get exactly one backup.
@@ -13,6 +15,7 @@ import { ObjectStore } from './simulation/object-store.ts';
 import { type Fault, FaultInjector, SimApi } from './simulation/sim-api.ts';
 import { StaleCache } from './simulation/stale-cache.ts';
 import { KEY, NAME, NAMESPACE, StoredCluster } from './simulation/stored-cluster.ts';
+import { auditWrites } from './simulation/write-audit.ts';
 
 const START_MS = Date.parse('2026-03-10T12:00:30Z');
 const MINUTE_MS = 60_000;
@@ -28,6 +31,8 @@ class World {
   makesPods = true;
   /** Kinds that the API server rejects. */
   readonly refusedKinds = new Set<string>();
+  readonly leadership = { isLeader: true, validUntilMs: Number.POSITIVE_INFINITY };
+  readonly #unsafeWrites: string[] = [];
   #gate: FaultInjector;
   #controller!: BackupController;
   #caches: readonly StaleCache<never>[] = [];
@@ -53,6 +58,7 @@ class World {
       this.#runJobs();
       still = JSON.stringify([...this.store.objects.values()]) === before ? still + 1 : 0;
     }
+    assert.deepEqual(this.#unsafeWrites, []);
   }
 
   backups(): readonly RaftBackupObject[] {
@@ -77,11 +83,11 @@ class World {
     this.#caches = [clusters, runs, jobs] as unknown as readonly StaleCache<never>[];
     this.#controller = new BackupController({
       operatorName: 'quorate-system/quorate-operator',
-      api,
+      api: auditWrites(api, this.#unsafeWrites),
       clusters,
       backups: { runs, jobs },
       deployments: null,
-      leadership: { isLeader: true, validUntilMs: Number.POSITIVE_INFINITY },
+      leadership: this.leadership,
       clock: {
         nowMs: () => this.nowMs,
         wallMs: () => START_MS + this.nowMs,
@@ -253,4 +259,44 @@ test('RaftBackups that are restored without UID and status do not run again', as
     restored.backups().map(({ status }) => status?.conditions?.[0]?.reason),
     ['Proved', 'Proved', 'Proved'],
   );
+});
+
+test('a Job that never starts is deleted when its backup fails', async () => {
+  const world = new World();
+  world.makesPods = false;
+  await world.settle();
+  assert.equal(world.store.list('Job').length, 1);
+  world.nowMs += 16 * MINUTE_MS;
+  await world.settle();
+  assert.equal(world.backups()[0]?.status?.conditions?.[0]?.reason, 'Failed');
+  assert.deepEqual(world.store.list('Job'), []);
+});
+
+test("a backup does not run for another cluster, and its Job belongs to it and uses the members' image", async () => {
+  const world = new World();
+  const { apiVersion, kind } = raftBackupKind;
+  const metadata = { namespace: NAMESPACE, name: 'theirs' };
+  const theirs = world.store.create({ apiVersion, kind, metadata, spec: { clusterName: 'other' } });
+  await world.settle();
+  assert.equal(world.store.get(kind, NAMESPACE, 'theirs'), theirs);
+  assert.partialDeepStrictEqual(world.store.list('Job'), [
+    {
+      metadata: { ownerReferences: [{ kind, uid: world.backups()[1]?.metadata?.uid, controller: true }] },
+      spec: { template: { spec: { containers: [{ image: 'quorate:1' }] } } },
+    },
+  ]);
+});
+
+test("an operator that does not lead, or whose lease has expired, or that is not the cluster's, writes nothing", async () => {
+  for (const disqualify of [
+    (world: World) => Object.assign(world.leadership, { isLeader: false }),
+    (world: World) => Object.assign(world.leadership, { validUntilMs: 0 }),
+    (world: World) => world.store.patch('RaftCluster', NAMESPACE, NAME, { status: { operator: { name: 'a/b' } } }),
+  ]) {
+    const world = new World();
+    disqualify(world);
+    const before = world.store.state;
+    await world.settle();
+    assert.equal(world.store.state, before);
+  }
 });

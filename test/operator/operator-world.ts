@@ -1,4 +1,5 @@
 /** The whole operator, with its queues, on a simulated API server that runs no controllers and no pods. */
+import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import { type RaftClusterSpecInput, raftClusterSpec } from '../../operator/api/spec.ts';
 import { apiVersion } from '../../operator/api/types.ts';
@@ -13,6 +14,7 @@ import { watchStore } from './simulation/operator-caches.ts';
 import { FaultInjector, SimApi } from './simulation/sim-api.ts';
 import { PromptCache } from './simulation/stale-cache.ts';
 import { NAME, NAMESPACE, StoredCluster } from './simulation/stored-cluster.ts';
+import { auditWrites } from './simulation/write-audit.ts';
 
 const metrics = createOperatorMetrics();
 
@@ -32,6 +34,7 @@ export class OperatorWorld {
     new Map(),
     () => ({ outcome: 'Absent' }),
   );
+  readonly #unsafeWrites: string[] = [];
 
   constructor(spec: RaftClusterSpecInput) {
     this.create('RaftCluster', NAME, { spec: raftClusterSpec.parse(spec) });
@@ -52,7 +55,7 @@ export class OperatorWorld {
   /** Starts an operator, which reconciles every cluster once in each queue. */
   async start(): Promise<Operator> {
     const operator = new Operator({
-      api: this.api,
+      api: auditWrites(this.api, this.#unsafeWrites),
       caches: { ...watchStore(this.store), users: new PromptCache(raftUserKind, this.store, null) },
       leadership: { isLeader: true, validUntilMs: Number.POSITIVE_INFINITY },
       clock: this.clock,
@@ -79,6 +82,7 @@ export class OperatorWorld {
     for (let round = 0; round < 30; round++) {
       const before = this.store.state;
       await (await this.start()).stop();
+      assert.deepEqual(this.#unsafeWrites, []);
       if (this.store.state === before) return;
     }
     throw new Error(`the operator keeps writing: ${this.events.at(-1)?.message}`);

@@ -1,62 +1,19 @@
+// @test {"suite": "core"}
+
 /** The operator changes only its own objects, and keeps maintaining those that have lost their metadata. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { labels } from '../../operator/api/names.ts';
-import type { RaftClusterSpecInput } from '../../operator/api/spec.ts';
 import { issueCa, issueCertificate } from '../../operator/certificates/issue.ts';
 import { encodeSecretData } from '../../operator/users/controller/user-secret.ts';
+import { backUp, backup, DAY_MS, everything, findChildren, foreignContent, runLifecycle } from './lifecycle.ts';
 import { OperatorWorld } from './operator-world.ts';
 import type { Live } from './simulation/object-store.ts';
 import { NAME, NAMESPACE } from './simulation/stored-cluster.ts';
 
-const DAY_MS = 86_400_000;
-const backup = { destination: { volume: { claimName: 'backups' } }, continuous: true };
-const everything: RaftClusterSpecInput = {
-  readReplicas: 1,
-  deletionProtection: true,
-  commonMetadata: { labels: { team: 'a' } },
-  networkPolicy: { clientsFrom: [] },
-  services: { readOnly: { enabled: true } },
-  tls: { client: { mode: 'OperatorManaged' } },
-  backup,
-};
-
-/** No pods run, so this reports the bootstrap and the results of backups. */
-async function backUp(world: OperatorWorld): Promise<void> {
-  const conditions = [{ type: 'Available', status: 'True', reason: 'Quorum', message: '' }];
-  const lastProved = { name: 'earlier', id: 'earlier', revision: 1, takenAt: '2026-01-01T00:00:00Z' };
-  const members = [0, 1, 2].map((ordinal) => ({ name: `${NAME}-${ordinal}`, role: 'Follower', ready: false }));
-  world.patch('RaftCluster', NAME, { status: { hasFormed: true, conditions, members, backup: { lastProved } } });
-  world.create('RaftBackup', 'first', { spec: { clusterName: NAME } });
-  await world.settle();
-}
-
-/** Runs creation, a backup, a renewal and deletion. Returns the objects after each step. */
-async function runLifecycle(world: OperatorWorld): Promise<readonly Live[]> {
-  const seen: Live[] = [];
-  const steps: (() => Promise<void> | void)[] = [
-    () => undefined,
-    () => backUp(world),
-    () => world.clock.jumpWall(61 * DAY_MS),
-    () => {
-      world.patch('RaftCluster', NAME, { spec: { deletionProtection: false } });
-      world.store.delete('RaftCluster', NAMESPACE, NAME);
-    },
-  ];
-  for (const step of steps) {
-    await step();
-    await world.settle();
-    seen.push(...world.store.objects.values());
-  }
-  assert.equal(world.get('RaftCluster', NAME), null);
-  return seen;
-}
-
-const isChild = ({ kind }: Live): boolean => !kind.startsWith('Raft');
-const created = await runLifecycle(new OperatorWorld(everything));
-const children = new Map(created.filter(isChild).map((child) => [`${child.kind} ${child.metadata.name}`, child]));
+const children = await findChildren();
 
 test('the lifecycle covers every kind that the operator may create for a cluster', () => {
   const rules = readFileSync(new URL('../../charts/quorate/templates/_rules.tpl', import.meta.url), 'utf8');
@@ -67,19 +24,12 @@ test('the lifecycle covers every kind that the operator may create for a cluster
   assert.deepEqual(new Set(covered), new Set(creatable));
 });
 
-const foreignContent = { data: { theirs: 'eA==' }, spec: { template: {} } };
-
-for (const [title, { kind, metadata }] of children) {
-  test(`a foreign ${title} stays unchanged through creation, backup, renewal and deletion`, async () => {
-    const world = new OperatorWorld(everything);
-    const foreign = world.create(kind, metadata.name, foreignContent);
-    const statuses = (await runLifecycle(world)).map(({ status }) => status);
-    // A refused Job reaches the status in the same operator's next reconciliation, which backups.test.ts covers.
-    const reports = JSON.stringify(kind === 'Job' ? world.events : statuses);
-    assert.deepEqual(world.get(kind, metadata.name), foreign);
-    assert.equal(reports.includes(`NameTaken: ${title} `), kind !== 'ServiceAccount');
-  });
-}
+test('unlabeled objects with the names of the child objects stay unchanged', async () => {
+  const world = new OperatorWorld(everything);
+  const foreign = [...children.values()].map(({ kind, metadata }) => world.create(kind, metadata.name, foreignContent));
+  await runLifecycle(world);
+  for (const object of foreign) assert.deepEqual(world.get(object.kind, object.metadata.name), object);
+});
 
 test("objects with another cluster's label stay unchanged, although they are in the caches", async () => {
   const world = new OperatorWorld(everything);

@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 /** A revoked credential stops working in every state of the cluster, and a valid one keeps working. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -214,4 +216,64 @@ test("the source's newest login survives a switchover, but only for a RaftUser t
   world.createUser('orders');
   await world.settle();
   assert.ok(!world.admits('orders', newest) && !world.admits('orders', own));
+});
+
+test("an operator that does not lead, or whose lease has expired, or that is not the cluster's, revokes nothing", async () => {
+  for (const disqualify of [
+    (world: UserWorld) => Object.assign(world.leadership, { isLeader: false }),
+    (world: UserWorld) => Object.assign(world.leadership, { validUntilMs: 0 }),
+    patchCluster({ status: { operator: { name: 'a/b' } } }),
+  ]) {
+    const world = await worldWithUser();
+    const login = world.secret(SECRET);
+    disqualify(world);
+    world.updateCaches();
+    world.delete('RaftUser', USER);
+    await world.settle();
+    assert.ok(world.admits(USER, login));
+  }
+});
+
+test('a lease that expires during a reconciliation stops it before the next change of users', async (t) => {
+  const world = await worldWithUser();
+  const change = t.mock.method(world.members, 'change', async () => {
+    world.leadership.validUntilMs = 0;
+  });
+  world.delete('RaftUser', USER);
+  await world.settle();
+  assert.equal(change.mock.callCount(), 1);
+});
+
+test('a login is kept if only the cache lacks its RaftUser', async () => {
+  const world = await worldWithUser();
+  const login = world.secret(SECRET);
+  const objects = [...world.store.objects];
+  world.delete('RaftUser', USER);
+  world.updateCaches();
+  for (const [key, object] of objects) world.store.objects.set(key, object);
+  await world.settle();
+  assert.ok(world.admits(USER, login));
+});
+
+test('a password from an outdated cache is never applied', async (t) => {
+  const world = await worldWithUser();
+  const { data } = world.get('Secret', SECRET);
+  revocations['editing the password']!(world);
+  world.updateCaches();
+  world.patch('Secret', SECRET, { data });
+  const change = t.mock.method(world.members, 'change');
+  await world.settle();
+  assert.deepEqual(change.mock.calls, []);
+});
+
+test('a permission from an outdated cache is never granted', async (t) => {
+  const world = await worldWithUser();
+  const { spec } = world.get('RaftUser', USER);
+  const permissions = ['orders/', 'bills/'].map((prefix) => ({ prefix, access: 'ReadWrite' }));
+  world.patch('RaftUser', USER, { spec: { permissions } });
+  world.updateCaches();
+  world.patch('RaftUser', USER, { spec });
+  const change = t.mock.method(world.members, 'change');
+  await world.settle();
+  assert.deepEqual(change.mock.calls, []);
 });

@@ -16,6 +16,7 @@ import { type Fields, type Live, ObjectStore } from './simulation/object-store.t
 import { type Fault, FaultInjector, SimApi } from './simulation/sim-api.ts';
 import { StaleCache } from './simulation/stale-cache.ts';
 import { KEY, NAME, NAMESPACE } from './simulation/stored-cluster.ts';
+import { auditWrites } from './simulation/write-audit.ts';
 
 export const START_MS = Date.parse('2026-03-10T12:00:30Z');
 export const available = {
@@ -36,8 +37,10 @@ export class UserWorld {
   readonly refusedKinds = new Set<string>();
   /** The client CA; null without TLS. */
   ca: KeyPair | null = null;
+  readonly leadership = { isLeader: true, validUntilMs: Number.POSITIVE_INFINITY };
   isOfOldVersion = false;
   nowMs = 0;
+  readonly #unsafeWrites: string[] = [];
   #gate: FaultInjector;
   #controller!: UserController;
   #caches: readonly StaleCache<never>[] = [];
@@ -125,6 +128,7 @@ export class UserWorld {
       unchanged = state() === before ? unchanged + 1 : 0;
       this.updateCaches();
     }
+    assert.deepEqual(this.#unsafeWrites, []);
     return work.againAfterMs;
   }
 
@@ -171,9 +175,9 @@ export class UserWorld {
     this.#controller = new UserController({
       operatorName: 'quorate-system/quorate-operator',
       namespace: null,
-      api,
+      api: auditWrites(api, this.#unsafeWrites),
       caches: { clusters, users, secrets },
-      leadership: { isLeader: true, validUntilMs: Number.POSITIVE_INFINITY },
+      leadership: this.leadership,
       clock: {
         nowMs: () => this.nowMs,
         wallMs: () => START_MS + this.nowMs,

@@ -1,3 +1,5 @@
+// @test {"suite": "core"}
+
 /** Provisioning of RaftUsers: logins, Secrets, quotas and certificates. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';

@@ -87,12 +87,18 @@ export function recordingMembers(
   calls: unknown[][],
   responses: Partial<Record<keyof Members, (...args: unknown[]) => unknown>> = {},
 ): Members {
+  const users = (names: readonly string[]) => ({
+    setAuthentication: async (isEnabled: boolean) => void calls.push(['setAuthentication', names, isEnabled]),
+  });
   return new Proxy({} as Members, {
-    get:
-      (_, method: keyof Members) =>
-      async (...args: unknown[]) => {
+    get: (_, method: keyof Members | 'then') => {
+      // Otherwise a promise of these members would never resolve.
+      if (method === 'then') return undefined;
+      if (method === 'users') return users;
+      return async (...args: unknown[]) => {
         calls.push([method, ...args]);
         return responses[method]?.(...args);
-      },
+      };
+    },
   });
 }

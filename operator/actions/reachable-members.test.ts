@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ApiStatus } from '../../client/api/status.ts';
+import type { Observed, Slot } from '../observe/types.ts';
+import { slotOf } from '../status/testing/healthy.ts';
+import { reachableMembers } from './reachable-members.ts';
+import { observedCluster, statusOf } from './testing/observed.ts';
+
+function reporting(ordinal: number, change: Partial<ApiStatus> = {}): Slot {
+  return slotOf(ordinal, { report: { kind: 'Answered', status: { ...statusOf(`db-${ordinal}`, false), ...change } } });
+}
+
+const reachable = (slots: readonly Slot[], change: Partial<Observed> = {}): readonly string[] =>
+  reachableMembers(observedCluster({ slots, ...change }));
+
+test('a change is never sent to a silent pod, a pod without a membership, or a member of another cluster', () => {
+  const slots = [
+    slotOf(0, { report: null }),
+    slotOf(1, { report: { kind: 'Unreachable', error: 'refused' } }),
+    reporting(2, { state: 'Removed' }),
+    reporting(3, { cluster_id: 'another', role: 'Leader' }),
+    reporting(4),
+  ];
+  assert.deepEqual(reachable(slots), ['db-4']);
+  assert.deepEqual(reachable(slots, { configuration: null }), ['db-4']);
+  assert.deepEqual(reachable(slots, { configuration: { cluster_id: 'another', config_index: 1, members: [] } }), [
+    'db-3',
+  ]);
+});
+
+test('leaders are tried first, and then the members with the latest term', () => {
+  const slots = [
+    reporting(0, { term: 2 }),
+    reporting(1, { term: 4 }),
+    reporting(2, { term: 2, role: 'Leader' }),
+    reporting(3, { term: 3, role: 'Leader' }),
+  ];
+  assert.deepEqual(reachable(slots), ['db-3', 'db-2', 'db-1', 'db-0']);
+});
