@@ -60,6 +60,13 @@ test('a page ends at the size limit, and its cursor continues from there', async
   assert.deepEqual(seen, ['a', 'b', 'c']);
 });
 
+test('the pages of an earlier revision stay at that revision, and respect the page limit', async (t) => {
+  const api = await withKeys(t, ['a', 'b', 'c', 'd'], { limits: { maxPageItems: 2 } });
+  const first = await list(api, '?revision=4');
+  assert.deepEqual(keysOf(first), ['a', 'b']);
+  assert.deepEqual(keysOf(await list(api, `?limit=2&cursor=${first.cursor}`)), ['c']);
+});
+
 test('a cursor at a compacted revision returns 410 with the compacted revision', async (t) => {
   const api = await withKeys(t, ['a', 'b', 'c']);
   const { cursor } = await list(api, '?limit=1');
@@ -104,6 +111,20 @@ test('a range is deleted in one revision', async (t) => {
     ['value of a/1', 'value of a/2'],
   );
   assert.deepEqual(keysOf(await list(api, '')), ['b']);
+});
+
+test('a range with one open side is deleted without confirmation, and previous values are optional', async (t) => {
+  const api = await withKeys(t, ['a', 'b', 'c', 'd']);
+  const remove = (query: string) => api.request(`/v1/kv?${query}`, { method: 'DELETE' });
+  assert.deepEqual(await (await remove('to=b')).json(), { revision: 6, deleted: 1 });
+  assert.deepEqual(await (await remove('from=d')).json(), { revision: 7, deleted: 1 });
+  assert.deepEqual(await (await remove('prefix=b&to=%00')).json(), { revision: 8, deleted: 1 });
+  assert.deepEqual(keysOf(await list(api, '')), ['c']);
+});
+
+test('a put without a key is rejected', async (t) => {
+  const { put } = await startTestApi(t);
+  for (const query of ['', '?prefix=a']) assert.equal((await put(`/v1/kv${query}`, 'v')).status, 400, query);
 });
 
 test('a conditional range delete is rejected and deletes nothing', async (t) => {

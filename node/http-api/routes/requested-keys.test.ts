@@ -30,6 +30,9 @@ test('the empty prefix selects all keys', () => {
 test('from and to narrow a prefix and never widen it', () => {
   assert.deepEqual(keysOf('prefix=a&from=ab&to=ad'), { key: Buffer.from('ab'), rangeEnd: Buffer.from('ad') });
   assert.deepEqual(keysOf('prefix=b&from=a&to=z'), { key: Buffer.from('b'), rangeEnd: Buffer.from('c') });
+  assert.deepEqual(keysOf('prefix=b&to=%00'), { key: Buffer.from('b'), rangeEnd: Buffer.from('c') });
+  assert.deepEqual(keysOf('from=b&to=%00'), { key: Buffer.from('b'), rangeEnd: Buffer.from([0]) });
+  assert.deepEqual(keysOf('to=%00%00'), { key: Buffer.from([0]), rangeEnd: Buffer.from([0, 0]) });
   assert.deepEqual(keysOf('from=b'), { key: Buffer.from('b'), rangeEnd: Buffer.from([0]) });
 });
 
@@ -38,6 +41,8 @@ test('a query without keys returns null', () => assert.equal(keysOf(''), null));
 for (const [query, message] of [
   ['key=', /the key is empty/],
   ['key=a&prefix=b', /'key' cannot be combined/],
+  ['key=a&from=a', /'key' cannot be combined/],
+  ['key=a&to=b', /'key' cannot be combined/],
   ['from=b&to=a', /the range is empty/],
   ['prefix=a&from=b', /the range is empty/],
   ['to=', /'to' is empty/],

@@ -37,7 +37,8 @@ export function keysOfQuery(query: Query): Keys | null {
   if (prefix === null && from === null && to === null) return null;
   let { key: start, rangeEnd: end } = prefix === null ? allKeys : keysWithPrefix(prefix);
   if (from !== null && Buffer.compare(from, start) > 0) start = from;
-  if (to !== null && (isOpenEnd(end) || Buffer.compare(to, end!) < 0)) {
+  // A zero byte sorts first, but as an end it means that there is none.
+  if (to !== null && !isOpenEnd(to) && (isOpenEnd(end) || Buffer.compare(to, end!) < 0)) {
     if (to.length === 0) throw invalid("'to' is empty; omit it for a range without an end");
     end = to;
   }
