@@ -222,6 +222,11 @@ test('every comparison works with every target', async (t) => {
   assert.equal(await holds({ target: 3, result: 4 }), true);
   assert.equal(await holds({ key: bytes('none'), target: 2, result: 4 }), true);
   assert.equal(await holds({ key: bytes('none'), target: 3, result: 4 }), false);
+  // An undefined target compares as equal.
+  for (const result of [equal, greater, less, notEqual])
+    assert.equal(await holds({ target: 5, result }), result === equal);
+  assert.equal(await holds({ key: bytes('none'), target: 4, result: equal, lease: 0n }), true);
+  await assert.rejects(holds({ key: bytes('') }), /key is not provided$/);
   const ofAll = { key: bytes('\0'), range_end: bytes('\0'), target: 1, result: greater };
   assert.equal(await holds({ ...ofAll, create_revision: 1 }), true);
   assert.equal(await holds({ ...ofAll, create_revision: 2 }), false);

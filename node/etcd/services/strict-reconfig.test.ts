@@ -26,4 +26,6 @@ test('removing a connected voter needs a stable quorum of the remaining ones', (
 test('a learner or a disconnected voter can be removed from an unstable cluster', () => {
   assert.equal(mayRemove(view(100, null), 3), true);
   assert.equal(mayRemove(view(100, null), 4), true);
+  assert.equal(mayRemove(view(100, null), 1), false);
+  assert.equal(mayRemove(view(), 1), true, 'the store has a better error for the last voter');
 });

@@ -23,6 +23,32 @@ for (const text of ['', 'abc', 'W10', Buffer.from('[2,1,0,"YQ==","Yg=="]').toStr
   });
 }
 
+test('a cursor with a missing or invalid field is rejected', () => {
+  const valid = [1, 1, 0, 'YQ==', 'Yg=='];
+  const decode = (fields: unknown) => decodeCursor(Buffer.from(JSON.stringify(fields)).toString('base64url'));
+  decode(valid);
+  const invalid: unknown[][] = [[2], [0, -1, 1.5, '1'], [-1, 0.5, '0'], ['', 1], ['', null]];
+  for (const fields of [
+    [...valid, 0],
+    { ...valid, length: 5 },
+    ...invalid.flatMap((values, at) => values.map((value) => (valid as unknown[]).with(at, value))),
+  ])
+    assert.throws(() => decode(fields), { code: 'invalid_request' }, JSON.stringify(fields));
+});
+
+test('a cursor must lie between the start and the end of the requested range', () => {
+  const keysOf = (key: string, end: string | null) => ({
+    key: Buffer.from(key),
+    rangeEnd: end === null ? null : Buffer.from(end),
+  });
+  const check = (key: string, end: string, range = keysOf('b', end)) =>
+    assertWithin({ revision: 1, delivered: 1, keys: keysOf(key, end) }, range);
+  for (const key of ['b', 'c', 'd']) check(key, 'd');
+  check('z', '\0');
+  for (const key of ['a', 'e']) assert.throws(() => check(key, 'd'), { code: 'invalid_request' }, key);
+  for (const end of ['e', null]) assert.throws(() => check('c', 'd', keysOf('b', end)), { code: 'invalid_request' });
+});
+
 test('a cursor is rejected for a different range', () => {
   const own = keysWithPrefix(Buffer.from('a/'));
   const cursor = { revision: 9, delivered: 1, keys: { key: keyAfter(Buffer.from('a/x')), rangeEnd: own.rangeEnd } };

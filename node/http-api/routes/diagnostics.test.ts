@@ -106,3 +106,29 @@ test('one profile is recorded at a time, and a canceled one stops', async (t) =>
   const { samples } = (await (await record()).json()) as { samples: number[] };
   assert.ok(samples.length > 0);
 });
+
+test('top lists limits with their usage, lagging watches, and at most `limit` requests that will end', async (t) => {
+  const { member, request } = await startTestApi(t);
+  const { admission } = member;
+  const client = testClient(admission, '10.0.0.9');
+  admission.begin(client, '/Watch/Watch').isStream = true;
+  for (const method of ['/KV/Range', '/KV/Put', '/KV/Txn']) admission.begin(client, method);
+  const range = { key: Buffer.from('a'), rangeEnd: null };
+  t.mock.method(member, 'laggingWatches', () => [{ client, range, revisionsBehind: 7 }]);
+  const top = (await (await request('/v1/top?seconds=1&limit=2')).json()) as ApiTop;
+  assert.deepEqual(
+    top.running_requests.map(({ method }) => method),
+    ['KV/Range', 'KV/Put'],
+  );
+  assert.partialDeepStrictEqual(top.lagging_watches, [{ client: client.address, revisions_behind: 7 }]);
+  for (const { name, usage } of admission.limits.states.values()) {
+    const shown = top.limits.find((limit) => limit.name === name)!;
+    assert.deepEqual([shown.capacity, typeof shown.used], usage ? [usage().limit, 'number'] : [null, 'object'], name);
+  }
+});
+
+test('a disconnect spares other hosts, and is logged only if it had an effect', async (t) => {
+  const { request, logged } = await startTestApi(t);
+  const reply = await request('/v1/top?client=10.0.0.9', { method: 'DELETE' });
+  assert.deepEqual([await reply.json(), logged], [{ disconnected: 0 }, []]);
+});

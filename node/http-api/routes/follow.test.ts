@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
+import { apiHeaders } from '../../../client/api/headers.ts';
 import type { ApiFollowed } from '../../../client/api/replication.ts';
 import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import { encodeReplays } from '../../store/codec/replays-codec.ts';
@@ -96,4 +97,74 @@ test('only an administrator sees the keys in the messages of a standby', async (
   await post('/v1/replication', { kind: 'Diverge', epoch: 0, reason: 'key "a" differs' });
   assert.equal((await replicationAt('/v1/status')).reason, 'key (redacted) differs');
   assert.equal((await replicationAt('/v1/follow')).reason, 'key "a" differs');
+});
+
+const OWN = '00000000000000c1';
+
+test('a cluster neither follows itself nor accepts a fence that is meant for another cluster', async (t) => {
+  const { post, put } = await startTestApi(t);
+  const fence = { kind: 'Fence', cluster: OWN, successor: SOURCE, attempt: 1 };
+  for (const [body, code] of [
+    [{ kind: 'Attach', source: OWN, epoch: 1 }, 'invalid_request'],
+    [{ kind: 'Attach', source: `x${SOURCE}`, epoch: 1 }, 'invalid_request'],
+    [{ kind: 'Attach', source: `${SOURCE}x`, epoch: 1 }, 'invalid_request'],
+    [{ ...fence, successor: OWN }, 'invalid_request'],
+    [{ ...fence, cluster: 'f'.repeat(16) }, 'follower'],
+  ] as const)
+    assert.equal((await errorOf(await post('/v1/replication', body))).code, code, JSON.stringify(body));
+  assert.equal((await put('/v1/kv/a', '1')).status, 200);
+  assert.equal((await post('/v1/replication', fence)).status, 200);
+  assert.equal((await put('/v1/kv/a', '2')).status, 409);
+  assert.equal((await post('/v1/replication', { kind: 'Unfence', successor: SOURCE, attempt: 1 })).status, 200);
+  assert.equal((await put('/v1/kv/a', '2')).status, 200);
+});
+
+test('every kind of change reaches the log with its fields, and a rejection is an error', async (t) => {
+  const { post, member } = await startTestApi(t);
+  const { mock } = t.mock.method(member, 'propose', async () => ({ kind: 'Failed', code: 'follower', message: 'no' }));
+  const permissions = ['Read', 'Write', 'ReadWrite'].map((right) => ({ right, key: 'YQ==', rangeEnd: null }));
+  const users = [{ name: 'ann', passwordHash: 'h', roles: ['app'], changedAt: 1 }];
+  const auth = { isEnabled: false, revision: 2, tokenKey: '', users, roles: [{ name: 'app', permissions }] };
+  for (const change of [
+    { kind: 'Heartbeat', epoch: 1 },
+    { kind: 'Resume', epoch: 1 },
+    { kind: 'TrustProcess', epoch: 1, process: 'p' },
+    { kind: 'SetUsers', epoch: 1, previous: 1, auth },
+    { kind: 'StageDeletes', epoch: 1, revision: 2, keys: ['YQ=='] },
+    { kind: 'Promote', epoch: 1, revision: 2 },
+    { kind: 'AllowRecopy' },
+    { kind: 'FailOver', source: null, incomplete: true },
+  ]) {
+    assert.equal((await errorOf(await post('/v1/replication', change))).code, 'follower', change.kind);
+    assert.partialDeepStrictEqual(mock.calls.at(-1)?.arguments[0], { kind: 'Replicate', change });
+  }
+  for (const [fields, mayLack] of [
+    [{}, false],
+    [{ may_lack: true }, true],
+  ] as const) {
+    await post('/v1/follow', { source: SOURCE, revision: 1, ...fields });
+    assert.deepEqual(mock.calls.at(-1)?.arguments[0], {
+      kind: 'Follow',
+      source: SOURCE,
+      revision: 1,
+      mayLack,
+      auth: null,
+    });
+  }
+});
+
+test('the history header names the source of a standby, until a failover makes the histories differ', async (t) => {
+  for (const [end, source] of [
+    [{ kind: 'Promote', epoch: 1, revision: 1 }, ` ${SOURCE}`],
+    [{ kind: 'FailOver', source: SOURCE, incomplete: false }, ''],
+  ] as const) {
+    const { request, post } = await startTestApi(t);
+    const header = async () => (await request('/v1/kv?prefix=')).headers.get(apiHeaders.history);
+    assert.equal(await header(), `${OWN} ${OWN}`);
+    await post('/v1/replication', { kind: 'Attach', source: SOURCE, epoch: 1 });
+    await post('/v1/replication', { kind: 'Synced', epoch: 1, revision: 1, age_ms: 0 });
+    assert.equal(await header(), `${OWN} ${OWN} ${SOURCE}`);
+    assert.equal((await post('/v1/replication', end)).status, 200);
+    assert.equal(await header(), `${OWN} ${OWN}${source}`);
+  }
 });

@@ -38,7 +38,42 @@ test('key history is paginated and includes the user and time of each change', a
 
 test('invalid history requests are rejected', async (t) => {
   const { request } = await startTestApi(t);
-  for (const query of ['', 'key=', 'key=a&cursor=x', 'key=a&limit=0', 'key=a&limit=1001', 'prefix=a']) {
+  for (const query of [
+    '',
+    'key=',
+    'key=a&cursor=x',
+    'key=a&cursor=x2.0',
+    'key=a&cursor=2.0x',
+    'key=a&limit=0',
+    'key=a&limit=1001',
+    'prefix=a',
+  ]) {
     assert.equal((await errorOf(await request(`/v1/history?${query}`))).code, 'invalid_request', query);
   }
+});
+
+test('a change reports the end of a lease, and a time that is only an upper bound', async (t) => {
+  const { request, member } = await startTestApi(t);
+  const item = {
+    key: Buffer.from('a'),
+    value: Buffer.alloc(0),
+    createRevision: 0,
+    modRevision: 12,
+    version: 0,
+    lease: 0n,
+  };
+  const changes = [
+    { kind: 'Delete', item, user: null, isLeaseEnd: true, time: { wallMs: 0, isLatest: true } },
+    { kind: 'Delete', item, user: null, isLeaseEnd: false, time: null },
+  ];
+  const { mock } = t.mock.method(member, 'history', async () => ({
+    revision: 20,
+    changes,
+    next: { revision: 11, sub: 10 },
+  }));
+  const page = (await (await request('/v1/history?key=a&limit=1000')).json()) as ApiHistory;
+  const deletion = { type: 'delete', item: { key: 'a', create_revision: 0, mod_revision: 12, version: 0 } };
+  assert.deepEqual(page.changes, [{ ...deletion, lease_ended: true, before: '1970-01-01T00:00:00.000Z' }, deletion]);
+  await request(`/v1/history?key=a&cursor=${page.cursor}`);
+  assert.partialDeepStrictEqual(mock.calls[1]?.arguments[1], { from: { revision: 11, sub: 10 }, limit: 100 });
 });

@@ -9,6 +9,7 @@ test('a lease can be granted, listed, renewed, inspected and revoked', async (t)
   const granted = (await (await post('/v1/leases', { id: '42', ttl_seconds: 60 })).json()) as ApiLeaseResponse;
   assert.deepEqual(granted, { id: '42', ttl_seconds: 60, revision: 1 });
   await put('/v1/kv/text?lease=42', '');
+  assert.equal('keys_base64' in ((await (await request('/v1/leases/42?keys=true')).json()) as object), false);
   await put('/v1/kv/%FF?lease=42', '');
   assert.deepEqual(await (await request('/v1/leases')).json(), { leases: [{ id: '42', ttl_seconds: 60 }] });
   assert.deepEqual(await (await post('/v1/leases/42/keepalive', {})).json(), { id: '42', ttl_seconds: 60 });
@@ -71,6 +72,8 @@ test('malformed lease requests are rejected', async (t) => {
   ]) {
     assert.equal((await post('/v1/leases', body)).status, 400, JSON.stringify(body));
   }
+  for (const ttl_seconds of [1, 9e9]) assert.equal((await post('/v1/leases', { ttl_seconds })).status, 200);
+  assert.equal((await post('/v1/leases', { ttl_seconds: 5, name: 'a' })).status, 400);
   for (const id of ['x', '0', '-1', '99999999999999999999', '%FF']) {
     assert.equal((await errorOf(await request(`/v1/leases/${id}`))).status, 400, id);
   }

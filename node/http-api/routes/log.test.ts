@@ -26,7 +26,7 @@ test('the log stream carries the cluster ID and continues until the server stops
 
 test('a log reader holds its slot until it disconnects', async (t) => {
   const { request, member, port } = await startTestApi(t, { limits: { maxLogStreams: 1 } });
-  member.logChunks = Array.from({ length: 1000 }, () => Buffer.alloc(1_000_000));
+  member.logChunks = Array<Buffer>(1000).fill(Buffer.alloc(1_000_000));
   const first = httpRequest({ host: '127.0.0.1', port, path: '/v1/log?from=1' }).end();
   await once(first, 'response');
   const refused = await errorOf(await request('/v1/log?from=1'));
@@ -58,4 +58,32 @@ test('truncated entries are rejected with the first available index, and from is
   assert.deepEqual([status, code, first_index], [410, 'entries_gone', 90]);
   for (const query of ['', '?from=0', '?from=x', '?form=1'])
     assert.equal((await request(`/v1/log${query}`)).status, 400, query);
+});
+
+test('HEAD returns only the headers, and frees its slot', async (t) => {
+  const { request, member } = await startTestApi(t, { limits: { maxLogStreams: 1 } });
+  member.logChunks = [];
+  for (let times = 0; times < 3; times++)
+    assert.equal((await request('/v1/log?from=1', { method: 'HEAD' })).status, 200);
+  await spinUntil(() => member.admission.requests.size === 0);
+});
+
+test('a member without a leader refuses to stream its log', async (t) => {
+  const { request, member } = await startTestApi(t);
+  member.isLeaderLost = true;
+  assert.equal((await request('/v1/log?from=1')).status, 503);
+});
+
+test('a failed read aborts the stream, so that it does not look like a regular end', async (t) => {
+  const { request, member } = await startTestApi(t);
+  const received = Promise.withResolvers<void>();
+  member.readLog = async () =>
+    (async function* () {
+      yield Buffer.from('first');
+      await received.promise;
+      throw new Error('the disk is gone');
+    })();
+  const response = await request('/v1/log?from=1');
+  received.resolve();
+  await assert.rejects(response.text(), /terminated/);
 });

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import test from 'node:test';
+import type { ApiHash } from '../../../client/api/keys.ts';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 
@@ -18,7 +19,7 @@ test('compaction returns the compacted revision, and rejects compacted and futur
   assert.deepEqual([again.status, again.code], [410, 'compacted']);
   const future = await errorOf(await post('/v1/compact', { revision: 99 }));
   assert.deepEqual([future.status, future.code], [400, 'future_revision']);
-  for (const body of [{}, { revision: 0 }, { revision: '3' }, { revison: 3 }]) {
+  for (const body of [{}, { revision: 0 }, { revision: '3' }, { revison: 3 }, { revision: 4, physical: true }]) {
     assert.equal((await post('/v1/compact', body)).status, 400, JSON.stringify(body));
   }
 });
@@ -117,4 +118,27 @@ test('a standby refuses snapshots until its copy is complete', async (t) => {
   assert.equal(member.snapshotsOpen, 0);
   await post('/v1/replication', { kind: 'Synced', epoch: 1, revision: 1, age_ms: 0 });
   assert.equal((await request('/v1/snapshot')).status, 200);
+});
+
+test('the hash of a revision changes with the keys, and requires a revision', async (t) => {
+  const { request, put } = await startTestApi(t);
+  for (const value of ['1', '2']) await put('/v1/kv/a', value);
+  const hashAt = async (revision: number) => (await (await request(`/v1/hash?revision=${revision}`)).json()) as ApiHash;
+  const [first, second] = [await hashAt(2), await hashAt(3)];
+  assert.deepEqual([first.revision, second.revision], [2, 3]);
+  assert.notEqual(first.hash, second.hash);
+  assert.equal((await request('/v1/hash')).status, 400);
+});
+
+test('a member without a leader sends only a serializable snapshot, and HEAD reads no data', async (t) => {
+  const { request, member } = await startTestApi(t);
+  member.isLeaderLost = true;
+  assert.equal((await errorOf(await request('/v1/snapshot'))).code, 'no_leader');
+  const { openSnapshot } = member;
+  const chunks = t.mock.fn(async function* () {});
+  member.openSnapshot = async () => ({ ...(await openSnapshot()), chunks });
+  const { status, headers } = await request('/v1/snapshot?consistency=serializable', { method: 'HEAD' });
+  assert.deepEqual([status, headers.get('content-type')], [200, 'application/octet-stream']);
+  await spinUntil(() => member.snapshotsOpen === 0);
+  assert.equal(chunks.mock.callCount(), 0);
 });

@@ -14,6 +14,8 @@ for (const [headers, at7, at8] of [
   [{ 'if-match': '*' }, 'Send', 'Send'],
   [{ 'if-match': ' ,"6" ,, "a,b", "7",' }, 'Send', 'Failed'],
   [{ 'if-match': '"x"' }, 'Failed', 'Failed'],
+  [{ 'if-match': '"7.0", "+8"' }, 'Failed', 'Failed'],
+  [{ 'if-match': ' * ' }, 'Send', 'Send'],
   [{ 'if-none-match': '"7"' }, 'NotModified', 'Send'],
   [{ 'if-none-match': 'W/"7"' }, 'NotModified', 'Send'],
   [{ 'if-none-match': '"6", "8"' }, 'Send', 'NotModified'],
@@ -56,7 +58,12 @@ for (const tag of ['7', '"7" "8"', '"7', '"7", *', '', ' , ']) {
   });
 }
 
+test('a revision that no key can have is dropped, because a log entry could not hold it', () => {
+  assert.deepEqual(preconditions({ 'if-match': `"${2 ** 53}", "7"` })?.match, [7]);
+});
+
 test('a list with too many revisions is rejected', () => {
-  const tags = Array.from({ length: 129 }, (_, at) => `"${at}"`).join();
-  assert.throws(() => preconditions({ 'if-none-match': tags }), /at most 128 revisions/);
+  const tags = (length: number): string => Array.from({ length }, (_, at) => `"${at}"`).join();
+  assert.equal(preconditions({ 'if-none-match': tags(128) })?.noneMatch?.length, 128);
+  assert.throws(() => preconditions({ 'if-none-match': tags(129) }), /at most 128 revisions/);
 });

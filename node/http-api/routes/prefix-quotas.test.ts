@@ -9,6 +9,9 @@ test('prefix quotas can be set, listed with their usage, and removed', async (t)
     request(`/v1/limits${query}`, { method, ...(body === undefined ? {} : { body: JSON.stringify(body) }) });
   const first = await call('PUT', '?prefix=team/', { keys: 100, writes_per_second: 5 });
   assert.deepEqual([first.status, await first.json()], [200, { had_limit: false }]);
+  assert.partialDeepStrictEqual(await (await call('GET', '')).json(), {
+    limits: [{ keys: 100, writes_per_second: 5 }],
+  });
   assert.deepEqual(await (await call('PUT', '?prefix=team/', { bytes: 1000 })).json(), { had_limit: true });
   await call('PUT', '?prefix_base64=/w==', { keys: 1 });
   await request('/v1/kv/team/a', { method: 'PUT', body: '123' });

@@ -17,9 +17,12 @@ test('a time before the retained history is rejected with the oldest recorded ti
   const { request, member } = await startTestApi(t);
   const oldestWallMs = Date.UTC(2026, 11, 18, 14);
   member.revisionAt = async () => ({ isKnown: false, compactedRevision: 5, oldestWallMs });
-  const { status, code, message } = await errorOf(await request('/v1/revision?at=2026-12-18T13:05:00Z'));
-  assert.deepEqual([status, code], [410, 'compacted']);
+  const refusal = async () => errorOf(await request('/v1/revision?at=2026-12-18T13:05:00Z'));
+  const { status, code, message, compacted_revision } = await refusal();
+  assert.deepEqual([status, code, compacted_revision], [410, 'compacted', 5]);
   assert.match(message, /2026-12-18T13:05:00\.000Z: the oldest recorded time is 2026-12-18T14:00:00\.000Z$/);
+  member.revisionAt = async () => ({ isKnown: false, compactedRevision: 0, oldestWallMs: null });
+  assert.doesNotMatch((await refusal()).message, /1970/);
 });
 
 test('only RFC 3339 times are accepted', async (t) => {

@@ -44,6 +44,28 @@ test('compares and operations are converted to a store command', () => {
   assert.ok(nested?.kind === 'Txn' && nested.success[0]?.kind === 'Range' && nested.success[0].keysOnly);
 });
 
+test('every comparison and target is converted', () => {
+  const on = { key, rangeEnd: null };
+  for (const [compare, expected] of [
+    [{ exists: true }, { comparison: 'NotEqual', target: 'Create', number: 0 }],
+    [
+      { comparison: '<', version: 2 },
+      { comparison: 'Less', target: 'Version', number: 2 },
+    ],
+    [
+      { comparison: '=', create_revision: 0 },
+      { comparison: 'Equal', target: 'Create', number: 0 },
+    ],
+    [{ lease: '9' }, { comparison: 'Equal', target: 'Lease', lease: 9n }],
+    [{ value: 'v' }, { comparison: 'Equal', target: 'Value', value: Buffer.from('v') }],
+  ])
+    assert.deepEqual(decode({ if: [{ key: 'k', ...compare }] }).compares, [{ ...on, ...expected }]);
+  assert.partialDeepStrictEqual(
+    decode({ then: [{ get: { key: 'k', limit: 0, count_only: true } }, { delete: { key: 'k', prev: true } }] }).success,
+    [{ limit: null, countOnly: true }, { returnPrevious: true }],
+  );
+});
+
 for (const [what, json, message] of [
   ['an array body', [], /^body must be a JSON object/],
   ['an unknown field', { fi: [] }, /unknown field 'fi'; allowed fields are if, then, else/],
@@ -64,6 +86,12 @@ for (const [what, json, message] of [
     /cannot be combined with 'comparison'/,
   ],
   ['a negative revision', { if: [{ key: 'k', mod_revision: -1 }] }, /non-negative integer/],
+  ['a misspelled put field', { then: [{ put: { key: 'k', value: '', ttl: 1 } }] }, /unknown field 'ttl'/],
+  ['a misspelled get field', { then: [{ get: { key: 'k', limt: 1 } }] }, /unknown field 'limt'/],
+  ['a misspelled compare field', { if: [{ key: 'k', version: 1, prefx: true }] }, /unknown field 'prefx'/],
+  ['an unknown operation', { then: [{ get: { key: 'k' }, pit: {} }] }, /unknown field 'pit'/],
+  ['a get without a key', { then: [{ get: {} }] }, /get\.key is missing/],
+  ['an empty range end', { then: [{ get: { key: 'k', range_end: '' } }] }, /range_end is empty/],
   ['a lease as a number', { then: [{ put: { key: 'k', value: '', lease: 9 } }] }, /must be a lease ID/],
   ['a prefix with a range end', { then: [{ get: { key: 'k', prefix: true, range_end: 'z' } }] }, /not both/],
 ] as const) {
@@ -76,17 +104,20 @@ test('a branch holds at most 128 operations, nested ones included', () => {
   const gets = (count: number) => Array.from({ length: count }, () => ({ get: { key: 'k' } }));
   decode({ then: gets(128) }, 10_000);
   assert.throws(() => decode({ then: gets(129) }, 10_000), { code: 'invalid_request', message: /129 entries/ });
+  assert.throws(() => decode({ if: Array(129).fill({ key: 'k', exists: true }) }), /129 entries/);
   const nested = { then: [...gets(64), { txn: { then: gets(64) } }] };
   assert.throws(() => decode(nested, 10_000), { code: 'invalid_request', message: /129 entries/ });
 });
 
 test('nesting depth is limited', () => {
   let json: object = {};
-  for (let depth = 0; depth < 100; depth++) json = { then: [{ txn: json }] };
-  assert.throws(() => decode(json), { code: 'invalid_request', message: /nested more than/ });
+  for (let depth = 0; depth < 8; depth++) json = { then: [{ txn: json }] };
+  decode(json);
+  assert.throws(() => decode({ then: [{ txn: json }] }), { code: 'invalid_request', message: /nested more than/ });
 });
 
 test('the total size of keys and values is limited', () => {
+  decode({ then: [{ put: { key: 'k', value: 'v'.repeat(999) } }] });
   assert.throws(() => decode({ then: [{ put: { key: 'k', value: 'v'.repeat(1000) } }] }), {
     code: 'too_large',
     message: /1001 bytes of keys and values; the limit is 1000/,
@@ -120,4 +151,12 @@ test('a byte order mark is ignored, and a body that is not UTF-8 is rejected', a
   assert.equal((await send(Buffer.from(`\ufeff${text}`))).status, 200);
   const { status, message } = await errorOf(await send(Buffer.from(text, 'latin1')));
   assert.deepEqual([status, message], [400, 'the request body is not UTF-8']);
+});
+
+test('a transaction that writes a key twice takes no space in the log, and the limit on operations is configurable', async (t) => {
+  const { post, member } = await startTestApi(t, { limits: { maxTxnOperations: 200 } });
+  const put = { put: { key: 'k', value: '' } };
+  assert.equal((await post('/v1/txn', { then: [put, put] })).status, 400);
+  assert.deepEqual(member.calls, []);
+  assert.equal((await post('/v1/txn', { then: Array(200).fill({ get: { key: 'k' } }) })).status, 200);
 });

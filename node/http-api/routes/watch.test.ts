@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import test from 'node:test';
+import { apiHeaders } from '../../../client/api/headers.ts';
 import type { ApiWatchEvents } from '../../../client/api/watches.ts';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { RequestError } from '../../runtime/request-error.ts';
@@ -54,6 +55,17 @@ test('a reconnect with Last-Event-ID resumes without gaps or duplicates', async 
   const second = await readEvents(t, `${url}/v1/watch?prefix=&start_revision=1`, { 'last-event-id': last.id! });
   const seen = [await second.next(), await second.next(), await second.next()];
   assert.deepEqual(revisions(seen), ['progress 2', 'events 3', 'events 4']);
+});
+
+test('an empty Last-Event-ID is ignored, and a watch may start at the compacted revision', async (t) => {
+  const { url, put, post } = await startTestApi(t);
+  for (let value = 0; value < 10; value++) await put('/v1/kv/a', String(value));
+  await post('/v1/compact', { revision: 11 });
+  for (const id of ['', '10']) {
+    const events = await readEvents(t, `${url}/v1/watch?key=a&start_revision=11`, { 'last-event-id': id });
+    assert.deepEqual(revisions([await events.next(), await events.next()]), ['progress 10', 'events 11']);
+    assert.equal(events.response.headers.get(apiHeaders.revision), '11');
+  }
 });
 
 test('a reconnect before the first event misses nothing', async (t) => {
@@ -203,6 +215,10 @@ test('a watch requires valid parameters', async (t) => {
   }
   const odd = await request('/v1/watch?key=a', { headers: { 'last-event-id': 'x' } });
   assert.match((await errorOf(odd)).message, /Last-Event-ID is 'x'/);
+  for (const id of ['-1', '1.0', String(Number.MAX_SAFE_INTEGER)])
+    assert.equal((await request('/v1/watch?key=a', { headers: { 'last-event-id': id } })).status, 400, id);
+  member.isLeaderLost = true;
+  assert.equal((await request('/v1/watch?key=a')).status, 503);
   assert.equal(member.watchesOpen, 0);
 });
 

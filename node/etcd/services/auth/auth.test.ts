@@ -6,6 +6,7 @@ import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
 import { certificatesNeedRoot } from '../../../store/auth/token-key.ts';
 import { issue, makeCa, makeTlsPaths } from '../../../transport/testing/certificates.ts';
 import { ReloadingTls } from '../../../transport/tls.ts';
+import { etcdText } from '../../errors.ts';
 import { Code } from '../../grpc/status.ts';
 import { bearer, enableAuth, type TestAuth } from '../../testing/enable-auth.ts';
 import { GrpcClient, type Message, type Outcome } from '../../testing/grpc-client.ts';
@@ -199,7 +200,11 @@ test('user and role management returns the expected results and errors', async (
   await refused('UserChangePassword', { name: '', password: 'p' }, '9 etcdserver: user name not found');
   await refused('RoleRevokePermission', { role: 'root', key: bytes('a') }, '9 etcdserver: permission is not granted');
   await refused('UserRevokeRole', { name: 'root', role: 'x' }, '9 etcdserver: role is not granted to the user');
+  await refused('UserAdd', { name: 'x', hashedPassword: 'eA==' }, etcdText('hashedPassword'));
+  await refused('UserGet', { name: 'x' }, '9 etcdserver: user name not found');
   await ask('RoleAdd', { name: 'r' });
+  for (const perm of [null, { permType: 3, key: bytes('k') }])
+    await refused('RoleGrantPermission', { name: 'r', perm }, '3 etcdserver: permission not given');
   for (const perm of [{ range_end: bytes('k') }, { key: bytes('k'), range_end: bytes('k') }]) {
     await refused('RoleGrantPermission', { name: 'r', perm }, '3 etcdserver: invalid auth management');
   }
@@ -212,6 +217,7 @@ test('user and role management returns the expected results and errors', async (
   await ask('RoleRevokePermission', { role: 'r', key: bytes('k') });
   assert.deepEqual((await ask('RoleList', {}))['roles'], ['r', 'root']);
   assert.deepEqual((await ask('UserGet', { name: 'root' }))['roles'], ['root']);
+  assert.deepEqual((await ask('UserList', {}))['users'], ['root']);
   assert.equal((await ask('AuthStatus', {}))['enabled'], false);
   await ask('AuthEnable', {});
   assert.equal((await ask('AuthStatus', {}))['enabled'], true);

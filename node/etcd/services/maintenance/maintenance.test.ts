@@ -7,9 +7,11 @@ import { spinUntil } from '../../../../test/harness/spin-until.ts';
 import { NEWEST_FORMAT } from '../../../formats/data-formats.ts';
 import { WITH_LEARNER } from '../../../http-api/testing/test-member.ts';
 import { RequestError } from '../../../runtime/request-error.ts';
+import type { RunningStatus } from '../../../server/member-status.ts';
 import { PATIENT } from '../../../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../../../store/auth/proposer.ts';
 import { enableAuth } from '../../testing/enable-auth.ts';
+import type { Message } from '../../testing/grpc-client.ts';
 import { startTestEtcd } from '../../testing/start-test-etcd.ts';
 
 const types = (name: string): readonly [string, string] => [
@@ -28,6 +30,50 @@ test('Status returns the local view, even while the member is not serving', asyn
   member.parked = { reason: 'NoData', message: 'empty: waits to be told' };
   const parked = await call('Maintenance/Status', 'StatusRequest', {});
   assert.deepEqual(parked['errors'], ['empty: waits to be told']);
+});
+
+test('Status reports the position, the role and the quota, and why the member does not serve', async (t) => {
+  const { call, member } = await startTestEtcd(t);
+  const status = () => call('Maintenance/Status', 'StatusRequest', {});
+  await call('KV/Put', 'PutRequest', { key: Buffer.from('k') });
+  const quota = { limitBytes: 500 } as RunningStatus['quota'];
+  member.statusChange = { term: 7, role: 'Learner', leader: 0, quota };
+  assert.partialDeepStrictEqual(await status(), {
+    header: { cluster_id: 0xc1n, member_id: 1n, revision: 2n, raft_term: 7n },
+    raftTerm: 7n,
+    leader: 0n,
+    isLearner: true,
+    dbSizeQuota: 500n,
+    errors: ['etcdserver: no leader'],
+  });
+  member.statusChange = { state: 'Joining', store: null, quota: null, membership: null };
+  assert.partialDeepStrictEqual(await status(), {
+    header: { revision: 0n },
+    dbSizeQuota: 0n,
+    errors: ['etcdserver: this member is joining'],
+  });
+});
+
+test('alarms are selected by member and type, and Status reports the replicated ones without a leader', async (t) => {
+  const { call, member } = await startTestEtcd(t);
+  t.mock.method(member, 'membersOverQuota', () => [1]);
+  t.mock.method(member, 'corruptMembers', () => [2]);
+  const { mock } = t.mock.method(member, 'membersWithoutSpace', async () => [1, 3]);
+  const alarms = async (request: object): Promise<string[]> =>
+    (await call('Maintenance/Alarm', 'AlarmRequest', request))['alarms'].map(
+      ({ memberID, alarm }: Message) => `${memberID}:${alarm}`,
+    );
+  assert.deepEqual(await alarms({}), ['3:1', '1:1', '2:2']);
+  assert.deepEqual(await alarms({ alarm: 2 }), ['2:2']);
+  assert.deepEqual(await alarms({ memberID: 1n }), ['1:1']);
+  member.calls.length = 0;
+  assert.deepEqual(await alarms({ action: 2, memberID: 2n ** 63n }), []);
+  assert.ok(!member.calls.some(([name]) => name === 'propose'));
+  mock.mockImplementation(() => Promise.reject(new RequestError('no_leader', 'no leader')));
+  assert.deepEqual((await call('Maintenance/Status', 'StatusRequest', {}))['errors'], [
+    'memberID:1 alarm:NOSPACE ',
+    'memberID:2 alarm:CORRUPT ',
+  ]);
 });
 
 test('Status waits for a restarted member to catch up', async (t) => {
@@ -203,8 +249,8 @@ test('only the leader can transfer leadership, and only to a voter', async (t) =
   const { mock } = t.mock.method(member, 'transferLeader', async (to: number | null) => to!);
   await call('Maintenance/MoveLeader', 'MoveLeaderRequest', { targetID: 2n });
   assert.deepEqual(
-    mock.calls.map(({ arguments: [to] }) => to),
-    [2],
+    mock.calls.map(({ arguments: [to, options] }) => [to, options?.mayForward]),
+    [[2, false]],
   );
   for (const targetID of [3n, 4n]) {
     await assert.rejects(
@@ -212,6 +258,8 @@ test('only the leader can transfer leadership, and only to a voter', async (t) =
       /9 .*bad leader transferee/,
     );
   }
+  member.isLeaderLost = true;
+  await assert.rejects(call('Maintenance/MoveLeader', 'MoveLeaderRequest', { targetID: 2n }), /not leader$/);
 });
 
 test('Downgrade is always rejected', async (t) => {
@@ -220,6 +268,11 @@ test('Downgrade is always rejected', async (t) => {
     call('Maintenance/Downgrade', 'DowngradeRequest', { action, version });
   await assert.rejects(ask(0, '3.4.0'), /^Error: 3 etcdserver: invalid downgrade target version$/);
   await assert.rejects(ask(1, 'x'), /^Error: 3 etcdserver: wrong downgrade target version format$/);
+  await assert.rejects(ask(1, '13.10'), /invalid downgrade target version$/);
+  await assert.rejects(ask(1, '3.4.10'), /invalid downgrade target version$/);
+  for (const version of ['v3.4', '3.4.0-rc'])
+    await assert.rejects(ask(0, version), /wrong downgrade target version format$/);
+  await assert.rejects(ask(3, '3.4'), /^Error: 3 etcdserver: unknown method$/);
   await assert.rejects(ask(2, ''), /^Error: 9 etcdserver: no inflight downgrade job$/);
 });
 

@@ -131,3 +131,19 @@ for (const [service, method, message] of [
     await until(() => etcd.member.watchesOpen === 0);
   });
 }
+
+test('a leader key that no candidate can have neither proclaims nor resigns, and an empty key unlocks nothing', async (t) => {
+  const etcd = await startTestEtcd(t);
+  const key = Buffer.from('jobs/1');
+  for (const [leader, message] of [
+    [{ key, rev: 0 }, 'election: not leader'],
+    [{ key, rev: 2n ** 60n }, 'election: not leader'],
+    [{ key, rev: 2, lease: -1 }, 'election: not leader'],
+    [{ rev: 2 }, 'etcdserver: key is not provided'],
+  ] as const) {
+    for (const method of ['Proclaim', 'Resign'])
+      assert.equal((await ask(etcd, 'election.Election', method, { leader }).ended).message, message, method);
+  }
+  assert.equal((await ask(etcd, 'lock.Lock', 'Unlock', {}).ended).message, 'etcdserver: key is not provided');
+  assert.deepEqual(await keys(etcd), []);
+});

@@ -54,6 +54,18 @@ for (const version of ['v1', 'v1alpha']) {
       stream.send({ file_containing_symbol: symbol });
       assert.equal((await stream.next())['error_response']?.error_code, 5, symbol);
     }
+    for (const [request, code] of [
+      [{ file_by_filename: 'nothing.proto' }, 5],
+      [{ file_containing_extension: { containing_type: 'mvccpb.KeyValue' } }, 5],
+      [{ all_extension_numbers_of_type: 'mvccpb.Nothing' }, 5],
+      [{}, 3],
+    ] as const) {
+      stream.send(request);
+      assert.equal((await stream.next())['error_response']?.error_code, code, JSON.stringify(request));
+    }
+    stream.send({ host: 'db', all_extension_numbers_of_type: 'mvccpb.KeyValue' });
+    const { valid_host, all_extension_numbers_response: extensions } = await stream.next();
+    assert.deepEqual([valid_host, extensions], ['db', { base_type_name: 'mvccpb.KeyValue', extension_number: [] }]);
     stream.send({ file_by_filename: 'v3lockpb.proto' });
     const root = rootOf(await stream.next());
     assert.equal(root.lookupType('v3lockpb.LockResponse').fields['header']?.type, '.etcdserverpb.ResponseHeader');
