@@ -46,7 +46,10 @@ async function startOperator(
       else await setTimeout(20);
     }
   })();
-  const running = runOperator({ kubeconfig, image: 'i', listen: '127.0.0.1:0', 'log-level': 'error', ...flags }, {});
+  const running = runOperator(
+    { kubeconfig, image: 'i', listen: '127.0.0.1:0', 'log-level': 'error', ...flags },
+    { POD_NAME: 'pod' },
+  );
   const stop = (): Promise<number> => {
     process.emit('SIGTERM');
     return running;
@@ -76,7 +79,8 @@ test('throttled events do not delay other requests', async (t) => {
 });
 
 test('the operator writes only after it has acquired the Lease, and releases it after its last write', async (t) => {
-  let lease = { metadata, spec: { holderIdentity: 'another', leaseDurationSeconds: 1 } };
+  // An earlier process in the same pod may still be acting.
+  let lease = { metadata, spec: { holderIdentity: 'pod', leaseDurationSeconds: 1 } };
   const holders: string[] = [];
   const statusWrite = Promise.withResolvers<Exchange>();
   const { server, stop } = await startOperator(t, {}, { metadata, spec: {} }, (exchange) => {
@@ -92,7 +96,7 @@ test('the operator writes only after it has acquired the Lease, and releases it 
   });
   const write = await statusWrite.promise;
   const { holderIdentity } = lease.spec;
-  assert.notEqual(holderIdentity, 'another');
+  assert.notEqual(holderIdentity, 'pod');
 
   const stopped = stop();
   const { length } = server.log;

@@ -192,6 +192,17 @@ test('a candidate does not lead if the response to its acquisition arrives after
   assert.deepEqual([server.holder, one.log], ['one', []]);
 });
 
+test('a candidate that is released just after it has acquired the lease does not lead', async () => {
+  const server = new LeaseServer();
+  const one = startProcess(server, 'one');
+  await until('it reads', () => server.calls.length === 1);
+  server.settleAll();
+  await until('it writes', () => server.calls.length === 1);
+  server.settleAll();
+  await one.election.release();
+  assert.deepEqual([one.election.isLeader, one.log], [false, []]);
+});
+
 test('timestamps in the lease and wall clock jumps are ignored', async () => {
   const server = new LeaseServer();
   const one = startProcess(server, 'one');
