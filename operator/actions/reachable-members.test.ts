@@ -17,7 +17,7 @@ test('a change is never sent to a silent pod, a pod without a membership, or a m
   const slots = [
     slotOf(0, { report: null }),
     slotOf(1, { report: { kind: 'Unreachable', error: 'refused' } }),
-    reporting(2, { state: 'Removed' }),
+    reporting(2, { state: 'Parked' }),
     reporting(3, { cluster_id: 'another', role: 'Leader' }),
     reporting(4),
   ];

@@ -7,7 +7,8 @@ import { recordingMembers, statusOf } from '../actions/testing/observed.ts';
 import { issueCa, issueCertificate } from '../certificates/issue.ts';
 import { MemberConnections } from '../members/connections.ts';
 import { httpMembers } from '../members/http-members.ts';
-import { queryMember } from './query-members.ts';
+import { configurationOf, ledSlots } from '../status/testing/healthy.ts';
+import { queryMember, readConfiguration } from './query-members.ts';
 
 const validity = { nowMs: Date.now(), lifetimeMs: 3_600_000 };
 const [ca, otherCa] = await Promise.all([issueCa('ours', validity), issueCa('other', validity)]);
@@ -74,4 +75,13 @@ test('the health port is queried once after 200 ms of silence, and a late status
   assert.deepEqual(await query(200, 'Answered'), [2, 2]);
   assert.deepEqual(await query(0, 'Unreachable'), [1, 2]);
   assert.deepEqual(await query(2000, 'Unreachable'), [2, 2]);
+});
+
+test('a configuration of another cluster is not used, although the members reported the right ID before', async () => {
+  const ours = configurationOf(3);
+  const read = async (response: object) =>
+    (await readConfiguration(recordingMembers([], { cluster: () => response }), ledSlots(), ours.cluster_id))
+      .configuration;
+  assert.equal(await read(ours), ours);
+  assert.equal(await read({ ...ours, cluster_id: 'another' }), null);
 });

@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { recordingMembers } from '../../operator/actions/testing/observed.ts';
-import { labels } from '../../operator/api/names.ts';
-import type { RaftClusterSpecInput, RaftClusterStatus } from '../../operator/api/types.ts';
+import { annotations, deletionMarker, labels } from '../../operator/api/names.ts';
+import { finalizer, type RaftClusterSpecInput, type RaftClusterStatus } from '../../operator/api/types.ts';
 import type { Action } from '../../operator/decide/types.ts';
 import { KubeError } from '../../operator/kube/errors.ts';
 import type { Observed } from '../../operator/observe/types.ts';
@@ -15,7 +15,7 @@ import { decisionOf } from '../../operator/status/testing/healthy.ts';
 import { createLog } from '../../operator/telemetry/logging.ts';
 import { createOperatorMetrics } from '../../operator/telemetry/metrics.ts';
 import { OperatorWorld } from './operator-world.ts';
-import type { Fields } from './simulation/object-store.ts';
+import { type Fields, type Live, merge } from './simulation/object-store.ts';
 import { watchStore } from './simulation/operator-caches.ts';
 import { KEY, NAME, NAMESPACE } from './simulation/stored-cluster.ts';
 
@@ -65,7 +65,10 @@ function setUp(spec: RaftClusterSpecInput = {}) {
       },
       decide: ({ observed }) => {
         const action = decide(observed);
-        return { ...decisionOf({ action: action?.kind ?? 'Steady' }, { mayApply }), action };
+        return {
+          ...decisionOf({ action: action?.kind ?? 'Steady' }, { mayApply, roleLabels: { 'c-0': 'voter' } }),
+          action,
+        };
       },
       statusOf: (_, { plan }, previous) => ({ ...previous, plan }) as RaftClusterStatus,
     });
@@ -175,6 +178,67 @@ test('an action is decided again after a write has been refused', async () => {
   world.refusedKinds.add('PodDisruptionBudget');
   await start(({ refused }) => (refused.length === 0 ? transfer : null), true)();
   assert.deepEqual(calls, []);
+});
+
+test('an action that waited for a refused write is decided again once the write succeeds', async () => {
+  const { world, calls, start } = setUp({ tls: { peer: { mode: 'Disabled' } } });
+  const reconcile = start(
+    ({ refused }) => (world.refusedKinds.size === 0 && refused.length > 0 ? transfer : null),
+    true,
+  );
+  world.refusedKinds.add('PodDisruptionBudget');
+  await reconcile();
+  world.refusedKinds.clear();
+  world.clock.advance(60_000);
+  await reconcile();
+  assert.ok(world.get('PodDisruptionBudget', NAME));
+  assert.deepEqual(calls, []);
+});
+
+test('an action on the RaftCluster does not conflict with the status that announces it', async () => {
+  const { world, start } = setUp();
+  await start(() => ({ kind: 'AddFinalizer' }))();
+  assert.deepEqual(world.get('RaftCluster', NAME)?.metadata.finalizers, [finalizer]);
+});
+
+test("a pod gets the role label that the PodDisruptionBudget selects, and only the cluster's claims get its metadata", async () => {
+  const { world, start } = setUp({ tls: { peer: { mode: 'Disabled' } }, commonMetadata: { labels: { team: 'a' } } });
+  world.create('Pod', 'c-0', { spec: { containers: [] } }, labeled);
+  const owners = [world.get('RaftCluster', NAME)!.metadata.uid, 'another'];
+  for (const [ordinal, uid] of owners.entries()) {
+    const metadata = { ...labeled, annotations: { [annotations.ownerUid]: uid } };
+    world.create('PersistentVolumeClaim', `data-c-${ordinal}`, { spec: {} }, metadata);
+  }
+  const marker = world.create('Service', deletionMarker(NAME), {}, { labels: { [labels.cluster]: 'other' } });
+  for (let times = 0; times < 2; times++) await start(() => null, true)();
+  assert.equal(world.get('Pod', 'c-0')?.metadata.labels?.[labels.role], 'voter');
+  assert.deepEqual(
+    world.store.list('PersistentVolumeClaim').map(({ metadata }) => metadata.labels?.['team']),
+    ['a', undefined],
+  );
+  assert.equal(world.get('Service', deletionMarker(NAME)), marker);
+});
+
+test("a change of the StatefulSet keeps its size, its ordinals and its claims' owner", async () => {
+  const { world, start } = setUp({ tls: { peer: { mode: 'Disabled' } } });
+  await start(() => null, true)();
+  const { volumeClaimTemplates } = world.get('StatefulSet', NAME)!['spec'] as { volumeClaimTemplates: Live[] };
+  const claim = merge(volumeClaimTemplates[0], { metadata: { annotations: { [annotations.ownerUid]: 'earlier' } } });
+  const kept = { replicas: 1, ordinals: { start: 2 }, volumeClaimTemplates: [claim] };
+  world.patch('StatefulSet', NAME, { spec: kept });
+  world.patch('RaftCluster', NAME, { spec: { commonMetadata: { labels: { team: 'a' } } } });
+  await start(() => null, true)();
+  assert.partialDeepStrictEqual(world.get('StatefulSet', NAME), { metadata: { labels: { team: 'a' } }, spec: kept });
+});
+
+test("an orphaned deletion marker stays orphaned, and another cluster's Job is not deleted", async () => {
+  const { world, start } = setUp({ tls: { peer: { mode: 'Disabled' } }, deletionProtection: true });
+  await start(() => null, true)();
+  const marker = world.patch('Service', deletionMarker(NAME), { metadata: { ownerReferences: null } });
+  const ownerReferences = [{ kind: 'RaftCluster', name: 'other', uid: 'other', controller: true }];
+  const job = world.create('Job', 'other-test', {}, { labels: { [labels.cluster]: 'other' }, ownerReferences });
+  await start(() => null, true)();
+  assert.deepEqual([world.get('Service', deletionMarker(NAME)), world.get('Job', 'other-test')], [marker, job]);
 });
 
 test("a new image is not recorded if the cache has missed another cluster's upgrade", async () => {

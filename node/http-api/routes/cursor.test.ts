@@ -30,7 +30,7 @@ test('a cursor with a missing or invalid field is rejected', () => {
   const invalid: unknown[][] = [[2], [0, -1, 1.5, '1'], [-1, 0.5, '0'], ['', 1], ['', null]];
   for (const fields of [
     [...valid, 0],
-    { ...valid, length: 5 },
+    { 0: 1, length: 5 },
     ...invalid.flatMap((values, at) => values.map((value) => (valid as unknown[]).with(at, value))),
   ])
     assert.throws(() => decode(fields), { code: 'invalid_request' }, JSON.stringify(fields));

@@ -117,6 +117,50 @@ test('a current member keeps its ordinal and its volume, and a healthy one is no
   }
 });
 
+test('members that a bad certificate hides from the operator restart one at a time', () => {
+  const report = { kind: 'Unreachable', error: 'expired', tlsFailure: 'Certificate' } as const;
+  const verdictWith = (deletionDueMs: number | null): string => {
+    const observed = cluster(5, { 1: { pod: podOf(1, { deletionDueMs }) } });
+    const slots = observed.slots.map((slot) => ({ ...slot, report }));
+    return verdict(
+      { ...observed, slots, configuration: null, pdb: { minAvailable: 3, disruptionsAllowed: 1 } },
+      stop(4),
+    );
+  };
+  assert.equal(verdictWith(null), 'allowed');
+  assert.notEqual(verdictWith(1), 'allowed');
+});
+
+test('a promotion drops no voter, and a member that must stay does not leave the Services', () => {
+  const setVoters = (voters: number[]): Action => ({ kind: 'SetVoters', voters, expectedConfigIndex: 9 });
+  assert.equal(verdict(cluster(3), setVoters([1, 2, 3, 4])), 'allowed');
+  assert.notEqual(verdict(cluster(3), setVoters([1, 2, 4])), 'allowed');
+  assert.notEqual(verdict(cluster(3), { kind: 'LeaveServices', slot: 'db-2' }), 'allowed');
+});
+
+test('a quorum recovery is refused at every step but the one after the acknowledgment', () => {
+  const verdictAt = (step?: string): string => {
+    const status = step === undefined ? {} : ({ quorumRecovery: { step } } as RaftClusterStatus);
+    return verdict(cluster(3, {}, {}, status), { kind: 'RecoverQuorum', slot: 'db-0', clusterId: 'bb', nonce: 'n' });
+  };
+  assert.equal(verdictAt('Recovering'), 'allowed');
+  for (const step of [undefined, 'Offered', 'StoppingOthers', 'Done'])
+    assert.notEqual(verdictAt(step), 'allowed', step);
+});
+
+test("another's volume and an unmarked volume of a member are kept, and a deletion frees volumes only under Delete", () => {
+  const dispose: Action = { kind: 'DisposeVolume', volume: volumeOf(2), ownerUid: 'cluster-uid' };
+  const foreign = cluster(3, { 2: { volume: volumeOf(2, { ownerUid: 'another' }) } });
+  assert.notEqual(verdict({ ...foreign, configuration: configurationOf(2) }, dispose), 'allowed');
+  assert.notEqual(verdict(cluster(3, { 2: { volume: volumeOf(2, { incarnation: null }) } }), dispose), 'allowed');
+  assert.notEqual(verdict({ ...cluster(3), configuration: null }, dispose), 'allowed');
+  for (const reclaimPolicy of ['Retain', 'Delete'] as const) {
+    const { cluster: live, ...observed } = cluster(3, {}, { storage: { reclaimPolicy } });
+    const deleted = { ...live, metadata: { ...live.metadata, deletionTimestamp: '2026-01-02T00:00:00Z' } };
+    assert.equal(verdict({ ...observed, cluster: deleted }, dispose) === 'allowed', reclaimPolicy === 'Delete');
+  }
+});
+
 test('a refusal holds back the preparatory step too, and ends the reconciliation unless the rule is skippable', () => {
   const transfer = action({ kind: 'TransferLeader', to: 2, toName: 'db-1' }, 'db-0', '');
   const proposal = action(stop(0), 'db-0', '', transfer);

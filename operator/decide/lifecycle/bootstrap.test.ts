@@ -83,6 +83,9 @@ test('late initial members must read the same snapshot, and keep their pods unti
   const status = { hasFormed: true, clusterID: clusterId };
   const { action } = decide(viewOf(forming([acceptedSlot(0), acceptedSlot(1), emptySlot(2, 'before')], status)));
   assert.deepEqual(action, { kind: 'Bootstrap', record: read, slots: ['db-2'] });
+  const silent = [0, 1].map((ordinal) => ({ ...acceptedSlot(ordinal), ...unreachable }));
+  const withoutChecksum = decide(viewOf(forming([...silent, emptySlot(2, 'before')], status)));
+  assert.notEqual(withoutChecksum.action?.kind, 'Bootstrap');
 });
 
 test('an initial member that restarted without the snapshot before accepting the record is replaced', () => {

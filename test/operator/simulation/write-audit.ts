@@ -21,7 +21,8 @@ export function auditWrites(api: KubeApi, violations: string[]): KubeApi {
     },
     patch: (kind, name, patch, options) => {
       // An empty patch only reads the object.
-      if (Object.keys(patch).length > 0) check(`patch ${kind.kind}`, options, 'uid', 'resourceVersion');
+      if (Object.keys(patch).length === 0) check(`patch ${kind.kind}`, options);
+      else check(`patch ${kind.kind}`, options, 'uid', 'resourceVersion');
       return api.patch(kind, name, patch, options);
     },
     delete: (kind, name, options) => {
