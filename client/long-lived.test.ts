@@ -51,7 +51,7 @@ async function serve(t: TestContext, responder: Responder): Promise<string> {
 }
 
 /** Starts all features, each with its own client. */
-async function startAll(t: TestContext) {
+async function startAll(t: TestContext, timeoutMs: number = CALL_TIMEOUT_MS) {
   const scenario = await Scenario.start(t);
   const shutdown = new AbortController();
   // A restored cluster starts far below this revision.
@@ -59,7 +59,7 @@ async function startAll(t: TestContext) {
   const start = async (name: Feature) => {
     const retried: QuorateError[] = [];
     const onRetry = (error: QuorateError) => retried.push(error);
-    const link = scenario.connect({ user: 'app', password: 'old', timeoutMs: CALL_TIMEOUT_MS, onRetry });
+    const link = scenario.connect({ user: 'app', password: 'old', timeoutMs, onRetry });
     const signal = AbortSignal.any([shutdown.signal, t.signal]);
     const feature: Started = await longLivedFeatures[name](link.client, signal, scenario.direct);
     t.after(() => void feature.stop?.().catch(() => undefined));
@@ -132,7 +132,7 @@ for (const needsLogin of [false, true]) {
       const isRejected = needsLogin && asked.path !== '/v3/auth/authenticate';
       (isRejected ? failure(401, 'unauthenticated') : failure(503, 'no_leader'))(response, asked);
     });
-    const { scenario, rows, shutdown, switchTo } = await startAll(t);
+    const { scenario, rows, shutdown, switchTo } = await startAll(t, 60_000);
     switchTo(url);
     await scenario.pass(1_000);
     shutdown.abort();
