@@ -40,10 +40,11 @@ Deletes each member's PersistentVolumeClaim, evicts its pod, and waits until the
 on a new volume. The leader comes last. Deleting a claim is irreversible, so the command first checks that the other
 voters are healthy and keep their data. It requires three voters and a running operator.
 
-You can interrupt the command at any time. A rerun first finishes a member whose claim is being deleted, or was never
-bound and has another StorageClass than the spec.
+You can interrupt the command at any time. A rerun first finishes a member whose claim is being deleted, or that has
+no data and got another StorageClass than the spec names.
 
-Exits with code 1 if it refuses to start, or if a successor does not become healthy.
+Exits with code 1 if it refuses to start, or if a successor does not become healthy. A run that replaces no member exits
+with code 1 if a voter's claim is still missing or unbound after --timeout.
 
 Examples:
   kubectl quorate replace db db-1
@@ -90,7 +91,7 @@ async function planAndRun(
   }
   plan.lines.forEach(report);
   warn(plan.warnings);
-  if (!options.yes)
+  if (!options.yes && plan.lines.length > 0)
     await confirm(plan.targets.length > 0 ? 'Deleting a claim is irreversible. Continue?' : 'Continue?');
   await untilInterrupted(async (signal) => {
     const result = await runPlan(plan, {
@@ -102,7 +103,7 @@ async function planAndRun(
       timeoutMs: options.timeout,
       signal,
     });
-    resultLines(result, { cluster: metadata.name, selection, options }).forEach(report);
+    resultLines(result, plan, { cluster: metadata.name, selection, options }).forEach(report);
     if (isJson) printResult(result);
     if (result.end.kind === 'Stopped') process.exitCode = 1;
   });

@@ -1,93 +1,92 @@
-/** Predicts the claims of the successors, and decides which StatefulSets must be recreated to produce them. Pure. */
-import { setName } from '../../operator/api/names.ts';
+/** Predicts the volumes of the successors with the operator's own rules, and checks that they suffice. Pure. */
+import { volumeName } from '../../operator/api/names.ts';
 import { bytesText, quantityValue } from '../../operator/api/quantity.ts';
-import { listed, verb } from '../../operator/api/sentence.ts';
-import type { ClusterView, Instance } from '../../operator/decide/view/cluster-view.ts';
-import { smallestOfMembers } from '../../operator/decide/view/volume-size.ts';
-import type { VolumeView } from '../../operator/observe/types.ts';
-import type { ClaimTemplate, Situation } from './situation.ts';
+import { mayBeHealthy } from '../../operator/decide/gate/manual-replacement.ts';
+import type { Instance } from '../../operator/decide/view/cluster-view.ts';
+import { memberCapacities, newMemberSize, smallestOfMembers } from '../../operator/decide/view/volume-size.ts';
+import { capacityBytesOf, listBindableVolumes } from '../../operator/observe/spare-volumes.ts';
+import { describeClass, differsFromNewClaims, requestedBytesOf } from './claim-templates.ts';
+import type { Situation } from './situation.ts';
 
-/** Unlike the operator's `hasOtherClass`, this compares with the default class if the spec names none. */
-export function differsFromNewClaims({ storage }: Situation, volume: VolumeView): boolean {
-  return storage.name !== null && (volume.storageClass?.name ?? '') !== storage.name;
-}
+export type NewClaim = {
+  readonly instance: Instance;
+  /** The size of its volume before any expansion. */
+  readonly initialBytes: number;
+  /** The size of its volume once the operator has expanded it. */
+  readonly finalBytes: number;
+  /** Whether the class has no provisioner, and no volume is known to fit. */
+  readonly lacksVolume: boolean;
+};
 
-export function describeClass(name: string | null): string {
-  if (name === null) return 'the default StorageClass';
-  return name === '' ? 'no StorageClass' : `StorageClass ${name}`;
+/** @param targets in the order of their replacement, because each successor affects the size and volume of the next */
+export function predictClaims(situation: Situation, targets: readonly Instance[]): readonly NewClaim[] {
+  const { view, storage } = situation;
+  const { namespace } = view.cluster.metadata;
+  const capacities = new Map(memberCapacities(view));
+  const isKnown = storage.kind !== 'NotKnown';
+  let unused = (isKnown ? storage.volumes : null) ?? [];
+  return targets.map((instance) => {
+    const { name } = instance;
+    const requestedBytes = requestedBytesOf(situation, instance);
+    const request = { namespace, name: volumeName(name), className: storage.name ?? '', requestedBytes };
+    // A claim binds to an existing volume before one is provisioned, and gets the smallest that fits.
+    const [volume] = listBindableVolumes(request, unused).toSorted((a, b) => capacityBytesOf(a) - capacityBytesOf(b));
+    unused = unused.filter((other) => other !== volume);
+    const initialBytes = volume === undefined ? requestedBytes : capacityBytesOf(volume);
+    const expandedBytes = isKnown && !storage.canExpand ? 0 : quantityValue(newMemberSize(view, name, capacities));
+    const finalBytes = Math.max(initialBytes, expandedBytes ?? 0);
+    capacities.set(name, finalBytes);
+    return { instance, initialBytes, finalBytes, lacksVolume: isKnown && !storage.hasProvisioner && !volume };
+  });
 }
 
 /**
- * The templates whose StatefulSets are recreated. Another class requires that. A larger size or new labels only make it
- * preferable, so they never cause a refusal.
+ * Why the claim of the next member must stay. Later members only get a warning: a volume may appear before their turn,
+ * and a refusal for each would advise the user to delete several claims.
  */
-export function listOutdatedTemplates({ view, templates }: Situation): readonly ClaimTemplate[] {
-  const { storageClassName, claimLabels = {} } = view.spec.storage;
-  const isImprovable = ({ requestedBytes, labels }: ClaimTemplate): boolean =>
-    requestedBytes < specifiedBytes(view) || Object.entries(claimLabels).some(([key, value]) => labels[key] !== value);
-  return templates.filter(
-    (template) =>
-      template.className !== storageClassName || (isImprovable(template) && recreationRefusal(view) === null),
+export function missingVolumeRefusal(situation: Situation, claim: NewClaim): string | null {
+  const { storage } = situation;
+  const { instance, lacksVolume } = claim;
+  const { volume } = instance;
+  if (!lacksVolume || storage.kind === 'NotKnown' || volume?.isTerminating === true) return null;
+  const problem = describeMissingVolume(situation, claim);
+  if (storage.kind === 'Absent' && (volume === null || differsFromNewClaims(situation, volume)))
+    return `${problem}: correct spec.storage.storageClassName, or create the class or a volume`;
+  if (volume === null || !mayBeHealthy(instance) || storage.volumes === null) return null;
+  // A static provisioner erases such a disk, and offers it again.
+  const own = storage.volumes.find(({ metadata }) => metadata.name === volume.diskName);
+  if (own?.spec?.persistentVolumeReclaimPolicy === 'Delete') return null;
+  return (
+    `${problem}: create a PersistentVolume; to discard the member's data before one exists, delete claim ` +
+    `${volume.name}, and run the command again`
   );
 }
 
-/** A StatefulSet holds the proven pod template, and its successor would get the spec's. */
-export function recreationRefusal({ cluster, status, instances }: ClusterView): string | null {
-  const problem = `the StatefulSets of ${cluster.metadata.name} must be recreated, which would lose the proven pod template`;
-  if (status.failedTemplate !== undefined)
-    return `${problem}, and the new one has failed (${status.failedTemplate.message}): revert or fix the spec first`;
-  const outdated = instances.filter(({ isOutdated }) => isOutdated).map(({ name }) => name);
-  if (status.rollout === undefined && outdated.length === 0) return null;
+export function describeMissingVolume(situation: Situation, { instance }: NewClaim): string {
+  const { storage } = situation;
   const cause =
-    outdated.length === 0
-      ? 'a rollout is in progress'
-      : `${verb(outdated, 'pod', 'pods')} ${listed(outdated)} ${verb(outdated, 'is', 'are')} outdated`;
-  return `${problem}, and ${cause}: finish or revert the rollout first`;
+    storage.name === ''
+      ? 'new claims get no StorageClass'
+      : `${describeClass(storage.name)} ${storage.kind === 'Absent' ? 'does not exist' : 'has no provisioner'}`;
+  if (storage.kind !== 'NotKnown' && storage.volumes === null)
+    return `${cause}, and you may not list persistentvolumes to check that one is Available for ${instance.name}`;
+  const size = bytesText(neededBytesOf(situation, instance));
+  return `${cause}, and no Available PersistentVolume of ${size} remains for ${instance.name}`;
 }
 
-/** Why no StatefulSet would create a pod and its claim now; null if all are in place and have adopted their pods. */
-export function missingSetRefusal({ view, templates }: Situation): string | null {
-  const set = (['Voters', 'Readers'] as const).find((one) => {
-    const live = view.sets[one];
-    if (live === null) return view.target[one] > 0;
-    return live.isTerminating || !live.isObserved || !templates.some(({ setUid }) => setUid === live.uid);
-  });
-  return set === undefined
-    ? null
-    : `StatefulSet ${setName(view.cluster.metadata.name, set)} is being recreated or updated: wait for the operator`;
+/** The size of a static volume that suffices for the member's successor. */
+export function neededBytesOf(situation: Situation, instance: Instance): number {
+  return Math.max(requestedBytesOf(situation, instance), smallestOfMembers(situation.view));
 }
 
-/** The size that the member's new claim requests. */
-export function requestedBytesOf(situation: Situation, { set }: Instance): number {
-  const template = situation.templates.find((one) => one.set === set);
-  const isKept = template !== undefined && !listOutdatedTemplates(situation).includes(template);
-  return isKept ? template.requestedBytes : specifiedBytes(situation.view);
-}
-
-export function storageRefusal(situation: Situation, instance: Instance): string | null {
-  const { view, storage } = situation;
-  const requestedBytes = requestedBytesOf(situation, instance);
-  const fitting = storage.kind === 'NotKnown' ? [] : storage.availableBytes.filter((bytes) => bytes >= requestedBytes);
-  if (storage.kind === 'Absent' && fitting.length === 0) {
-    const problem =
-      storage.name === '' ? 'new claims get no StorageClass' : `StorageClass ${storage.name} does not exist`;
-    return (
-      `${problem}, and no Available PersistentVolume of ${bytesText(requestedBytes)} matches: ` +
-      'correct spec.storage.storageClassName, or create the class or a volume'
-    );
-  }
-  if (storage.kind !== 'NotKnown' && storage.canExpand) return null;
-  // A claim binds to an existing volume before one is provisioned, and may get the smallest that fits.
-  const newBytes = fitting.length === 0 ? requestedBytes : fitting.reduce((a, b) => Math.min(a, b));
+export function sizeRefusal({ view, storage }: Situation, { initialBytes, lacksVolume }: NewClaim): string | null {
+  // The size of a volume that does not exist yet is up to the user.
+  if (storage.kind !== 'NotKnown' && (storage.canExpand || (lacksVolume && storage.volumes !== null))) return null;
   const currentBytes = smallestOfMembers(view);
-  if (newBytes >= currentBytes) return null;
+  if (initialBytes >= currentBytes) return null;
   return (
-    `new volumes would have ${bytesText(newBytes)}, less than today's ${bytesText(currentBytes)}, and ` +
+    `new volumes would have ${bytesText(initialBytes)}, less than today's ${bytesText(currentBytes)}, and ` +
     'their StorageClass is not known to allow expansion: ' +
     `raise spec.storage.size to ${bytesText(currentBytes)}`
   );
-}
-
-function specifiedBytes({ spec }: ClusterView): number {
-  return quantityValue(spec.storage.size) ?? 0;
 }

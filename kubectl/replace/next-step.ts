@@ -10,11 +10,12 @@ import { type ClusterView, type Instance, instanceNamed, ref } from '../../opera
 import { isServing } from '../../operator/decide/view/proven-template.ts';
 import { isReceivingSnapshot } from '../../operator/decide/view/snapshot-transfer.ts';
 import { hasOtherClass } from '../../operator/decide/view/storage-class.ts';
-import { describeClass, missingSetRefusal, recreationRefusal } from './new-claims.ts';
+import { describeClass, missingSetRefusal, recreationRefusal } from './claim-templates.ts';
 import type { Plan, Target } from './plan.ts';
 import { listRefusals } from './refusals.ts';
 import type { Situation } from './situation.ts';
-import { inOrder } from './targets.ts';
+import { describeSuccessor, type SuccessorState } from './successor.ts';
+import { findVoterWithoutVolume, inOrder } from './targets.ts';
 
 export type ObjectRef = ReturnType<typeof ref>;
 
@@ -30,13 +31,11 @@ export type Step =
   /** The command may not write now. */
   | { readonly kind: 'Wait'; readonly why: string }
   /** The old pod has been stopped, and the operator does the rest. */
-  | {
+  | ({
       readonly kind: 'AwaitSuccessor';
       readonly member: string;
-      readonly state: string;
       readonly isReceivingSnapshot: boolean;
-      readonly isClaimUnbound: boolean;
-    }
+    } & SuccessorState)
   | { readonly kind: 'Replaced'; readonly member: string; readonly memberId: number }
   | { readonly kind: 'Stop'; readonly why: string }
   | { readonly kind: 'Done' };
@@ -60,10 +59,10 @@ export function nextStep(situation: Situation, plan: Plan, { remaining, current 
   const setStep = current === null ? prepareSets(situation, plan, ordered) : null;
   if (setStep !== null) return setStep;
   const [instance] = ordered;
-  if (instance === undefined) return { kind: 'Done' };
+  if (instance === undefined) return plan.targets.length === 0 ? awaitVolumes(situation) : { kind: 'Done' };
   const { claimUid } = remaining.find(({ name }) => name === instance.name)!;
   const write = findWrite(instance, claimUid);
-  if (write === null) return followSuccessor(view, instance, claimUid);
+  if (write === null) return followSuccessor(situation, instance, claimUid);
   const [refusal] = listRefusals(situation, ordered);
   if (refusal !== undefined) return { kind: 'Wait', why: refusal };
   return instance === view.leader && instance.status !== null ? handOver(view, instance) : write;
@@ -100,27 +99,30 @@ function handOver(view: ClusterView, leader: Instance): Step {
   return { kind: 'TransferLeader', from: leader.name, to: outcome.action.toName, toId: outcome.action.to };
 }
 
-function followSuccessor(view: ClusterView, instance: Instance, claimUid: string | null): Step {
+function followSuccessor(situation: Situation, instance: Instance, claimUid: string | null): Step {
+  const { view } = situation;
   const { name, volume, member, set } = instance;
   const newClaim = volume === null || volume.uid === claimUid ? null : volume;
   if (newClaim !== null && hasOtherClass(view, newClaim))
     return { kind: 'Stop', why: `the new claim of ${name} has ${describeClass(newClaim.storageClass?.name ?? '')}` };
   const hasJoined = newClaim !== null && isServing(instance) && (set === 'Readers' || isDependable(view, name));
   if (hasJoined && member !== null) return { kind: 'Replaced', member: name, memberId: member.id };
-  return {
-    kind: 'AwaitSuccessor',
-    member: name,
-    state: newClaim === null ? 'waiting for the old pod and claim to go away' : describeSuccessor(view, instance),
-    isReceivingSnapshot: isReceivingSnapshot(view, instance),
-    isClaimUnbound: newClaim?.isBlank === true,
-  };
+  return awaitSuccessor(situation, instance, claimUid);
 }
 
-function describeSuccessor(view: ClusterView, instance: Instance): string {
-  if (instance.volume?.phase === 'Pending') return 'waiting for the new claim to be bound';
-  if (instance.status === null) return 'waiting for the new pod to start';
-  if (!instance.isMember) return 'waiting for the operator to add the new member';
-  return isReceivingSnapshot(view, instance) ? 'receiving a snapshot' : 'catching up';
+/** A run that replaces no member may be a rollback, which has not succeeded while a voter has no volume. */
+function awaitVolumes(situation: Situation): Step {
+  const voter = findVoterWithoutVolume(situation.view);
+  return voter === undefined ? { kind: 'Done' } : awaitSuccessor(situation, voter, null);
+}
+
+function awaitSuccessor(situation: Situation, instance: Instance, claimUid: string | null): Step {
+  return {
+    kind: 'AwaitSuccessor',
+    member: instance.name,
+    isReceivingSnapshot: isReceivingSnapshot(situation.view, instance),
+    ...describeSuccessor(situation, instance, claimUid),
+  };
 }
 
 export function describeOperatorPlan({ status: { plan } }: ClusterView): string {

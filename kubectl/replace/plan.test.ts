@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { configurationOf, podOf, reportedStatusOf, startMs } from '../../operator/status/testing/healthy.ts';
 import { makePlan } from './plan.ts';
 import type { Selection } from './targets.ts';
-import { type Changes, claim, down, GIB, situationOf, unbound } from './testing/situations.ts';
+import { type Changes, claim, down, GIB, situationOf, spare, unbound } from './testing/situations.ts';
 
 const byClass: Selection = { kind: 'OtherClass' };
 const named = (...names: readonly string[]): Selection => ({ kind: 'Named', names });
@@ -66,7 +66,9 @@ test('an unfinished member that the operator has already removed causes no refus
 
 const outdated = { 2: { pod: podOf(2, { templateHash: 'before' }) } };
 const manual = { updateStrategy: { type: 'Manual' } } as const;
-const fixedSize = { kind: 'Present', name: 'standard', canExpand: false, availableBytes: [] } as const;
+const fixedSize = { kind: 'Present', name: 'standard', canExpand: false, hasProvisioner: true, volumes: [] } as const;
+const staticClass = { ...fixedSize, hasProvisioner: false } as const;
+const absentClass = { ...staticClass, kind: 'Absent', name: 'fast' } as const;
 const large = Object.fromEntries([0, 1, 2].map((ordinal) => [ordinal, claim(ordinal, { capacityBytes: 2 * GIB })]));
 const replacements = [
   ...Array.from({ length: 3 }, () => ({ name: 'db-1', at: since, isExempt: true })),
@@ -103,9 +105,26 @@ const refusals: Readonly<Record<string, readonly [Changes, RegExp]>> = {
     { spec: fast, status: { failedTemplate: { hash: 'next', reason: 'Error', message: 'typo' } } },
     /proven pod template, and the new one has failed \(typo\)/,
   ],
-  'a missing class': [{ storage: { ...fixedSize, kind: 'Absent' } }, /StorageClass standard does not exist/],
-  'a missing class with too small a volume': [
-    { storage: { ...fixedSize, kind: 'Absent', availableBytes: [GIB - 1] } },
+  'a missing class': [{ storage: absentClass }, /StorageClass fast does not exist.*: correct spec/],
+  'a missing class, also for an unhealthy member': [{ storage: absentClass, slots: { 1: down(1) } }, /not exist/],
+  'a missing class, also if the volumes are not readable': [
+    { storage: { ...absentClass, volumes: null } },
+    /not exist/,
+  ],
+  'no spare volume': [
+    { storage: staticClass },
+    /no provisioner.*: create a PersistentVolume; .*delete claim data-db-1,/,
+  ],
+  "a spare volume that is reserved for another's claim": [
+    { storage: { ...staticClass, volumes: [spare('1Gi', { claimRef: { namespace: 'apps', name: 'data-db-2' } })] } },
+    /no Available PersistentVolume/,
+  ],
+  'a spare volume that is smaller than the others': [
+    { storage: { ...staticClass, volumes: [spare('3Gi'), spare('1Gi')] }, slots: large },
+    /have 1Gi, less than/,
+  ],
+  'a spare volume that is smaller than the claim': [
+    { storage: { ...staticClass, volumes: [spare('1023Mi')] } },
     /no Available PersistentVolume of 1Gi/,
   ],
   'smaller volumes': [{ storage: fixedSize, slots: large }, /have 1Gi, less than today's 2Gi.*raise spec.storage.size/],
@@ -114,7 +133,7 @@ const refusals: Readonly<Record<string, readonly [Changes, RegExp]>> = {
   'an unhealthy voter': [{ slots: { 2: down(2) } }, /db-2 is not healthy/],
   'a second deleted claim': [
     { slots: { 1: claim(1, { isTerminating: true }), 2: claim(2, { isTerminating: true }) } },
-    /depends on volume data-db-2/,
+    /depends on volumes data-db-1 and data-db-2, .*delete pod db-1 /,
   ],
 };
 
@@ -150,7 +169,7 @@ test('new volumes may start smaller if they expand, or if the spec or a static v
   assert.equal(order({ slots: large }, named('db-1')), 'db-1');
   const spec = { storage: { size: '2Gi' } };
   assert.equal(order({ spec, storage: fixedSize, slots: large }, named('db-1')), 'sets db-1');
-  const storage = { ...fixedSize, kind: 'Absent', availableBytes: [2 * GIB] } as const;
+  const storage = { ...staticClass, kind: 'Absent', volumes: [spare('2Gi')] } as const;
   assert.equal(order({ storage, slots: large }, named('db-1')), 'db-1');
 });
 
@@ -163,4 +182,63 @@ test('a rollout that restarts nothing now blocks no replacement, and keeps its S
 test('a check that the user may not make becomes a warning', () => {
   const situation = situationOf({ operator: { kind: 'Unknown' }, storage: { kind: 'NotKnown', name: null } });
   assert.equal(makePlan(situation, named('db-1'))!.warnings.length, 2);
+});
+
+test('a missing volume is only a warning if one may still appear, or if the data is already given up', () => {
+  const own = { ...spare('1Gi', { persistentVolumeReclaimPolicy: 'Delete' }), status: { phase: 'Bound' } };
+  const recycled = {
+    storage: { ...staticClass, volumes: [own] },
+    slots: { 1: claim(1, { diskName: own.metadata.name }) },
+  };
+  const deleted = { ...large, 1: claim(1, { isTerminating: true, capacityBytes: 2 * GIB }) };
+  const cases: readonly Changes[] = [
+    recycled,
+    { storage: { ...staticClass, volumes: null } },
+    { storage: staticClass, slots: { 1: down(1) } },
+    { storage: staticClass, slots: deleted },
+    { storage: absentClass, slots: deleted },
+  ];
+  for (const changes of cases) assert.equal(makePlan(situationOf(changes), named('db-1'))!.warnings.length, 1);
+  assert.throws(() => order(recycled, named('db-2')), /no Available PersistentVolume/);
+});
+
+test('a spare volume serves one member, and the others get a warning', () => {
+  const situation = situationOf({ storage: { ...staticClass, volumes: [spare('1Gi')] } });
+  const { warnings } = makePlan(situation, named('db-0', 'db-1', 'db-2'))!;
+  assert.deepEqual(
+    warnings.map((warning) => warning.match(/db-\d/)?.[0]),
+    ['db-2', 'db-0'],
+  );
+});
+
+test("the plan names a new claim's final size, which does not depend on the replaced volume", () => {
+  const sizeIn = (changes: Changes) =>
+    /the new claim has (.*) and/.exec(makePlan(situationOf(changes), named('db-1'))!.lines.at(-1)!)![1];
+  const beyondSpec = '2Gi, which exceeds spec.storage.size (1Gi),';
+  assert.equal(sizeIn({ slots: { ...large, 1: claim(1) } }), beyondSpec);
+  assert.equal(sizeIn({ slots: { 1: large[1]! } }), '1Gi');
+  assert.equal(sizeIn({ status: { volumeGrowth: { size: '2Gi', at: since } } }), beyondSpec);
+  assert.equal(sizeIn({ template: { requestedBytes: 2 * GIB } }), beyondSpec);
+  assert.equal(sizeIn({ storage: { ...staticClass, volumes: [spare('2Gi')] } }), beyondSpec);
+  assert.equal(sizeIn({ storage: fixedSize, slots: { ...large, 1: claim(1) } }), '1Gi');
+});
+
+test('a run that only recreates a StatefulSet does not wait for a joining voter', () => {
+  const joining = { observed: { configuration: configurationOf(2) }, template: { className: 'fast' } };
+  assert.equal(order(joining, byClass), 'sets');
+  assert.throws(() => order(joining, named('db-1')), /adding db-2 as a voter: .*"replace db db-2"/);
+  assert.throws(() => order({ ...joining, spec: { paused: true } }, byClass), /paused/);
+});
+
+test('a member that runs without a claim is replaced only by name', () => {
+  assert.equal(order({ template: { className: 'fast' }, slots: { 1: { volume: null } } }, byClass), 'sets');
+});
+
+test('a rollback returns to the class of the members, not to that of a claim without data', () => {
+  const previousIn = (changes: Changes) => makePlan(situationOf(changes), named('db-1'))!.previousClassName;
+  assert.equal(previousIn({ spec: fast }), 'standard');
+  assert.equal(previousIn({ template: { className: 'fast' }, slots: { 1: unbound(1, 'fast') } }), null);
+  const storage = { kind: 'NotKnown', name: null } as const;
+  assert.equal(previousIn({ storage }), null);
+  assert.equal(previousIn({ storage, template: { className: 'standard' } }), 'standard');
 });

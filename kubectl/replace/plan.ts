@@ -4,10 +4,11 @@ import { setName } from '../../operator/api/names.ts';
 import { bytesText } from '../../operator/api/quantity.ts';
 import { mayBeHealthy } from '../../operator/decide/gate/manual-replacement.ts';
 import type { Instance } from '../../operator/decide/view/cluster-view.ts';
-import { describeClass, listOutdatedTemplates, requestedBytesOf } from './new-claims.ts';
+import { describeClass, findPreviousClass, listOutdatedTemplates, specifiedBytes } from './claim-templates.ts';
+import { describeMissingVolume, type NewClaim, predictClaims } from './new-claims.ts';
 import { listRefusals } from './refusals.ts';
 import type { Situation } from './situation.ts';
-import { isUnfinished, type Selection, selectTargets } from './targets.ts';
+import { findVoterWithoutVolume, isUnfinished, type Selection, selectTargets } from './targets.ts';
 
 /** A member, and the only claim that may be deleted for it. `claimUid` is null if it has no claim. */
 export type Target = { readonly name: string; readonly claimUid: string | null };
@@ -15,6 +16,8 @@ export type Target = { readonly name: string; readonly claimUid: string | null }
 export type Plan = {
   /** `spec.storage.storageClassName` when the plan was made. */
   readonly className: string | undefined;
+  /** The class that a rollback returns to; null if the class has not changed. */
+  readonly previousClassName: string | null;
   /** The UIDs of the StatefulSets to recreate. */
   readonly setUids: readonly string[];
   readonly targets: readonly Target[];
@@ -22,39 +25,48 @@ export type Plan = {
   readonly warnings: readonly string[];
 };
 
-/** Null if there is nothing to do. @throws UserError with all refusals */
+/**
+ * Null if there is nothing to do. A plan without lines only waits for the claim of a voter.
+ *
+ * @throws UserError with all refusals
+ */
 export function makePlan(situation: Situation, selection: Selection): Plan | null {
   const { cluster, spec } = situation.view;
   const { name } = cluster.metadata;
   const className = spec.storage.storageClassName;
   const instances = selectTargets(situation, selection);
   const outdated = listOutdatedTemplates(situation);
-  if (instances.length === 0 && outdated.length === 0) {
+  const hasWrites = instances.length > 0 || outdated.length > 0;
+  if (!hasWrites && findVoterWithoutVolume(situation.view) === undefined) {
     if (className !== undefined) return null;
     throw new UserError(
       `RaftCluster ${name} names no StorageClass: set spec.storage.storageClassName, or name members`,
     );
   }
-  const refusals = listRefusals(situation, instances);
+  const refusals = hasWrites ? listRefusals(situation, instances) : [];
   if (refusals.length > 0)
     throw new UserError([`cannot replace members of ${name}; nothing was changed:`, ...refusals].join('\n- '));
+  const claims = predictClaims(situation, instances);
   const steps = [
     ...outdated.map(({ set }) => `recreate StatefulSet ${setName(name, set)} to match the spec; its pods keep running`),
-    ...instances.map((instance) => describeReplacement(situation, instance)),
+    ...claims.map((claim) => describeReplacement(situation, claim)),
   ];
   return {
     className,
+    previousClassName: findPreviousClass(situation, instances),
     setUids: outdated.map(({ setUid }) => setUid),
     targets: instances.map((instance) => ({ name: instance.name, claimUid: instance.volume?.uid ?? null })),
     lines: steps.map((step, index) => `${index + 1}. ${step}`),
-    warnings: listWarnings(situation),
+    warnings: listWarnings(situation, claims),
   };
 }
 
-function describeReplacement(situation: Situation, instance: Instance): string {
+function describeReplacement(situation: Situation, { instance, finalBytes }: NewClaim): string {
+  const { view } = situation;
   const { name, volume } = instance;
-  const size = bytesText(requestedBytesOf(situation, instance));
-  const successor = `the new claim has ${size} and ${describeClass(situation.storage.name)}`;
+  const excess =
+    finalBytes > specifiedBytes(view) ? `, which exceeds spec.storage.size (${view.spec.storage.size}),` : '';
+  const successor = `the new claim has ${bytesText(finalBytes)}${excess} and ${describeClass(situation.storage.name)}`;
   const verb = isUnfinished(situation, instance) ? 'finish replacing' : 'replace';
   const subject = `${verb} ${name} (${describeRole(situation, instance)})`;
   if (volume === null) return `${subject}: it has no claim; ${successor}`;
@@ -70,11 +82,13 @@ function describeRole({ view }: Situation, instance: Instance): string {
   return instance === view.leader ? 'leader' : 'follower';
 }
 
-function listWarnings({ operator, storage }: Situation): readonly string[] {
+function listWarnings(situation: Situation, claims: readonly NewClaim[]): readonly string[] {
+  const { operator, storage } = situation;
   return [
     ...(operator.kind === 'Unknown' ? ['cannot check that an operator is running: its Lease is not readable'] : []),
     ...(storage.kind === 'NotKnown'
       ? [`cannot check that ${describeClass(storage.name)} exists: you may not list storageclasses`]
       : []),
+    ...claims.filter(({ lacksVolume }) => lacksVolume).map((claim) => describeMissingVolume(situation, claim)),
   ];
 }

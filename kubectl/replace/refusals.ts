@@ -11,11 +11,15 @@ import { isReplacing } from '../../operator/decide/view/active-replacement.ts';
 import { type ClusterView, type Instance, instancesOf } from '../../operator/decide/view/cluster-view.ts';
 import { findDirectFailure } from '../../operator/decide/view/failed-template.ts';
 import { conditionOf } from '../status/cluster-lines.ts';
-import { listOutdatedTemplates, missingSetRefusal, recreationRefusal, storageRefusal } from './new-claims.ts';
+import { listOutdatedTemplates, missingSetRefusal, recreationRefusal } from './claim-templates.ts';
+import { missingVolumeRefusal, predictClaims, sizeRefusal } from './new-claims.ts';
 import type { Situation } from './situation.ts';
 import { isUnfinished } from './targets.ts';
 
 const FEWEST_VOTERS = 3;
+const NODE_POOL_STEPS =
+  'to move members with local disks to other nodes, revert the node selector and wait for Ready, set ' +
+  'spec.updateStrategy.type to Manual, change the selector again, and replace the members';
 
 /** @param targets the members that remain to be replaced, starting with the next one */
 export function listRefusals(situation: Situation, targets: readonly Instance[]): readonly string[] {
@@ -27,6 +31,7 @@ export function listRefusals(situation: Situation, targets: readonly Instance[])
         `its data: set spec.replicas to ${FEWEST_VOTERS}, and wait until it is Ready`,
     ];
   }
+  const claims = predictClaims(situation, targets);
   const refusals = [
     operator.kind === 'Absent' ? `no operator is running (${operator.why}): start the operator` : null,
     spec.paused ? 'the cluster is paused: set spec.paused to false' : null,
@@ -35,7 +40,8 @@ export function listRefusals(situation: Situation, targets: readonly Instance[])
       : null,
     operationRefusal(situation, targets) ?? missingSetRefusal(situation),
     listOutdatedTemplates(situation).length > 0 ? recreationRefusal(view) : null,
-    ...targets.map((target) => storageRefusal(situation, target)),
+    claims[0] === undefined ? null : missingVolumeRefusal(situation, claims[0]),
+    ...claims.map((claim) => sizeRefusal(situation, claim)),
     ...targets.map((target) => limitRefusal(view, target)),
     safetyRefusal(view, targets),
   ];
@@ -50,31 +56,42 @@ function operationRefusal(situation: Situation, targets: readonly Instance[]): s
   if (status.observedGeneration !== cluster.metadata.generation)
     return 'the operator has not observed the latest spec yet: wait a moment, or check that the operator runs';
   const failed = findDirectFailure(view) ?? (isRollingOut(view) ? status.failedTemplate : undefined);
-  if (failed !== undefined) return `the pod template has failed (${failed.message}): revert or fix the spec`;
+  if (failed !== undefined) {
+    const refusal = `the pod template has failed (${failed.message}): revert or fix the spec`;
+    return failed.reason === 'Unschedulable' ? `${refusal}; ${NODE_POOL_STEPS}` : refusal;
+  }
   const operation = findOperation(situation, targets);
-  return operation === null ? null : `${operation}: wait until it has finished`;
+  return operation === null ? joinRefusal(view, targets) : `${operation}: wait until it has finished`;
+}
+
+/** Recreating a StatefulSet stops no member, and may be what a joining voter needs. */
+function joinRefusal(view: ClusterView, targets: readonly Instance[]): string | null {
+  if (view.configuration === null || targets.length === 0) return null;
+  const joining = instancesOf(view, 'Voters')
+    .filter((one) => one.isWanted && one.member?.role !== 'Voter' && !targets.includes(one))
+    .map(({ name }) => name);
+  if (joining.length === 0) return null;
+  return (
+    `the operator is adding ${listed(joining)} as ${verb(joining, 'a voter', 'voters')}: wait until it has finished; ` +
+    `if it cannot, fix the cause in status.plan, and run "replace ${view.cluster.metadata.name} ${joining.join(' ')}"`
+  );
 }
 
 function findOperation(situation: Situation, targets: readonly Instance[]): string | null {
   const { view } = situation;
-  const { spec, status, target, instances, configuration } = view;
+  const { spec, status, target, instances } = view;
   if (status.hasFormed !== true) return 'the bootstrap is in progress';
   if (status.hibernation !== undefined) return 'the cluster is hibernating or resuming';
   if (status.quorumRecovery !== undefined && !['Offered', 'Done'].includes(status.quorumRecovery.step))
     return 'a quorum recovery is in progress';
-  const replaced = isReplacing(view) ? status.replacing?.name : undefined;
-  // The member whose claim is already gone is the one that this command is finishing.
+  const replaced = isReplacing(view) ? status.replacing : undefined;
+  // The member whose old claim is already gone is the one that this command is finishing.
   const isOwn = (one: Instance): boolean =>
-    one.name === replaced && (one.volume === null || isUnfinished(situation, one));
-  if (replaced !== undefined && !targets.some(isOwn)) return `the operator is replacing ${replaced}`;
+    one.name === replaced?.name && (one.volume?.incarnation !== replaced.incarnation || isUnfinished(situation, one));
+  if (replaced !== undefined && !targets.some(isOwn)) return `the operator is replacing ${replaced.name}`;
   const isResized = target.Voters !== spec.replicas || target.Readers !== spec.readReplicas;
   if (isResized || instances.some(({ isWanted, member }) => !isWanted && member !== null))
     return 'the operator is scaling the cluster';
-  const joining = instancesOf(view, 'Voters')
-    .filter((one) => one.isWanted && one.member?.role !== 'Voter' && !targets.includes(one))
-    .map(({ name }) => name);
-  if (configuration !== null && joining.length > 0)
-    return `the operator is adding ${listed(joining)} as ${verb(joining, 'a voter', 'voters')}`;
   return isRollingOut(view) ? 'a rollout is in progress' : null;
 }
 

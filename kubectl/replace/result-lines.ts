@@ -1,12 +1,17 @@
-/** Describes how a run has ended, and how to continue it. Pure. */
+/** Describes how a run has ended, and how to continue it or roll it back. Pure. */
 import { listed } from '../../operator/api/sentence.ts';
 import type { CommonOptions } from '../common-options.ts';
+import type { Plan } from './plan.ts';
 import type { Result } from './run-plan.ts';
 import type { Selection } from './targets.ts';
 
 export type Invocation = { readonly cluster: string; readonly selection: Selection; readonly options: CommonOptions };
 
-export function resultLines(result: Result, invocation: Invocation): readonly string[] {
+export function resultLines(
+  result: Result,
+  { previousClassName }: Pick<Plan, 'previousClassName'>,
+  invocation: Invocation,
+): readonly string[] {
   const { replaced, successor, end } = result;
   if (end.kind === 'Done')
     return [replaced.length === 0 ? 'The StatefulSets match the spec.' : `Replaced ${listed(replaced)}.`];
@@ -17,14 +22,16 @@ export function resultLines(result: Result, invocation: Invocation): readonly st
   if (isComplete) return [...lines, `Replaced ${listed(replaced)}.`];
   const rerun = formatCommand(invocation, isByClass ? ['--other-storage-class'] : result.remaining);
   if (successor === null) return [...lines, 'To continue, run:', rerun];
-  lines.push(`The operator continues to replace ${successor.name}.`);
-  if (result.remaining.length > 0) lines.push(`Once ${successor.name} is healthy, run:`, rerun);
-  if (end.kind === 'Stopped' && successor.isClaimUnbound) {
-    lines.push(
-      'If the StorageClass cannot provision a volume, revert spec.storage.storageClassName, and run:',
-      formatCommand(invocation, [successor.name]),
-    );
-  }
+  const { name, remedy } = successor;
+  const help = end.kind === 'Stopped' && remedy !== null ? ` To unblock it, ${remedy}.` : '';
+  const revert =
+    previousClassName === null ? '' : `revert spec.storage.storageClassName to "${previousClassName}", and `;
+  lines.push(
+    `The operator continues to replace ${name}.${help}`,
+    `If ${name} cannot join, ${revert}give it another claim:`,
+    formatCommand(invocation, [name]),
+  );
+  if (result.remaining.length > 0) lines.push(`To continue once ${name} is healthy, run:`, rerun);
   return lines;
 }
 

@@ -7,6 +7,7 @@ import { isTransient } from '../access/transient-errors.ts';
 import { describeOperatorPlan, nextStep, type Progress, type Step, type Write } from './next-step.ts';
 import type { Plan } from './plan.ts';
 import type { Situation } from './situation.ts';
+import type { SuccessorState } from './successor.ts';
 
 export type Run = {
   readonly observe: () => Promise<Situation>;
@@ -27,7 +28,7 @@ export type Result = {
   /** The members that a rerun has to replace. */
   readonly remaining: readonly string[];
   /** The member whose old pod has stopped, and whose successor is not healthy yet. */
-  readonly successor: { readonly name: string; readonly isClaimUnbound: boolean } | null;
+  readonly successor: { readonly name: string; readonly remedy: SuccessorState['remedy'] } | null;
   readonly end:
     | { readonly kind: 'Done' | 'Interrupted' }
     | { readonly kind: 'Stopped'; readonly why: string; readonly operatorPlan: string | null };
@@ -45,6 +46,7 @@ class PlanRunner {
   #successor: Result['successor'] = null;
   #operatorPlan: string | null = null;
   #lastLine = '';
+  #lastCause = '';
   #deadlineMs = 0;
 
   constructor(plan: Plan, run: Run) {
@@ -55,7 +57,7 @@ class PlanRunner {
 
   async complete(): Promise<Result> {
     const end = await this.#repeat();
-    const successor = this.#successor;
+    const successor = end.kind === 'Done' ? null : this.#successor;
     const remaining = this.#progress.remaining.map(({ name }) => name).filter((name) => name !== successor?.name);
     return { replaced: this.#replaced, remaining, successor, end };
   }
@@ -72,6 +74,7 @@ class PlanRunner {
         if (step.kind === 'Done') return step;
         if (step.kind === 'Stop') return this.#stop(step.why);
         await this.#take(step);
+        if (step.kind === 'Wait' || step.kind === 'AwaitSuccessor') this.#reportCause(situation);
       } catch (error) {
         if (!(error instanceof UserError || error instanceof QuorateError || isKubeError(error))) throw error;
         if (!isRetryable(error)) return this.#stop(error.message);
@@ -89,7 +92,7 @@ class PlanRunner {
         return this.#report(`waiting: ${step.why}`);
       case 'AwaitSuccessor':
         this.#progress = { ...this.#progress, current: step.member };
-        this.#successor = { name: step.member, isClaimUnbound: step.isClaimUnbound };
+        this.#successor = { name: step.member, remedy: step.remedy };
         if (step.isReceivingSnapshot) this.#restartTimeout();
         return this.#report(`${step.member}: ${step.state}`);
       case 'Replaced':
@@ -111,8 +114,16 @@ class PlanRunner {
     if ('member' in write) this.#progress = { ...this.#progress, current: write.member };
     const refusal = await this.#run.send(write);
     if (refusal !== null) return this.#report(`waiting: ${refusal}`);
-    if (write.kind === 'EvictPod') this.#successor = { name: write.member, isClaimUnbound: false };
+    if (write.kind === 'EvictPod') this.#successor = { name: write.member, remedy: null };
     this.#report(describeWrite(write));
+  }
+
+  /** An operator that takes actions is making progress, and its plan changes too often to be worth showing. */
+  #reportCause({ view }: Situation): void {
+    const cause = describeOperatorPlan(view);
+    if (view.status.plan?.action !== 'Wait' || cause === this.#lastCause) return;
+    this.#lastCause = cause;
+    this.#run.report(`  the operator's plan: ${cause}`);
   }
 
   #stop(why: string): Result['end'] {

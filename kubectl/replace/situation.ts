@@ -8,7 +8,7 @@ import { isKubeError } from '../../operator/kube/errors.ts';
 import { persistentVolumeKind, statefulSetKind, storageClassKind } from '../../operator/kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, Stored } from '../../operator/kube/types.ts';
 import { raftClusterKind, readCluster } from '../../operator/observe/cluster-kind.ts';
-import { findDefaultClass } from '../../operator/observe/spare-volumes.ts';
+import { findDefaultClass, hasProvisioner, type Storage } from '../../operator/observe/spare-volumes.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import type { MemberAccess } from '../access/members.ts';
 import { type OperatorPresence, operatorPresence } from '../access/operator-presence.ts';
@@ -38,8 +38,9 @@ export type NewStorage =
       readonly kind: 'Present' | 'Absent';
       readonly name: string;
       readonly canExpand: boolean;
-      /** The capacities of its Available volumes. Empty if the user may not list them. */
-      readonly availableBytes: readonly number[];
+      readonly hasProvisioner: boolean;
+      /** The PersistentVolumes of the class; null if the user may not list them. */
+      readonly volumes: Storage['volumes'] | null;
     };
 
 /** @throws UserError, KubeError */
@@ -77,12 +78,14 @@ async function readStorage(api: KubeApi, { spec }: RaftCluster): Promise<NewStor
   if (classes === null) return { kind: 'NotKnown', name: spec.storage.storageClassName ?? null };
   const name = spec.storage.storageClassName ?? findDefaultClass(classes);
   const found = classes.find(({ metadata }) => metadata.name === name);
-  const volumes = (await listIfPermitted(api, persistentVolumeKind)) ?? [];
-  const availableBytes = volumes
-    .filter((volume) => volume.status?.phase === 'Available' && (volume.spec?.storageClassName ?? '') === name)
-    .map((volume) => quantityValue(volume.spec?.capacity?.['storage'] ?? '0') ?? 0);
-  const canExpand = found?.allowVolumeExpansion === true;
-  return { kind: found === undefined ? 'Absent' : 'Present', name, canExpand, availableBytes };
+  const volumes = await listIfPermitted(api, persistentVolumeKind);
+  return {
+    kind: found === undefined ? 'Absent' : 'Present',
+    name,
+    canExpand: found?.allowVolumeExpansion === true,
+    hasProvisioner: found !== undefined && hasProvisioner(found, volumes ?? []),
+    volumes: volumes?.filter((volume) => (volume.spec?.storageClassName ?? '') === name) ?? null,
+  };
 }
 
 async function listIfPermitted<T extends KubeObject>(

@@ -1,9 +1,9 @@
 /** Selects and orders the members to replace. Pure. */
 import { UserError } from '../../node/text/user-error.ts';
 import { mayBeHealthy } from '../../operator/decide/gate/manual-replacement.ts';
-import type { ClusterView, Instance } from '../../operator/decide/view/cluster-view.ts';
+import { type ClusterView, type Instance, instancesOf, isEmpty } from '../../operator/decide/view/cluster-view.ts';
 import { hasOtherClass } from '../../operator/decide/view/storage-class.ts';
-import { differsFromNewClaims } from './new-claims.ts';
+import { differsFromNewClaims, findOtherClassTemplate } from './claim-templates.ts';
 import type { Situation } from './situation.ts';
 
 export type Selection = { readonly kind: 'Named'; readonly names: readonly string[] } | { readonly kind: 'OtherClass' };
@@ -26,10 +26,24 @@ export function selectTargets(situation: Situation, selection: Selection): reado
   );
 }
 
-/** Whether an earlier replacement has deleted the claim, or has ended at a class that the spec no longer selects. */
-export function isUnfinished(situation: Situation, { volume }: Instance): boolean {
-  return (
-    volume !== null && (volume.isTerminating || (volume.isBlank === true && differsFromNewClaims(situation, volume)))
+/**
+ * Whether an earlier replacement has deleted the claim, or has ended at a class that the spec no longer selects. That
+ * class may have prevented the new claim, its binding or its expansion.
+ */
+export function isUnfinished(situation: Situation, instance: Instance): boolean {
+  const { volume, pod } = instance;
+  const template = findOtherClassTemplate(situation, instance);
+  if (volume === null) return pod === null && template !== undefined;
+  if (volume.isTerminating) return true;
+  if (volume.isBlank !== true && !isEmpty(instance)) return false;
+  // If the default class is unknown, only the template shows that the claim has another.
+  return situation.storage.name === null ? template !== undefined : differsFromNewClaims(situation, volume);
+}
+
+/** The first voter whose claim is missing or unbound. */
+export function findVoterWithoutVolume(view: ClusterView): Instance | undefined {
+  return instancesOf(view, 'Voters').find(
+    ({ isWanted, volume }) => isWanted && (volume === null || volume.phase === 'Pending'),
   );
 }
 

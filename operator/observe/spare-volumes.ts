@@ -17,9 +17,9 @@ export type Storage = {
   readonly volumes: readonly Stored<PersistentVolume>[];
 };
 
-export type NewClaim = ObjectName & {
-  readonly className: string;
-  readonly requestedBytes: number;
+type VolumeRequest = ObjectName & { readonly className: string; readonly requestedBytes: number };
+
+export type NewClaim = VolumeRequest & {
   /** The node labels that would confine a provisioned disk. */
   readonly topologyKeys: readonly string[];
 };
@@ -55,15 +55,24 @@ export function countSpareVolumes(
     const matches = parseSelector(spec?.nodeAffinity?.required);
     return spares.some(({ metadata }) => matches(metadata.labels ?? {}));
   };
-  const matching = volumes.filter((volume) => canBind(claim, volume));
-  const reserved = matching.filter(({ spec }) => spec?.claimRef !== undefined);
-  if (reserved.length > 0) return reserved.every(isUsable) ? Number.POSITIVE_INFINITY : 'Misplaced';
+  const matching = listBindableVolumes(claim, volumes);
+  if (matching.some(isReserved)) return matching.every(isUsable) ? Number.POSITIVE_INFINITY : 'Misplaced';
   const usable = matching.filter(isUsable);
   return bindsAtOnce && usable.length < matching.length ? 'Misplaced' : usable.length;
 }
 
+/** The existing volumes that the claim may get, on any node. Those that are reserved for it rule out the others. */
+export function listBindableVolumes(claim: VolumeRequest, volumes: Storage['volumes']): Storage['volumes'] {
+  const matching = volumes.filter((volume) => canBind(claim, volume));
+  return matching.some(isReserved) ? matching.filter(isReserved) : matching;
+}
+
+export function capacityBytesOf({ spec }: PersistentVolume): number {
+  return quantityValue(spec?.capacity?.['storage'] ?? '0') ?? 0;
+}
+
 /** Classes of static volumes often name a placeholder, such as `manual`. Real provisioners rarely have a bare name. */
-function hasProvisioner({ provisioner }: StorageClass, volumes: Storage['volumes']): boolean {
+export function hasProvisioner({ provisioner }: StorageClass, volumes: Storage['volumes']): boolean {
   if (provisioner === NO_PROVISIONER) return false;
   return (
     /[./]/.test(provisioner) ||
@@ -89,8 +98,13 @@ function isAllowedTopology({ allowedTopologies = [] }: StorageClass, { metadata 
   );
 }
 
-function canBind(claim: NewClaim, { metadata, spec = {}, status }: Stored<PersistentVolume>): boolean {
-  const { claimRef, storageClassName = '', accessModes = [], volumeMode, capacity } = spec;
+function isReserved({ spec }: PersistentVolume): boolean {
+  return spec?.claimRef !== undefined;
+}
+
+function canBind(claim: VolumeRequest, volume: Stored<PersistentVolume>): boolean {
+  const { metadata, spec = {}, status } = volume;
+  const { claimRef, storageClassName = '', accessModes = [], volumeMode } = spec;
   const isFree =
     claimRef === undefined ||
     (claimRef.uid === undefined && claimRef.namespace === claim.namespace && claimRef.name === claim.name);
@@ -101,6 +115,6 @@ function canBind(claim: NewClaim, { metadata, spec = {}, status }: Stored<Persis
     storageClassName === claim.className &&
     accessModes.includes('ReadWriteOnce') &&
     volumeMode !== 'Block' &&
-    (quantityValue(capacity?.['storage'] ?? '0') ?? 0) >= claim.requestedBytes
+    capacityBytesOf(volume) >= claim.requestedBytes
   );
 }

@@ -315,7 +315,7 @@ test('a hibernated cluster is never stuck', () => {
 
 test('a cluster that waits only for its turn or for manual restarts is not stuck', () => {
   const turn = "waiting for a/b to be healthy with the operator's image";
-  const left = 'spec.updateStrategy.type is Manual: to update the outdated pods, delete pod db-0';
+  const left = 'spec.updateStrategy.type is Manual, so update db-0 yourself';
   const manual = clusterOf({ updateStrategy: { type: 'Manual' } });
   const outdated = slotsWith([0, { pod: podOf(0, { templateHash: 'before' }) }]);
   for (const [blocker, change] of [

@@ -1,4 +1,5 @@
 /** Local PersistentVolumes without a provisioner. Their StorageClass has the name of the test's namespace. */
+import { randomBytes } from 'node:crypto';
 import type { TestContext } from 'node:test';
 import { createVolumeDirectory } from '../harness/volume-directory.ts';
 import type { Kubectl } from './kubectl.ts';
@@ -19,7 +20,7 @@ export async function createStaticClass(t: TestContext, kubectl: Kubectl): Promi
 /** @param pod reserves the volume for this pod's first claim */
 export async function createStaticVolume(t: TestContext, kubectl: Kubectl, node: string, pod?: string): Promise<void> {
   const { namespace } = kubectl;
-  const name = `${namespace}-${pod ?? node}`;
+  const name = `${namespace}-${pod ?? node}-${randomBytes(3).toString('hex')}`;
   const path = await createVolumeDirectory(t);
   const onNode = { key: 'kubernetes.io/hostname', operator: 'In', values: [node] };
   await kubectl.apply({

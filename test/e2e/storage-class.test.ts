@@ -2,28 +2,25 @@
 
 /** Changes the StorageClass of a running cluster with `kubectl quorate replace`. */
 import assert from 'node:assert/strict';
-import path from 'node:path';
 import { test } from 'node:test';
 import type { StorageClass } from '../../operator/kube/kinds.ts';
 import type { Stored } from '../../operator/kube/types.ts';
 import { findDefaultClass } from '../../operator/observe/spare-volumes.ts';
-import { Program } from '../cli/testing/program.ts';
 import { Application } from './application.ts';
 import {
-  changeSpec,
   claimUids,
   conditionOf,
   createCluster,
   isSettled,
+  podsOf,
   podUids,
   type RaftClusterUnderTest,
   startTraffic,
   untilCluster,
   useNamespace,
 } from './raft-cluster.ts';
+import { changeAndObserve, replace } from './replace-command.ts';
 import { createStaticClass, createStaticVolume } from './static-volumes.ts';
-
-const MAIN = path.join(import.meta.dirname, '../../kubectl/main.ts');
 
 test('three voters move to another class without a failed write, although the command is interrupted', async (t) => {
   const cluster = await useNamespace(t);
@@ -71,9 +68,10 @@ test('three voters move to another class without a failed write, although the co
   await application.assertUndisturbed();
 });
 
-test('a class that cannot provision stops at one member, and reverting the spec rolls it back', async (t) => {
+test('a quota for the new class stops the move at one member, and the printed steps roll it back', async (t) => {
   const cluster = await useNamespace(t);
-  await createCluster(cluster, { replicas: 3 });
+  await createCluster(cluster, { replicas: 3, healing: { notReadyAfterSeconds: 20 } });
+  const { kubectl } = cluster;
   const traffic = await startTraffic(cluster);
   const [oldClasses, oldClaims] = [await classesOf(cluster), await claimUids(cluster)];
   const countKeptClaims = async () => (await claimUids(cluster)).filter((uid) => oldClaims.includes(uid)).length;
@@ -83,36 +81,42 @@ test('a class that cannot provision stops at one member, and reverting the spec 
   assert.match(refused.stderr, /StorageClass mistyped does not exist/);
   assert.equal(await countKeptClaims(), 3);
 
-  await changeClass(cluster, await createStaticClass(t, cluster.kubectl));
-  await using attempt = replace(cluster, '--other-storage-class', '--yes', '--timeout=60s');
-  const stopped = await attempt.ended;
-  assert.equal(stopped.code, 1, `${stopped.stdout}${stopped.stderr}`);
-  assert.match(stopped.stdout, /^The operator's plan: .*cannot be scheduled/m);
-  assert.match(stopped.stdout, /revert spec\.storage\.storageClassName/);
+  const newClass = await createStaticClass(t, kubectl);
+  await changeClass(cluster, newClass);
+  const withoutVolume = await replace(cluster, '--other-storage-class', '--yes').ended;
+  assert.match(withoutVolume.stderr, /has no provisioner, .*create a PersistentVolume/);
+  assert.equal(await countKeptClaims(), 3);
+
+  await createStaticVolume(t, kubectl, (await podsOf(cluster))[0]!.spec.nodeName);
+  await kubectl.run([
+    'create',
+    'quota',
+    'team',
+    `--hard=${newClass}.storageclass.storage.k8s.io/persistentvolumeclaims=0`,
+  ]);
+  await using attempt = replace(cluster, '--other-storage-class', '--yes');
+  await attempt.printed('exceeded quota');
+  await untilCluster(cluster, 'to remove the old member', ({ status }) => status.replicas === 2);
+  attempt.child.kill('SIGINT');
+  const { stdout: advice } = await attempt.ended;
+  const [, previousClass, member] =
+    /revert spec\.storage\.storageClassName to "(.*)".*\n {2}kubectl quorate replace db (db-\d) /.exec(advice) ??
+    assert.fail(advice);
   assert.equal(await countKeptClaims(), 2);
   await traffic.keepsRevisions();
 
-  await changeClass(cluster, null);
-  await using rollback = replace(cluster, '--other-storage-class', '--yes');
+  await changeClass(cluster, previousClass!);
+  await using rollback = replace(cluster, member!, '--yes');
   const { code, stdout, stderr } = await rollback.ended;
   assert.equal(code, 0, `${stdout}${stderr}`);
-  assert.match(stdout, /^2\. finish replacing db-\d \(not healthy\): .*never bound/m);
+  assert.match(stdout, /^2\. finish replacing db-\d .*: it has no claim/m);
   await isSettled(cluster);
   assert.deepEqual([await classesOf(cluster), await countKeptClaims()], [oldClasses, 2]);
   await traffic.verify();
 });
 
-function replace({ environment, kubectl, name }: RaftClusterUnderTest, ...args: readonly string[]): Program {
-  return new Program(MAIN, ['replace', name, ...args, '--context', environment.context, '-n', kubectl.namespace]);
-}
-
-async function changeClass(cluster: RaftClusterUnderTest, storageClassName: string | null): Promise<void> {
-  await changeSpec(cluster, { storage: { storageClassName } });
-  await untilCluster(
-    cluster,
-    'to be observed',
-    ({ metadata, status }) => status.observedGeneration === metadata.generation,
-  );
+function changeClass(cluster: RaftClusterUnderTest, storageClassName: string): Promise<void> {
+  return changeAndObserve(cluster, { storage: { storageClassName } });
 }
 
 async function classesOf({ kubectl }: RaftClusterUnderTest): Promise<readonly string[]> {

@@ -1,6 +1,8 @@
 /** The situation of a healthy cluster on the class `standard`, led by db-0. Each test changes only what it is about. */
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../../operator/api/types.ts';
 import { viewOf } from '../../../operator/decide/view/cluster-view.ts';
+import type { PersistentVolume } from '../../../operator/kube/kinds.ts';
+import type { Stored } from '../../../operator/kube/types.ts';
 import type { Observed, Slot, VolumeView } from '../../../operator/observe/types.ts';
 import {
   configurationOf,
@@ -54,7 +56,8 @@ export function situationOf({ spec = {}, status, slots, observed, template, ...r
       kind: 'Present',
       name: spec.storage?.storageClassName ?? 'standard',
       canExpand: true,
-      availableBytes: [],
+      hasProvisioner: true,
+      volumes: [],
     },
     ...rest,
   };
@@ -73,4 +76,15 @@ export function unbound(ordinal: number, className: string): Partial<Slot> {
   const blank = { uid: 'unbound', phase: 'Pending', isBlank: true, incarnation: null, capacityBytes: null } as const;
   const pod = podOf(ordinal, { isReady: false, phase: 'Pending', node: null });
   return { ...claim(ordinal, blank, className), pod, report: null };
+}
+
+/** An Available PersistentVolume of the class `standard`. */
+export function spare(storage: string, spec: PersistentVolume['spec'] = {}): Stored<PersistentVolume> {
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: `spare-${storage}`, uid: 'spare', resourceVersion: '1' },
+    spec: { storageClassName: 'standard', accessModes: ['ReadWriteOnce'], capacity: { storage }, ...spec },
+    status: { phase: 'Available' },
+  };
 }

@@ -25,6 +25,7 @@ import { action } from '../rule.ts';
 import type { Action } from '../types.ts';
 import { viewOf } from '../view/cluster-view.ts';
 import { checkSafety } from './gate.ts';
+import { manualReplacementRefusal } from './manual-replacement.ts';
 
 type Changes = Readonly<Record<number, Partial<Slot>>>;
 
@@ -167,6 +168,20 @@ test('a refusal holds back the preparatory step too, and ends the reconciliation
   assert.equal(unlessBlocked(viewOf(cluster(3)), proposal), transfer);
   assert.equal(unlessBlocked(viewOf(cluster(3, { 2: down(2) })), proposal).kind, 'Wait');
   assert.equal(unlessBlocked(viewOf(cluster(3, { 2: down(2) })), proposal, true).kind, 'Note');
+});
+
+test('with several deleted claims, every refusal and condition names the same pod, until that pod is gone', () => {
+  const stopping = { ...terminating(1), pod: podOf(1, { deletionDueMs: 1, isReady: false }) };
+  for (const first of [terminating(1), { ...terminating(1), ...down(1) }, stopping]) {
+    const observed = cluster(3, { 1: first, 2: terminating(2) });
+    const view = viewOf(observed);
+    const texts = [
+      ...view.instances.map((instance) => manualReplacementRefusal(view, instance)),
+      ...[0, 1, 2].map((ordinal) => verdict(observed, stop(ordinal))),
+      ...statusOf(view, decide(view), observed.cluster.status).conditions!.map(({ message }) => message),
+    ];
+    assert.deepEqual([...new Set(texts.join().match(/delete pod db-\d/g))], ['delete pod db-1']);
+  }
 });
 
 test('a pod keeps its terminating volume unless the other voters can replace the member', () => {

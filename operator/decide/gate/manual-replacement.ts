@@ -40,7 +40,7 @@ export function isDependable(view: ClusterView, name: string): boolean {
 
 export function describeUndependable(view: ClusterView, names: readonly string[]): string {
   const losing = view.instances.filter((one) => names.includes(one.name) && one.isHealthy && losesDataWithPod(one));
-  if (losing.length > 0) return lastCopyAdvice(losing);
+  if (losing.length > 0) return lastCopyAdvice(view, losing);
   return (
     `${verb(names, 'voter', 'voters')} ${listed(names)} ${verb(names, 'is', 'are')} not healthy: ` +
     `wait until ${verb(names, 'it has', 'they have')} recovered, or replace ${verb(names, 'it', 'them')} first`

@@ -38,7 +38,10 @@ function quorumBlocker(view: ClusterView, { name }: Instance): string | null {
 function lastCopyBlocker(view: ClusterView, instance: Instance): string | null {
   const others = instancesOf(view, 'Voters').filter((other) => other !== instance && other.member?.role === 'Voter');
   if (!hasLastingCopy(view, instance) || others.some((other) => hasLastingCopy(view, other))) return null;
-  return lastCopyAdvice(others.filter(({ volume }) => volume?.isTerminating === true));
+  return lastCopyAdvice(
+    view,
+    others.filter(({ volume }) => volume?.isTerminating === true),
+  );
 }
 
 /**
@@ -51,7 +54,7 @@ function scaleDownBlocker(view: ClusterView, victim: Instance): string | null {
   const unavailable = remaining.find((instance) => !instance.isHealthy && !isCapacityNeeded(view, instance));
   if (unavailable !== undefined) return `the remaining voter ${unavailable.name} must be healthy first`;
   const terminating = remaining.filter(({ volume }) => volume?.isTerminating === true);
-  if (terminating.length > 0 && hasLastingCopy(view, victim)) return lastCopyAdvice(terminating);
+  if (terminating.length > 0 && hasLastingCopy(view, victim)) return lastCopyAdvice(view, terminating);
   const left = view.voters.length - 1;
   return left >= view.target.Voters ? null : `only ${left} of the desired ${view.target.Voters} voters would remain`;
 }

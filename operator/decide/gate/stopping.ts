@@ -19,7 +19,7 @@ export function stopRefusal(view: ClusterView, instance: Instance): string | nul
 /** If the data disappears with the pod, the other voters must be able to replace the member. */
 function dataBlocker(view: ClusterView, instance: Instance): string | null {
   if (!losesDataWithPod(instance) || !holdsVoterData(view, instance)) return null;
-  return hasQuorumWithout(view, instance) ? null : lastCopyAdvice([instance]);
+  return hasQuorumWithout(view, instance) ? null : lastCopyAdvice(view, [instance]);
 }
 
 function memberBlocker(view: ClusterView, instance: Instance): string | null {

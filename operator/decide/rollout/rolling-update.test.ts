@@ -130,7 +130,7 @@ test('the disruption budget can block a restart, and the Manual strategy leaves 
   assert.equal(manual.action, null);
   assert.match(
     manual.plan.blockers.join(),
-    /^spec\.updateStrategy\.type is Manual: to update the outdated pods, delete pod db-0$/,
+    /^spec\.updateStrategy\.type is Manual, so update db-0 yourself, one pod at a time: .*delete pod db-0, and wait/,
   );
 });
 

@@ -5,6 +5,7 @@
  * between rollouts and drains. Until the template is proven, each restart is a trial (trial.ts).
  */
 
+import { listed } from '../../api/sentence.ts';
 import { consequence, externalBlocker, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from '../rule.ts';
 import { startTimeouts } from '../view/causes.ts';
 import {
@@ -18,6 +19,7 @@ import { isIsolated } from '../view/connectivity.ts';
 import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
 import { canBeUpdated, isInRollout } from '../view/held-template.ts';
 import { findInvalidSettings, invalidSettingsAdvice } from '../view/invalid-settings.ts';
+import { deletedClaimAdvice } from '../view/last-copy.ts';
 import { lacksCapacity, problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
 import { findProvenTemplate, needsTrials, remainingReadyMs } from '../view/proven-template.ts';
 import { type BetweenAttempts, readRollout, type StateOf } from '../view/rollout-state.ts';
@@ -97,10 +99,7 @@ function restartNext(
   outdated: readonly Instance[],
   restartMember: (next: Instance) => Outcome,
 ): Outcome {
-  const names = outdated.map(({ name }) => name).join(', ');
-  if (view.spec.updateStrategy.type === 'Manual') {
-    return externalBlocker(`spec.updateStrategy.type is Manual: to update the outdated pods, delete pod ${names}`);
-  }
+  if (view.spec.updateStrategy.type === 'Manual') return externalBlocker(manualUpdateAdvice(view, outdated));
   // During a scale-down, only pods that the scale-down may be waiting for restart.
   const isScalingDown = view.instances.some((one) => one.member !== null && !isInRollout(view, one));
   const eligible = outdated.filter(
@@ -112,6 +111,20 @@ function restartNext(
   const awaited = view.instances.filter((one) => isInRollout(view, one) && !isStuck(view, one));
   const unsettled = firstOf(awaited.map((instance) => awaitSettled(view, instance)));
   return unsettled.kind === 'Skip' ? restartMember(next) : unsettled;
+}
+
+/** Names one pod, because deleting a pod bypasses the disruption budget, and several users may follow the advice. */
+function manualUpdateAdvice(view: ClusterView, outdated: readonly Instance[]): string {
+  const task = `spec.updateStrategy.type is Manual, so update ${listed(outdated.map(({ name }) => name))} yourself`;
+  const move = deletedClaimAdvice(view);
+  if (move !== null) return `${task}, but first, ${move}`;
+  const { name, isHealthy, volume } = chooseNext(view, outdated)!;
+  const { metadata } = view.cluster;
+  const deletion = `${isHealthy ? 'once all members are healthy, ' : ''}delete pod ${name}`;
+  const advice = `${task}, one pod at a time: ${deletion}, and wait until the new pod is Ready before you delete another`;
+  if (volume?.disk.kind === 'OnNetwork') return advice;
+  const command = `kubectl quorate replace ${metadata.name} ${name} -n ${metadata.namespace}`;
+  return `${advice}; if the pod must leave the node of a local disk, instead run: ${command}`;
 }
 
 /** The pod among these that a rollout restarts first. */

@@ -36,21 +36,44 @@ export function endangeredData(view: ClusterView): string | null {
   const heldByPod = copies.filter((instance) => losesDataWithPod(instance) && instance.pod?.deletionDueMs === null);
   const recorded = view.status.members?.filter(({ role }) => role === 'Leader' || role === 'Follower') ?? [];
   const voters = view.voters.length || Math.max(copies.length, recorded.length);
-  return heldByPod.length === 0 || lasting.length >= quorumOf(voters) ? null : lastCopyAdvice(heldByPod);
+  return heldByPod.length === 0 || lasting.length >= quorumOf(voters) ? null : lastCopyAdvice(view, heldByPod);
 }
 
-export function lastCopyAdvice(instances: readonly Instance[]): string {
-  const names = instances.filter(isDirectoryDeleted).map(({ name }) => name);
+/** @param needed the voters whose data the caller must not lose. The pod to delete does not depend on them. */
+export function lastCopyAdvice(view: ClusterView, needed: readonly Instance[]): string {
+  const names = needed.filter(isDirectoryDeleted).map(({ name }) => name);
   if (names.length > 0) {
     return (
       `the cluster depends on ${listed(names)}, whose data ${verb(names, 'directory was', 'directories were')} ` +
       'deleted: restart no pod, stop all writers, save a snapshot, and restore it'
     );
   }
-  const volumes = instances.map(({ volume }) => volume!.name);
+  const volumes = listVotersWithDeletedClaim(view).map(({ volume }) => volume!.name);
+  if (volumes.length === 0) return 'no other voter has a volume that outlasts its pod: take a snapshot';
   return (
     `the cluster depends on ${verb(volumes, 'volume', 'volumes')} ${listed(volumes)}, which ` +
-    `${verb(volumes, 'is', 'are')} being deleted: take a snapshot; then, once at least three voters exist and all are ` +
-    `healthy, delete pod ${instances[0]?.name} to move its member to a new volume`
+    `${verb(volumes, 'is', 'are')} being deleted: take a snapshot; then, ${deletedClaimAdvice(view)}`
+  );
+}
+
+/**
+ * Names the one pod that a user may delete while claims are being deleted; null if there is none. Deleting a pod bypasses
+ * the disruption budget, so two users who were told different pods would destroy the quorum. The choice among voters
+ * therefore ignores the caller, the leader and health, and stays the same until the pod is gone.
+ */
+export function deletedClaimAdvice(view: ClusterView): string | null {
+  const next =
+    listVotersWithDeletedClaim(view)[0] ??
+    view.instances.find(({ volume, pod }) => volume?.isTerminating === true && pod?.isReady === true);
+  if (next === undefined) return null;
+  return (
+    `once at least three voters exist and all are healthy, delete pod ${next.name} to move its member to a new ` +
+    'volume, and delete no other pod until that member is replaced'
+  );
+}
+
+function listVotersWithDeletedClaim(view: ClusterView): readonly Instance[] {
+  return view.instances.filter(
+    (instance) => instance.volume?.isTerminating === true && instance.pod !== null && holdsVoterData(view, instance),
   );
 }

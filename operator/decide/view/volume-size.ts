@@ -17,13 +17,20 @@ export function wantedSize({ spec, status }: Pick<RaftCluster, 'spec' | 'status'
   return bytesOf(grown) > bytesOf(size) ? grown : size;
 }
 
+/** The desired size of this instance's volume. */
+export function wantedSizeIn(view: ClusterView, { name, isMember, volume }: Instance): string {
+  if (isMember || volume?.canExpand !== true) return wantedSize(view);
+  return newMemberSize(view, name, memberCapacities(view));
+}
+
 /**
- * The desired size of this instance's volume. A new volume starts with the size in the StatefulSet's immutable claim
- * template. It must grow to at least the size of the existing members' volumes, even if those were expanded externally.
+ * The size to which the volume of a new member expands. It starts with the size in the StatefulSet's immutable claim
+ * template, and must grow to at least the size of the other members' volumes, even if those were expanded externally.
+ * A predecessor of the same name does not count, because its volume is gone by then.
  */
-export function wantedSizeIn(view: ClusterView, instance: Instance): string {
+export function newMemberSize(view: ClusterView, name: string, capacities: Capacities): string {
   const wanted = wantedSize(view);
-  const leastBytes = instance.isMember || instance.volume?.canExpand !== true ? 0 : smallestOfMembers(view);
+  const leastBytes = smallestOf([...capacities].flatMap(([member, bytes]) => (member === name ? [] : bytes)));
   return leastBytes > bytesOf(wanted) ? bytesText(leastBytes) : wanted;
 }
 
@@ -107,9 +114,23 @@ function hasFailed({ volume }: Instance, bytes: number): boolean {
   return hasGrowthFailed && capacityBytes !== null && capacityBytes < bytes && bytes < requestedBytes;
 }
 
+/** The capacities of the volumes with member data, in bytes by member name. */
+type Capacities = ReadonlyMap<string, number>;
+
+export function memberCapacities({ instances }: ClusterView): Capacities {
+  return new Map(
+    instances.flatMap(({ name, isMember, volume }) =>
+      isMember && volume?.capacityBytes != null ? [[name, volume.capacityBytes]] : [],
+    ),
+  );
+}
+
 /** The capacity of the smallest volume with member data; 0 if there is none. */
-export function smallestOfMembers({ instances }: ClusterView): number {
-  const sizes = instances.flatMap(({ isMember, volume }) => (isMember ? (volume?.capacityBytes ?? []) : []));
+export function smallestOfMembers(view: ClusterView): number {
+  return smallestOf([...memberCapacities(view).values()]);
+}
+
+function smallestOf(sizes: readonly number[]): number {
   return sizes.length === 0 ? 0 : Math.min(...sizes);
 }
 

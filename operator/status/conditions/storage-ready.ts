@@ -4,6 +4,7 @@ import { bytesText, quantityValue } from '../../api/quantity.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import type { RaftCluster } from '../../api/types.ts';
 import { blockerText } from '../../decide/blocked-actions.ts';
+import { deletedClaimAdvice } from '../../decide/view/last-copy.ts';
 import { storageClassProblem } from '../../decide/view/pod-diagnosis.ts';
 import { hasOtherClass, listSetsWithOtherClass } from '../../decide/view/storage-class.ts';
 import { growthOf, isTooSmallToJoin, wantedSize, wantedSizeIn } from '../../decide/view/volume-size.ts';
@@ -24,15 +25,9 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
   }
   const going = volumesWhere(({ isTerminating }) => isTerminating);
   if (going.length > 0) {
-    const holder = slots.find(({ volume, pod }) => volume?.isTerminating && pod?.isReady)?.name;
-    const advice =
-      holder === undefined
-        ? ''
-        : ` Once at least three voters exist and all are healthy, delete pod ${holder} to move its member to a new volume.`;
-    return no(
-      'VolumeTerminating',
-      `${listed(going)} ${verb(going, 'is', 'are')} being deleted and will be removed when the pod stops.${advice}`,
-    );
+    const advice = deletedClaimAdvice(view);
+    const found = `${listed(going)} ${verb(going, 'is', 'are')} being deleted and will be removed when the pod stops.`;
+    return no('VolumeTerminating', advice === null ? found : `${found} ${wholeSentence(advice)}`);
   }
   const pending = volumesWhere(({ phase }) => phase === 'Pending');
   if (pending.length > 0) {

@@ -41,8 +41,9 @@ export const membersUpToDate: Finder = (facts) => {
     return no('TemplateFailed', `${capitalized(failedTemplateAdvice({ ...view, status: previous }, failed))}.`);
   if (outdated.length > 0) {
     const what = `${listed(outdated)} still ${verb(outdated, 'runs', 'run')} an outdated pod template`;
+    const advice = 'update one pod at a time as status.plan describes, and wait until each new pod is Ready';
     return spec.updateStrategy.type === 'Manual'
-      ? no('RestartPending', `${what}; spec.updateStrategy.type is Manual, so delete each pod to update it.`)
+      ? no('RestartPending', `${what}; spec.updateStrategy.type is Manual, so ${advice}.`)
       : no('Outdated', `${what}.`);
   }
   if (isAttempting(rollout)) return no('Outdated', 'The new pod template is not proven yet.');

@@ -7,7 +7,7 @@ import { foregroundFinalizer, orphanFinalizer } from '../../../operator/api/type
 import type { Eviction } from '../../../operator/kube/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
 import { isolatedPods } from './certificates.ts';
-import { bytesOf, type DiskGrowth, requestedSize, storageClass } from './disk-growth.ts';
+import { bytesOf, classOf, type DiskGrowth, requestedSize, storageClass } from './disk-growth.ts';
 import { OLD_IMAGE } from './images.ts';
 import { Kubelet } from './kubelet.ts';
 import type { ModelMembers } from './model-members.ts';
@@ -135,7 +135,8 @@ export class Controllers {
       if (claim?.metadata.deletionTimestamp !== undefined) continue;
       const size = bytesOf(requestedSize(template));
       // Like the real controller, it does not try higher ordinals after a failure.
-      if (claim === null && this.#warn(set, podName, this.#policies.refusalOfClaim(claimName, size))) break;
+      if (claim === null && this.#warn(set, podName, this.#policies.refusalOfClaim(claimName, classOf(template), size)))
+        break;
       claim ??= this.#store.create({
         apiVersion: 'v1',
         kind: 'PersistentVolumeClaim',
@@ -146,7 +147,7 @@ export class Controllers {
           finalizers: ['kubernetes.io/pvc-protection'],
         },
         spec: { storageClassName: storageClass.metadata.name, ...copy(template.spec) },
-        status: { phase: 'Bound' },
+        status: { phase: this.nodes.volumes.isExhausted(template) ? 'Pending' : 'Bound' },
       });
       if (this.#warn(set, podName, this.#policies.refusalOfPod(podName, spec.template.spec))) {
         if (this.#members.directories.has(claim.metadata.uid))

@@ -94,3 +94,8 @@ export function requestedSize(claim: Fields): string {
   const { resources } = claim['spec'] as { resources: { requests: { storage: string } } };
   return resources.requests.storage;
 }
+
+/** The class of a claim, or of the claims of a template. */
+export function classOf(claim: Fields): string {
+  return (claim['spec'] as { storageClassName?: string }).storageClassName ?? storageClass.metadata.name;
+}

@@ -294,8 +294,8 @@ export class Nodes {
     if (fault !== null && fault !== 'NoDriver')
       return this.wording.taint(isUnreachable(fault) ? 'node.kubernetes.io/unreachable' : outOfService);
     if (this.cordoned.has(node)) return this.wording.cordoned;
-    if (claim !== null && !this.volumes.canProvide(node) && this.volumes.findHome(claim) === null)
-      return this.wording.noVolume;
+    const isUnbound = claim !== null && this.volumes.findHome(claim) === null;
+    if (isUnbound && (!this.volumes.canProvide(node) || this.volumes.isExhausted(claim))) return this.wording.noVolume;
     return this.#isNear(node, claim) ? null : this.wording.diskLocation;
   }
 

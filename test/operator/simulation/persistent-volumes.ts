@@ -1,5 +1,5 @@
-/** Models how a claim gets its PersistentVolume: from a provisioner, which always has capacity, or from a person. */
-import { LARGEST, storageClass } from './disk-growth.ts';
+/** Models how a claim gets its PersistentVolume: from a provisioner, or from a person. */
+import { classOf, LARGEST, storageClass } from './disk-growth.ts';
 import { type DiskKind, hostname, zone } from './infrastructure.ts';
 import type { Fields, Live, ObjectStore } from './object-store.ts';
 
@@ -8,6 +8,8 @@ const KIND = 'PersistentVolume';
 export class PersistentVolumes {
   /** Whether a person creates a static volume for each pending claim. */
   isAttended = true;
+  /** The classes whose claims stay unbound. */
+  readonly exhaustedClasses = new Set<string>();
   readonly #store: ObjectStore;
   readonly #disks: DiskKind;
 
@@ -25,6 +27,10 @@ export class PersistentVolumes {
     return this.#disks !== 'Static' || this.isAttended || this.#findAvailable(node) !== undefined;
   }
 
+  isExhausted(claim: Fields): boolean {
+    return this.exhaustedClasses.has(classOf(claim));
+  }
+
   addSpare(node: string): void {
     this.#create(`spare-${this.#store.list(KIND).length}`, node);
   }
@@ -39,7 +45,7 @@ export class PersistentVolumes {
   bind({ kind, metadata: { namespace = '', name, uid } }: Live, node: string): void {
     const volumeName = (this.#findAvailable(node) ?? this.#create(`pv-${uid}`, node)).metadata.name;
     this.#store.patch(KIND, '', volumeName, { status: { phase: 'Bound' } });
-    this.#store.patch(kind, namespace, name, { spec: { volumeName } });
+    this.#store.patch(kind, namespace, name, { spec: { volumeName }, status: { phase: 'Bound' } });
   }
 
   #findAvailable(node: string): Live | undefined {

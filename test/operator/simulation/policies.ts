@@ -3,7 +3,7 @@
 import { bytesText } from '../../../operator/api/quantity.ts';
 import type { Injection } from '../../../operator/decide/testing/world.ts';
 import { KubeError } from '../../../operator/kube/errors.ts';
-import { bytesOf, requestedSize } from './disk-growth.ts';
+import { bytesOf, classOf, requestedSize } from './disk-growth.ts';
 import type { Fields, Live, ObjectStore } from './object-store.ts';
 import { hasFinished, requestedMillicores } from './pods.ts';
 
@@ -26,6 +26,8 @@ export class Policies {
   readonly #denied = new Set<Deniable>();
   /** The quota for the CPU requests of all pods. */
   quotaMillicores = Number.POSITIVE_INFINITY;
+  /** The quotas for the storage requests of single StorageClasses, in bytes. */
+  readonly classQuotas = new Map<string, number>();
   /** Whether a mutating webhook redirects the images of new pods to a mirror. */
   rewritesImages = false;
   /** What the init container does that a webhook adds to new pods. Once this is null again, the container finishes. */
@@ -55,6 +57,7 @@ export class Policies {
   lift(): void {
     this.#storageQuota = this.#memoryQuota = this.#maxContainerMemory = Number.POSITIVE_INFINITY;
     this.quotaMillicores = Number.POSITIVE_INFINITY;
+    this.classQuotas.clear();
     this.#denied.clear();
   }
 
@@ -77,15 +80,22 @@ export class Policies {
     const operation = verb === 'evict' ? 'evictions' : verb === 'delete' ? 'claim deletions' : 'claim annotations';
     let refusal: string | null = null;
     if (patch['spec'] !== undefined)
-      refusal = this.refusalOfClaim(name, bytesOf(requestedSize(patch)) - bytesOf(requestedSize(object)));
+      refusal = this.refusalOfClaim(
+        name,
+        classOf(object),
+        bytesOf(requestedSize(patch)) - bytesOf(requestedSize(object)),
+      );
     else if (this.denies(operation))
       refusal = this.#refuse(`admission webhook "policy" denied the request: no ${operation} for ${name}`);
     if (refusal !== null) throw new KubeError('Forbidden', `${verb} ${kind} ${name}: ${refusal}`);
   }
 
-  refusalOfClaim(name: string, moreBytes: number): string | null {
-    if (this.hasStorageFor(moreBytes)) return null;
-    const amounts = `requested: requests.storage=${bytesText(moreBytes)}, limited: ${bytesText(this.#storageQuota)}`;
+  refusalOfClaim(name: string, className: string, moreBytes: number): string | null {
+    const classQuota = this.classQuotas.get(className);
+    const exceedsClass = classQuota !== undefined && this.#usedStorage(className) + moreBytes > classQuota;
+    if (!exceedsClass && this.hasStorageFor(moreBytes)) return null;
+    const limit = bytesText(exceedsClass ? classQuota : this.#storageQuota);
+    const amounts = `requested: requests.storage=${bytesText(moreBytes)}, limited: ${limit}`;
     return this.#refuse(`persistentvolumeclaims "${name}" is forbidden: exceeded quota: team, ${amounts}`);
   }
 
@@ -126,8 +136,11 @@ export class Policies {
     return message;
   }
 
-  #usedStorage(): number {
-    return this.#store.list('PersistentVolumeClaim').reduce((sum, claim) => sum + bytesOf(requestedSize(claim)), 0);
+  #usedStorage(className?: string): number {
+    return this.#store
+      .list('PersistentVolumeClaim')
+      .filter((claim) => className === undefined || classOf(claim) === className)
+      .reduce((sum, claim) => sum + bytesOf(requestedSize(claim)), 0);
   }
 
   #activePods(): Live[] {
