@@ -43,6 +43,14 @@ test('an old member that still serves is not mistaken for its successor', () => 
   assert.equal(stepIn({ slots }, ['db-1'], 'db-1'), 'AwaitSuccessor db-1');
 });
 
+test('a successor counts only once it is ready, and keeps its data', () => {
+  for (const successor of [
+    { ...claim(1, { uid: 'new' }), pod: podOf(1, { isReady: false }) },
+    claim(1, { uid: 'new', isTerminating: true }),
+  ])
+    assert.equal(stepIn({ slots: { 1: successor } }, ['db-1'], 'db-1'), 'AwaitSuccessor db-1');
+});
+
 test('the leader hands over first', () => {
   assert.equal(stepIn({}, ['db-0']), 'TransferLeader');
   assert.match(stepIn({ slots: { 2: down(2) } }, ['db-0']), /^Wait/);
@@ -51,11 +59,18 @@ test('the leader hands over first', () => {
 test('a StatefulSet is recreated once, and not during a rollout', () => {
   const stepAt = (now: Changes): string => stepIn({ spec, ...now }, ['db-1'], null, { spec });
   assert.equal(stepAt({}), 'OrphanSet');
+  assert.match(stepAt({ operator: { kind: 'Absent', why: '' } }), /^Wait no operator/);
   assert.match(stepAt({ slots: { 2: { pod: podOf(2, { templateHash: 'before' }) } } }), /^Wait .*db-2 is outdated/);
   const recreated = { sets: { Voters: { ...situationOf().view.sets.Voters!, uid: 'new' }, Readers: null } };
   assert.match(stepAt({ observed: recreated }), /^Wait StatefulSet db is being recreated/);
   assert.match(stepAt({ observed: recreated, template: { setUid: 'new' } }), /^Stop the new StatefulSet db has/);
   assert.equal(stepAt({ observed: recreated, template: { setUid: 'new', className: 'fast' } }), 'DeleteClaim db-1');
+});
+
+test('a run without members ends only once the operator has recreated the StatefulSet', () => {
+  const plan = makePlan(situationOf({ template: { className: 'fast' } }), { kind: 'OtherClass' })!;
+  const missing = { ...situationOf({ observed: { sets: { Voters: null, Readers: null } } }), templates: [] };
+  assert.equal(nextStep(missing, plan, { remaining: [], current: null }).kind, 'Wait');
 });
 
 test('the run stops if the class or the members are no longer the confirmed ones', () => {

@@ -81,6 +81,16 @@ const refusals: Readonly<Record<string, readonly [Changes, RegExp]>> = {
   'a pause': [{ spec: { paused: true } }, /set spec.paused to false/],
   'disabled healing': [{ spec: { healing: { mode: 'Disabled' } } }, /set spec.healing.mode to Enabled/],
   'an unobserved spec': [{ status: { observedGeneration: 0 } }, /has not observed the latest spec/],
+  'the bootstrap': [{ status: { hasFormed: false } }, /bootstrap is in progress/],
+  'a hibernation': [{ status: { hibernation: { replicas: 3, readReplicas: 0 } } }, /is hibernating/],
+  'a quorum recovery': [
+    { status: { quorumRecovery: { nonce: 'n', survivors: ['db-0'], lost: [], step: 'Recovering', since } } },
+    /quorum recovery is in progress/,
+  ],
+  "the operator's replacement of the same member": [
+    { status: { replacing: { name: 'db-1', memberID: '2', incarnation: 'i1', since } } },
+    /is replacing db-1: wait/,
+  ],
   'a scale-down': [{ status: { target: { replicas: 5, readReplicas: 0, generation: 1 } } }, /is scaling/],
   'a scale-up': [{ spec: { replicas: 5 }, observed: { configuration: configurationOf(3) } }, /adding db-3 and db-4/],
   'another replacement': [
@@ -139,6 +149,19 @@ const refusals: Readonly<Record<string, readonly [Changes, RegExp]>> = {
 
 for (const [name, [changes, expected]] of Object.entries(refusals))
   test(`refuses because of ${name}`, () => assert.throws(() => order(changes, named('db-1')), expected));
+
+test('refuses because the RaftCluster is being deleted', () => {
+  const situation = situationOf();
+  const { view } = situation;
+  const cluster = { ...view.cluster, metadata: { ...view.cluster.metadata, deletionTimestamp: since } };
+  assert.throws(() => makePlan({ ...situation, view: { ...view, cluster } }, named('db-1')), /is being deleted/);
+});
+
+test('a volume with data but without a member is deleted only by name', () => {
+  const changes = { spec: fast, observed: { configuration: configurationOf(2) } };
+  assert.throws(() => order(changes, byClass), /adding db-2/);
+  assert.equal(order(changes, named('db-2')), 'sets db-2');
+});
 
 test('all refusals are listed at once', () => {
   const changes: Changes = { spec: { paused: true, healing: { mode: 'Disabled' } }, slots: { 2: down(2) } };

@@ -9,6 +9,7 @@ import { readSituation, type Situation } from '../../../kubectl/replace/situatio
 import type { Selection } from '../../../kubectl/replace/targets.ts';
 import { send } from '../../../kubectl/replace/writes.ts';
 import { UserError } from '../../../node/text/user-error.ts';
+import type { RaftCluster } from '../../../operator/api/types.ts';
 import { KubeError } from '../../../operator/kube/errors.ts';
 import type { Ask } from '../../../operator/kube/requests.ts';
 import { raftClusterKind, readCluster } from '../../../operator/observe/cluster-kind.ts';
@@ -35,6 +36,8 @@ export class Scene {
   readonly writes: string[] = [];
   /** The kinds that the user may not list. */
   readonly forbiddenKinds = new Set<string>();
+  /** Why the user cannot reach the members. */
+  readonly obstacles: string[] = [];
   /** The API server's response to a dry-run eviction; null to accept it. */
   evictionError: KubeError | null = null;
   /** The voters that must keep a claim with their data that is not being deleted; by default, all but one. */
@@ -43,11 +46,13 @@ export class Scene {
   #lastStep: Promise<void> = Promise.resolve();
   readonly #members: ReturnType<AdminStage['members']['apiFor']>;
   readonly #kubernetes: Kubernetes;
+  readonly #metadata: RaftCluster['metadata'];
 
   constructor(disks: DiskKind) {
     this.stage = createStage(undefined, { ...oneNodePerZone, disks });
     this.#members = this.stage.members.apiFor(async (write) => write());
     this.#kubernetes = this.#connect();
+    this.#metadata = readCluster(this.stage.store.get(raftClusterKind.kind, NAMESPACE, NAME)!).metadata;
   }
 
   /** A healthy cluster on the class `standard`. The class `fast` exists too. */
@@ -137,8 +142,7 @@ export class Scene {
   }
 
   #observe(): Promise<Situation> {
-    const { metadata } = readCluster(this.stage.store.get(raftClusterKind.kind, NAMESPACE, NAME)!);
-    return readSituation(this.#kubernetes, { members: this.#members, obstacles: () => [] }, metadata);
+    return readSituation(this.#kubernetes, { members: this.#members, obstacles: () => this.obstacles }, this.#metadata);
   }
 
   async #send(write: Write): Promise<string | null> {

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Result, Run } from '../../../kubectl/replace/run-plan.ts';
 import { KubeError } from '../../../operator/kube/errors.ts';
+import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
 import { byClass, Scene, STEP_MS } from './replace-scene.ts';
 import { NAME, NAMESPACE } from './stored-cluster.ts';
 
@@ -127,4 +128,14 @@ test('the pod stays if a drain uses up the disruption budget after the last chec
   assert.match(result!.end.kind === 'Stopped' ? result!.end.why : '', /disruption budget/);
   assert.deepEqual([result!.successor, result!.remaining], [null, [`${NAME}-1`]]);
   assert.equal(scene.stage.consequences.outlook().serving.length, 3);
+});
+
+test('the command acts neither on members that it cannot reach, nor on another RaftCluster of the same name', async () => {
+  const scene = await Scene.create();
+  scene.obstacles.push('port forwarding is forbidden');
+  assert.equal((await scene.command(`${NAME}-1`)).end, 'Refused');
+  scene.obstacles.pop();
+  scene.stage.store.patch(raftClusterKind.kind, NAMESPACE, NAME, { metadata: { uid: 'recreated' } });
+  assert.match((await scene.command(`${NAME}-1`)).text, /no longer exists/);
+  assert.deepEqual(scene.writes, []);
 });
