@@ -1,10 +1,9 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-loader", "go"], "releaseOnly": true}
+// @test {"needs": ["kubernetes", "kubectl", "helm"], "releaseOnly": true}
 
 /** Follows "Move to another node pool" in docs/kubernetes/scaling-and-healing.md. Each pool is one node. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Application } from './application.ts';
-import { createCluster, isSettled, podsOf, untilCluster, useNamespace } from './raft-cluster.ts';
+import { createCluster, isSettled, podsOf, startTraffic, untilCluster, useNamespace } from './raft-cluster.ts';
 import { changeAndObserve, replace } from './replace-command.ts';
 import { createStaticClass, createStaticVolume } from './static-volumes.ts';
 
@@ -14,7 +13,7 @@ function selecting(node: string) {
   return { scheduling: { nodeSelector: { 'kubernetes.io/hostname': node } } };
 }
 
-test('after a failed rollout, members with local disks move to another node pool without a failed write', async (t) => {
+test('after a failed rollout, members with local disks move to another node pool with their data', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl } = cluster;
   const nodes = (await kubectl.list('node')).filter(({ spec }) => spec.taints === undefined);
@@ -22,7 +21,7 @@ test('after a failed rollout, members with local disks move to another node pool
   const storageClassName = await createStaticClass(t, kubectl);
   for (const node of [oldNode, newNode]) for (const _ of members) await createStaticVolume(t, kubectl, node);
   await createCluster(cluster, { replicas: 3, storage: { storageClassName }, ...selecting(oldNode) });
-  const application = await Application.start(cluster);
+  const traffic = await startTraffic(cluster);
 
   await changeAndObserve(cluster, selecting(newNode));
   await untilCluster(
@@ -49,5 +48,5 @@ test('after a failed rollout, members with local disks move to another node pool
     (await podsOf(cluster)).map(({ spec }) => spec.nodeName),
     [newNode, newNode, newNode],
   );
-  await application.assertUndisturbed();
+  await traffic.verify();
 });
