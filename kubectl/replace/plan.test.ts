@@ -121,6 +121,10 @@ const refusals: Readonly<Record<string, readonly [Changes, RegExp]>> = {
     { storage: { ...absentClass, volumes: null } },
     /not exist/,
   ],
+  'a missing class, also for a member without a claim': [
+    { storage: absentClass, slots: { 1: { volume: null, pod: null, report: null } } },
+    /not exist/,
+  ],
   'no spare volume': [
     { storage: staticClass },
     /no provisioner.*: create a PersistentVolume; .*delete claim data-db-1,/,
@@ -200,6 +204,12 @@ test('a rollout that restarts nothing now blocks no replacement, and keeps its S
   const spec = { storage: { size: '2Gi' } };
   assert.equal(order({ spec: { ...spec, ...manual }, slots: outdated }, named('db-1')), 'db-1');
   assert.equal(order({ spec, slots: { ...outdated, 1: down(1) } }, named('db-1')), 'db-1');
+});
+
+test('a StatefulSet is recreated if its claim template lacks a label of the spec', () => {
+  const spec = { storage: { claimLabels: { team: 'a' } } };
+  assert.equal(order({ spec }, named('db-1')), 'sets db-1');
+  assert.equal(order({ spec, template: { labels: { team: 'a' } } }, named('db-1')), 'db-1');
 });
 
 test('a check that the user may not make becomes a warning', () => {
