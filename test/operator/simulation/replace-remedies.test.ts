@@ -219,6 +219,14 @@ test('without a spare static volume, the claim stays until the user deletes it',
   await assertReady(scene);
 });
 
+test('a mistyped class is refused, also for a member that is down', async () => {
+  const scene = await Scene.create();
+  await scene.edit({ storage: { storageClassName: 'fsat' } });
+  const [follower] = listFollowers(scene);
+  scene.stage.store.delete('Pod', NAMESPACE, follower!, {}, true);
+  assert.deepEqual([(await scene.command(follower!)).end, scene.writes], ['Refused', []]);
+});
+
 test('each new claim ends with the size that the plan names', async () => {
   const scene = await Scene.createWithNewClass();
   const [first, second] = listFollowers(scene);
