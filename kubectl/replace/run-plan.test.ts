@@ -70,7 +70,7 @@ test('each member gets the full timeout', async () => {
 test("a run without members waits for a voter's volume, and shows each cause once", async () => {
   const spec = { storage: { storageClassName: 'standard' } };
   const settled = { spec, template: { className: 'standard' } };
-  const plan = { action: 'Wait', subject: '', reason: 'no volume', blockers: [] };
+  const plan = { action: 'Wait', subject: '', reason: 'no volume', blockers: [], since: '' };
   const stuck = { ...settled, status: { plan }, slots: { 1: unbound(1, 'standard') } };
   const stopped = await runThrough([], [stuck]);
   assert.deepEqual([stopped.end.kind, stopped.successor?.name, stopped.writes], ['Stopped', 'db-1', []]);
