@@ -1,10 +1,10 @@
 /** Tests what changes between the confirmation and a write. test/operator/simulation/replace.test.ts has whole runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { podOf } from '../../operator/status/testing/healthy.ts';
+import { podOf, reportedStatusOf } from '../../operator/status/testing/healthy.ts';
 import { nextStep } from './next-step.ts';
 import { makePlan } from './plan.ts';
-import { type Changes, claim, down, situationOf, unbound } from './testing/situations.ts';
+import { type Changes, claim, down, GIB, situationOf, unbound } from './testing/situations.ts';
 
 /** The step in the situation `now`, for a plan that was made in the situation `planned`. */
 function stepIn(now: Changes, names = ['db-1'], current: string | null = null, planned: Changes = {}): string {
@@ -49,6 +49,17 @@ test('a successor counts only once it is ready, and keeps its data', () => {
     claim(1, { uid: 'new', isTerminating: true }),
   ])
     assert.equal(stepIn({ slots: { 1: successor } }, ['db-1'], 'db-1'), 'AwaitSuccessor db-1');
+});
+
+test('a successor that is too small to join has a remedy with the size that it needs', () => {
+  const status = reportedStatusOf(1, { state: 'Parked', reason: 'NoData', incarnation: 'new' });
+  const { cluster_id: _, ...empty } = status;
+  const large = { capacityBytes: 2 * GIB };
+  const successor = { ...claim(1, { uid: 'new' }), report: { kind: 'Answered', status: empty } } as const;
+  const plan = makePlan(situationOf(), { kind: 'Named', names: ['db-1'] })!;
+  const now = situationOf({ slots: { 0: claim(0, large), 1: successor, 2: claim(2, large) } });
+  const step = nextStep(now, plan, { remaining: plan.targets, current: 'db-1' });
+  assert.match(step.kind === 'AwaitSuccessor' ? `${step.remedy}` : step.kind, /ResourceQuota.*data-db-1.* 2Gi/);
 });
 
 test('the leader hands over first', () => {

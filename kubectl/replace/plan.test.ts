@@ -228,6 +228,7 @@ test('a missing volume is only a warning if one may still appear, or if the data
     recycled,
     { storage: { ...staticClass, volumes: null } },
     { storage: staticClass, slots: { 1: down(1) } },
+    { storage: { ...staticClass, kind: 'Absent' }, slots: { 1: down(1) } },
     { storage: staticClass, slots: deleted },
     { storage: absentClass, slots: deleted },
   ];
