@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { readDeclaration } from './declarations.ts';
 import { findTests } from './find-tests.ts';
 import { classify } from './suites.ts';
 
@@ -19,10 +20,10 @@ test('the core suite accepts no file that has prerequisites or that CI would lea
   assert.throws(() => classify('a', { releaseOnly: true }, undefined), /a declares releaseOnly/);
 });
 
-test('a file under test/ is in the core suite only if it declares so', () => {
+test('a file under test/ is in the core suite only if it or its directory declares so', () => {
   const core = all.filter(({ path, suite }) => path.startsWith('test/') && suite === 'core');
   assert.deepEqual(
-    core.filter(({ path }) => !/^\/\/ @test .*"core"/m.test(readFileSync(path, 'utf8'))),
+    core.filter(({ path }) => readDeclaration(path).suite !== 'core'),
     [],
   );
 });
