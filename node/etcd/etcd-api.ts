@@ -13,9 +13,10 @@ import { Gateway } from './gateway/gateway.ts';
 import type { Call } from './grpc/call.ts';
 import type { Method } from './grpc/method.ts';
 import { GrpcServer } from './grpc/server.ts';
-import { type Code, codeName } from './grpc/status.ts';
+import { type Code, codeName, deadlineExceeded } from './grpc/status.ts';
 import { holdCalls } from './hold-calls.ts';
 import { LeaderMonitor } from './leader-monitor.ts';
+import { isLeaderlessWrite } from './leaderless-writes.ts';
 import type { LockCalls } from './lock-calls.ts';
 import { allMethods } from './methods.ts';
 import { trackIfMovable } from './movable-calls.ts';
@@ -66,7 +67,8 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
       maxTimeoutMs: limits.requestTimeoutMs,
     },
     before,
-    errorOf: (error, call) => errorOf(error, call, log),
+    errorOf: (error, call) =>
+      etcd.hasEtcdFlags && isLeaderlessWrite(error, call) ? deadlineExceeded() : errorOf(error, call, log),
     onStart,
     observe,
     stopped: etcdError('stopped'),

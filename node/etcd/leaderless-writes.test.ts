@@ -24,17 +24,13 @@ const putting = (name: string): Row => [
   'Txn',
   { success: [{ request_put: { key: Buffer.from(name) } }] },
 ];
-const SINGLE_WRITES: readonly Row[] = [
+const RETRIED_WRITES: readonly Row[] = [
   ['etcdserverpb.KV', 'Put', 'Put', { key }],
   ['etcdserverpb.KV', 'DeleteRange', 'DeleteRange', { key }],
   putting('k'),
   ['etcdserverpb.KV', 'Compact', 'Compaction', { revision: 1 }],
   ['etcdserverpb.Lease', 'LeaseGrant', 'LeaseGrant', { TTL: 60 }],
   ['etcdserverpb.Lease', 'LeaseRevoke', 'LeaseRevoke', { ID: 7 }],
-  ['etcdserverpb.Auth', 'RoleAdd', 'AuthRoleAdd', { name: 'reader' }],
-  ['v3lockpb.Lock', 'Unlock', 'Unlock', { key }],
-  ['v3electionpb.Election', 'Proclaim', 'Proclaim', { leader }],
-  ['v3electionpb.Election', 'Resign', 'Resign', { leader }],
 ];
 const OTHER_CALLS: readonly Row[] = [
   ['etcdserverpb.KV', 'Range', 'Range', { key }],
@@ -44,6 +40,10 @@ const OTHER_CALLS: readonly Row[] = [
   ['etcdserverpb.Maintenance', 'Alarm', 'Alarm', { action: 'ACTIVATE', alarm: 'NOSPACE' }],
   ['v3lockpb.Lock', 'Lock', 'Lock', { name: key }],
   ['v3electionpb.Election', 'Campaign', 'Campaign', { name: key }],
+  ['etcdserverpb.Auth', 'RoleAdd', 'AuthRoleAdd', { name: 'reader' }],
+  ['v3lockpb.Lock', 'Unlock', 'Unlock', { key }],
+  ['v3electionpb.Election', 'Proclaim', 'Proclaim', { leader }],
+  ['v3electionpb.Election', 'Resign', 'Resign', { leader }],
 ];
 
 async function outcomeOf({ client }: TestEtcd, [service, method, type, request]: Row, headers = {}): Promise<string> {
@@ -63,10 +63,10 @@ async function startFailingWith(t: TestContext, code: RequestError['code'], flag
   return etcd;
 }
 
-test("with etcd's flags, only a single write over gRPC without hasleader times out instead of finding no leader", async (t) => {
+test("with etcd's flags, only a KV or lease write over gRPC without hasleader times out instead of finding no leader", async (t) => {
   const etcd = await startFailingWith(t, 'no_leader', AS_ETCD);
-  await assertAll(etcd, SINGLE_WRITES, TIMED_OUT);
-  await assertAll(etcd, SINGLE_WRITES, NO_LEADER, { hasleader: 'true' });
+  await assertAll(etcd, RETRIED_WRITES, TIMED_OUT);
+  await assertAll(etcd, RETRIED_WRITES, NO_LEADER, { hasleader: 'true' });
   await assertAll(etcd, OTHER_CALLS, NO_LEADER);
   assert.match(await (await etcd.post('/v3/kv/put', { key: btoa('k') })).text(), /etcdserver: no leader/);
   assert.match(await (await etcd.put('/v1/kv/k', 'v')).text(), /"no_leader"/);
@@ -74,13 +74,13 @@ test("with etcd's flags, only a single write over gRPC without hasleader times o
 
 test('a write that may have been applied never gets the error that clientv3 retries', async (t) => {
   const etcd = await startFailingWith(t, 'outcome_unknown', AS_ETCD);
-  await assertAll(etcd, SINGLE_WRITES, OUTCOME_UNKNOWN);
+  await assertAll(etcd, RETRIED_WRITES, OUTCOME_UNKNOWN);
   etcd.member.failure = new RequestError('timeout', 'injected');
-  await assertAll(etcd, SINGLE_WRITES, '14 etcdserver: request timed out');
+  await assertAll(etcd, RETRIED_WRITES, '14 etcdserver: request timed out');
 });
 
 test("without etcd's flags, a write finds no leader", async (t) => {
-  await assertAll(await startFailingWith(t, 'no_leader'), SINGLE_WRITES, NO_LEADER);
+  await assertAll(await startFailingWith(t, 'no_leader'), RETRIED_WRITES, NO_LEADER);
 });
 
 test('a retried transaction applies once through a partition and a leader change', async (t) => {

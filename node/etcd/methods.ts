@@ -2,7 +2,6 @@
 import type { EtcdContext } from './context.ts';
 import type { Call } from './grpc/call.ts';
 import type { Method, Methods, Send } from './grpc/method.ts';
-import { timeOutLeaderlessWrites } from './leaderless-writes.ts';
 import { authMethods } from './services/auth/auth.ts';
 import { clusterMethods } from './services/cluster.ts';
 import { healthMethods } from './services/health.ts';
@@ -36,7 +35,7 @@ export function allMethods(etcd: EtcdContext): Methods {
     if (path.startsWith('/etcdserverpb.Auth/')) continue;
     if (!servedByLearners.has(path)) methods[path] = ofVoters(method, etcd);
   }
-  return etcd.hasEtcdFlags ? timeOutLeaderlessWrites(methods) : methods;
+  return methods;
 }
 
 /**
