@@ -75,3 +75,25 @@ test('after a failed handover, the leader expires nothing and serves forwarded r
   await until('the last checkpoint', () => checkpointed(IDLE) === 3 * 3600);
   assert.equal(checkpointed(RENEWED), 5 * 3600);
 });
+
+test('a member that becomes the leader during its stop freezes leases, and its successor counts them down', async (t) => {
+  const { machines } = await startTestCluster(t, 3);
+  const isLeading = ({ member }: TestMachine): boolean => member.replica!.leadership.duties !== null;
+  const first = await until(() => machines.find(isLeading));
+  const stopping = machines.find((machine) => machine !== first)!;
+  for (const machine of machines) machine.stopClock();
+  const handOver = async (from: TestMachine, to: TestMachine): Promise<void> => {
+    await from.member.transferLeader(to.id, OPTIONS);
+    await until(() => isLeading(to));
+  };
+  await grant(first.member, IDLE, 5);
+  skipHours(first, 2);
+  const stop = await beginStop(stopping.member);
+  await handOver(first, stopping);
+  skipHours(stopping, 10);
+  await handOver(stopping, first);
+  await stop.finish();
+  assert.equal(await hoursLeft(first.member, IDLE), 3);
+  skipHours(first, 3);
+  await until('the expiry', () => first.member.replica!.state.servingStore().lease(IDLE) === null);
+});
