@@ -76,6 +76,13 @@ test('a certificate without a user checks health, and clients that also have a p
       assert.doesNotMatch(await response.text(), /probe/);
     }
   });
+  await t.test('the JSON gateway', async () => {
+    for (const path of ['maintenance/status', 'maintenance/alarm', 'cluster/member/list', 'kv/range']) {
+      const body = JSON.stringify(path === 'kv/range' ? { key: btoa('before') } : {});
+      const response = await fetch(`${url}/v3/${path}`, { method: 'POST', body });
+      assert.match(await response.text(), /user name is empty/, path);
+    }
+  });
   await t.test('etcdctl with a password', async () => {
     assert.equal(await run(`--user=root:${PASSWORD} get before`), 'before\nv\n');
   });
