@@ -91,6 +91,7 @@ test('a member that becomes the leader during its stop freezes leases, and its s
   const stop = await beginStop(stopping.member);
   await handOver(first, stopping);
   skipHours(stopping, 10);
+  assert.equal(await hoursLeft(first.member, IDLE), 3);
   await handOver(stopping, first);
   await stop.finish();
   assert.equal(await hoursLeft(first.member, IDLE), 3);

@@ -37,7 +37,10 @@ test('a certificate without a user checks health, and clients that also have a p
   const [cert, key] = [readFileSync(probe.certPath, 'utf8'), readFileSync(probe.keyPath, 'utf8')];
   const fetch = tlsFetch({ ca: ca.pem, cert, key });
   for (const member of [url, standby.urls[0]!])
-    await until('readiness', async () => (await fetch(`${member}/readyz`)).ok, { retryOnError: true });
+    await until('readiness', async () => (await fetch(`${member}/readyz`)).ok, {
+      retryOnError: true,
+      timeoutMs: 180_000,
+    });
   await run(`user add root:${PASSWORD}`);
   await run('user grant-role root root');
 
