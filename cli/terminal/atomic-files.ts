@@ -21,20 +21,36 @@ export async function createAtomically<T>(path: string, make: (unfinished: strin
   return withTemporary(`${target}.unfinished`, async (unfinished) => {
     const result = await make(unfinished);
     await rename(unfinished, target);
-    const handle = await open(directory, 'r');
-    try {
-      await syncFile(handle);
-    } finally {
-      await handle.close();
-    }
+    await syncDirectory(directory);
     return result;
   });
+}
+
+async function syncDirectory(directory: string): Promise<void> {
+  const handle = await open(directory, 'r');
+  try {
+    await syncFile(handle);
+  } finally {
+    await handle.close();
+  }
+}
+
+/** Creates a directory and its parents, and syncs each new entry, so that a power loss cannot remove the result. */
+async function makeDirectory(directory: string): Promise<void> {
+  const first = await mkdir(directory, { recursive: true });
+  if (first === undefined) return;
+  for (let made = directory; made.length >= first.length; made = dirname(made)) {
+    await syncDirectory(dirname(made)).catch((error: NodeJS.ErrnoException) => {
+      // A parent can be writable but not readable, and then cannot be synced.
+      if (error.code !== 'EACCES') throw error;
+    });
+  }
 }
 
 /** Checks the parent directory early, because a later error would name the temporary file. */
 async function prepareDirectory(directory: string): Promise<void> {
   try {
-    await mkdir(directory, { recursive: true });
+    await makeDirectory(directory);
     await access(directory, mode.W_OK);
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
