@@ -96,17 +96,23 @@ test('a permission covers every key that a call names or returns', async (t) => 
   const connect = (name: string) => Caller.connect(t, url, { token: tokenOf(member, name) });
   const [editor, writer] = [await connect('editor'), await connect('writer')];
   const wide = { key, range_end: other };
+  const openEnded = { key, range_end: Buffer.from([0]) };
   const method = (caller: Caller, name: string, request: object) =>
     [`${name} ${Object.keys(request)}`, caller.askMethod(`etcdserverpb.${name}`, request)] as const;
   const route = (caller: Caller, call: string, body?: object) => [call, caller.askRoute(call, body)] as const;
   const asked = [
-    ...['KV/Range', 'KV/RangeStream', 'KV/DeleteRange'].map((name) => method(editor, name, wide)),
-    method(editor, 'Watch/Watch', { create_request: wide }),
+    ...[wide, openEnded].flatMap((range) => [
+      ...['KV/Range', 'KV/RangeStream', 'KV/DeleteRange'].map((name) => method(editor, name, range)),
+      method(editor, 'Watch/Watch', { create_request: range }),
+      method(editor, 'KV/Txn', { compare: [range] }),
+    ]),
     method(editor, 'KV/Put', { key: other }),
     method(editor, 'KV/Txn', { compare: [{ key: other }] }),
     method(editor, 'KV/Txn', { failure: [{ request_put: { key: other } }] }),
     method(editor, 'KV/Txn', { success: [{ request_txn: { success: [{ request_range: wide }] } }] }),
-    ...['GET /v1/kv', 'DELETE /v1/kv', 'GET /v1/watch'].map((call) => route(editor, `${call}?from=k&to=x`)),
+    ...['GET /v1/kv', 'DELETE /v1/kv', 'GET /v1/watch'].flatMap((call) =>
+      ['from=k&to=x', 'from=k'].map((range) => route(editor, `${call}?${range}`)),
+    ),
     ...['GET /v1/kv/x', 'PUT /v1/kv/x', 'GET /v1/history?key=x'].map((call) => route(editor, call)),
     route(editor, 'POST /v1/txn', { if: [{ key: 'x', exists: true }] }),
     ...['KV/Put', 'KV/DeleteRange'].map((name) => method(writer, name, { key, prev_kv: true })),
