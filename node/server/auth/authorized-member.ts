@@ -30,7 +30,7 @@ const MAX_RECORDED_KEY_BYTES = 1024;
 /** The caller's credentials. Both the token and the certificate are optional. */
 export type Credentials = {
   readonly token: () => string | undefined;
-  /** The common name of the client certificate, if the trusted CA issued it. */
+  /** The common name of the client certificate, if the trusted CA issued it. It can be empty. */
   readonly certificateName: () => string | null;
   /** The wall-clock time, which is comparable between members. Token expiry is based on it. */
   readonly nowMs: () => number;
@@ -224,7 +224,7 @@ class Caller {
     } catch (error) {
       return Promise.reject(error as Error);
     }
-    return this.#runAs(clientIn(state), this.#credentials.certificateName(), invocation);
+    return this.#runAs(clientIn(state), this.#credentials.certificateName() || null, invocation);
   }
 
   async #callLeader(invocation: Invocation): Promise<unknown> {
@@ -321,7 +321,7 @@ class Caller {
 
   #recordRange(range: Keys | null): void {
     this.#request.range ??= range && truncateRange(range);
-    if (!this.#member.auth().isEnabled) this.#recordUser(this.#credentials.certificateName());
+    if (!this.#member.auth().isEnabled) this.#recordUser(this.#credentials.certificateName() || null);
   }
 
   #recordUser(name: string | null): void {
@@ -358,7 +358,7 @@ class Caller {
   #unknownUserIn({ users }: AuthState): string | null {
     const { token, certificateName } = this.#credentials;
     const name = token() === undefined ? certificateName() : null;
-    return name && !users.some((user) => user.name === name) ? name : null;
+    return users.some((user) => user.name === name) ? null : name;
   }
 }
 

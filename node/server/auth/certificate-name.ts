@@ -24,8 +24,11 @@ export function certificateNameOf(connection: unknown): string | null {
 
 /**
  * Sets a new connection's name by etcd's rules: `Last` uses the last common name, and `None` ignores the certificate.
+ * A verified certificate without a common name has the empty name, which no user has.
  */
 export function chooseCertificateName(socket: TLSSocket, which: 'Last' | 'None'): void {
-  const given = which === 'Last' && socket.authorized ? socket.getPeerCertificate().subject?.CN : undefined;
-  names.set(socket, [given ?? []].flat().at(-1) ?? null);
+  const certificate = which === 'Last' && socket.authorized ? socket.getPeerCertificate() : undefined;
+  // A resumed TLS 1.3 session can count as authorized although its client has no certificate.
+  const isVerified = certificate?.raw !== undefined;
+  names.set(socket, isVerified ? ([certificate.subject?.CN ?? []].flat().at(-1) ?? '') : null);
 }

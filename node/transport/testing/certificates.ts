@@ -47,10 +47,11 @@ export async function issue(
   files: TlsFiles,
   names: readonly string[],
   purposes: readonly string[] = [],
+  subject = `CN=${names[0]}`,
 ): Promise<void> {
   const keys = await makeKeys();
   const certificate = await X509CertificateGenerator.create({
-    subject: `CN=${names[0]}`,
+    subject,
     issuer: ca.certificate.subject,
     publicKey: keys.publicKey,
     signingKey: ca.keys.privateKey,

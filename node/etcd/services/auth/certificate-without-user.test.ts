@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { logAuthFailures } from '../../../server/auth/failure-log.ts';
 import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
-import { issue, makeCa, makeTlsPaths } from '../../../transport/testing/certificates.ts';
+import { type Ca, issue, makeCa, makeTlsPaths } from '../../../transport/testing/certificates.ts';
 import { ReloadingTls } from '../../../transport/tls.ts';
 import { enableAuth } from '../../testing/enable-auth.ts';
 import { GrpcClient, type Message } from '../../testing/grpc-client.ts';
@@ -40,10 +40,12 @@ const OTHER_CALLS: readonly Row[] = [
 
 const [ca, foreignCa] = await Promise.all([makeCa('clients'), makeCa('others')]);
 
-async function start(t: TestContext, flags: object, issuer = ca) {
+type Certificate = { readonly issuer?: Ca; readonly subject?: string; readonly commonName?: 'Last' | 'None' };
+
+async function start(t: TestContext, flags: object, { issuer = ca, subject, commonName = 'Last' }: Certificate = {}) {
   const [server, probe] = [makeTlsPaths(t), makeTlsPaths(t)];
-  await Promise.all([issue(ca, server, ['127.0.0.1']), issue(issuer, probe, ['probe'])]);
-  const tls = { files: new ReloadingTls(server, () => undefined), clientCertificates: 'Request' } as const;
+  await Promise.all([issue(ca, server, ['127.0.0.1']), issue(issuer, probe, ['probe'], [], subject)]);
+  const tls = { files: new ReloadingTls(server, () => undefined), clientCertificates: 'Request', commonName } as const;
   const etcd = await enableAuth(t, new SimpleTokens(), { tls }, { anonymousStatus: false, ...flags });
   const pair = { ca: ca.pem, cert: readFileSync(probe.certPath, 'utf8'), key: readFileSync(probe.keyPath, 'utf8') };
   const client = await GrpcClient.connect(t, etcd.url, pair);
@@ -70,6 +72,18 @@ test("with etcd's flags, it can check health and nothing else", async (t) => {
   assert.deepEqual(logged, [['certificate_user_unknown', 'probe']]);
 });
 
+test('a certificate without a common name can check health too', async (t) => {
+  const { assertAll } = await start(t, AS_ETCD, { subject: 'O=probes' });
+  await assertAll(HEALTH_CHECKS, OK);
+  await assertAll([RANGE], '7 etcdserver: permission denied');
+  await assertAll(OTHER_CALLS, USER_EMPTY);
+});
+
+test('without --client-cert-auth, it counts as no credentials', async (t) => {
+  const { assertAll } = await start(t, AS_ETCD, { subject: 'O=probes', commonName: 'None' });
+  await assertAll([...HEALTH_CHECKS, RANGE], USER_EMPTY);
+});
+
 test('a token decides alone, whether it is valid or not', async (t) => {
   const { etcd, assertAll } = await start(t, AS_ETCD);
   await assertAll([...HEALTH_CHECKS, RANGE], '16 etcdserver: invalid auth token', { token: 'expired' });
@@ -77,7 +91,7 @@ test('a token decides alone, whether it is valid or not', async (t) => {
 });
 
 test('a certificate from another CA cannot check health', async (t) => {
-  const { assertAll } = await start(t, AS_ETCD, foreignCa);
+  const { assertAll } = await start(t, AS_ETCD, { issuer: foreignCa });
   const rejected = `${USER_EMPTY}: the client certificate was rejected (UNABLE_TO_VERIFY_LEAF_SIGNATURE)`;
   await assertAll([...HEALTH_CHECKS, RANGE], rejected);
 });
