@@ -79,6 +79,17 @@ test('a certificate without a common name can check health too', async (t) => {
   await assertAll(OTHER_CALLS, USER_EMPTY);
 });
 
+test('a certificate without a common name names no author while authentication is disabled', async (t) => {
+  const { etcd, assertAll } = await start(t, AS_ETCD, { subject: 'O=probes' });
+  await etcd.asRoot('AuthDisable', 'AuthDisableRequest', {});
+  const { mock } = t.mock.method(etcd.member, 'propose');
+  await assertAll([['KV/Put', 'Put', { key }]], OK);
+  assert.deepEqual(
+    mock.calls.map(({ arguments: [, options] }) => 'user' in options),
+    [false],
+  );
+});
+
 test('without --client-cert-auth, it counts as no credentials', async (t) => {
   const { assertAll } = await start(t, AS_ETCD, { subject: 'O=probes', commonName: 'None' });
   await assertAll([...HEALTH_CHECKS, RANGE], USER_EMPTY);
