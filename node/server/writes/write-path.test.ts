@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { FORMAT } from '../../formats/data-formats.ts';
 import type { RaftCore } from '../../raft/types.ts';
+import { RequestError } from '../../runtime/request-error.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
 import type { Command } from '../../store/types.ts';
@@ -49,13 +50,15 @@ function setUp(leaderId = OWN, leastRoundTripMs = 0.1) {
     awaitCommit: () => undefined,
   };
   const clock = new ManualClock();
-  const leader = { id: leaderId, isSelf: leaderId === OWN, isKnown: true };
+  const noLeader = () => new RequestError('no_leader', 'injected');
+  const leader = { id: leaderId, isSelf: leaderId === OWN, isKnown: true, noLeader };
+  const peers = [FOLLOWER, OTHER_FOLLOWER].map((id) => ({ id, isConnected: true, leastRoundTripMs }));
   const path = new WritePath({
     raft: core as unknown as RaftCore,
     leader: leader as KnownLeader,
     network: {
       send: (to: number, frame: PeerFrame) => void sent.push({ to, frame }),
-      peers: () => [{ leastRoundTripMs }, { leastRoundTripMs }],
+      peers: () => peers,
     } as unknown as Network,
     clock,
     observer: silentObserver,
@@ -70,6 +73,8 @@ function setUp(leaderId = OWN, leastRoundTripMs = 0.1) {
   return {
     path,
     leader,
+    peers,
+    clock,
     sent,
     submit: (key: string) => void path.submit(put(key), { timeoutMs: 1000, proposer: BY_MEMBER }),
     submitLarge: (key: string, isWanted = () => true) =>
@@ -211,4 +216,22 @@ test('writes that may be lost on a broken connection to the leader do not block 
   path.forwardRefused({ kind: 'ForwardRefused', term: TERM, sequences: [1, 2], reason: 'NoSpace' });
   handOver();
   assert.equal(sent.length, 4);
+});
+
+test('a write stays queued until the stream to the leader is open, and has had no effect if it times out', async () => {
+  const { path, peers, clock, sent, submit, handOver } = setUp(FOLLOWER);
+  peers[0]!.isConnected = false;
+  const expired = path.submit(put('expired'), { timeoutMs: 1000, proposer: BY_MEMBER });
+  handOver();
+  clock.advance(1000);
+  path.expire(clock.nowMs());
+  await assert.rejects(expired, { code: 'no_leader' });
+
+  submit('held');
+  handOver();
+  assert.equal(sent.length, 0);
+  peers[0]!.isConnected = true;
+  path.connected(FOLLOWER);
+  handOver();
+  assert.equal(sent.length, 1);
 });

@@ -137,12 +137,12 @@ export class WritePath {
     });
   }
 
-  /** Hands the queued writes to the leader, if one is known. */
+  /** Hands the queued writes to the leader, if it is known and connected. */
   handOver(): void {
     const { leader } = this.#deps;
     const hasOwn = !this.#isHeld && this.#own.hasWaiting;
     if (!leader.isSelf) {
-      if (hasOwn && leader.isKnown) this.#forward(leader.id);
+      if (hasOwn && this.#canReachLeader()) this.#forward(leader.id);
       return;
     }
     if (!hasOwn && this.#forwarded.waitingMembers === 0) return;
@@ -241,7 +241,7 @@ export class WritePath {
   expire(nowMs: number): void {
     const { leader, network } = this.#deps;
     if (leader.isSelf) this.#inFlight.adaptTo(network.peers());
-    this.#own.expire(nowMs, () => (leader.isKnown ? queueTimeout() : leader.noLeader()));
+    this.#own.expire(nowMs, () => (this.#canReachLeader() ? queueTimeout() : leader.noLeader()));
   }
 
   /** Rejects all pending and future writes. */
@@ -347,6 +347,15 @@ export class WritePath {
       if (reason !== null) this.#forwarded.refuse(forwarded, reason, chunk);
     }
     this.#deps.raft.awaitCommit(forwarded.from);
+  }
+
+  /**
+   * After an outage, the leader's heartbeat can arrive before the stream to the leader has reopened. The network would
+   * drop a write that is forwarded then, and its outcome would be unknown.
+   */
+  #canReachLeader(): boolean {
+    const { leader, network } = this.#deps;
+    return leader.isKnown && !network.peers().some(({ id, isConnected }) => id === leader.id && !isConnected);
   }
 
   #forward(leader: MemberId): void {
