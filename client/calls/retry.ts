@@ -73,7 +73,7 @@ export function isTransientError(error: QuorateError): boolean {
 /**
  * Whether work that runs in the background should wait for this error to pass.
  *
- * A proxy responds with 404 or 500 while it has no route to a member, as during a restart. So does a wrong endpoint,
+ * A proxy responds with 404 or 5xx while it has no route to a member, as during a restart. So does a wrong endpoint,
  * which waiting would hide. Only established work has ruled that out: a watch that has connected once, a lease that was
  * granted, or a lock call that has joined its queue.
  */
@@ -81,9 +81,10 @@ export function isOutage(error: unknown, isEstablished: boolean): boolean {
   return isProxyError(error) ? isEstablished : error instanceof QuorateError && isTransientError(error);
 }
 
-/** Whether this is a 404 or 500 that did not come from a member. */
+/** Whether this is a 404, 408 or 5xx that did not come from a member, and that a single call does not retry. */
 export function isProxyError(error: unknown): boolean {
-  return error instanceof QuorateError && error.code === 'invalid_answer' && [404, 500].includes(error.status);
+  if (!(error instanceof QuorateError) || error.code !== 'invalid_answer' || isTransientError(error)) return false;
+  return error.status === 404 || error.status === 408 || error.status >= 500;
 }
 
 /**

@@ -31,8 +31,14 @@ export async function grant(
 export async function keepAlive(caller: Caller, id: string, options: CallOptions): Promise<{ ttlSeconds: number }> {
   const request: Request = { method: 'POST', path: `${leasePath(id)}/keepalive`, isRepeatable: true, mayWait: true };
   // Progress must not extend a renewal, because its timeout is how a holder notices that the lease has expired.
-  const read = (response: Response) => response.json() as Promise<ApiKeepAliveResponse>;
-  return { ttlSeconds: (await caller.call(request, options, read)).ttl_seconds };
+  return caller.call(request, options, readRenewal);
+}
+
+/** A proxy's response with status 200 must not count as a renewal, or the holder would outlive its lease. */
+async function readRenewal(response: Response): Promise<{ ttlSeconds: number }> {
+  const ttlSeconds = ((await response.json()) as Partial<ApiKeepAliveResponse> | null)?.ttl_seconds;
+  if (typeof ttlSeconds !== 'number') throw new Error('the response has no TTL; check that no proxy has replaced it');
+  return { ttlSeconds };
 }
 
 export async function revoke(caller: Caller, id: string, options: WriteOptions): Promise<ApiLeaseRevokeResponse> {
