@@ -71,7 +71,7 @@ export function describeMissingVolume(situation: Situation, { instance }: NewCla
   if (storage.kind !== 'NotKnown' && storage.volumes === null)
     return `${cause}, and you may not list persistentvolumes to check that one is Available for ${instance.name}`;
   const size = bytesText(neededBytesOf(situation, instance));
-  return `${cause}, and no Available PersistentVolume of ${size} remains for ${instance.name}`;
+  return `${cause}, and no Available PersistentVolume of ${size} remains for ${instance.name} on a node that can run its pod`;
 }
 
 /** The size of a static volume that suffices for the member's successor. */

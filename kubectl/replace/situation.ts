@@ -5,9 +5,10 @@ import { quantityValue } from '../../operator/api/quantity.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { type ClusterView, setNames, viewOf } from '../../operator/decide/view/cluster-view.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
-import { persistentVolumeKind, statefulSetKind, storageClassKind } from '../../operator/kube/kinds.ts';
+import { nodeKind, persistentVolumeKind, statefulSetKind, storageClassKind } from '../../operator/kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, Stored } from '../../operator/kube/types.ts';
 import { raftClusterKind, readCluster } from '../../operator/observe/cluster-kind.ts';
+import { isSuitable, parseSelector } from '../../operator/observe/node-constraints.ts';
 import { findDefaultClass, hasProvisioner, type Storage } from '../../operator/observe/spare-volumes.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import type { MemberAccess } from '../access/members.ts';
@@ -39,7 +40,7 @@ export type NewStorage =
       readonly name: string;
       readonly canExpand: boolean;
       readonly hasProvisioner: boolean;
-      /** The PersistentVolumes of the class; null if the user may not list them. */
+      /** The PersistentVolumes of the class, except spares that no member could use; null if the user may not list them. */
       readonly volumes: Storage['volumes'] | null;
     };
 
@@ -79,13 +80,31 @@ async function readStorage(api: KubeApi, { spec }: RaftCluster): Promise<NewStor
   const name = spec.storage.storageClassName ?? findDefaultClass(classes);
   const found = classes.find(({ metadata }) => metadata.name === name);
   const volumes = await listIfPermitted(api, persistentVolumeKind);
+  const ofClass = volumes?.filter((volume) => (volume.spec?.storageClassName ?? '') === name);
   return {
     kind: found === undefined ? 'Absent' : 'Present',
     name,
     canExpand: found?.allowVolumeExpansion === true,
     hasProvisioner: found !== undefined && hasProvisioner(found, volumes ?? []),
-    volumes: volumes?.filter((volume) => (volume.spec?.storageClassName ?? '') === name) ?? null,
+    volumes: ofClass === undefined ? null : await dropUnusableSpares(api, spec, ofClass),
   };
+}
+
+/** Drops the Available volumes whose nodes accept no member, such as those of the previous node pool. */
+async function dropUnusableSpares(
+  api: KubeApi,
+  { scheduling }: RaftCluster['spec'],
+  volumes: Storage['volumes'],
+): Promise<Storage['volumes']> {
+  const spares = volumes.filter(({ status }) => status?.phase === 'Available');
+  const confined = spares.filter(({ spec }) => spec?.nodeAffinity !== undefined);
+  const nodes = confined.length === 0 ? null : await listIfPermitted(api, nodeKind);
+  if (nodes === null) return volumes;
+  const suitable = nodes.filter((node) => isSuitable(node, scheduling));
+  return volumes.filter((volume) => {
+    const matches = parseSelector(volume.spec?.nodeAffinity?.required);
+    return !confined.includes(volume) || suitable.some(({ metadata }) => matches(metadata.labels ?? {}));
+  });
 }
 
 async function listIfPermitted<T extends KubeObject>(

@@ -219,6 +219,26 @@ test('without a spare static volume, the claim stays until the user deletes it',
   await assertReady(scene);
 });
 
+test('a spare volume counts only on a node that can run the pod, unless the user may not list nodes', async () => {
+  const scene = await Scene.create({ updateStrategy: { type: 'Manual' } }, 'Static');
+  const { nodes } = scene.stage;
+  nodes.volumes.isAttended = false;
+  nodes.volumes.addSpare(nodes.names[0]!);
+  nodes.addNodePerZone();
+  await scene.edit({ scheduling: { nodeSelector: NEW_POOL } });
+  const [follower] = listFollowers(scene);
+  const refused = await scene.command(follower!, impatient);
+  assert.deepEqual([refused.end, scene.writes], ['Refused', []]);
+  assert.match(refused.text, /on a node that can run its pod/);
+
+  scene.forbiddenKinds.add('Node');
+  assertEnds(await scene.command(follower!, () => ({ signal: AbortSignal.abort() })), 'Interrupted');
+  scene.forbiddenKinds.clear();
+
+  nodes.volumes.addSpare(nodes.names.at(-1)!);
+  assertEnds(await scene.command(follower!), 'Done');
+});
+
 test('a mistyped class is refused, also for a member that is down', async () => {
   const scene = await Scene.create();
   await scene.edit({ storage: { storageClassName: 'fsat' } });
