@@ -31,14 +31,14 @@ export async function grant(
 export async function keepAlive(caller: Caller, id: string, options: CallOptions): Promise<{ ttlSeconds: number }> {
   const request: Request = { method: 'POST', path: `${leasePath(id)}/keepalive`, isRepeatable: true, mayWait: true };
   // Progress must not extend a renewal, because its timeout is how a holder notices that the lease has expired.
-  return caller.call(request, options, readRenewal);
+  return caller.call(request, options, (response) => readRenewal(response, id));
 }
 
 /** A proxy's response with status 200 must not count as a renewal, or the holder would outlive its lease. */
-async function readRenewal(response: Response): Promise<{ ttlSeconds: number }> {
-  const ttlSeconds = ((await response.json()) as Partial<ApiKeepAliveResponse> | null)?.ttl_seconds;
-  if (typeof ttlSeconds !== 'number') throw new Error('the response has no TTL; check that no proxy has replaced it');
-  return { ttlSeconds };
+async function readRenewal(response: Response, id: string): Promise<{ ttlSeconds: number }> {
+  const body = (await response.json()) as ApiKeepAliveResponse | null;
+  if (body?.id === id || typeof body?.ttl_seconds === 'number') return { ttlSeconds: body.ttl_seconds };
+  throw new Error(`the response does not confirm the renewal of lease ${id}; check that no proxy has replaced it`);
 }
 
 export async function revoke(caller: Caller, id: string, options: WriteOptions): Promise<ApiLeaseRevokeResponse> {
