@@ -43,8 +43,10 @@ export function predictClaims(situation: Situation, targets: readonly Instance[]
 /**
  * Why the claim of the next member must stay. Later members only get a warning: a volume may appear before their turn,
  * and a refusal for each would advise the user to delete several claims.
+ *
+ * @param mayDiscard whether all other checks pass. A user who deletes the claim bypasses them.
  */
-export function missingVolumeRefusal(situation: Situation, claim: NewClaim): string | null {
+export function missingVolumeRefusal(situation: Situation, claim: NewClaim, mayDiscard: boolean): string | null {
   const { storage } = situation;
   const { instance, lacksVolume } = claim;
   const { volume } = instance;
@@ -56,10 +58,8 @@ export function missingVolumeRefusal(situation: Situation, claim: NewClaim): str
   // A static provisioner erases such a disk, and offers it again.
   const own = storage.volumes.find(({ metadata }) => metadata.name === volume.diskName);
   if (own?.spec?.persistentVolumeReclaimPolicy === 'Delete') return null;
-  return (
-    `${problem}: create a PersistentVolume; to discard the member's data before one exists, delete claim ` +
-    `${volume.name}, and run the command again`
-  );
+  const alternative = `; to discard the member's data before one exists, delete claim ${volume.name}, and run the command again`;
+  return `${problem}: create a PersistentVolume${mayDiscard ? alternative : ''}`;
 }
 
 export function describeMissingVolume(situation: Situation, { instance }: NewClaim): string {

@@ -236,6 +236,30 @@ test('a missing volume is only a warning if one may still appear, or if the data
   assert.throws(() => order(recycled, named('db-2')), /no Available PersistentVolume/);
 });
 
+test('the refusal for a missing volume advises deleting the claim only if no other check objects', () => {
+  const replacing = { name: 'db-2', memberID: '3', incarnation: 'i2', since };
+  const unsafe: readonly Changes[] = [{ slots: { 2: down(2) } }, { status: { replacing } }, { spec: { paused: true } }];
+  for (const changes of unsafe) {
+    assert.throws(
+      () => order({ ...changes, storage: staticClass }, named('db-1')),
+      ({ message }: Error) => message.includes('create a PersistentVolume') && !message.includes('delete claim'),
+    );
+  }
+});
+
+test("the refusal for a joining voter does not advise replacing another cluster's data", () => {
+  const status = reportedStatusOf(2, { state: 'Parked', reason: 'ForeignCluster' });
+  const foreign = [
+    { report: { kind: 'Answered', status } } as const,
+    { ...down(2), ...claim(2, { clusterId: 'another' }) },
+    { ...down(2), ...claim(2, { otherApplication: 'etcd', incarnation: null, clusterId: null }) },
+  ];
+  for (const slot of foreign) {
+    const changes = { observed: { configuration: configurationOf(2) }, slots: { 2: slot } };
+    assert.throws(() => order(changes, named('db-1')), /adding db-2 as a voter: .*status\.plan$/m);
+  }
+});
+
 test('a spare volume serves one member, and the others get a warning', () => {
   const situation = situationOf({ storage: { ...staticClass, volumes: [spare('1Gi')] } });
   const { warnings } = makePlan(situation, named('db-0', 'db-1', 'db-2'))!;

@@ -8,7 +8,7 @@ import {
 } from '../../operator/decide/gate/manual-replacement.ts';
 import { admitReplacement } from '../../operator/decide/recovery/replacement-limit.ts';
 import { isReplacing } from '../../operator/decide/view/active-replacement.ts';
-import { type ClusterView, type Instance, instancesOf } from '../../operator/decide/view/cluster-view.ts';
+import { type ClusterView, type Instance, instancesOf, isForeign } from '../../operator/decide/view/cluster-view.ts';
 import { findDirectFailure } from '../../operator/decide/view/failed-template.ts';
 import { conditionOf } from '../status/cluster-lines.ts';
 import { listOutdatedTemplates, missingSetRefusal, recreationRefusal } from './claim-templates.ts';
@@ -40,12 +40,12 @@ export function listRefusals(situation: Situation, targets: readonly Instance[])
       : null,
     operationRefusal(situation, targets) ?? missingSetRefusal(situation),
     listOutdatedTemplates(situation).length > 0 ? recreationRefusal(view) : null,
-    claims[0] === undefined ? null : missingVolumeRefusal(situation, claims[0]),
     ...claims.map((claim) => sizeRefusal(situation, claim)),
     ...targets.map((target) => limitRefusal(view, target)),
     safetyRefusal(view, targets),
-  ];
-  return [...new Set(refusals.filter((refusal) => refusal !== null))];
+  ].filter((refusal) => refusal !== null);
+  const missingVolume = claims[0] && missingVolumeRefusal(situation, claims[0], refusals.length === 0);
+  return [...new Set(missingVolume ? [missingVolume, ...refusals] : refusals)];
 }
 
 function operationRefusal(situation: Situation, targets: readonly Instance[]): string | null {
@@ -67,14 +67,22 @@ function operationRefusal(situation: Situation, targets: readonly Instance[]): s
 /** Recreating a StatefulSet stops no member, and may be what a joining voter needs. */
 function joinRefusal(view: ClusterView, targets: readonly Instance[]): string | null {
   if (view.configuration === null || targets.length === 0) return null;
-  const joining = instancesOf(view, 'Voters')
-    .filter((one) => one.isWanted && one.member?.role !== 'Voter' && !targets.includes(one))
-    .map(({ name }) => name);
-  if (joining.length === 0) return null;
-  return (
-    `the operator is adding ${listed(joining)} as ${verb(joining, 'a voter', 'voters')}: wait until it has finished; ` +
-    `if it cannot, fix the cause in status.plan, and run "replace ${view.cluster.metadata.name} ${joining.join(' ')}"`
+  const joining = instancesOf(view, 'Voters').filter(
+    (one) => one.isWanted && one.member?.role !== 'Voter' && !targets.includes(one),
   );
+  if (joining.length === 0) return null;
+  const names = joining.map(({ name }) => name);
+  const refusal =
+    `the operator is adding ${listed(names)} as ${verb(names, 'a voter', 'voters')}: wait until it has finished; ` +
+    'if it cannot, fix the cause in status.plan';
+  if (joining.some((one) => mayHoldOnlyCopy(view, one))) return refusal;
+  return `${refusal}, and run "replace ${view.cluster.metadata.name} ${names.join(' ')}"`;
+}
+
+/** Whether the volume has the data of another cluster or application. */
+function mayHoldOnlyCopy({ status }: ClusterView, { volume, reported }: Instance): boolean {
+  const clusterId = volume?.clusterId ?? status.clusterID;
+  return isForeign(volume) || reported?.reason === 'ForeignCluster' || clusterId !== status.clusterID;
 }
 
 function findOperation(situation: Situation, targets: readonly Instance[]): string | null {

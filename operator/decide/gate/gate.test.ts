@@ -170,7 +170,7 @@ test('a refusal holds back the preparatory step too, and ends the reconciliation
   assert.equal(unlessBlocked(viewOf(cluster(3, { 2: down(2) })), proposal, true).kind, 'Note');
 });
 
-test('with several deleted claims, every refusal and condition names the same pod, until that pod is gone', () => {
+test('with several deleted claims, every refusal and condition names the same pod, and none while it stops', () => {
   const stopping = { ...terminating(1), pod: podOf(1, { deletionDueMs: 1, isReady: false }) };
   for (const first of [terminating(1), { ...terminating(1), ...down(1) }, stopping]) {
     const observed = cluster(3, { 1: first, 2: terminating(2) });
@@ -180,7 +180,8 @@ test('with several deleted claims, every refusal and condition names the same po
       ...[0, 1, 2].map((ordinal) => verdict(observed, stop(ordinal))),
       ...statusOf(view, decide(view), observed.cluster.status).conditions!.map(({ message }) => message),
     ];
-    assert.deepEqual([...new Set(texts.join().match(/delete pod db-\d/g))], ['delete pod db-1']);
+    const named = [...new Set(texts.join().match(/delete pod db-\d|delete no pod until db-\d/g))];
+    assert.deepEqual(named, [first === stopping ? 'delete no pod until db-1' : 'delete pod db-1']);
   }
 });
 

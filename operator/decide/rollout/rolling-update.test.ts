@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../../api/types.ts';
-import type { Observed, PodView } from '../../observe/types.ts';
+import type { Observed, PodView, Slot } from '../../observe/types.ts';
 import {
   configurationOf,
   ledSlots,
@@ -12,6 +12,7 @@ import {
   settledOf,
   slotOf,
   startMs,
+  volumeOf,
   votersSet,
 } from '../../status/testing/healthy.ts';
 import { decide } from '../decide.ts';
@@ -132,6 +133,29 @@ test('the disruption budget can block a restart, and the Manual strategy leaves 
     manual.plan.blockers.join(),
     /^spec\.updateStrategy\.type is Manual, so update db-0 yourself, one pod at a time: .*delete pod db-0, and wait/,
   );
+});
+
+function manualAdvice(...changes: readonly [number, Partial<Slot>][]): string {
+  const { plan } = rolling([], { updateStrategy: { type: 'Manual' } }, { slots: ledSlots(...changes) });
+  return plan.blockers.find((blocker) => blocker.includes('is Manual')) ?? assert.fail(JSON.stringify(plan));
+}
+
+test('with Manual, an unhealthy member may still vote, so its deletion needs a quorum of the others', () => {
+  const restarting = { pod: podOf(1, { isReady: false }), report: null };
+  const withoutDirectory = reportedStatusOf(2, { data_directory_deleted: true });
+  for (const report of [null, { kind: 'Answered', status: withoutDirectory }] as const) {
+    const advice = manualAdvice([1, restarting], [2, { pod: podOf(2, before), report }]);
+    assert.match(advice, /once the other voters are a healthy quorum, delete pod db-2,/);
+  }
+});
+
+test('with Manual, a pod that is down comes first, because all other steps wait until it is healthy', () => {
+  const deleted = { volume: volumeOf(1, { isTerminating: true }) };
+  const down = (n: number) => ({ pod: podOf(n, { ...before, isReady: false }), report: null });
+  const serving = { pod: podOf(2, before) };
+  assert.match(manualAdvice([1, deleted], [2, serving]), /but first, .*delete pod db-1 /);
+  assert.match(manualAdvice([1, deleted], [2, down(2)]), /delete pod db-2,/);
+  assert.match(manualAdvice([1, down(1)], [2, serving]), /delete pod db-1,/);
 });
 
 test('kubectl rollout restart of the StatefulSet restarts its pods in order, each once', () => {

@@ -19,7 +19,7 @@ import { isIsolated } from '../view/connectivity.ts';
 import { failedTemplateAdvice, failedTemplateOf } from '../view/failed-template.ts';
 import { canBeUpdated, isInRollout } from '../view/held-template.ts';
 import { findInvalidSettings, invalidSettingsAdvice } from '../view/invalid-settings.ts';
-import { deletedClaimAdvice } from '../view/last-copy.ts';
+import { deletedClaimAdvice, losesDataWithPod } from '../view/last-copy.ts';
 import { lacksCapacity, problemOf, whyUnresponsive } from '../view/pod-diagnosis.ts';
 import { findProvenTemplate, needsTrials, remainingReadyMs } from '../view/proven-template.ts';
 import { type BetweenAttempts, readRollout, type StateOf } from '../view/rollout-state.ts';
@@ -116,11 +116,17 @@ function restartNext(
 /** Names one pod, because deleting a pod bypasses the disruption budget, and several users may follow the advice. */
 function manualUpdateAdvice(view: ClusterView, outdated: readonly Instance[]): string {
   const task = `spec.updateStrategy.type is Manual, so update ${listed(outdated.map(({ name }) => name))} yourself`;
+  // The other steps wait for these members, which may need the new template to become healthy.
+  const down = outdated.filter(
+    (one) => !one.isHealthy && !one.pod?.isReady && !isReceivingSnapshot(view, one) && !losesDataWithPod(one),
+  );
   const move = deletedClaimAdvice(view);
-  if (move !== null) return `${task}, but first, ${move}`;
-  const { name, isHealthy, volume } = chooseNext(view, outdated)!;
+  if (move !== null && down.length === 0) return `${task}, but first, ${move}`;
+  const { name, isHealthy, volume } = chooseNext(view, down.length > 0 ? down : outdated)!;
   const { metadata } = view.cluster;
-  const deletion = `${isHealthy ? 'once all members are healthy, ' : ''}delete pod ${name}`;
+  // An unhealthy member may still vote, for example if only the operator cannot reach it.
+  const condition = isHealthy ? 'all members are healthy' : 'the other voters are a healthy quorum';
+  const deletion = `once ${condition}, delete pod ${name}`;
   const advice = `${task}, one pod at a time: ${deletion}, and wait until the new pod is Ready before you delete another`;
   if (volume?.disk.kind === 'OnNetwork') return advice;
   const command = `kubectl quorate replace ${metadata.name} ${name} -n ${metadata.namespace}`;

@@ -66,6 +66,8 @@ export function deletedClaimAdvice(view: ClusterView): string | null {
     listVotersWithDeletedClaim(view)[0] ??
     view.instances.find(({ volume, pod }) => volume?.isTerminating === true && pod?.isReady === true);
   if (next === undefined) return null;
+  // By the time all voters are healthy again, this name means the successor, and another pod is next.
+  if (next.pod?.deletionDueMs !== null) return `delete no pod until ${next.name}, which is stopping, is replaced`;
   return (
     `once at least three voters exist and all are healthy, delete pod ${next.name} to move its member to a new ` +
     'volume, and delete no other pod until that member is replaced'
