@@ -172,9 +172,6 @@ function isGatewayError(body: unknown): body is { message: string } {
   return typeof body.message === 'string' && typeof body.code === 'number' && body.code <= LAST_GRPC_CODE;
 }
 
-/** API gateways use the same body, with codes such as `GatewayTimeout`. A newer member may add codes of this form. */
-const MEMBER_CODE = /^[a-z][a-z0-9_]*$/;
-
 function isErrorBody(body: unknown): body is ApiErrorBody {
   if (typeof body !== 'object' || body === null || !('error' in body)) return false;
   const { error } = body;
@@ -183,7 +180,6 @@ function isErrorBody(body: unknown): body is ApiErrorBody {
     error !== null &&
     'code' in error &&
     typeof error.code === 'string' &&
-    MEMBER_CODE.test(error.code) &&
     'message' in error
   );
 }

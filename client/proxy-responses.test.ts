@@ -30,11 +30,11 @@ for (const [what, respond] of Object.entries(OUTAGES)) {
   });
 }
 
-test("a gateway's own error code does not hide that a write was applied", async (t) => {
+test("a single call fails at once with a gateway's own error code", async (t) => {
   const scenario = await Scenario.start(t);
   const link = scenario.connect();
-  link.intercept = (_, send) => send().then(() => refusal(500, 'INTERNAL_SERVER_ERROR'));
-  await assert.rejects(scenario.finish(link.client.put('a', '')), { code: 'invalid_answer', status: 500 });
+  link.intercept = () => refusal(503, 'ServiceUnavailable');
+  await assert.rejects(scenario.finish(link.client.put('a', '')), { code: 'ServiceUnavailable', status: 503 });
 });
 
 test("a proxy's JSON with status 200 neither ends a lease nor renews it", async (t) => {

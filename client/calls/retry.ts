@@ -81,9 +81,13 @@ export function isOutage(error: unknown, isEstablished: boolean): boolean {
   return isProxyError(error) ? isEstablished : error instanceof QuorateError && isTransientError(error);
 }
 
+/** API gateways use a member's error body, with codes such as `GatewayTimeout`. A newer member may add codes of this form. */
+const MEMBER_CODE = /^[a-z][a-z0-9_]*$/;
+
 /** Whether this is a 404, 408 or 5xx that did not come from a member, and that a single call does not retry. */
 export function isProxyError(error: unknown): boolean {
-  if (!(error instanceof QuorateError) || error.code !== 'invalid_answer' || isTransientError(error)) return false;
+  if (!(error instanceof QuorateError) || isTransientError(error)) return false;
+  if (error.code !== 'invalid_answer' && MEMBER_CODE.test(error.code)) return false;
   return error.status === 404 || error.status === 408 || error.status >= 500;
 }
 
