@@ -139,7 +139,7 @@ for (const needsLogin of [false, true]) {
     const stops = rows.map(({ name, feature }) => ({ name, outcome: track(feature.stop?.() ?? Promise.resolve()) }));
     await scenario.pass(5_000);
     for (const { name, outcome } of stops) assert.notEqual(outcome(), 'pending', name);
-    // A login ends with its first failure that no call waits for, which follows a backoff.
+    // With one endpoint, a login ends at the first failure that no call waits for, which follows a backoff.
     await scenario.pass(TTL_MS - 5_000 + (needsLogin ? 2_100 : 0));
     assert.equal(scenario.clock.nextTimerInMs, Number.POSITIVE_INFINITY);
   });

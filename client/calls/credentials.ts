@@ -11,7 +11,9 @@ import { backoffMs, type FailureListener, isTokenRefused } from './retry.ts';
 /** A bearer token, or null to send none. */
 export type Token = string | null;
 
-type FetchToken = (onFailure: FailureListener, signal: AbortSignal) => Promise<Token>;
+/** Receives a failed attempt of a login, and whether the login has now tried every endpoint. */
+export type LoginFailureListener = (error: QuorateError, hasTriedAll: boolean) => void;
+type FetchToken = (onFailure: LoginFailureListener, signal: AbortSignal) => Promise<Token>;
 /** `delayCause` returns the error that is delaying the current login, or null if none is known. */
 type Login = { readonly delayCause: () => QuorateError | null };
 export type RunningCall = {
@@ -82,9 +84,10 @@ export class Credentials {
   #present(): Promise<Token> {
     if (this.#token === null) {
       const abandoned = new AbortController();
-      const token = this.#fetch((error) => {
+      const token = this.#fetch((error, hasTriedAll) => {
         for (const { onFailure } of this.#waitingCalls) onFailure?.(error);
-        if (this.#waitingCalls.size > 0) return;
+        // The login must get past a hung member, or calls with a short timeout would never get a token.
+        if (this.#waitingCalls.size > 0 || !hasTriedAll) return;
         // Retries that no call waits for would keep a stopping process alive.
         this.#token = this.#first;
         abandoned.abort(error);

@@ -2,9 +2,8 @@
 
 import { QuorateError } from '../errors.ts';
 import { Caller, type CallerOptions } from './caller.ts';
-import { Credentials } from './credentials.ts';
+import { Credentials, type LoginFailureListener } from './credentials.ts';
 import type { Request } from './http-request.ts';
-import type { FailureListener } from './retry.ts';
 
 /**
  * Makes a gateway call fail immediately if the member has no leader. Without this header, the member waits and looks
@@ -33,12 +32,13 @@ export function logIn(
     isReadOnly: true,
   };
   let delayCause: QuorateError | null = null;
-  const fetchToken = async (onFailure: FailureListener, signal: AbortSignal) => {
+  const fetchToken = async (onFailure: LoginFailureListener, signal: AbortSignal) => {
     delayCause = null;
+    let failureCount = 0;
     const onRetry = (error: QuorateError): void => {
       delayCause = moreInformative(delayCause, error);
       anonymous.onRetry(error);
-      onFailure(error);
+      onFailure(error, ++failureCount >= caller.endpoints.length);
     };
     const caller = new Caller({ ...anonymous, endpoints: endpoints(), onRetry });
     try {
