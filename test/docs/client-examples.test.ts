@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { createClient } from '../../client/index.ts';
-import { type Asked, FakeMember, failure, inTurn, json, type Responder } from '../../client/testing/fake-member.ts';
+import { type Asked, FakeMember, failure, hangUp, inTurn, json, type Responder } from '../../client/testing/fake-member.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { Program } from '../cli/testing/program.ts';
 import { endProcess } from '../harness/end-process.ts';
@@ -39,8 +39,13 @@ function refusingRevocations(url: string): Responder {
   // Only a call with the default timeout has the time for a retry.
   const noLeader = failure(503, 'no_leader', { 'retry-after': '10' });
   const forward = async ({ method, path: route, query, body }: Asked): Promise<Responder> => {
-    const forwarded = await fetch(`${url}${route}?${query}`, { method, body: body || null });
-    return json(forwarded.status, await forwarded.json());
+    try {
+      const forwarded = await fetch(`${url}${route}?${query}`, { method, body: body || null });
+      return json(forwarded.status, await forwarded.json());
+    } catch {
+      // The test can close the member while a request that the program has canceled is still in transit.
+      return hangUp;
+    }
   };
   return (response, asked) => {
     if (asked.method === 'DELETE') noLeader(response, asked);
