@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { operation } from '../keys/transaction.ts';
-import { Scenario } from '../testing/scenario.ts';
+import { refusal, Scenario } from '../testing/scenario.ts';
 import { collection } from './collection.ts';
 import type { Schema, SchemaIssue } from './schema.ts';
 
@@ -90,4 +90,25 @@ test('after a reread, live reports a value that was written again, and not one t
   link.switchTo(scenario.api.url);
   await scenario.passUntil(() => changes.length === 2);
   assert.deepEqual(changes, [['deleted'], ['rewritten']]);
+});
+
+test('live needs no signal, and then ends only with a permanent error', async (t) => {
+  const scenario = await Scenario.start(t);
+  const link = scenario.connect();
+  const reports: unknown[] = [];
+  await collection(link.client, 'a/', anyValue).live({
+    onChange: (values) => reports.push(values.get('b')),
+    onError: ({ code }) => reports.push(code),
+  });
+  await scenario.direct.put('a/b', '1');
+  await scenario.passUntil(() => reports.length === 1);
+  link.switchTo(() => refusal(403, 'permission_denied'));
+  await scenario.passUntil(() => reports.length === 2);
+  assert.deepEqual(reports, [1, 'permission_denied']);
+});
+
+test('a missing prefix and missing options of live are invalid requests', async (t) => {
+  const { direct: client } = await Scenario.start(t);
+  assert.throws(() => collection(client, undefined as never, anyValue), { code: 'invalid_request' });
+  await assert.rejects(collection(client, 'a/', anyValue).live(undefined as never), { code: 'invalid_request' });
 });

@@ -261,3 +261,55 @@ test('the oldest entry leads, whatever its name, and a key that was created agai
   await direct.compact((await direct.put('other', '')).revision);
   assert.equal((await leaders.next()).value?.createRevision, revision);
 });
+
+test('of two entries from one transaction, the first key leads, and the other is a new leader', async (t) => {
+  const { direct, client } = await start(t);
+  const ids = ['3', '5'];
+  for (const id of ids) await direct.grantLease(600, { id });
+  await direct.txn({ then: ids.map((lease) => operation.put(`job/${lease}`, 'same', { lease })) });
+  const leaders = observeLeader(client, 'job', { signal: t.signal });
+  const next = async () => (await leaders.next()).value?.key;
+  assert.deepEqual([await next(), (await lockHolder(client, 'job'))?.key], ['job/3', 'job/3']);
+  for (const id of ids) await direct.revokeLease(id);
+  assert.equal(await next(), 'job/5');
+});
+
+test("a failed final read does not hide a loss that preceded the job's own deletion", async (t) => {
+  const { scenario, direct, link, client } = await start(t);
+  const job = async (lost: AbortSignal, { key }: Lock): Promise<void> => {
+    await direct.txn({ then: [operation.delete(key), operation.put('job/state', '')] });
+    await client.deletePrefix('job/');
+    await scenario.passUntil(() => lost.aborted);
+    link.intercept = () => refusal(403, 'permission_denied');
+  };
+  await assert.rejects(withLock(client, 'job', job), { code: 'lease_lost' });
+});
+
+test("the job's first deletion is its release, even if a later one responds sooner", async (t) => {
+  const { direct, link, client } = await start(t);
+  await withLock(client, 'job', (_, { key }) => {
+    link.intercept = after(`DELETE /v1/kv/${key}`, async () => {
+      await direct.put('job/state', '');
+      await client.deletePrefix('job/');
+    });
+    return client.delete(key);
+  });
+});
+
+test('reads of the queue, polls and the final read omit the values, which can be large', async (t) => {
+  const { scenario, direct, link, client } = await start(t);
+  const holderKey = await joinQueue(direct, 'job', 'large');
+  const bodies: string[] = [];
+  link.intercept = async (request, send) => {
+    if (request.route === 'GET /v1/watch') return refusal(403, 'permission_denied');
+    const response = await send();
+    const body = await response.text();
+    bodies.push(body);
+    return new Response(body, { status: response.status, headers: [...response.headers] });
+  };
+  const outcome = track(withLock(client, 'job', () => {}, { value: 'large' }));
+  await scenario.pass(200);
+  await direct.delete(holderKey);
+  await scenario.passUntil(() => outcome() === 'resolved');
+  assert.equal(bodies.filter((body) => body.includes('large')).length, 1, 'only the watch reads its key in full');
+});

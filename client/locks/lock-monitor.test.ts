@@ -156,3 +156,25 @@ test('a watch that fails later is replaced by a poll at once', async (t) => {
   link.switchTo(scenario.api.url);
   assert.ok((await pollsIn(200)).length > 0);
 });
+
+test('polls also shrink if a member finds them too large', async (t) => {
+  const { scenario, link, hold, pollsIn } = await start(t);
+  link.intercept = (request, send) =>
+    request.route === POLL && countKeys(request) > 2 ? refusal(413, 'too_large') : send();
+  await hold(4);
+  await scenario.pass(200);
+  assert.deepEqual((await pollsIn(1_000)).map(countKeys), [2, 2]);
+});
+
+for (const [lockOutageTimeoutMs, expectedCount] of [
+  [Number.POSITIVE_INFINITY, 0],
+  [60_000, 10],
+] as const) {
+  test(`with a lockOutageTimeoutMs of ${lockOutageTimeoutMs}, a failed poll is repeated ${expectedCount} times in a second`, async (t) => {
+    const { scenario, link, wait, pollsIn } = await start(t);
+    link.intercept = ({ route }, send) => (route === POLL ? refusal(504, 'timeout') : send());
+    await wait('a', { ...LONG, lockOutageTimeoutMs });
+    await scenario.pass(200);
+    assert.equal((await pollsIn(1_000)).length, expectedCount);
+  });
+}

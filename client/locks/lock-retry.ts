@@ -36,7 +36,7 @@ export async function contend<T>(
   const timeoutMs = limits.lockOutageTimeoutMs ?? client.lockOutageTimeoutMs ?? Number.POSITIVE_INFINITY;
   const outage = new OutageTimer(timeoutMs, (error) => ended.abort(error));
   const cancel = () => ended.abort(signal?.reason);
-  signal?.addEventListener('abort', cancel, { once: true });
+  signal?.addEventListener('abort', cancel);
   try {
     return await run({ client, signal: ended.signal, outage, isEstablished: false });
   } finally {

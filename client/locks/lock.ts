@@ -173,8 +173,8 @@ async function claim(
   const waiting = new AbortController();
   const giveUp = () => waiting.abort(signal.reason);
   const losePlace = () => waiting.abort(lease.lost.reason);
-  signal.addEventListener('abort', giveUp, { once: true });
-  lease.lost.addEventListener('abort', losePlace, { once: true });
+  signal.addEventListener('abort', giveUp);
+  lease.lost.addEventListener('abort', losePlace);
   let held: HeldLock | null = null;
   try {
     signal.throwIfAborted();

@@ -3,6 +3,7 @@
  * due, and is not confused when the background work of an earlier test clears its timers.
  */
 import type { TestContext } from 'node:test';
+import { LONGEST_TIMER_MS } from '../wait.ts';
 
 export class FakeClock {
   #nowMs = Math.ceil(performance.now());
@@ -52,7 +53,8 @@ class FakeTimer {
   constructor(timers: Set<FakeTimer>, callback: () => void, delayMs: number) {
     this.#timers = timers;
     this.callback = callback;
-    this.#delayMs = Math.max(1, Math.ceil(delayMs));
+    // A real timer also fires at once if its delay is too long.
+    this.#delayMs = delayMs > LONGEST_TIMER_MS ? 1 : Math.max(1, Math.ceil(delayMs));
     this.refresh();
   }
 

@@ -6,7 +6,15 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { createClient } from '../../client/index.ts';
-import { type Asked, FakeMember, failure, hangUp, inTurn, json, type Responder } from '../../client/testing/fake-member.ts';
+import {
+  type Asked,
+  FakeMember,
+  failure,
+  hangUp,
+  inTurn,
+  json,
+  type Responder,
+} from '../../client/testing/fake-member.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { Program } from '../cli/testing/program.ts';
 import { endProcess } from '../harness/end-process.ts';
