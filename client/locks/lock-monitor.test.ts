@@ -173,8 +173,8 @@ for (const [lockOutageTimeoutMs, expectedCount] of [
   test(`with a lockOutageTimeoutMs of ${lockOutageTimeoutMs}, a failed poll is repeated ${expectedCount} times in a second`, async (t) => {
     const { scenario, link, wait, pollsIn } = await start(t);
     link.intercept = ({ route }, send) => (route === POLL ? refusal(504, 'timeout') : send());
-    await wait('a', { ...LONG, lockOutageTimeoutMs });
+    const { outcome } = await wait('a', { ...LONG, lockOutageTimeoutMs });
     await scenario.pass(200);
-    assert.equal((await pollsIn(1_000)).length, expectedCount);
+    assert.deepEqual([(await pollsIn(1_000)).length, outcome()], [expectedCount, 'pending']);
   });
 }
