@@ -36,7 +36,7 @@ export type SessionOptions = {
   readonly keys: ArchiveKeys;
   readonly retrier: Pick<Retrier, 'until' | 'succeeded'>;
   readonly beginBackup: (wanted: Wanted) => void;
-  readonly onMessage: (message: string) => void;
+  readonly onMessage: (message: string, level?: 'warn') => void;
   readonly onProgress?: () => void;
   readonly onTimeline?: (status: TimelineStatus) => void;
   readonly signal: AbortSignal;
@@ -109,6 +109,7 @@ export class ArchiveSessions {
         rejected.add(catalog.timeline);
         onMessage(
           `cluster ${cluster.clusterId} does not continue timeline ${catalog.timeline}, because it was rolled back or cloned: switching to timeline ${assigned}`,
+          'warn',
         );
         return assigned;
       }

@@ -13,7 +13,7 @@ import type { BackupRecord } from '../catalog/record.ts';
 import type { Destination } from '../destination/types.ts';
 import { PermanentError } from '../error.ts';
 import { Retrier } from '../retrier.ts';
-import { ArchiveSessions, type TimelineStatus } from './archive-sessions.ts';
+import { ArchiveSessions, type SessionOptions, type TimelineStatus } from './archive-sessions.ts';
 import { BaseBackup, type Wanted } from './base-backup.ts';
 import type { ArchivedCluster } from './member-logs.ts';
 
@@ -28,7 +28,7 @@ export type FollowOptions = {
   readonly destination: Destination;
   readonly keys: ArchiveKeys;
   readonly takeBackup: () => Promise<BackupRecord>;
-  readonly onMessage: (message: string) => void;
+  readonly onMessage: SessionOptions['onMessage'];
   /** Called every few seconds while a member sends its log and the entries are stored. */
   readonly onProgress?: () => void;
   readonly onTimeline?: (status: TimelineStatus) => void;
@@ -47,8 +47,8 @@ export async function archiveLog(options: FollowOptions): Promise<void> {
   const either = AbortSignal.any([signal, failing.signal]);
   let lastMessage = '';
   // Suppress repeats, as when a member ends its log stream again and again.
-  const onMessage = (message: string): void => {
-    if (message !== lastMessage) options.onMessage(message);
+  const onMessage: FollowOptions['onMessage'] = (message, level) => {
+    if (message !== lastMessage) options.onMessage(message, level);
     lastMessage = message;
   };
   const retrierFor = (task: ArchiverTask, failing: string, again: string): Retrier => {
@@ -58,7 +58,7 @@ export async function archiveLog(options: FollowOptions): Promise<void> {
       retryForMs: Number.POSITIVE_INFINITY,
       onFailure: (error, since) => {
         const problem = `${failing} since ${since.toISOString()}: ${error instanceof Error ? error.message : error}`;
-        if (problem !== reported) onMessage(`${problem}; retrying`);
+        if (problem !== reported) onMessage(`${problem}; retrying`, 'warn');
         reported = problem;
         options.onProblem?.(task, problem);
       },

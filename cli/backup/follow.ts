@@ -3,7 +3,7 @@ import { openDestination } from '../../backup/destination/open.ts';
 import { archiveLog } from '../../backup/log/archiver.ts';
 import { installDnsFallback } from '../../node/runtime/dns-fallback.ts';
 import { interruption } from '../interruption.ts';
-import { printJson, printLines } from '../terminal/output.ts';
+import { printMessage } from '../terminal/output.ts';
 import type { BackupOptions } from './options.ts';
 import { prepareBackup } from './prepare-backup.ts';
 import { FollowReadiness, serveReadiness } from './readiness.ts';
@@ -25,7 +25,7 @@ export async function follow(options: FollowOptions): Promise<void> {
     destination,
     keys,
     takeBackup: () => take(() => {}),
-    onMessage: (message) => (options.json ? printJson({ message }) : printLines([message])),
+    onMessage: (message, level) => printMessage(options, message, level),
     onProgress: () => readiness.noteProgress(performance.now()),
     onTimeline: (status) => readiness.noteTimeline(status),
     onProblem: (task, problem) => readiness.noteProblem(task, problem),

@@ -25,7 +25,7 @@ export async function run(options: RunOptions): Promise<void> {
   if (record.timeline > 1) progress.done(`the backup is on timeline ${record.timeline}`);
   const catalog = new Catalog(destination, record.cluster_id);
   const report = await reportOf(catalog, record, await removeOld(catalog, options.keep, record));
-  if (report.prune_problem !== undefined) progress.done(`cannot remove old backups: ${report.prune_problem}`);
+  if (report.prune_problem !== undefined) progress.done(`cannot remove old backups: ${report.prune_problem}`, 'warn');
   if (options.reportFile !== undefined) await writeFile(options.reportFile, JSON.stringify(report));
   if (options.json) printJson(record);
 }

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
+import { writeStandardError } from '../../node/process/journal.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { systemClock } from '../../standby/clock.ts';
 import type { Source } from '../../standby/source.ts';
@@ -20,7 +21,7 @@ import {
   sourceAccessOf,
 } from '../follow/source-access.ts';
 import { interruption } from '../interruption.ts';
-import { Progress, printJson, printLines } from '../terminal/output.ts';
+import { Progress, printJson, printMessage } from '../terminal/output.ts';
 import { parseEndpoints } from '../terminal/values.ts';
 import { warnIfUnknown } from '../unknown-outcome.ts';
 
@@ -91,7 +92,7 @@ async function run(endpoints: readonly string[] | undefined, options: FollowOpti
     standby: await connect(options),
     options,
     progress: new Progress(),
-    onMessage: (text) => (options.json ? printJson({ message: text }) : printLines([text])),
+    onMessage: (text) => printMessage(options, text),
     signal: interruption(),
   };
   if (options.allowRecopy) return allowRecopy(context);
@@ -117,7 +118,7 @@ async function follow(
     connectTimeoutMs: options.timeout,
     clock: systemClock,
     onMessage,
-    onWarning: (text) => void process.stderr.write(`warning: ${text}\n`),
+    onWarning: (text) => writeStandardError('warn', `warning: ${text}\n`),
     onProgress: (text) => progress.show(text),
     signal,
   });

@@ -2,7 +2,8 @@
 
 import { isUtf8 } from 'node:buffer';
 import type { Bytes } from '../../client/bytes.ts';
-import { writeStandardError } from '../../node/process/journal.ts';
+import { writeLines, writeStandardError } from '../../node/process/journal.ts';
+import type { LogLevel } from '../../node/runtime/log.ts';
 import { escapeHidden, printable } from './printable.ts';
 
 /** Each element stays one line, whatever text it quotes. Use `printable` for fields that must also be distinct. */
@@ -12,6 +13,12 @@ export function printLines(lines: readonly string[]): void {
 
 export function printJson(value: unknown): void {
   printLines([JSON.stringify(value)]);
+}
+
+/** Prints a message of a long-running command. In the journal, the level is its priority. */
+export function printMessage({ json }: { readonly json?: true }, message: string, level: LogLevel = 'info'): void {
+  const line = json ? JSON.stringify({ message }) : message;
+  writeLines(process.stdout, level, `${escapeHidden(line, process.stdout.isTTY, '\t')}\n`);
 }
 
 export function printWarning(text: string): void {
@@ -46,9 +53,9 @@ export class Progress {
     this.#write(text);
   }
 
-  done(text: string): void {
+  done(text: string, level: LogLevel = 'info'): void {
     this.clear();
-    process.stderr.write(`${escapeHidden(text, this.#isLive)}\n`);
+    writeStandardError(level, `${escapeHidden(text, this.#isLive)}\n`);
   }
 
   /** Removes the updating line, so that other output can follow. */

@@ -5,7 +5,6 @@
 import { fstatSync } from 'node:fs';
 import type { LogLevel } from '../runtime/log.ts';
 
-const STANDARD_ERROR = 2;
 const PREFIXES: Readonly<Record<LogLevel, string>> = { error: '<3>', warn: '<4>', info: '', debug: '<7>' };
 
 /** JOURNAL_STREAM alone does not decide, because a process inherits it even if its output is redirected. */
@@ -20,7 +19,15 @@ export function withPriority(level: LogLevel, lines: string): string {
   return lines.replace(/[^\n]+/g, (line) => PREFIXES[level] + line);
 }
 
-/** Writes complete lines, with their priority if standard error is the journal. */
+/** Writes complete lines, with their priority if the stream is the journal. */
+export function writeLines(
+  stream: typeof process.stdout | typeof process.stderr,
+  level: LogLevel,
+  lines: string,
+): void {
+  stream.write(isJournal(stream.fd) ? withPriority(level, lines) : lines);
+}
+
 export function writeStandardError(level: LogLevel, lines: string): void {
-  process.stderr.write(isJournal(STANDARD_ERROR) ? withPriority(level, lines) : lines);
+  writeLines(process.stderr, level, lines);
 }

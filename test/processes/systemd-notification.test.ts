@@ -8,6 +8,7 @@ import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { VERSION } from '../../node/process/version.ts';
+import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 import { listen } from '../etcd/notify-socket.ts';
 import { endProcess } from '../harness/end-process.ts';
 import { type CommandLine, quorateCommand } from '../harness/member-commands.ts';
@@ -16,13 +17,13 @@ import { until } from '../harness/until.ts';
 
 const NO_LEADER = /STATUS=Waiting for a leader/;
 
-/** Runs a command whose standard error is a file that JOURNAL_STREAM names. */
+/** Runs a command whose output is a file that JOURNAL_STREAM names. */
 function startUnit([program, ...args]: CommandLine, logFile: string, env: NodeJS.ProcessEnv = {}) {
   const journal = openSync(logFile, 'w');
   const { dev, ino } = fstatSync(journal, { bigint: true });
   const child = spawn(program, args, {
     env: { ...process.env, JOURNAL_STREAM: `${dev}:${ino}`, ...env },
-    stdio: ['ignore', 'ignore', journal],
+    stdio: ['ignore', journal, journal],
   });
   closeSync(journal);
   return {
@@ -83,4 +84,17 @@ test('warnings and fatal errors have a priority, but only in the stream that JOU
   const warning = { ETCD_NAME: 'm1' };
   assert.match(await journalOf(unusable, warning), /^<4>\{"level":"warn".*\n<3>quorate: /);
   assert.match(await journalOf(unusable, { ...warning, JOURNAL_STREAM: '8:1' }), /^\{"level":"warn".*\nquorate: /);
+});
+
+test("the archiver's outage is a warning", async (t) => {
+  const cluster = new ProcessCluster(await makeClusterDirectory());
+  t.after(() => cluster.remove());
+  const { url } = await cluster.allocate();
+  const flags = [`--to=${join(cluster.directory, 'backups')}`, `--endpoints=${url}`, '--timeout=100ms'];
+  await using unit = startUnit(
+    [process.execPath, CLI, 'backup', 'follow', ...flags],
+    join(cluster.directory, 'journal'),
+  );
+  await until('the outage in the journal', () => unit.readJournal().includes('retrying'));
+  assert.match(unit.readJournal(), /^<4>log archiving has been failing/m);
 });
