@@ -70,11 +70,13 @@ test('a member whose files were replaced serves its first reflection call and it
     assert.match(await admin.run(`${request} | ${call}`), /RangeRequest/);
   }
   await enableAuthentication(admin);
-  for (const { address } of members)
-    assert.equal(
-      await admin.run(`quorate get app/greeting --user me:secret --timeout 1m --endpoints https://${address}:2379`),
-      'hello',
-    );
+  for (const { address } of members) {
+    // A command for keys would not log in, because the certificate already has the permission.
+    const logIn = (password: string): Promise<string> =>
+      admin.run(`quorate user get me --user me:${password} --timeout 1m --endpoints https://${address}:2379`);
+    assert.match(await logIn('secret'), /^app /m);
+    await assert.rejects(logIn('wrong'), /invalid user ID or password/);
+  }
   await admin.run('quorate snapshot save with-certificate.snapshot --timeout 1m');
 });
 
