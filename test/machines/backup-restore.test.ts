@@ -54,6 +54,9 @@ async function finishRestore(clusterId: string): Promise<void> {
     const identity = await readIdentity(member);
     await member.follow([...guide.step(6), ...guide.step(7)]);
     await assertMovedAside(member, identity);
+    const restored = await readIdentity(member);
+    await assert.rejects(member.follow(guide.step(7)), /restored-member/);
+    assert.equal(await readIdentity(member), restored, 'repeating the step must keep the restored data in place');
   }
   for (const member of members) await member.follow(guide.step(8));
   await untilReady(members);

@@ -54,7 +54,8 @@ test('a survivor that has restarted without a quorum becomes a new cluster with 
   await until('the survivor to wait for a leader', isWaiting, WAIT);
 
   await admin.follow(expectingFailure(guide.step(1)));
-  for (const member of lost) await member.follow(guide.step(2));
+  // The reader cannot reach m3, whose old member keeps running.
+  await m2.follow(guide.step(2));
   await admin.follow([...guide.step(3), ...expectingFailure(guide.step(4))]);
   const newId = await followForClusterId(admin, guide.step(5));
   assert.notEqual(newId, oldId);
@@ -66,6 +67,9 @@ test('a survivor that has restarted without a quorum becomes a new cluster with 
     await member.runAsRoot('ip link set eth0 up');
     await startEmptyMember(member);
   }
+  // Interrupted commands leave learners.
+  await admin.follow(guide.step(7).map((line) => ({ ...line, text: `${line.text} --learner` })));
+  await assert.rejects(untilPasses(admin, check), /should print\n3\n/, 'the check must require three voters');
   await admin.follow(guide.step(7));
   await untilPasses(admin, check);
   await admin.follow(guide.step(10));
