@@ -1,4 +1,4 @@
-/** The settings and safeguards that only `node/main.ts` connects: TLS, the health port, the root password and the stop. */
+/** The settings and safeguards that only `node/main.ts` connects: TLS, tokens, the health port, scrubs and the exit. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -11,9 +11,13 @@ import type { Config } from '../../node/config/config.ts';
 import { Code } from '../../node/etcd/grpc/status.ts';
 import { key } from '../../node/etcd/testing/every-call.ts';
 import { runConfiguredMember } from '../../node/main.ts';
+import { systemClock } from '../../node/runtime/clock.ts';
+import { SimpleTokens } from '../../node/server/auth/user-tokens.ts';
+import { LocalMember } from '../../node/server/member.ts';
 import { startTestCluster } from '../../node/server/testing/test-cluster.ts';
-import { changeAuth, rootUser } from '../../node/server/testing/test-users.ts';
+import { changeAuth, ENABLE, rootUser } from '../../node/server/testing/test-users.ts';
 import { randomTokenKey } from '../../node/store/auth/token-key.ts';
+import { Store } from '../../node/store/store.ts';
 import { type Ca, issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
@@ -176,6 +180,42 @@ for (const namesUsers of [true, false]) {
   });
 }
 
+test('quorate etcd rejects a token that was unused for --auth-token-ttl', async (t) => {
+  const ttlMs = 3_600_000;
+  const flags = { 'data-dir': newDirectory(), 'bcrypt-cost': '4', 'auth-token-ttl': String(ttlMs / 1000) };
+  process.env['ETCD_ROOT_PASSWORD'] = 'secret';
+  t.after(() => delete process.env['ETCD_ROOT_PASSWORD']);
+  const { url } = await runMember(t, await etcdConfig(flags));
+  const anyone = await Caller.connect(t, url);
+  const { token } = await anyone.grpc('etcdserverpb.Auth/Authenticate', { name: 'root', password: 'secret' });
+  const caller = await Caller.connect(t, url, { token });
+  let wallMs = Date.now();
+  t.mock.method(Date, 'now', () => wallMs);
+  for (const [idleMs, outcome] of [
+    [0.75 * ttlMs, 'Served'],
+    [0.75 * ttlMs, 'Served'],
+    [ttlMs, 'Unauthenticated'],
+  ] as const) {
+    wallMs += idleMs;
+    const asked = ['etcdserverpb.KV/Range', 'PUT /v1/kv'].map((name) => [name, caller.ask(name)] as const);
+    assert.deepEqual(await findOthers([outcome], asked), []);
+  }
+});
+
+test("a member rejects tokens signed with a key that any reader of etcd's snapshot can derive", async (t) => {
+  const start = t.mock.method(LocalMember, 'start');
+  const { url } = await runMember(t, await aloneConfig());
+  const member = await start.mock.calls[0]!.result!;
+  await changeAuth(member, { kind: 'AddUser', name: 'root', passwordHash: '$2a$10$imported' });
+  await changeAuth(member, { kind: 'GrantRole', name: 'root', role: 'root' }, ENABLE);
+  // An import does not record when authentication was enabled.
+  const auth = member.auth.bind(member);
+  t.mock.method(member, 'auth', () => ({ ...auth(), enabledAt: undefined }));
+  const token = new SimpleTokens().issue(auth(), auth().users[0]!, Date.now());
+  const caller = await Caller.connect(t, url, { token });
+  assert.equal((await caller.http('GET /v1/limits')).status, 401);
+});
+
 test('the health port drains the member only with --prestop-key', async (t) => {
   const config = await aloneConfig({ 'prestop-key': 'secret-key' });
   const { url } = await runMember(t, config);
@@ -226,6 +266,23 @@ test('a member whose log is corrupt serves nothing, and is unready', async (t) =
   await runMember(t, config, 'serving');
   for (const path of ['/readyz', '/v1/kv/k?consistency=serializable'])
     assert.equal((await fetch(url + path)).status, 503, path);
+});
+
+test('both checks of a scrub run after --scrub-interval', async (t) => {
+  const { untilLogged } = await runMember(t, await aloneConfig({ 'scrub-interval': '1h' }));
+  t.mock.method(systemClock, 'wallMs', () => Date.now() + 3_600_000);
+  await untilLogged('blocks_verified');
+  await untilLogged('scrub_finished');
+});
+
+test('a member that cannot apply an entry logs why, and ends its process', async (t) => {
+  const { url, stop, untilLogged } = await runMember(t, await aloneConfig({ 'stop-timeout': '1s' }));
+  const exit = t.mock.method(process, 'exit', () => {});
+  t.mock.method(Store.prototype, 'apply', () => Promise.reject(new Error('injected')));
+  const write = fetch(`${url}/v1/kv/k`, { method: 'PUT' }).catch(() => null);
+  await untilLogged('fatal');
+  assert.deepEqual(exit.mock.calls[0]?.arguments, [70]);
+  await Promise.all([stop(), write]);
 });
 
 test('a second member cannot use the data directory of a running one', async (t) => {

@@ -12,6 +12,7 @@ export type RunningMember = {
   readonly url: string;
   /** Signals only this member. Resolves to its exit code. */
   stop(): Promise<number>;
+  untilLogged(event: string): Promise<void>;
 };
 
 /** Resolves when the member has logged `event`. It stops when the test ends. */
@@ -45,10 +46,13 @@ export async function runMember(t: TestContext, config: Config, event = 'ready')
   let failure: unknown;
   exitCode.catch((error: unknown) => (failure = error));
   const readLog = (): string => readFileSync(logFile, 'utf8');
-  const hasLogged = (): boolean => {
-    assert.ifError(failure);
-    return readLog().includes(`"${event}"`);
+  const untilLogged = async (wanted: string): Promise<void> => {
+    const hasLogged = (): boolean => {
+      assert.ifError(failure);
+      return readLog().includes(`"${wanted}"`);
+    };
+    await until(`the member logs ${wanted}`, hasLogged, { describeState: async () => readLog() });
   };
-  await until(`the member logs ${event}`, hasLogged, { describeState: async () => readLog() });
-  return { url: config.advertiseClientUrl, stop };
+  await untilLogged(event);
+  return { url: config.advertiseClientUrl, stop, untilLogged };
 }
