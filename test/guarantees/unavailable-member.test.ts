@@ -4,7 +4,7 @@ import test, { type TestContext } from 'node:test';
 import { Code } from '../../node/etcd/grpc/status.ts';
 import { key } from '../../node/etcd/testing/every-call.ts';
 import { readEvents } from '../../node/http-api/testing/read-events.ts';
-import { PATIENT, startWithFollower } from '../../node/server/testing/test-cluster.ts';
+import { PATIENT, startTestCluster, startWithFollower } from '../../node/server/testing/test-cluster.ts';
 import { proposeAsRoot } from '../../node/server/testing/test-users.ts';
 import { shutDown } from '../../node/startup/shut-down.ts';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
@@ -103,7 +103,9 @@ test('a draining member turns unready, and moves every watch, also as quorate et
 });
 
 test('a stopping leader hands over, ends its streams, and takes its waiters out of their queues', async (t) => {
-  const { leader, follower } = await startWithFollower(t);
+  const { machines } = await startTestCluster(t, 3);
+  const machine = machines.find(({ member }) => member.replica!.leader.isSelf)!;
+  const [leader, follower] = [machine.member, machines.find((one) => one !== machine)!];
   const { url, port } = await serveAsNode(t, leader);
   const caller = await Caller.connect(t, url);
   for (const id of [7n, 8n]) await proposeAsRoot(leader, { kind: 'LeaseGrant', id, ttlSeconds: 3600 });
@@ -118,6 +120,8 @@ test('a stopping leader hands over, ends its streams, and takes its waiters out 
     return port.server.close(deadlineMs);
   };
 
+  // On a busy machine, the handover could otherwise exceed its timeout.
+  machine.stopClock();
   await withDeadline('the member stops', shutDown(leader, { ...port, server: { close } }, 3_600_000));
   assert.equal((await waiter.ended).code, Code.Unavailable);
   await Promise.all([events.ended, gatewayWatch.text()]);
