@@ -83,7 +83,7 @@ test('the operator writes only after it has acquired the Lease, and releases it 
   let lease = { metadata, spec: { holderIdentity: 'pod', leaseDurationSeconds: 1 } };
   const holders: string[] = [];
   const statusWrite = Promise.withResolvers<Exchange>();
-  const { server, stop } = await startOperator(t, {}, { metadata, spec: {} }, (exchange) => {
+  const { server, watches, stop } = await startOperator(t, {}, { metadata, spec: {} }, (exchange) => {
     if (exchange.path.includes('/leases/')) {
       if (exchange.method === 'PATCH') lease = { metadata, spec: exchange.json['spec'] as typeof lease.spec };
       exchange.respond(200, lease);
@@ -94,6 +94,9 @@ test('the operator writes only after it has acquired the Lease, and releases it 
     statusWrite.resolve(exchange);
     return true;
   });
+  await until('it competes for the Lease', () => server.log.some((line) => line.includes('/leases/')));
+  const watch = await until('it watches', () => watches.find((one) => one.path.endsWith('/raftclusters')));
+  watch.event('MODIFIED', { metadata: { ...metadata, resourceVersion: '2', generation: 2 }, spec: {} });
   const write = await statusWrite.promise;
   const { holderIdentity } = lease.spec;
   assert.notEqual(holderIdentity, 'pod');
@@ -107,4 +110,33 @@ test('the operator writes only after it has acquired the Lease, and releases it 
   write.respond(409, status(409, 'Conflict', 'the object has been modified'));
   assert.equal(await stopped, 0);
   assert.deepEqual([new Set(holders), lease.spec.holderIdentity], [new Set([holderIdentity]), '']);
+});
+
+test('with --namespace, the operator requests nothing in other namespaces', async (t) => {
+  const flags = { namespace: 'apps', 'leader-election': 'false' };
+  const { server } = await startOperator(t, flags, notUnderstood, () => false);
+  await until('it reconciles', () => server.log.some((line) => line.startsWith('POST')));
+  const paths = server.log.filter((line) => /\/(raftclusters|pods|secrets|statefulsets)\b/.test(line));
+  assert.ok(paths.length > 0);
+  assert.deepEqual(
+    paths.filter((line) => !line.includes('/namespaces/apps/')),
+    [],
+  );
+});
+
+test('the operator exits when another one has taken its Lease', async (t) => {
+  const exit = t.mock.method(process, 'exit', () => {});
+  let lease = { metadata, spec: { holderIdentity: '' } };
+  await startOperator(t, {}, notUnderstood, (exchange) => {
+    if (!exchange.path.includes('/leases/')) return false;
+    if (exchange.method === 'GET') exchange.respond(200, lease);
+    else if (lease.spec.holderIdentity !== '') exchange.respond(409, status(409, 'Conflict', 'modified'));
+    else {
+      exchange.respond(200, { metadata, spec: exchange.json['spec'] });
+      lease = { metadata, spec: { holderIdentity: 'other' } };
+    }
+    return true;
+  });
+  const { arguments: exitArguments } = await until('it exits', () => exit.mock.calls[0]);
+  assert.deepEqual(exitArguments, [75]);
 });
