@@ -3,14 +3,7 @@ import type { ApiBootstrap, ApiMember } from './membership.ts';
 import type { ApiReplication } from './replication.ts';
 
 export type ParkedReason =
-  | 'Starting'
-  | 'NoData'
-  | 'NotAMember'
-  | 'Removed'
-  | 'ForeignCluster'
-  | 'Damaged'
-  | 'NewerFormat'
-  | 'Stopped';
+  'Starting' | 'NoData' | 'NotAMember' | 'Removed' | 'ForeignCluster' | 'Damaged' | 'NewerFormat' | 'Stopped';
 export type ApiMemberState = 'Parked' | 'Joining' | 'Member';
 export type ApiRole = 'Leader' | 'Follower' | 'Candidate' | 'PreCandidate' | 'Learner';
 

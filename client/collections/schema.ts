@@ -11,8 +11,7 @@ export type Schema<Input, Output> = {
 };
 
 type SchemaResult<Output> =
-  | { readonly value: Output; readonly issues?: undefined }
-  | { readonly issues: readonly SchemaIssue[] };
+  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] };
 
 export type SchemaIssue = { readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined };
 

@@ -15,8 +15,7 @@ import { findOperatorPods, flagOf, USUAL_NAMESPACE } from './operator-pods.ts';
  * - `Unknown`: the check was inconclusive, for example because the user lacks permission.
  */
 export type OperatorPresence =
-  | { readonly kind: 'Acts' | 'Unknown' }
-  | { readonly kind: 'Absent'; readonly why: string };
+  { readonly kind: 'Acts' | 'Unknown' } | { readonly kind: 'Absent'; readonly why: string };
 
 /** A Lease renewed within this time counts as held, which allows for small clock skew. */
 const RECENT_MS = 30_000;

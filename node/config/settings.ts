@@ -35,13 +35,7 @@ export type About = {
 };
 
 export type Group =
-  | 'Identity and addresses'
-  | 'Bootstrap and joining'
-  | 'Timing'
-  | 'Limits'
-  | 'Disk'
-  | 'Security'
-  | 'Operation';
+  'Identity and addresses' | 'Bootstrap and joining' | 'Timing' | 'Limits' | 'Disk' | 'Security' | 'Operation';
 
 const about: z.core.$ZodRegistry<About> = z.registry<About>();
 

@@ -21,8 +21,7 @@ export type ResourceWrite = ChildWrite | SecretIssue | RoleLabel | Detachment | 
 
 /** What a write turned out to do. A `Create` or an `Issue` can find that its object already exists. */
 export type CompletedWrite =
-  | ResourceWrite
-  | { readonly verb: 'Reuse'; readonly kind: string; readonly names: readonly string[] };
+  ResourceWrite | { readonly verb: 'Reuse'; readonly kind: string; readonly names: readonly string[] };
 
 /** Applies `spec.commonMetadata` to an existing object. */
 export type MetadataUpdate = { readonly verb: 'Annotate'; readonly patch: MetadataPatch } & OwnedChild;

@@ -9,8 +9,7 @@ export type Schedule = { readonly schedule: string; readonly timeZone: string };
  * leave the cluster unmanaged.
  */
 export type NextTime =
-  | { readonly kind: 'At'; readonly timeMs: number }
-  | { readonly kind: 'Never'; readonly problem: string };
+  { readonly kind: 'At'; readonly timeMs: number } | { readonly kind: 'Never'; readonly problem: string };
 
 /** The first scheduled time after `afterMs`. */
 export function nextTime({ schedule, timeZone }: Schedule, afterMs: number): NextTime {

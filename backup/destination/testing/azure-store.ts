@@ -18,12 +18,7 @@ type Reply = {
  * open.
  */
 export type AzureFault =
-  | { readonly status: number; readonly code: string }
-  | 'lost'
-  | 'cut'
-  | 'silent'
-  | 'stuck'
-  | null;
+  { readonly status: number; readonly code: string } | 'lost' | 'cut' | 'silent' | 'stuck' | null;
 
 export class AzureStore {
   /** The requests received, such as `PUT block`, with their authorization. */

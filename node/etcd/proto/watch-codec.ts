@@ -22,10 +22,7 @@ export type WatchCreateRequest = {
 
 /** Null means that the client sent an empty request. */
 export type WatchRequest =
-  | WatchCreateRequest
-  | { readonly kind: 'Cancel'; readonly watchId: number }
-  | { readonly kind: 'Progress' }
-  | null;
+  WatchCreateRequest | { readonly kind: 'Cancel'; readonly watchId: number } | { readonly kind: 'Progress' } | null;
 
 export type WatchResponse = {
   readonly header: Header;

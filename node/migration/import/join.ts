@@ -10,8 +10,7 @@ import type { Imported, Importing } from './messages.ts';
 import type { ImportOptions } from './options.ts';
 
 type JoinStep =
-  | { readonly kind: 'Join'; readonly record: JoinRecord }
-  | { readonly kind: 'Wait'; readonly message: string };
+  { readonly kind: 'Join'; readonly record: JoinRecord } | { readonly kind: 'Wait'; readonly message: string };
 
 const REPLACE =
   'Run "etcdctl member remove" if the cluster lists this member, move its data directory and WAL aside, run ' +
