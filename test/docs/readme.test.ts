@@ -60,7 +60,10 @@ test("the client's install commands are those of its own README", () => {
 });
 
 test('the Docker quick start is the command that test/docker/default-image.test.ts runs', () => {
-  assert.deepEqual(linesOf('README.md', 'Run it with Docker').at(-1), linesOf('docs/guides/docker.md')[0]);
+  assert.deepEqual(
+    linesOf('README.md', 'Run it with Docker').at(-1),
+    linesOf('docs/guides/docker.md', 'Run one member')[0],
+  );
 });
 
 test('the Kubernetes quick start is an excerpt of the tutorial that test/e2e/tour.test.ts runs', () => {
