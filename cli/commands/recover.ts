@@ -55,7 +55,7 @@ async function recover(url: string, options: RecoverOptions): Promise<void> {
   }
   const cluster_id = randomBytes(8).toString('hex');
   await warnIfUnknown(
-    `the recovery may have happened, so do not recover another member or restore a backup yet. Run quorate status --endpoints ${url}: ` +
+    `the recovery may have happened, so do not recover another member or restore a backup yet. Run quorate status --endpoints ${url} --verbose: ` +
       `if it shows the cluster ID ${cluster_id}, the recovery has succeeded. Otherwise, repeat this command`,
     (call) => survivor.recover({ cluster_id, nonce: randomBytes(8).toString('hex') }, call),
   );

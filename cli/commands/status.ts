@@ -13,40 +13,43 @@ import { replicationLine } from '../replication-line.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { renderTable } from '../terminal/table.ts';
 
+type StatusOptions = ConnectionOptions & { readonly verbose?: true };
+
 export function define(command: Command): void {
   addConnectionOptions(
     command
+      .option('--verbose', "also print each member's cluster ID and version")
       .addHelpText(
         'after',
         `
 Each member reports its own view. LAG is the number of committed entries that it has not applied yet.
-The members' cluster IDs and versions, and the newest revision, follow on standard error.
-The exit code is 1 if any member is unhealthy.
+The newest revision of any member follows on standard error. The exit code is 1 if any member is unhealthy.
 Every member of the cluster has a row. A default endpoint has none if it is silent and belongs to no member.
 
 Examples:
   quorate status
+  quorate status --verbose
   quorate status --endpoints http://10.0.0.1:2379 --json`,
       )
       .action(status),
   );
 }
 
-async function status(options: ConnectionOptions, command: Command): Promise<void> {
+async function status(options: StatusOptions, command: Command): Promise<void> {
   const areEndpointsGuessed = command.getOptionValueSource('endpoints') === 'default';
   const views = await viewMembers(await connectBriefly(options), areEndpointsGuessed);
   // Scripts rely on `endpoint` being a string.
   if (options.json) printJson(views.map((view) => ({ ...view, endpoint: view.endpoint ?? '' })));
-  else printTable(views);
+  else printTable(views, options);
   if (views.some(({ problem }) => problem !== null)) process.exitCode = 1;
 }
 
-function printTable(views: readonly (MemberView | UnlocatedMember)[]): void {
+function printTable(views: readonly (MemberView | UnlocatedMember)[], { verbose }: StatusOptions): void {
   const statuses = views.flatMap(({ status: one }) => one ?? []);
   const line = replicationLine(statuses.find(({ role }) => role === 'Leader') ?? statuses[0] ?? {});
   printLines([...renderTable(statusHeaders, statusRows(views)), ...(line === null ? [] : ['', line])]);
+  if (verbose === true && statuses.length > 0) printLines(['', ...summaryLines(statuses)]);
   const revisions = statuses.flatMap(({ revision }) => revision ?? []);
-  const summary = [...summaryLines(statuses), ...(revisions.length > 0 ? [`revision ${Math.max(...revisions)}`] : [])];
   // Scripts read the columns of standard output by position, and treat each line as a member.
-  if (summary.length > 0) process.stderr.write(`\n${summary.join('\n')}\n`);
+  if (revisions.length > 0) process.stderr.write(`\nrevision ${Math.max(...revisions)}\n`);
 }

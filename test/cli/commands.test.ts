@@ -142,6 +142,9 @@ describe('quorate with a cluster', () => {
     });
     assert.match(table, /^MEMBER +ENDPOINT +ROLE +TERM +COMMIT +APPLIED +LAG +DB SIZE +HEALTHY\n/);
     assert.equal(table.match(/ yes\n/g)?.length, 3);
+    assert.match(table, / yes\n$/);
+    const { stdout: verbose } = await cluster.run(['status', '--verbose']);
+    assert.match(verbose, /\n\ncluster [0-9a-f]{16}: m1, m2, m3\nversion [\d.]+: m1, m2, m3\n$/);
     await until('a follower that leads when it is told to', async () => {
       const { stdout } = await cluster.run(['status', '--json']);
       const views = JSON.parse(stdout) as { status: { name: string; role: string } | null }[];

@@ -70,12 +70,7 @@ async function checkCommands(t: TestContext, { hasTls }: { readonly hasTls: bool
       command.split(' ').map((word) => inPod[word] ?? word),
       { env },
     );
-    assert.equal(code, 0, `${command}: ${stderr}`);
-    assert.match(
-      stderr,
-      command === 'status' ? /^\ncluster \w+: db-0\nversion \S+: db-0\nrevision 2\n$/ : /^$/,
-      command,
-    );
+    assert.deepEqual([code, stderr], [0, command === 'status' ? '\nrevision 2\n' : ''], command);
     assert.match(stdout, /db-0/, command);
   }
 }
