@@ -36,7 +36,8 @@ export function predictClaims(situation: Situation, targets: readonly Instance[]
     const expandedBytes = isKnown && !storage.canExpand ? 0 : quantityValue(newMemberSize(view, name, capacities));
     const finalBytes = Math.max(initialBytes, expandedBytes ?? 0);
     capacities.set(name, finalBytes);
-    return { instance, initialBytes, finalBytes, lacksVolume: isKnown && !storage.hasProvisioner && !volume };
+    const lacksVolume = isKnown && storage.provisioner === 'Absent' && volume === undefined;
+    return { instance, initialBytes, finalBytes, lacksVolume };
   });
 }
 

@@ -66,8 +66,8 @@ test('an unfinished member that the operator has already removed causes no refus
 
 const outdated = { 2: { pod: podOf(2, { templateHash: 'before' }) } };
 const manual = { updateStrategy: { type: 'Manual' } } as const;
-const fixedSize = { kind: 'Present', name: 'standard', canExpand: false, hasProvisioner: true, volumes: [] } as const;
-const staticClass = { ...fixedSize, hasProvisioner: false } as const;
+const fixedSize = { kind: 'Present', name: 'standard', canExpand: false, provisioner: 'Present', volumes: [] } as const;
+const staticClass = { ...fixedSize, provisioner: 'Absent' } as const;
 const absentClass = { ...staticClass, kind: 'Absent', name: 'fast' } as const;
 const large = Object.fromEntries([0, 1, 2].map((ordinal) => [ordinal, claim(ordinal, { capacityBytes: 2 * GIB })]));
 const replacements = [

@@ -89,6 +89,12 @@ function listWarnings(situation: Situation, claims: readonly NewClaim[]): readon
     ...(storage.kind === 'NotKnown'
       ? [`cannot check that ${describeClass(storage.name)} exists: you may not list storageclasses`]
       : []),
+    ...(storage.kind !== 'NotKnown' && storage.provisioner === 'NotKnown' && claims.length > 0
+      ? [
+          `cannot check that ${describeClass(storage.name)} provisions volumes: if its provisioner is only a ` +
+            'placeholder, create a PersistentVolume for each member',
+        ]
+      : []),
     ...claims.filter(({ lacksVolume }) => lacksVolume).map((claim) => describeMissingVolume(situation, claim)),
   ];
 }

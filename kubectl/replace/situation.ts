@@ -5,11 +5,22 @@ import { quantityValue } from '../../operator/api/quantity.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { type ClusterView, setNames, viewOf } from '../../operator/decide/view/cluster-view.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
-import { nodeKind, persistentVolumeKind, statefulSetKind, storageClassKind } from '../../operator/kube/kinds.ts';
+import {
+  nodeKind,
+  persistentVolumeKind,
+  type StorageClass,
+  statefulSetKind,
+  storageClassKind,
+} from '../../operator/kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, Stored } from '../../operator/kube/types.ts';
 import { raftClusterKind, readCluster } from '../../operator/observe/cluster-kind.ts';
 import { isSuitable, parseSelector } from '../../operator/observe/node-constraints.ts';
-import { findDefaultClass, hasProvisioner, type Storage } from '../../operator/observe/spare-volumes.ts';
+import {
+  findDefaultClass,
+  hasProvisioner,
+  NO_PROVISIONER,
+  type Storage,
+} from '../../operator/observe/spare-volumes.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import type { MemberAccess } from '../access/members.ts';
 import { type OperatorPresence, operatorPresence } from '../access/operator-presence.ts';
@@ -39,10 +50,13 @@ export type NewStorage =
       readonly kind: 'Present' | 'Absent';
       readonly name: string;
       readonly canExpand: boolean;
-      readonly hasProvisioner: boolean;
+      readonly provisioner: Provisioner;
       /** The PersistentVolumes of the class, except spares that no member could use; null if the user may not list them. */
       readonly volumes: Storage['volumes'] | null;
     };
+
+/** `NotKnown`: a bare name, which may be a placeholder such as `manual`, or a provisioner that has not been used yet. */
+type Provisioner = 'Present' | 'Absent' | 'NotKnown';
 
 /** @throws UserError, KubeError */
 export async function readSituation(
@@ -85,9 +99,15 @@ async function readStorage(api: KubeApi, { spec }: RaftCluster): Promise<NewStor
     kind: found === undefined ? 'Absent' : 'Present',
     name,
     canExpand: found?.allowVolumeExpansion === true,
-    hasProvisioner: found !== undefined && hasProvisioner(found, volumes ?? []),
+    provisioner: found === undefined ? 'Absent' : checkProvisioner(found, volumes ?? []),
     volumes: ofClass === undefined ? null : await dropUnusableSpares(api, spec, ofClass),
   };
+}
+
+function checkProvisioner(storageClass: Stored<StorageClass>, volumes: Storage['volumes']): Provisioner {
+  if (hasProvisioner(storageClass, volumes)) return 'Present';
+  const hasStaticVolumes = volumes.some(({ spec }) => spec?.storageClassName === storageClass.metadata.name);
+  return storageClass.provisioner === NO_PROVISIONER || hasStaticVolumes ? 'Absent' : 'NotKnown';
 }
 
 /** Drops the Available volumes whose nodes accept no member, such as those of the previous node pool. */

@@ -5,7 +5,7 @@ import type { Node, PersistentVolume, StorageClass } from '../kube/kinds.ts';
 import type { ObjectName, Stored } from '../kube/types.ts';
 import { parseSelector } from './node-constraints.ts';
 
-const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
+export const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 const DEFAULT_CLASS_ANNOTATIONS = [
   'storageclass.kubernetes.io/is-default-class',
   'storageclass.beta.kubernetes.io/is-default-class',

@@ -56,7 +56,7 @@ export function situationOf({ spec = {}, status, slots, observed, template, ...r
       kind: 'Present',
       name: spec.storage?.storageClassName ?? 'standard',
       canExpand: true,
-      hasProvisioner: true,
+      provisioner: 'Present',
       volumes: [],
     },
     ...rest,

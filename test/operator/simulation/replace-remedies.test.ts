@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Run } from '../../../kubectl/replace/run-plan.ts';
 import { readyReason } from './administrator/stage.ts';
-import { bytesOf, requestedSize } from './disk-growth.ts';
+import { bytesOf, requestedSize, storageClass } from './disk-growth.ts';
 import { NEW_POOL, nodeOf } from './nodes.ts';
 import { memberPods } from './pods.ts';
 import { CLAIM, type Output, Scene, STEP_MS } from './replace-scene.ts';
@@ -237,6 +237,38 @@ test('a spare volume counts only on a node that can run the pod, unless the user
 
   nodes.volumes.addSpare(nodes.names.at(-1)!);
   assertEnds(await scene.command(follower!), 'Done');
+});
+
+/** Makes the spec select a new class without volumes. */
+function selectNewClass({ stage }: Scene, provisioner: string): Promise<void> {
+  stage.store.create({ ...storageClass, metadata: { name: 'new' }, provisioner, allowVolumeExpansion: false });
+  stage.editSpec({ storage: { storageClassName: 'new' } });
+  return stage.settle();
+}
+
+test('the first move to a class whose provisioner has a bare name gets only a warning', async () => {
+  const scene = await Scene.create();
+  await selectNewClass(scene, 'nfs');
+  const moved = await scene.command(BY_CLASS);
+  assertEnds(moved, 'Done');
+  assert.match(moved.text, /cannot check that StorageClass new provisions volumes/);
+  assert.deepEqual(scene.classes(), ['new', 'new', 'new']);
+});
+
+test('a provisioner with a bare name must not shrink the volumes', async () => {
+  const scene = await Scene.create();
+  await expandClaims(scene, ['4Gi', '4Gi', '4Gi']);
+  await selectNewClass(scene, 'nfs');
+  assert.match((await scene.command(BY_CLASS)).text, /nothing was changed.*raise spec.storage.size to 4Gi/s);
+});
+
+test('a class is static if it says so, or if its provisioner has a bare name and created none of its volumes', async () => {
+  const declared = await Scene.create();
+  await selectNewClass(declared, 'kubernetes.io/no-provisioner');
+  const placeholder = await Scene.create({}, 'Static');
+  placeholder.stage.store.patch('StorageClass', '', 'standard', { provisioner: 'manual' });
+  for (const scene of [declared, placeholder])
+    assert.match((await scene.command(listFollowers(scene)[0]!)).text, /has no provisioner.*delete claim/);
 });
 
 test('a mistyped class is refused, also for a member that is down', async () => {
