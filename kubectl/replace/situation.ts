@@ -1,6 +1,6 @@
 /** The input of every decision of `kubectl quorate replace`, and how it is read. Nothing comes from a cache. */
 import { UserError } from '../../node/text/user-error.ts';
-import { type SetName, setName } from '../../operator/api/names.ts';
+import { podSelector, type SetName, setName } from '../../operator/api/names.ts';
 import { quantityValue } from '../../operator/api/quantity.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { type ClusterView, setNames, viewOf } from '../../operator/decide/view/cluster-view.ts';
@@ -8,6 +8,7 @@ import { isKubeError } from '../../operator/kube/errors.ts';
 import {
   nodeKind,
   persistentVolumeKind,
+  podKind,
   type StorageClass,
   statefulSetKind,
   storageClassKind,
@@ -88,7 +89,8 @@ async function readTemplates(api: KubeApi, { metadata }: RaftCluster): Promise<r
   return (await Promise.all(templates)).flat();
 }
 
-async function readStorage(api: KubeApi, { spec }: RaftCluster): Promise<NewStorage> {
+async function readStorage(api: KubeApi, cluster: RaftCluster): Promise<NewStorage> {
+  const { spec } = cluster;
   const classes = await listIfPermitted(api, storageClassKind);
   if (classes === null) return { kind: 'NotKnown', name: spec.storage.storageClassName ?? null };
   const name = spec.storage.storageClassName ?? findDefaultClass(classes);
@@ -100,7 +102,7 @@ async function readStorage(api: KubeApi, { spec }: RaftCluster): Promise<NewStor
     name,
     canExpand: found?.allowVolumeExpansion === true,
     provisioner: found === undefined ? 'Absent' : checkProvisioner(found, volumes ?? []),
-    volumes: ofClass === undefined ? null : await dropUnusableSpares(api, spec, ofClass),
+    volumes: ofClass === undefined ? null : await dropUnusableSpares(api, cluster, ofClass),
   };
 }
 
@@ -113,18 +115,26 @@ function checkProvisioner(storageClass: Stored<StorageClass>, volumes: Storage['
 /** Drops the Available volumes whose nodes accept no member, such as those of the previous node pool. */
 async function dropUnusableSpares(
   api: KubeApi,
-  { scheduling }: RaftCluster['spec'],
+  cluster: RaftCluster,
   volumes: Storage['volumes'],
 ): Promise<Storage['volumes']> {
   const spares = volumes.filter(({ status }) => status?.phase === 'Available');
   const confined = spares.filter(({ spec }) => spec?.nodeAffinity !== undefined);
   const nodes = confined.length === 0 ? null : await listIfPermitted(api, nodeKind);
   if (nodes === null) return volumes;
+  const scheduling = { ...cluster.spec.scheduling, tolerations: await readTolerations(api, cluster) };
   const suitable = nodes.filter((node) => isSuitable(node, scheduling));
   return volumes.filter((volume) => {
     const matches = parseSelector(volume.spec?.nodeAffinity?.required);
     return !confined.includes(volume) || suitable.some(({ metadata }) => matches(metadata.labels ?? {}));
   });
+}
+
+/** A RuntimeClass or an admission policy can add tolerations that only the pods show. */
+async function readTolerations(api: KubeApi, { metadata, spec }: RaftCluster): Promise<readonly object[]> {
+  const { namespace, name } = metadata;
+  const { items } = await api.list(podKind, { namespace, labelSelector: podSelector(name, 'Voters') });
+  return [...(spec.scheduling.tolerations ?? []), ...items.flatMap((pod) => pod.spec?.tolerations ?? [])];
 }
 
 async function listIfPermitted<T extends KubeObject>(

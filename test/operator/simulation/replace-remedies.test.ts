@@ -239,6 +239,19 @@ test('a spare volume counts only on a node that can run the pod, unless the user
   assertEnds(await scene.command(follower!), 'Done');
 });
 
+test("a spare volume on a tainted node counts if the members' pods got the toleration on admission", async () => {
+  const scene = await Scene.create({}, 'Static');
+  const { nodes, store } = scene.stage;
+  nodes.volumes.addSpare('control-plane');
+  const [follower] = listFollowers(scene);
+  const planOnly = (): Partial<Run> => ({ signal: AbortSignal.abort() });
+  assertEnds(await scene.command(follower!, planOnly), 'Refused');
+
+  const tolerations = [{ key: 'node-role.kubernetes.io/control-plane', operator: 'Exists' }];
+  for (const name of members) store.patch('Pod', NAMESPACE, name, { spec: { tolerations } });
+  assertEnds(await scene.command(follower!, planOnly), 'Interrupted');
+});
+
 /** Makes the spec select a new class without volumes. */
 function selectNewClass({ stage }: Scene, provisioner: string): Promise<void> {
   stage.store.create({ ...storageClass, metadata: { name: 'new' }, provisioner, allowVolumeExpansion: false });
