@@ -7,6 +7,7 @@ import { longLivedFeatures } from './testing/long-lived-features.ts';
 import { passOn, refusal, Scenario, track } from './testing/scenario.ts';
 
 const TTL_MS = 10_000;
+const maintenance = () => Response.json({ status: 'maintenance' });
 
 const OUTAGES: Readonly<Record<string, () => Response>> = {
   "a proxy's 408": () => new Response('idle connection', { status: 408 }),
@@ -41,7 +42,6 @@ test("a proxy's JSON with status 200 neither ends a lease nor renews it", async 
   const scenario = await Scenario.start(t);
   const link = scenario.connect();
   const { lost } = await link.client.holdLease(TTL_MS / 1000);
-  const maintenance = () => Response.json({ status: 'maintenance' });
   link.intercept = maintenance;
   await scenario.pass(4_000);
   link.intercept = passOn;
@@ -50,4 +50,22 @@ test("a proxy's JSON with status 200 neither ends a lease nor renews it", async 
   link.intercept = maintenance;
   await scenario.pass(TTL_MS);
   assert.equal(lost.reason?.code, 'lease_lost');
+});
+
+test("a lock waiter and its holder outlast a proxy's JSON with status 200", async (t) => {
+  const scenario = await Scenario.start(t);
+  const link = scenario.connect();
+  const holder = await longLivedFeatures['a lock holder'](link.client);
+  const waiter = await longLivedFeatures['a lock waiter'](link.client, t.signal, scenario.direct);
+  const [held, waiting] = [track(holder.ended), track(waiter.ended)];
+  await scenario.pass(1_000);
+  link.intercept = maintenance;
+  await scenario.pass(4_000);
+  assert.deepEqual([held(), waiting()], ['pending', 'pending']);
+  // The waiter now needs a new lease.
+  await scenario.pass(TTL_MS);
+  assert.deepEqual([held(), waiting()], ['lease_lost', 'pending']);
+  await scenario.expireLeases();
+  link.intercept = passOn;
+  await scenario.passUntil(await waiter.provoke(scenario.direct));
 });

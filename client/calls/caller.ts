@@ -9,7 +9,7 @@ import { type Call, CallBudget } from './call-budget.ts';
 import type { Credentials, RunningCall, Token } from './credentials.ts';
 import { FailureSummary } from './failure-summary.ts';
 import { IDEMPOTENCY_HEADER, type Request } from './http-request.ts';
-import { readJson } from './response-body.ts';
+import { readJson, readStoreResult } from './response-body.ts';
 import { type FailureListener, isProxyError, tooLateToRetry, unknownAfter } from './retry.ts';
 import { type Read, Transport, type TransportOptions } from './transport.ts';
 
@@ -79,8 +79,12 @@ export class Caller {
     return new Caller({ ...this.#options, endpoints });
   }
 
-  json<T>(request: Request, options: CallOptions): Promise<T> {
-    return this.call(request, options, (response, _, onData) => readJson(response, onData) as Promise<T>);
+  /** Established work treats a proxy's JSON as an outage, even with status 200. */
+  json<T>(request: Request, options: InternalCallOptions): Promise<T> {
+    return this.call(request, options, (response, _, onData) => {
+      const read = options[IS_ESTABLISHED] === true ? readStoreResult : readJson;
+      return read(response, onData) as Promise<T>;
+    });
   }
 
   /** Makes a call. `read` runs inside the attempt, so a truncated response is retried like a missing one. */

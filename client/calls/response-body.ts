@@ -27,6 +27,16 @@ export async function readJson(response: Response, onData: () => void): Promise<
   return hasParts(response) ? JSON.parse(utf8.decode(await readBytes(response, onData))) : response.json();
 }
 
+/** A member's result has `revision`. A test double's may have only the field that the call needs. */
+const RESULT_FIELDS = ['revision', 'items', 'results', 'ttl_seconds'];
+
+/** Reads the result of a range, a write or a lease grant, and rejects a proxy's own JSON. */
+export async function readStoreResult(response: Response, onData: () => void): Promise<unknown> {
+  const body = (await readJson(response, onData)) as Record<string, unknown> | null;
+  if (RESULT_FIELDS.some((field) => body?.[field] !== undefined)) return body;
+  throw new Error('the response is not a result from a member; check that no proxy has replaced it');
+}
+
 function hasParts(response: Response): boolean {
   return READ_PARTS in response || hasWebStream(response);
 }
