@@ -20,7 +20,8 @@ export async function createSelfSigned(
   { hosts, validityYears }: NonNullable<TlsSettings['selfSigned']>,
 ): Promise<void> {
   const keys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-  const names = hosts.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }) as const);
+  // A certificate cannot contain the zone of an IPv6 address, such as %eth0.
+  const names = hosts.map((host) => ({ type: isIP(host) === 0 ? 'dns' : 'ip', value: host.split('%')[0]! }) as const);
   const notBefore = new Date();
   const certificate = await X509CertificateGenerator.createSelfSigned({
     name: 'O=Quorate',

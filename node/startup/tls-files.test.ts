@@ -226,17 +226,18 @@ test('TLS versions and cipher suites restrict clients, also after a renewal', as
 });
 
 test('a self-signed certificate is created once, and peers that have one accept each other', async (t) => {
+  const hosts = ['localhost', '::', 'fe80::1%eth0'];
   const selfSigned = (): TlsSettings => {
     const directory = join(dirname(makeTlsPaths(t).certPath), 'fixtures', 'peer');
     const files = { certFile: join(directory, 'cert.pem'), keyFile: join(directory, 'key.pem'), caFile: null };
-    return { ...files, requireClientCert: false, selfSigned: { hosts: ['localhost', '::'], validityYears: 2 } };
+    return { ...files, requireClientCert: false, selfSigned: { hosts, validityYears: 2 } };
   };
   const own = selfSigned();
   const call = await peerListener(t, own);
   assert.equal(await call(selfSigned()), 'accepted');
   assert.match(await call(await certificate(t, ['a'])), /^caller: the certificate was not issued by a trusted CA/);
   const created = new X509Certificate(readFileSync(own.certFile));
-  assert.equal(created.subjectAltName, 'DNS:localhost, IP Address:0:0:0:0:0:0:0:0');
+  assert.equal(created.subjectAltName, 'DNS:localhost, IP Address:0:0:0:0:0:0:0:0, IP Address:FE80:0:0:0:0:0:0:1');
   assert.equal(created.validToDate.getTime() - created.validFromDate.getTime(), 2 * 365 * 86_400_000);
   assert.equal(statSync(own.keyFile).mode & 0o777, 0o600);
   await load(own);
