@@ -67,7 +67,7 @@ test('a certificate without a user checks health, and clients that also have a p
   await t.test('etcdctl without a password', async () => {
     for (const command of ['endpoint health --cluster', 'endpoint status', 'member list', 'alarm list'])
       await run(command);
-    await assert.rejects(run('get before'), /permission denied/);
+    await assert.rejects(run('get before'), /user name is empty/);
     await assert.rejects(run('lease grant 60'), /user name is empty/);
     const log = join(source.directory, 'm1.log');
     await until(() => /"user":"probe".*certificate_user_unknown/.test(readFileSync(log, 'utf8')));

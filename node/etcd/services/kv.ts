@@ -92,9 +92,17 @@ async function range(etcd: EtcdContext, request: RangeRequest, call: Call): Prom
     const result = await etcd.memberOf(call).range(toRange(request), readOptions(etcd, call, consistency));
     return { header: etcd.header(result.revision), result };
   } catch (error) {
-    // `etcdctl endpoint health` reads a key, and counts only this refusal as healthy.
-    throw error instanceof UnknownCertificateUser && etcd.hasEtcdFlags ? etcdError('permissionDenied') : error;
+    const isProbe = error instanceof UnknownCertificateUser && etcd.hasEtcdFlags && isHealthRead(request);
+    throw isProbe ? etcdError('permissionDenied') : error;
   }
+}
+
+/**
+ * `etcdctl endpoint health` sends this read, and counts `permission denied` as healthy. Other reads must not get that
+ * error, because it does not make a client log in, and clientv3 3.5 reads without a token while it renews one.
+ */
+function isHealthRead({ key, rangeEnd }: RangeRequest): boolean {
+  return rangeEnd.length === 0 && key.toString() === 'health';
 }
 
 function decodeTxnWithinBudget(etcd: EtcdContext, message: Buffer, call: Call): DecodedTxn {

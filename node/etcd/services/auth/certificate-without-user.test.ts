@@ -24,8 +24,11 @@ const HEALTH_CHECKS: readonly Row[] = [
   ['Cluster/MemberList', 'MemberList', { linearizable: true }],
   ['Maintenance/Alarm', 'Alarm', {}],
 ];
-const RANGE: Row = ['KV/Range', 'Range', { key }];
+const HEALTH_READ: Row = ['KV/Range', 'Range', { key: Buffer.from('health') }];
+/** A client that also has a password logs in after `USER_EMPTY`, but not after `permission denied`. */
 const OTHER_CALLS: readonly Row[] = [
+  ['KV/Range', 'Range', { key }],
+  ['KV/Range', 'Range', { key: Buffer.from('health'), range_end: Buffer.from('healti') }],
   ['KV/Put', 'Put', { key }],
   ['KV/Txn', 'Txn', { success: [{ request_range: { key } }] }],
   ['Lease/LeaseGrant', 'LeaseGrant', { TTL: 60 }],
@@ -67,7 +70,7 @@ test("with etcd's flags, it can check health and nothing else", async (t) => {
   await assertAll(HEALTH_CHECKS, OK);
   assert.equal(etcd.member.calls.filter(([name]) => name === 'readBarrier').length, 2);
   assert.deepEqual(logged, []);
-  await assertAll([RANGE], '7 etcdserver: permission denied');
+  await assertAll([HEALTH_READ], '7 etcdserver: permission denied');
   await assertAll(OTHER_CALLS, USER_EMPTY);
   assert.deepEqual(logged, [['certificate_user_unknown', 'probe']]);
 });
@@ -75,7 +78,7 @@ test("with etcd's flags, it can check health and nothing else", async (t) => {
 test('a certificate without a common name can check health too', async (t) => {
   const { assertAll } = await start(t, AS_ETCD, { subject: 'O=probes' });
   await assertAll(HEALTH_CHECKS, OK);
-  await assertAll([RANGE], '7 etcdserver: permission denied');
+  await assertAll([HEALTH_READ], '7 etcdserver: permission denied');
   await assertAll(OTHER_CALLS, USER_EMPTY);
 });
 
@@ -92,22 +95,22 @@ test('a certificate without a common name names no author while authentication i
 
 test('without --client-cert-auth, it counts as no credentials', async (t) => {
   const { assertAll } = await start(t, AS_ETCD, { subject: 'O=probes', commonName: 'None' });
-  await assertAll([...HEALTH_CHECKS, RANGE], USER_EMPTY);
+  await assertAll([...HEALTH_CHECKS, HEALTH_READ], USER_EMPTY);
 });
 
 test('a token decides alone, whether it is valid or not', async (t) => {
   const { etcd, assertAll } = await start(t, AS_ETCD);
-  await assertAll([...HEALTH_CHECKS, RANGE], '16 etcdserver: invalid auth token', { token: 'expired' });
-  await assertAll([...HEALTH_CHECKS, RANGE], OK, { token: await etcd.tokenOf('root', 'secret') });
+  await assertAll([...HEALTH_CHECKS, HEALTH_READ], '16 etcdserver: invalid auth token', { token: 'expired' });
+  await assertAll([...HEALTH_CHECKS, HEALTH_READ], OK, { token: await etcd.tokenOf('root', 'secret') });
 });
 
 test('a certificate from another CA cannot check health', async (t) => {
   const { assertAll } = await start(t, AS_ETCD, { issuer: foreignCa });
   const rejected = `${USER_EMPTY}: the client certificate was rejected (UNABLE_TO_VERIFY_LEAF_SIGNATURE)`;
-  await assertAll([...HEALTH_CHECKS, RANGE], rejected);
+  await assertAll([...HEALTH_CHECKS, HEALTH_READ], rejected);
 });
 
 test("without etcd's flags, it counts as no credentials", async (t) => {
   const { assertAll } = await start(t, {});
-  await assertAll([...HEALTH_CHECKS, RANGE], USER_EMPTY);
+  await assertAll([...HEALTH_CHECKS, HEALTH_READ], USER_EMPTY);
 });
