@@ -48,22 +48,29 @@ test('a package that the bundles load has one version, so that a checkout runs t
   assert.deepEqual(copies, [], 'add an entry to overrides in package.json');
 });
 
-/** Yarn refuses to install anything if one package requires a newer Node than the installed one. */
-test("the npm package's dependencies support the oldest Node that package.json allows", () => {
+/** Yarn refuses to install anything if one package does not support the installed Node. */
+test("the npm package's dependencies support every Node that package.json allows", () => {
   const { packages } = JSON.parse(text) as LockFile;
   const oldest = /^>=(\d+)\.(\d+)$/.exec((packages['']!.engines as { readonly node: string }).node)!;
   const rankOf = (major: string, minor = '0'): number => Number(major) * 1000 + Number(minor);
   const restricted = Object.entries(packages).filter(([place, { dev, engines }]) => {
     if (bundledOnly.some((name) => `${place}/`.startsWith(`node_modules/${name}/`))) return false;
     const wanted = (engines as { readonly node?: string } | undefined)?.node ?? '*';
-    // In a range such as `^18.17 || >=20.5`, one alternative must have a lower bound at or below the oldest version.
-    const lowest = [...wanted.matchAll(/(\d+)(?:\.(\d+))?[^|]*/g)].map(([, major, minor]) => rankOf(major!, minor));
-    return dev !== true && lowest.length > 0 && Math.min(...lowest) > rankOf(oldest[1]!, oldest[2]);
+    // A range such as `^20.19 || >=22.12` has gaps, so only its open-ended alternative counts.
+    const open = />=?\s*v?(\d+)(?:\.(\d+))?/.exec(wanted);
+    const allowsAll = wanted === '*' || (open !== null && rankOf(open[1]!, open[2]) <= rankOf(oldest[1]!, oldest[2]));
+    return dev !== true && !allowsAll;
   });
   assert.deepEqual(
     restricted.map(([place]) => place),
     [],
   );
+});
+
+test('no runtime package is only a peer dependency, which Yarn would not install', () => {
+  const { packages } = JSON.parse(text) as LockFile;
+  const peers = Object.keys(packages).filter((place) => packages[place]!.peer && !packages[place]!.dev);
+  assert.deepEqual(peers, []);
 });
 
 test('the lock file names no registry', () => {

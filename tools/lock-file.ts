@@ -15,6 +15,7 @@ type Package = {
   readonly version?: string;
   readonly dev?: boolean;
   readonly optional?: boolean;
+  readonly peer?: boolean;
   readonly integrity?: string;
   readonly link?: boolean;
   readonly bin?: Record<string, string>;

@@ -10,8 +10,6 @@ export const externalPackages: readonly string[] = [
   '@azure/identity',
   '@azure/storage-blob',
   '@peculiar/x509',
-  // A peer dependency of @peculiar/x509, which Yarn does not install automatically.
-  '@peculiar/asn1-schema',
   'reflect-metadata',
   'undici',
   'yaml',
