@@ -1,4 +1,5 @@
 /** Closed-loop loads: each client sends its next request when it receives a response. */
+import { InvalidArgumentError } from 'commander';
 import { LocalCluster } from '../test/harness/local-cluster.ts';
 import { drive, getRequest, putRequest } from './http-load.ts';
 import { type Call, InProcessMember } from './in-process.ts';
@@ -36,6 +37,16 @@ const inProcess: readonly { readonly call: Call; readonly callers: number }[] = 
   { call: 'read', callers: 1000 },
 ];
 
+const IN_PROCESS = 'in process';
+
+const titleOf = ({ name, clients }: Scenario): string => `${name} ${clients}`;
+
+export function parseSelection(text: string): string {
+  const titles = [...scenarios.map(titleOf), IN_PROCESS];
+  if (titles.some((title) => title.includes(text))) return text;
+  throw new InvalidArgumentError(`No workload matches. Choose from: ${titles.join('; ')}.`);
+}
+
 export async function measureLoads(measureMs: number, only: string): Promise<void> {
   const rows = [...(await measureCluster(measureMs, only)), ...(await measureInProcess(measureMs, only))];
   printTable(rows);
@@ -44,7 +55,7 @@ export async function measureLoads(measureMs: number, only: string): Promise<voi
 async function measureInProcess(measureMs: number, only: string): Promise<readonly Measured[]> {
   const keys = Array.from({ length: KEYS }, (_, i) => Buffer.from(keyOf(i)));
   const rows: Measured[] = [];
-  if (!'in process'.includes(only)) return rows;
+  if (!IN_PROCESS.includes(only)) return rows;
   const member = await InProcessMember.start();
   try {
     for (const { call, callers } of inProcess) rows.push(await member.measure(call, callers, measureMs, keys, value));
@@ -55,7 +66,7 @@ async function measureInProcess(measureMs: number, only: string): Promise<readon
 }
 
 async function measureCluster(measureMs: number, only: string): Promise<readonly Measured[]> {
-  const wanted = scenarios.filter(({ name, clients }) => `${name} ${clients}`.includes(only));
+  const wanted = scenarios.filter((scenario) => titleOf(scenario).includes(only));
   if (wanted.length === 0) return [];
   const cluster = await LocalCluster.form(3);
   try {

@@ -23,7 +23,7 @@ import { largeLoads } from './large/loads.ts';
 import { measureLarge, parseLoads } from './large/measure.ts';
 import { titleOf } from './large/run.ts';
 import { measureLinks, parseCases } from './links/measure.ts';
-import { measureLoads } from './loads.ts';
+import { measureLoads, parseSelection } from './loads.ts';
 import { measureOperator } from './operator/measure.ts';
 import { measureSwitchovers } from './switchover.ts';
 
@@ -35,7 +35,7 @@ program
   .command('loads', { isDefault: true })
   .description('measure throughput, latency, CPU time and memory (default)')
   .option('--seconds <n>', 'duration of each workload', parsePositive, 5)
-  .option('--only <names>', 'run only the workloads whose names contain this text', '')
+  .option('--only <names>', 'run only the workloads whose names contain this text', parseSelection, '')
   .action(({ seconds, only }: { seconds: number; only: string }) => measureLoads(seconds * 1000, only));
 
 program
