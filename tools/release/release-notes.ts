@@ -39,7 +39,8 @@ mirror, and \`quorate-image-${version}.tar\` contains it for x64 and arm64. You 
 $ ctr --namespace k8s.io images import quorate-image-${version}.tar
 \`\`\`
 
-Outside Kubernetes, run \`npm install --global ./quorate-linux-x64-${version}.tgz\`, or use the tarball for arm64.
+On Debian or Ubuntu, run \`sudo apt install ./quorate_${version}_amd64.deb\`. On other machines, run
+\`npm install --global ./quorate-linux-x64-${version}.tgz\`. Both packages also exist for arm64.
 `;
 }
 
