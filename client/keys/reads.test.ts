@@ -166,3 +166,9 @@ test('a transaction returns the result of each operation', async (t) => {
     ['old', 1, 2, ['b', 'bb']],
   );
 });
+
+test('count asks for no keys, because the range can be large', async (t) => {
+  const { client, sent } = (await Scenario.start(t)).connect();
+  await client.count({ prefix: 'a/' });
+  assert.equal(sent.at(-1)!.query.get('count_only'), 'true');
+});

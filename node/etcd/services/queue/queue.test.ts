@@ -147,3 +147,18 @@ test('a leader key that no candidate can have neither proclaims nor resigns, and
   assert.equal((await ask(etcd, 'lock.Lock', 'Unlock', {}).ended).message, 'etcdserver: key is not provided');
   assert.deepEqual(await keys(etcd), []);
 });
+
+test('a waiter gets the lock if the release is compacted before its watch starts', async (t) => {
+  const etcd = await startTestEtcd(t);
+  const { key } = await ask(etcd, 'lock.Lock', 'Lock', { name, lease: await lease(etcd) }).next();
+  const { watch } = etcd.member;
+  t.mock.method(etcd.member, 'watch', async (...args: Parameters<typeof watch>) => {
+    await etcd.call('KV/DeleteRange', 'DeleteRangeRequest', { key });
+    const { header } = await etcd.call('KV/Put', 'PutRequest', { key: Buffer.from('other') });
+    await etcd.call('KV/Compact', 'CompactionRequest', { revision: header.revision, physical: true });
+    return watch.apply(etcd.member, args);
+  });
+  const waiter = await lease(etcd);
+  const held = await ask(etcd, 'lock.Lock', 'Lock', { name, lease: waiter }).next();
+  assert.equal(String(held['key']), `jobs/${waiter.toString(16)}`);
+});
