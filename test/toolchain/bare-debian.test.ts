@@ -1,4 +1,4 @@
-// @test {"needs": ["git-history", "mmdebstrap"], "releaseOnly": true}
+// @test {"needs": ["git-history", "mmdebstrap"], "releaseOnly": true, "runsAlone": true}
 
 /** Runs the README's commands as an ordinary user, on a Debian system that has only the README's prerequisites. */
 import assert from 'node:assert/strict';
