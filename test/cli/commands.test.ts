@@ -224,6 +224,8 @@ test('an invalid snapshot produces an error with a remedy', async () => {
 });
 
 test('usage errors get one line and exit code 2', async () => {
+  // In a checkout, `up` would find the cluster of an earlier `npm start`.
+  await using directory = await temporaryDirectory();
   for (const [args, message] of [
     [['get'], /specify a key/],
     [['put', 'a', 'b', '--if-revision', 'x'], /argument 'x' is invalid\. It must be a whole number/],
@@ -235,7 +237,7 @@ test('usage errors get one line and exit code 2', async () => {
     [['status', '--cert', 'x'], /--cert and --key must be used together/],
     [['up', '--data-dir=~/x'], /begins with '~'/],
   ] as [string[], RegExp][]) {
-    const { code, stdout, stderr } = await run(args);
+    const { code, stdout, stderr } = await run(args, { cwd: directory.path });
     assert.deepEqual([code, stdout], [2, ''], args.join(' '));
     assert.match(stderr, /^quorate: .*\n(\(.*\)\n)*$/);
     assert.match(stderr, message);

@@ -79,7 +79,7 @@ export function start(
 
 export function run(
   args: readonly string[],
-  options: { env?: Readonly<Record<string, string>>; input?: string | Buffer } = {},
+  options: { env?: Readonly<Record<string, string>>; input?: string | Buffer; cwd?: string } = {},
 ): Promise<Finished> {
   return start(args, options).ended;
 }
