@@ -133,3 +133,11 @@ test('a retry that spent most of its time in the queue reports a timeout, not an
   // Only the first retry did not wait. The jitter decides which one that is.
   assert.deepEqual((await Promise.all(codes)).toSorted(), ['timeout', 'timeout', 'timeout', 'timeout', 'unreachable']);
 });
+
+test('a retry that spent most of its time in the queue still reports a refusal', DEADLINE, async (t) => {
+  const response = Promise.withResolvers<null>();
+  const { advance, codes } = await queueRetries(t, increment, () => response.promise);
+  await advance(990);
+  response.reject(new QuorateError('permission_denied', 'the role was revoked'));
+  assert.deepEqual(new Set(await Promise.all(codes)), new Set(['permission_denied']));
+});

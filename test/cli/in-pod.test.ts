@@ -72,6 +72,8 @@ async function checkCommands(t: TestContext, { hasTls }: { readonly hasTls: bool
     );
     assert.deepEqual([code, stderr], [0, command === 'status' ? '\nrevision 2\n' : ''], command);
     assert.match(stdout, /db-0/, command);
+    // Scripts treat each line after the header as a member.
+    if (command === 'status') assert.match(stdout, /^.+\n.*db-0.*\n$/);
   }
 }
 

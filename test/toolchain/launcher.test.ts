@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import os from 'node:os';
@@ -129,6 +129,27 @@ test('a package installed from a git URL without scripts gets a one-line error w
   } finally {
     await rm(directory, { recursive: true });
   }
+});
+
+test("an error has the journal's priority prefix only if standard error is the journal", (t) => {
+  const file = path.join(createTestDirectory(t), 'journal');
+  const journal = openSync(file, 'w');
+  t.after(() => closeSync(journal));
+  const { dev, ino } = fstatSync(journal);
+  const program = `
+    Object.defineProperty(process, 'version', { value: 'v20.1.0' });
+    process.versions.pnp = '3'; // Rules out the pinned Node.
+    require('./bin/launch.cjs').launch(require.resolve('./bin/enter.cjs'), []);`;
+  const env = { ...process.env, JOURNAL_STREAM: `${dev}:${ino}` };
+  const launch = (stderr: number | 'pipe') =>
+    spawnSync(process.execPath, ['--input-type=commonjs', '--eval', program], {
+      cwd: root,
+      env,
+      stdio: ['ignore', 'ignore', stderr],
+    });
+  launch(journal);
+  assert.match(readFileSync(file, 'utf8'), /^<3>quorate: this is Node v20/);
+  assert.match(String(launch('pipe').stderr), /^quorate: this is Node v20/);
 });
 
 test('a pinned Node without execute permission gets a one-line error with the command that fixes it', {

@@ -222,6 +222,27 @@ test('an idle watch gets the progress notifications that it requested', async (t
   });
 });
 
+test('a watch gets no progress notification for an interval in which it got events', async (t) => {
+  const watchProgressIntervalMs = 3_600_000;
+  const etcd = await startTestEtcd(t, { watchProgressIntervalMs });
+  const timers = t.mock.method(etcd.member.admission.clock, 'after').mock;
+  const endInterval = () => {
+    const timer = timers.calls.findLast((call) => call.arguments[0] === watchProgressIntervalMs)!;
+    timer.result!.cancel();
+    timer.arguments[1]();
+  };
+  const stream = open(etcd);
+  const next = () => stream.next().then((reply) => [reply['watch_id'], ...reported(reply)].join(' '));
+  await create(stream, { key: bytes('a'), watch_id: 1, progress_notify: true });
+  await create(stream, { key: bytes('b'), watch_id: 2, progress_notify: true });
+  await put(etcd, 'a');
+  assert.equal(await next(), '1 put a=v@2');
+  endInterval();
+  assert.equal(await next(), '2');
+  endInterval();
+  assert.deepEqual([await next(), await next()], ['1', '2']);
+});
+
 /** clientv3 resumes after the last revision that it received, regardless of the requested start revision. */
 test('a watch at a future revision gets no progress notifications before that revision', async (t) => {
   const etcd = await startTestEtcd(t, { watchProgressIntervalMs: 1 });
