@@ -16,6 +16,7 @@ function put(bytes: number): Put {
 const floods: [name: string, command: Command, admitted: number][] = [
   ['large values', put(1 << 20), 4],
   ['transactions', { kind: 'Txn', compares: [], success: Array(128).fill(put(0)), failure: [] }, 32],
+  ['range deletes', del('a', 'b'), 32],
 ];
 
 for (const [name, flood, admitted] of floods) {
@@ -94,7 +95,7 @@ test('a range delete costs more the more keys it covers', async () => {
     return writes.pendingCount;
   };
   const inTxn: Command = { kind: 'Txn', compares: [], success: [], failure: [del('k', 'l')] };
-  assert.deepEqual([del('k0010', 'k0011'), del('k00', 'k02'), del('k', 'l'), inTxn].map(countAdmitted), [64, 16, 4, 4]);
+  assert.deepEqual([del('k0010', 'k0011'), del('k00', 'k02'), del('k', 'l'), inTxn].map(countAdmitted), [32, 13, 4, 4]);
 });
 
 test("a standby's replays keep their order when the queue is full", () => {

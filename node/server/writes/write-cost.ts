@@ -11,8 +11,13 @@ import type { ProposalOptions } from '../types.ts';
 
 /** Costs are in bytes. Applying an operation takes about as long as replicating this many. */
 const OPERATION_COST = 1 << 10;
-/** A range read normally runs after its write is applied. A range delete also pays for its keys. */
+/** A range read normally runs after its write is applied. */
 const RANGE_COST = 64 * OPERATION_COST;
+/**
+ * A range delete scans while it is applied, so even an empty one waits for iterations of the event loop, which a flood
+ * of requests makes long. A higher cost would slow bursts of small deletes. It also pays for its keys.
+ */
+const RANGE_DELETE_COST = 128 * OPERATION_COST;
 /** A guess for a comparison over a range, and for a put that converts keys of a range tombstone. */
 const SCAN_COST = 256 * OPERATION_COST;
 /** A large delete leaves a range tombstone, and its keys are removed in the background. */
@@ -68,6 +73,7 @@ function skipsQueue(cost: number, requestCount: number, pendingCount: number): b
 }
 
 function operationsCost(command: Command): number {
+  if (command.kind === 'DeleteRange' && command.rangeEnd !== null) return RANGE_DELETE_COST;
   if (command.kind !== 'Txn') return 'rangeEnd' in command && command.rangeEnd !== null ? RANGE_COST : OPERATION_COST;
   const branchCost = (branch: readonly Command[]): number =>
     branch.reduce((cost, operation) => cost + operationsCost(operation), 0);
