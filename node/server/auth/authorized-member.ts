@@ -166,8 +166,17 @@ class Caller {
   }
 
   async #read(invocation: Invocation): Promise<unknown> {
-    const before = this.#member.auth();
-    this.#check(before, invocation);
+    let before = this.#member.auth();
+    try {
+      this.#check(before, invocation);
+    } catch (error) {
+      const options = optionsOf(invocation) as ReadOptions | undefined;
+      if (!isDenial(error) || options?.consistency !== 'linearizable') throw error;
+      // etcd confirms its quorum before it denies a read, so health checks count a denial as healthy.
+      await this.#member.readBarrier(options);
+      before = this.#member.servingAuth();
+      this.#check(before, invocation);
+    }
     const result = await this.#run(invocation);
     // The applied state is now at least as new as the state that was read.
     const after = this.#member.servingAuth();
@@ -377,6 +386,13 @@ export const AuthorizedMember = Caller as new (...args: ConstructorParameters<ty
 export function isRefusal(error: unknown): error is RequestError {
   return (
     error instanceof RequestError && ['unauthenticated', 'auth_outdated', 'permission_denied'].includes(error.code)
+  );
+}
+
+/** Whether the etcd API may report the error as `permission denied`. */
+function isDenial(error: unknown): boolean {
+  return (
+    error instanceof UnknownCertificateUser || (error instanceof RequestError && error.code === 'permission_denied')
   );
 }
 
