@@ -124,6 +124,18 @@ export const operatorAlerts: readonly Alert[] = [
       'Draining several nodes at once can break quorum. The DisruptionBudget condition shows why there is no budget.',
   },
   {
+    name: 'QuorateVotersShareNode',
+    severity: 'warning',
+    // Outlasts a drain, and the rebalancing that follows it.
+    for: '1h',
+    expr: (labels) =>
+      `${condition('SurvivesNodeLoss', 'False', labels, ['Hibernating', 'TooFewVoters', 'TooFewNodes'])} == 1`,
+    summary: '{{ $labels.namespace }}/{{ $labels.name }} would lose quorum with a single node',
+    description:
+      'Too many voters run on one node, although there are enough nodes to separate them. The SurvivesNodeLoss ' +
+      'condition shows the node and the voters.',
+  },
+  {
     name: 'QuorateStorageNotReady',
     severity: 'warning',
     for: '15m',

@@ -13,6 +13,7 @@ import {
   slotOf,
 } from '../status/testing/healthy.ts';
 import { decide } from './decide.ts';
+import { desiredStateOf } from './desired-state.ts';
 import { viewOf } from './view/cluster-view.ts';
 
 const target = { replicas: 3, readReplicas: 0, generation: 1 };
@@ -81,4 +82,23 @@ test('the budget does not count a learner whose promotion has to wait until a ba
   assert.equal(budgetOf(0), 2, "only the leader knows the learner's progress");
   assert.equal(budgetOf(1, 2), 2, 'too few voters are healthy');
   assert.equal(budgetOf(1), 3, 'the promotion can proceed');
+});
+
+test('voters are placed as initial members only before the bootstrap, and only on new volumes', () => {
+  const places = (status: object, volume: object | null, spec = {}) => {
+    const fresh = clusterOf(spec, { image, target, hasFormed: false, ...status });
+    const slot = slotOf(0, { pod: null, report: null });
+    const own = { ...slot.volume!, clusterId: null, ownerUid: fresh.metadata.uid };
+    const slots = [{ ...slot, volume: volume && { ...own, ...volume } }];
+    return desiredStateOf(viewOf(observedOf({ cluster: fresh, slots, configuration: null })), true).placesInitialVoters;
+  };
+  assert.equal(places({}, null), true);
+  assert.equal(places({}, {}), true);
+  assert.equal(places({}, { ownerUid: 'earlier', isBlank: true }), true);
+  assert.equal(places({}, { ownerUid: 'earlier' }), false);
+  assert.equal(places({}, { ownerUid: null }), false, 'restored from a volume snapshot');
+  assert.equal(places({}, { clusterId: 'a1' }), false);
+  assert.equal(places({}, null, { bootstrap: { etcd: {} } }), false);
+  assert.equal(places({ founding: { cluster_id: 'a1', founders: [] } }, {}), false);
+  assert.equal(places({ hasFormed: true }, {}), false);
 });

@@ -3,6 +3,7 @@
  * the leader.
  */
 import { isLeaving } from '../api/deletion.ts';
+import { isImportPending } from '../api/etcd-import.ts';
 import type { SetName } from '../api/names.ts';
 import { chooseNext } from './rollout/rolling-update.ts';
 import type { DesiredState } from './types.ts';
@@ -11,6 +12,7 @@ import {
   endOfData,
   endOfMembers,
   hasQuorumAfterPromotion,
+  instancesOf,
   pendingVoters,
   quorumOf,
   reportOfLeader,
@@ -30,6 +32,7 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
     image: status.image ?? spec.image ?? observed.operatorImage,
     templates: chooseTemplates(view),
     ...(isTesting && { revisionToTest: computeRevision(view), nodeToRequest: chooseNodeToRequest(view) }),
+    placesInitialVoters: placesInitialVoters(view),
     setReplicas: { Voters: replicasOf(view, 'Voters'), Readers: replicasOf(view, 'Readers') },
     minAvailable: minAvailable(view),
     roleLabels: roleLabels(view),
@@ -47,6 +50,18 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
       status.image !== undefined &&
       status.target !== undefined,
   };
+}
+
+/** A volume that existed before the RaftCluster may be tied to a node. So is every volume once its pod has run. */
+function placesInitialVoters(view: ClusterView): boolean {
+  const { cluster, status } = view;
+  if (status.hasFormed === true || status.founding !== undefined || isImportPending(cluster)) return false;
+  return instancesOf(view, 'Voters').every(
+    ({ volume }) =>
+      volume === null ||
+      volume.isBlank === true ||
+      (volume.ownerUid === cluster.metadata.uid && volume.clusterId === null),
+  );
 }
 
 /** Without a raised request, the voter needs no new node, and the Job may use any that has capacity. */

@@ -53,6 +53,8 @@ export type DesiredState = {
   readonly revisionToTest?: string;
   /** Makes the Job ask an autoscaler for a node that fits the next voter's whole pod, and can attach its disk. */
   readonly nodeToRequest?: { readonly diskAffinity?: DiskAffinity | undefined } | undefined;
+  /** Whether new voter pods are initial members with empty volumes, which can still choose any node. */
+  readonly placesInitialVoters?: boolean;
   /** The initial size of each StatefulSet. Only `ScaleSet` resizes an existing one. */
   readonly setReplicas: Readonly<Record<SetName, number>>;
   /** The PodDisruptionBudget's `minAvailable`; null for no budget. */

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type RaftClusterSpecInput, raftClusterSpec } from '../api/spec.ts';
 import type { Node, PersistentVolume } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
-import { crowdedNode, nodesFor } from './critical-node.ts';
+import { crowdedNode, lacksNodes, nodesFor } from './critical-node.ts';
 import type { Slot } from './types.ts';
 
 const placed = (...nodes: string[]) => {
@@ -59,4 +59,17 @@ test('a voter can move to a healthy node without voters that its taints, labels 
 test('no voter moves if the spec does not ask to spread the members', () => {
   assert.deepEqual(found({ defaults: 'None' }), []);
   assert.deepEqual(found({ affinity: { podAffinity: {} } }), []);
+});
+
+test('nodes are lacking only if no placement survives the loss of one', () => {
+  const lacks = (voterCount: number, all: Stored<Node>[], scheduling = {}) =>
+    lacksNodes(raftClusterSpec.parse({ scheduling }), all, new Set(['taken']), voterCount);
+  const three = [...nodes, node('third')];
+  assert.equal(lacks(3, nodes), true, 'cordoned, tainted and unready nodes do not count');
+  assert.equal(lacks(3, nodes, { tolerations: [{ key: 'dedicated', operator: 'Exists' }] }), false);
+  assert.deepEqual(
+    [3, 4, 5, 7].map((count) => lacks(count, three)),
+    [false, true, false, false],
+  );
+  assert.equal(lacks(3, []), false, 'the operator may not list nodes');
 });

@@ -5,6 +5,7 @@
  */
 
 import type { ApiMember } from '../../client/api/membership.ts';
+import { spreadsMembers } from '../api/spec/pod.ts';
 import type { RaftClusterSpec } from '../api/types.ts';
 import type { Node, PersistentVolume } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
@@ -43,12 +44,24 @@ export function nodesFor(
   taken: ReadonlySet<string>,
   disk: PersistentVolume | null,
 ): readonly string[] {
-  const { defaults, affinity } = scheduling;
-  // Move no voter if the spec does not ask to spread the members, because the user may want them colocated.
-  if (disk === null || defaults === 'None' || affinity?.podAffinity !== undefined) return [];
-  if (affinity?.podAntiAffinity !== undefined) return [];
+  if (disk === null || !spreadsMembers(scheduling)) return [];
   return nodes
     .filter((node) => !taken.has(node.metadata.name) && isSuitable(node, scheduling))
     .filter(({ metadata }) => selects(disk.spec?.nodeAffinity?.required, metadata.labels ?? {}))
     .map(({ metadata }) => metadata.name);
+}
+
+/**
+ * Whether no placement of the voters could survive the loss of a node. False if the nodes are not known.
+ * @param taken the nodes that run the cluster's voters, which count even if they accept no new pod
+ */
+export function lacksNodes(
+  { scheduling }: Pick<RaftClusterSpec, 'scheduling'>,
+  nodes: readonly Stored<Node>[],
+  taken: ReadonlySet<string>,
+  voterCount: number,
+): boolean {
+  const usable = nodes.filter((node) => taken.has(node.metadata.name) || isSuitable(node, scheduling));
+  const votersPerNode = Math.floor((voterCount - 1) / 2);
+  return nodes.length > 0 && usable.length * votersPerNode < voterCount;
 }

@@ -12,7 +12,7 @@ import type { PersistentVolumeClaim, Pod, StatefulSet } from '../kube/kinds.ts';
 import type { ObjectName, Stored } from '../kube/types.ts';
 import type { Members } from '../members/types.ts';
 import { readCluster } from './cluster-kind.ts';
-import { crowdedNode, nodesFor } from './critical-node.ts';
+import { crowdedNode, lacksNodes, nodesFor } from './critical-node.ts';
 import { type CheckClaimDeletion, observeDeadNodes } from './dead-nodes.ts';
 import { findDiskAffinity, isStranded, type NodeLabel, nodeOfDisk } from './disk.ts';
 import { comparisonOf } from './hash-check.ts';
@@ -266,7 +266,11 @@ async function findCriticalNode(
     const disk = volume === undefined ? 'Absent' : await source.persistentVolume(volume);
     return [name, nodesFor(spec, nodes, taken, disk === 'Absent' || disk === 'NotKnown' ? null : disk)] as const;
   });
-  return { ...crowded, ways: Object.fromEntries(await Promise.all(ways)) };
+  return {
+    ...crowded,
+    ways: Object.fromEntries(await Promise.all(ways)),
+    lacksNodes: lacksNodes(spec, nodes, taken, voters.length),
+  };
 }
 
 async function diskOf(

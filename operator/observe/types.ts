@@ -360,6 +360,8 @@ export type CriticalNode = {
   readonly voters: readonly string[];
   /** For each voter, the nodes that could run it if they have capacity. */
   readonly ways: Readonly<Record<string, readonly string[]>>;
+  /** Set if there are too few nodes for any placement to survive the loss of one. */
+  readonly lacksNodes?: boolean;
 };
 
 /** A zone that holds a quorum, although the voters could span three zones. */

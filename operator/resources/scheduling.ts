@@ -1,6 +1,7 @@
 /** Where the scheduler may place the pods of a StatefulSet. */
 import { isDeepStrictEqual } from 'node:util';
 import { labels, type SetName, setLabel } from '../api/names.ts';
+import { spreadsMembers } from '../api/spec/pod.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { PodSpec } from '../kube/kinds.ts';
 
@@ -20,6 +21,25 @@ export function scheduling(cluster: RaftCluster, set: SetName): Partial<PodSpec>
       : { tolerations: given.tolerations as NonNullable<PodSpec['tolerations']> }),
     ...podClasses(cluster),
   };
+}
+
+/**
+ * Requires the initial voters to spread over the nodes, because a local disk keeps a voter where it first ran. The
+ * requirement must not last: after a node is added, it could keep a restarted pod off the node of its disk.
+ */
+export function withInitialSpread(cluster: RaftCluster, pod: PodSpec): PodSpec {
+  const given = cluster.spec.scheduling;
+  if (given.defaults !== 'Preferred' || given.topologySpreadConstraints !== undefined || !spreadsMembers(given))
+    return pod;
+  const overNodes = {
+    maxSkew: 1,
+    topologyKey: 'kubernetes.io/hostname',
+    whenUnsatisfiable: 'DoNotSchedule',
+    // Otherwise a tainted node, such as the control plane's, would count as an empty one that must be used first.
+    nodeTaintsPolicy: 'Honor',
+    labelSelector: { matchLabels: podsOf(cluster, 'Voters') },
+  };
+  return { ...pod, topologySpreadConstraints: [...defaultSpread(cluster, 'Voters'), overNodes] };
 }
 
 /** Makes a voter's pod avoid the read replicas instead of the voters. */

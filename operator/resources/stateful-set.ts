@@ -12,7 +12,7 @@ type Spec = NonNullable<StatefulSet['spec']>;
 
 export function statefulSet(
   cluster: RaftCluster,
-  desired: Pick<DesiredState, 'image' | 'setReplicas' | 'snapshotUrl' | 'templates'>,
+  desired: Pick<DesiredState, 'image' | 'setReplicas' | 'snapshotUrl' | 'placesInitialVoters' | 'templates'>,
   set: names.SetName,
   { sets }: Pick<ResourceContext, 'sets'>,
 ): StatefulSet {

@@ -87,6 +87,11 @@ export const operatorAlertCases: readonly AlertCase[] = [
   conditionCase('QuorateRolloutStuck', 'MembersUpToDate', 'False', 60, ['WaitsForTurn', 'WaitsForWindow']),
   conditionCase('QuorateDrainBlocked', 'DrainBlocked', 'True', 30),
   conditionCase('QuorateDisruptionBudgetMissing', 'DisruptionBudget', 'False', 15, ['Hibernating', 'TooFewVoters']),
+  conditionCase('QuorateVotersShareNode', 'SurvivesNodeLoss', 'False', 60, [
+    'Hibernating',
+    'TooFewVoters',
+    'TooFewNodes',
+  ]),
   conditionCase('QuorateStorageNotReady', 'StorageReady', 'False', 15),
   conditionCase('QuorateBackupOverdue', 'BackedUp', 'False', 5, ['BackupFailed', 'LogNotArchived']),
   {

@@ -546,7 +546,7 @@ spec:
                   type: object
                   properties:
                     defaults:
-                      description: "Default placement: members on different nodes and spread across zones, as a preference (Preferred), as a requirement (Required), or not at all (None). Required needs nodes with the label topology.kubernetes.io/zone, or the pods are unschedulable. If the nodes lack this label, set topologySpreadConstraints to []. Required then only places members on different nodes. Defaults to Preferred."
+                      description: "Default placement: members on different nodes and spread across zones, as a preference (Preferred), as a requirement (Required), or not at all (None). With Preferred, the initial voters of a new cluster must still spread evenly over the nodes, unless you set topologySpreadConstraints or a pod affinity. Required needs nodes with the label topology.kubernetes.io/zone, or the pods are unschedulable. If the nodes lack this label, set topologySpreadConstraints to []. Required then only places members on different nodes. Defaults to Preferred."
                       default: Preferred
                       enum:
                         - Preferred
@@ -583,7 +583,7 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                     topologySpreadConstraints:
-                      description: Topology spread constraints, as in a Pod. Replaces the default, which spreads members across zones.
+                      description: Topology spread constraints, as in a Pod. Replaces the default, which spreads members across zones, and the initial voters over the nodes.
                       maxItems: 16
                       type: array
                       items:

@@ -45,7 +45,7 @@ export const rows: readonly Row[] = [
         query('Ready={{state}}', 'sum by (state) (quorate_operator_clusters)'),
       ),
       withAlerts(
-        ['QuorateDisruptionBudgetMissing'],
+        ['QuorateDisruptionBudgetMissing', 'QuorateVotersShareNode'],
         graph(
           'Conditions',
           'none',

@@ -60,7 +60,7 @@ export const scheduling = z
       .enum(['Preferred', 'Required', 'None'])
       .default('Preferred')
       .describe(
-        'Default placement: members on different nodes and spread across zones, as a preference (Preferred), as a requirement (Required), or not at all (None). Required needs nodes with the label topology.kubernetes.io/zone, or the pods are unschedulable. If the nodes lack this label, set topologySpreadConstraints to []. Required then only places members on different nodes. Defaults to Preferred.',
+        'Default placement: members on different nodes and spread across zones, as a preference (Preferred), as a requirement (Required), or not at all (None). With Preferred, the initial voters of a new cluster must still spread evenly over the nodes, unless you set topologySpreadConstraints or a pod affinity. Required needs nodes with the label topology.kubernetes.io/zone, or the pods are unschedulable. If the nodes lack this label, set topologySpreadConstraints to []. Required then only places members on different nodes. Defaults to Preferred.',
       ),
     nodeSelector: text.optional().describe('Node selector of the pods, as in a Pod.'),
     affinity: z
@@ -78,7 +78,9 @@ export const scheduling = z
       .array(opaque)
       .max(16)
       .optional()
-      .describe('Topology spread constraints, as in a Pod. Replaces the default, which spreads members across zones.'),
+      .describe(
+        'Topology spread constraints, as in a Pod. Replaces the default, which spreads members across zones, and the initial voters over the nodes.',
+      ),
     priorityClassName: z.string().max(253).optional().describe('Priority class of the pods.'),
     schedulerName: objectName.optional().describe('Scheduler of the pods. Defaults to the default scheduler.'),
   })
@@ -159,3 +161,8 @@ export const podTemplate = z
       fieldPath: '.volumeMounts',
     }),
   );
+
+/** Whether the operator keeps members apart. With their own rules, users may want them on one node. */
+export function spreadsMembers({ defaults, affinity }: z.output<typeof scheduling>): boolean {
+  return defaults !== 'None' && affinity?.podAffinity === undefined && affinity?.podAntiAffinity === undefined;
+}

@@ -398,7 +398,14 @@ function needsOwnNode(pod: Fields): boolean {
 }
 
 function needsZoneSpread(pod: Fields): boolean {
-  return podSpec(pod).topologySpreadConstraints?.some((rule) => rule.whenUnsatisfiable === 'DoNotSchedule') ?? false;
+  return needsSpread(pod, zone);
+}
+
+function needsSpread(pod: Fields, key: string): boolean {
+  const rules = podSpec(pod).topologySpreadConstraints ?? [];
+  return rules.some(
+    ({ topologyKey, whenUnsatisfiable }) => topologyKey === key && whenUnsatisfiable === 'DoNotSchedule',
+  );
 }
 
 export function wantsLatePool(pod: Fields): boolean {
