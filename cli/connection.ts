@@ -2,10 +2,10 @@
 import { statSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import type { Client } from '../client/client.ts';
-import type { ClientOptions } from '../client/options.ts';
+import type { ClientOptions, Secret } from '../client/options.ts';
 import type { ClientTls } from '../client/tls.ts';
 import { UserError } from '../node/text/user-error.ts';
-import { describeIgnoredVariables } from './etcdctl-equivalents.ts';
+import { describeIgnoredVariables, findOtherClusterVariable } from './etcdctl-equivalents.ts';
 import { askPassword, readPassword } from './password.ts';
 import { readDocument } from './terminal/input.ts';
 import { printWarning } from './terminal/output.ts';
@@ -38,7 +38,10 @@ export function addConnectionOptions(command: Command, timeout = '5s'): Command 
     new Option('--timeout <TIME>', 'timeout for the command, including retries; the default excludes data transfers')
       .argParser(parseDurationMs)
       .default(parseDurationMs(timeout), timeout),
-    new Option('--user <NAME[:PASSWORD]>', 'authenticate as this user; prompts for the password if none is given')
+    new Option(
+      '--user <NAME[:PASSWORD]>',
+      'act as this user, also with a client certificate; prompts for a missing password',
+    )
       .env('QUORATE_USER')
       .argParser(parseUser),
     new Option('--password-file <FILE>', "file with the user's password; - for standard input").env(
@@ -55,11 +58,23 @@ export function addConnectionOptions(command: Command, timeout = '5s'): Command 
   for (const option of options) command.addOption(option.helpGroup('Connection and output:'));
   return command.hook('preAction', (_, acting) => {
     const isGiven = (option: string) => (acting.getOptionValueSource(option) ?? 'default') !== 'default';
+    // A container's health check means the local member, whatever the environment says for etcdctl.
+    if (!isGiven('endpoints') && acting.name() !== 'health') assertDefaultClusterIsMeant();
     for (const warning of describeIgnoredVariables(process.env, isGiven)) printWarning(warning);
     acting.setOptionValue('isTimeoutGiven', isGiven('timeout'));
     preferCommandLine(acting);
     addSchemes(acting);
   });
+}
+
+function assertDefaultClusterIsMeant(): void {
+  const variable = findOtherClusterVariable(process.env, defaultEndpoints);
+  if (variable === null) return;
+  throw new UserError(
+    `${variable} is set, but quorate does not read it, and would connect to ${defaultEndpoints[0]}: ` +
+      'choose the cluster with QUORATE_ENDPOINTS or --endpoints',
+    2,
+  );
 }
 
 /** As in etcdctl, `HOST:PORT` means TLS if the command has certificates. */
@@ -130,9 +145,11 @@ async function credentials({
   return { token: tokenFile === '-' ? await readToken(tokenFile) : () => readToken(tokenFile) };
 }
 
-function passwordOf(name: string, file: string | undefined): Promise<string> {
-  if (file !== undefined) return readPassword(file);
-  return askPassword(`password for ${name}`, 'use --password-file');
+/** A regular file is read again for each login, because a command such as `quorate watch` can outlive a password. */
+async function passwordOf(name: string, file: string | undefined): Promise<Secret> {
+  if (file === undefined) return askPassword(`password for ${name}`, 'use --password-file');
+  const password = await readPassword(file);
+  return file !== '-' && statSync(file).isFile() ? () => readPassword(file) : password;
 }
 
 /**

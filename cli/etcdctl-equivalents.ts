@@ -65,6 +65,22 @@ const variables = [
   ['ETCDCTL_WRITE_OUT', '--json', ['json']],
 ] as const;
 
+/**
+ * Returns the variable that points etcdctl at another cluster than the one at `endpoints`, or null. The scheme does not
+ * count, because one port belongs to one cluster.
+ */
+export function findOtherClusterVariable(env: NodeJS.ProcessEnv, endpoints: readonly string[]): string | null {
+  if (env['ETCDCTL_DISCOVERY_SRV']) return 'ETCDCTL_DISCOVERY_SRV';
+  const addressOf = (url: string) =>
+    url
+      .trim()
+      .replace(/^\w+:\/\/|\/+$/g, '')
+      .replace(/^localhost:/i, '127.0.0.1:');
+  const known = endpoints.map(addressOf);
+  const named = (env['ETCDCTL_ENDPOINTS'] ?? '').split(',').map(addressOf);
+  return named.every((address) => address === '' || known.includes(address)) ? null : 'ETCDCTL_ENDPOINTS';
+}
+
 /** Obeying the variables would redirect scripts that use etcdctl for one cluster and quorate for another. */
 export function describeIgnoredVariables(env: NodeJS.ProcessEnv, isGiven: (option: string) => boolean): string[] {
   return variables

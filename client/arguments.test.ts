@@ -228,5 +228,7 @@ test('createClient validates its options', () => {
   assert.throws(make({}), refused(/endpoints: at least one/));
   assert.throws(make({ endpoint: [url] }), refused(/unknown option 'endpoint'; .*endpoints/));
   assert.throws(make({ endpoints: [url], timeout: 5 }), refused(/unknown option 'timeout'; .*timeoutMs/));
+  for (const endpoint of ['http://me:secret@a', 'me:secret@a', 'http://me:1/secret@a', 'http://me:secret#@a'])
+    assert.throws(make({ endpoints: [endpoint] }), refused(/^(?!.*secret).*must not contain a user name or password/));
   assert.throws(make({ endpoints: [url], token: 5 }), refused(/'token' is a number/));
 });

@@ -1,8 +1,16 @@
 /** The option types of a client and its calls, each followed by its run-time validators. */
-import { callback, duration, flag, type Kinds, text, textOrBytes, ttl, wholeNumber } from './arguments.ts';
+import { callback, duration, flag, type Kind, type Kinds, text, textOrBytes, ttl, wholeNumber } from './arguments.ts';
 import type { Bytes } from './bytes.ts';
 import { type CallOptions, callOptions } from './calls/caller.ts';
 import type { QuorateError } from './errors.ts';
+
+/** A secret, or a function that returns its current value. */
+export type Secret = string | (() => string | Promise<string>);
+
+const secret: Kind = {
+  isMet: (value) => typeof value === 'string' || typeof value === 'function',
+  wanted: 'a string or a function that returns one',
+};
 
 export type ClientOptions = {
   /**
@@ -14,13 +22,14 @@ export type ClientOptions = {
    * A bearer token, or a function that returns one. The function is called before the first request, and again when a
    * member rejects the token.
    */
-  readonly token?: string | (() => string | Promise<string>) | undefined;
+  readonly token?: Secret | undefined;
   /**
-   * A user name and password, instead of a token. The client logs in automatically, and again when its token becomes
-   * invalid.
+   * The user who makes the calls, also if `fetch` presents a client certificate. The client logs in automatically, and
+   * again when its token becomes invalid. Excludes `token`.
    */
   readonly user?: string | undefined;
-  readonly password?: string | undefined;
+  /** The user's password, or a function that returns it. The function is called for each login. */
+  readonly password?: Secret | undefined;
   /**
    * The timeout of a call, including retries. The default and maximum is 60,000 ms. A single call may set a longer
    * one. If this option is not set and no member responds at all, a call fails after only 10,000 ms.
@@ -51,12 +60,9 @@ export type ClientOptions = {
 
 export const clientOptions: Kinds<ClientOptions> = {
   endpoints: { isMet: Array.isArray, wanted: "a list of URLs, such as ['http://127.0.0.1:2379']" },
-  token: {
-    isMet: (value) => typeof value === 'string' || typeof value === 'function',
-    wanted: 'a string or a function that returns one',
-  },
+  token: secret,
   user: text,
-  password: text,
+  password: secret,
   timeoutMs: duration,
   timeoutExcludesTransfers: flag,
   attemptTimeoutMs: duration,
@@ -135,12 +141,18 @@ export type UpdateOptions = CallOptions & {
 
 export const updateOptions: Kinds<UpdateOptions> = { ...callOptions, ttlSeconds: ttl };
 
-export type DeleteOptions = WriteOptions & {
+export type DeleteRangeOptions = WriteOptions & {
+  /** Whether to return the deleted key-value pairs. */
   readonly prev?: boolean | undefined;
+};
+
+export const deleteRangeOptions: Kinds<DeleteRangeOptions> = { ...writeOptions, prev: flag };
+
+export type DeleteOptions = DeleteRangeOptions & {
   readonly ifRevision?: number | undefined;
 };
 
-export const deleteOptions: Kinds<DeleteOptions> = { ...writeOptions, prev: flag, ifRevision: wholeNumber };
+export const deleteOptions: Kinds<DeleteOptions> = { ...deleteRangeOptions, ifRevision: wholeNumber };
 
 export type RangeOptions = GetOptions & {
   /** Selects the keys with this prefix. Without `prefix` and `from`, the range covers all keys. */

@@ -38,7 +38,7 @@ async function del(key: string | undefined, options: Options): Promise<void> {
   const { ifRevision, prev } = options;
   const client = await connectBriefly(options);
   const response = await warnIfUnknown('the delete may have been applied: check with quorate get', (call) => {
-    if (options.all) return client.deleteAll(call);
+    if (options.all) return client.deleteAll({ ...call, prev });
     return options.prefix
       ? client.deletePrefix(key!, { ...call, prev })
       : client.delete(key!, { ...call, ifRevision, prev });

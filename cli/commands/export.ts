@@ -37,7 +37,7 @@ async function exportKeys(prefix: string, options: ConnectionOptions & { revisio
   let { revision } = options;
   let exported = 0;
   try {
-    for await (const page of client.pages({ prefix: prefix || undefined, revision })) {
+    for await (const page of client.pages({ prefix, revision })) {
       revision ??= page.revision;
       if (exported === 0) await writeLines([{ ...EXPORT_BEGIN, ...jsonField('prefix', prefix), revision }]);
       await writeLines(page.items);

@@ -5,6 +5,7 @@ import { InvalidArgumentError } from 'commander';
 import { parseDuration } from '../../node/text/duration.ts';
 import { readSize } from '../../node/text/size.ts';
 import { unexpandedPathProblem } from '../../node/text/unexpanded-path.ts';
+import { UserError } from '../../node/text/user-error.ts';
 
 /** Parses a duration of up to one minute, such as `500ms` or `5s`, into milliseconds. */
 export function parseDurationMs(text: string): number {
@@ -76,6 +77,12 @@ export function parseEndpointsOrAddresses(text: string): string[] {
 
 /** @param mayOmitScheme whether `HOST:PORT` is accepted; it is returned as it is */
 function endpointsOf(text: string, mayOmitScheme: boolean): string[] {
+  // Commander repeats the argument of an InvalidArgumentError.
+  if (text.includes('@'))
+    throw new UserError(
+      'an endpoint must not contain a user name or password: remove them from the URL, and use --user',
+      2,
+    );
   const endpoints = text
     .split(',')
     .map((endpoint) => endpoint.trim().replace(/^https?:/i, (scheme) => scheme.toLowerCase()))

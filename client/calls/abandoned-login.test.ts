@@ -12,7 +12,9 @@ async function abandonLogin(t: TestContext, atSecond: Intercept) {
   const fetch: typeof globalThis.fetch = async (address, init = {}) => {
     const url = address as string;
     if (!url.includes('/authenticate'))
-      return new Headers(init.headers).has('authorization') ? new Response('1') : refusal(401, 'unauthenticated');
+      return new Headers(init.headers).get('authorization') === 'Bearer new'
+        ? new Response('1', { headers: { etag: '"2"' } })
+        : refusal(401, 'unauthenticated');
     const isFirst = url.startsWith(first);
     logins.push(isFirst ? 'first' : 'second');
     return (isFirst ? silence : atSecond)({ init } as Sent, async () => Response.json({ token: 'new' }));

@@ -6,7 +6,7 @@ import { readClocks } from '../instant.ts';
 import { waitMs } from '../wait.ts';
 import { AttemptTimer } from './attempt-timer.ts';
 import { type Call, CallBudget } from './call-budget.ts';
-import type { Credentials, RunningCall, Token } from './credentials.ts';
+import type { Credentials, RunningCall } from './credentials.ts';
 import { FailureSummary } from './failure-summary.ts';
 import { IDEMPOTENCY_HEADER, type Request } from './http-request.ts';
 import { readJson, readStoreResult } from './response-body.ts';
@@ -94,7 +94,7 @@ export class Caller {
     const { signal, [ON_FAILURE]: onFailure, [IS_ESTABLISHED]: isEstablished = false } = options;
     const budget = new CallBudget(timeouts, describeCall(request, options, this.endpoints.length), performance.now());
     const running = { budget, signal, onFailure, isEstablished };
-    const callWith = (token: Token) => this.#tryEndpoints(withToken(request, token), running, read);
+    const callWith = (token: string | null) => this.#tryEndpoints(withToken(request, token), running, read);
     try {
       return await (credentials === null ? callWith(null) : credentials.showTo(callWith, running));
     } catch (error) {
@@ -145,6 +145,6 @@ function describeCall(request: Request, { timeoutMs }: CallOptions, endpointCoun
   return { timeoutMs, workTimeoutMs, attemptTimeoutMs, endpointCount, isWrite, isRepeatable, hasIdempotencyKey };
 }
 
-function withToken(request: Request, token: Token): Request {
+function withToken(request: Request, token: string | null): Request {
   return token === null ? request : { ...request, headers: { ...request.headers, authorization: `Bearer ${token}` } };
 }

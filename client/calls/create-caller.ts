@@ -38,6 +38,11 @@ export function createCaller(options: ClientOptions): Caller {
 }
 
 function checkedEndpoint(endpoint: string): string {
+  // A delimiter in a password moves the `@` into the path or the query, so a parsed URL may show no credentials.
+  if (String(endpoint).includes('@')) {
+    const advice = "remove them from the URL, and use the options 'user' and 'password'";
+    throw new QuorateError('invalid_request', `an endpoint must not contain a user name or password: ${advice}`);
+  }
   let url: URL;
   try {
     url = new URL(endpoint);

@@ -2,18 +2,16 @@
  * Manages the client's token. A token can expire, and it becomes invalid when its user is modified. When a member
  * rejects the token, all concurrent calls share one request for a new token.
  */
+import { PLACEHOLDER_TOKEN } from '../api/headers.ts';
 import { checkArgument, text } from '../arguments.ts';
 import { AuthChangingError, QuorateError } from '../errors.ts';
 import { waitFor, waitMs } from '../wait.ts';
 import type { CallBudget } from './call-budget.ts';
 import { backoffMs, type FailureListener, isTokenRefused } from './retry.ts';
 
-/** A bearer token, or null to send none. */
-export type Token = string | null;
-
 /** Receives a failed attempt of a login, and whether the login has now tried every endpoint. */
 export type LoginFailureListener = (error: QuorateError, hasTriedAll: boolean) => void;
-type FetchToken = (onFailure: LoginFailureListener, signal: AbortSignal) => Promise<Token>;
+type FetchToken = (onFailure: LoginFailureListener, signal: AbortSignal) => Promise<string>;
 /** `delayCause` returns the error that is delaying the current login, or null if none is known. */
 type Login = { readonly delayCause: () => QuorateError | null };
 export type RunningCall = {
@@ -26,16 +24,16 @@ export type RunningCall = {
 export class Credentials {
   readonly #fetch: FetchToken;
   /** The token to use until a member rejects it; null to fetch one immediately. */
-  readonly #first: Promise<Token> | null;
+  readonly #first: Promise<string> | null;
   readonly #login: Login | null;
   readonly #waitingCalls = new Set<RunningCall>();
-  #token: Promise<Token> | null;
+  #token: Promise<string> | null;
 
   /** @param login null if the application supplies the tokens */
   constructor(fetch: FetchToken, login: Login | null = null) {
     this.#fetch = fetch;
     this.#login = login;
-    this.#first = login === null ? null : Promise.resolve(null);
+    this.#first = login === null ? null : Promise.resolve(PLACEHOLDER_TOKEN);
     this.#token = this.#first;
   }
 
@@ -43,8 +41,8 @@ export class Credentials {
    * Makes a call with the current token, and retries once with a new token if it is rejected. A change to any user or
    * role outdates every JWT, possibly also the new one. So that rejection is retried for as long as new tokens arrive.
    */
-  async showTo<T>(call: (token: Token) => Promise<T>, running: RunningCall): Promise<T> {
-    let rejected: Token = null;
+  async showTo<T>(call: (token: string) => Promise<T>, running: RunningCall): Promise<T> {
+    let rejected: string | null = null;
     for (let retries = 0; ; retries++) {
       const token = this.#present();
       const shown = await this.#waitForToken(token, running);
@@ -52,12 +50,8 @@ export class Credentials {
         return await call(shown);
       } catch (error) {
         if (!(error instanceof QuorateError)) throw error;
-        // Without a token, the member authorizes the call by the client certificate. If the certificate lacks the
-        // permission, a retry with a token may still succeed.
-        const isOfCertificate = shown === null && error.code === 'permission_denied';
         const hasNewTokens = this.#login !== null || shown !== rejected;
-        const mayRetry =
-          retries === 0 ? isTokenRefused(error) || isOfCertificate : error.code === 'auth_outdated' && hasNewTokens;
+        const mayRetry = retries === 0 ? isTokenRefused(error) : error.code === 'auth_outdated' && hasNewTokens;
         if (!mayRetry) throw error;
         rejected = shown;
         this.#forget(token);
@@ -66,7 +60,7 @@ export class Credentials {
     }
   }
 
-  async #waitForToken(token: Promise<Token>, running: RunningCall): Promise<Token> {
+  async #waitForToken(token: Promise<string>, running: RunningCall): Promise<string> {
     const { budget, signal } = running;
     this.#waitingCalls.add(running);
     try {
@@ -81,7 +75,7 @@ export class Credentials {
     }
   }
 
-  #present(): Promise<Token> {
+  #present(): Promise<string> {
     if (this.#token === null) {
       const abandoned = new AbortController();
       const token = this.#fetch((error, hasTriedAll) => {
@@ -101,7 +95,7 @@ export class Credentials {
   }
 
   /** Discards a rejected token, unless another call has already replaced it. */
-  #forget(token: Promise<Token>): void {
+  #forget(token: Promise<string>): void {
     if (this.#token === token) this.#token = null;
   }
 }

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { enableAuth } from '../../node/etcd/testing/enable-auth.ts';
+import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { createClient } from '../client.ts';
 import type { QuorateError } from '../errors.ts';
 import type { ClientOptions } from '../options.ts';
@@ -12,6 +13,7 @@ import { FakeMember, failure, json } from '../testing/fake-member.ts';
 
 const user = 'app';
 const password = 'app-secret';
+const wrongLogin = json(400, { code: 3, message: 'authentication failed' });
 
 async function start(t: TestContext) {
   const etcd = await enableAuth(t);
@@ -57,15 +59,33 @@ test('lease renewals and new watches work after the token becomes invalid', asyn
   await lease.release();
 });
 
-test('the client logs in when an administrative call is denied to its certificate', async () => {
+test('a client with a user never calls without a token, which would let its certificate act', async () => {
   await using member = await FakeMember.start((response, asked) => {
-    if (asked.path === '/v3/auth/authenticate') json(200, { token: 'of-user' })(response, asked);
-    else if (asked.headers.authorization === 'Bearer of-user') json(200, { config_index: 9 })(response, asked);
-    else failure(403, 'permission_denied')(response, asked);
+    if (asked.path === '/v3/auth/authenticate') wrongLogin(response, asked);
+    else if (asked.headers.authorization === undefined) json(200, { revision: 2 })(response, asked);
+    else failure(401, 'unauthenticated')(response, asked);
   });
-  const client = createClient({ endpoints: [member.url], user, password });
-  assert.deepEqual(await client.removeMember(3), { config_index: 9 });
-  assert.equal(member.asked.length, 3);
+  const client = createClient({ endpoints: [member.url], user, password: 'wrong' });
+  for (let time = 0; time < 2; time++) await assert.rejects(client.put('a', '1'), { message: 'authentication failed' });
+});
+
+test('a client with a user does not log in while authentication is disabled', async (t) => {
+  const { url } = await startTestApi(t);
+  const client = createClient({ endpoints: [url], user, password: () => assert.fail('the client logged in') });
+  await client.compact((await client.put('a', '1')).revision);
+});
+
+test('a password function is called for each login, so that a running client takes a new password', async (t) => {
+  const { etcd, endpoints } = await start(t);
+  let current: unknown = password;
+  const client = createClient({ endpoints, user, password: async () => current as string });
+  await client.put('a', '1');
+  await etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', { name: user, password: 'new' });
+  await assert.rejects(client.put('a', '2'), { code: 'unauthenticated' });
+  current = undefined;
+  await assert.rejects(client.put('a', '2'), { code: 'invalid_request', message: /password function is undefined/ });
+  current = 'new';
+  await client.put('a', '2');
 });
 
 test('a call accepts an infinite timeout', async (t) => {

@@ -1,6 +1,8 @@
 /** Logs a user in with etcd's Authenticate call. */
 
+import { checkArgument, text } from '../arguments.ts';
 import { QuorateError } from '../errors.ts';
+import type { Secret } from '../options.ts';
 import { Caller, type CallerOptions } from './caller.ts';
 import { Credentials, type LoginFailureListener } from './credentials.ts';
 import type { Request } from './http-request.ts';
@@ -12,8 +14,8 @@ import type { Request } from './http-request.ts';
 export const REQUIRE_LEADER: Readonly<Record<string, string>> = { 'grpc-metadata-hasleader': 'true' };
 
 /**
- * Creates credentials that fetch tokens by user name and password. The first calls carry no token, because
- * authentication may be disabled, and a member outside a cluster cannot authenticate anyone.
+ * Creates credentials that fetch tokens by user name and password. The first login waits until a member rejects the
+ * placeholder token, because authentication may be disabled, and a login needs a quorum while some calls do not.
  * @param anonymous the options for calls without a token
  * @param endpoints a function that returns the endpoints in the order in which the next login tries them
  */
@@ -21,19 +23,21 @@ export function logIn(
   anonymous: CallerOptions,
   endpoints: () => readonly string[],
   name: string,
-  password: string,
+  password: Secret,
 ): Credentials {
-  const request: Request = {
-    method: 'POST',
-    path: '/v3/auth/authenticate',
-    headers: REQUIRE_LEADER,
-    body: { name, password },
-    isRepeatable: true,
-    isReadOnly: true,
-  };
   let delayCause: QuorateError | null = null;
   const fetchToken = async (onFailure: LoginFailureListener, signal: AbortSignal) => {
     delayCause = null;
+    const current = typeof password === 'string' ? password : await password();
+    checkArgument('the result of the password function', current, text);
+    const request: Request = {
+      method: 'POST',
+      path: '/v3/auth/authenticate',
+      headers: REQUIRE_LEADER,
+      body: { name, password: current },
+      isRepeatable: true,
+      isReadOnly: true,
+    };
     let failureCount = 0;
     const onRetry = (error: QuorateError): void => {
       delayCause = moreInformative(delayCause, error);

@@ -1,7 +1,7 @@
 /** Writes keys, ranges and transactions. */
 
 import type { ApiDeleteResponse, ApiPutResponse, ApiTxn, ApiTxnResponse } from '../api/keys.ts';
-import { checkArgument, checkOptions, flag, textOrBytes } from '../arguments.ts';
+import { checkArgument, checkOptions, textOrBytes } from '../arguments.ts';
 import { type Bytes, jsonField, keyPath, setParameter, toBytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
 import { write } from '../calls/requests.ts';
@@ -9,11 +9,12 @@ import { QuorateError } from '../errors.ts';
 import { grant, revoke } from '../leases/lease-calls.ts';
 import {
   type DeleteOptions,
+  type DeleteRangeOptions,
   deleteOptions,
+  deleteRangeOptions,
   type PutOptions,
   putOptions,
   type WriteOptions,
-  writeOptions,
 } from '../options.ts';
 import { type LeaseStore, putWithTtl } from './expiry.ts';
 import type { OwnDeletions } from './own-deletions.ts';
@@ -72,25 +73,32 @@ export async function deletePrefix(
   caller: Caller,
   deletions: OwnDeletions,
   prefix: Bytes,
-  options: WriteOptions & { readonly prev?: boolean | undefined },
+  options: DeleteRangeOptions,
 ): Promise<DeleteResponse> {
   const query = new URLSearchParams();
   setParameter(query, 'prefix', prefix);
-  if (options.prev === true) query.set('prev', 'true');
-  const request = { method: 'DELETE', path: '/v1/kv', query, takes: { ...writeOptions, prev: flag } } as const;
-  const response = write<ApiDeleteResponse>(caller, request, options);
-  deletions.noteDelete({ ...jsonField('key', prefix), prefix: true }, response);
-  return deleteResponse(await response);
+  return deleteRange(caller, deletions, prefix, query, options);
 }
 
-export async function deleteAll(
+export function deleteAll(
   caller: Caller,
   deletions: OwnDeletions,
-  options: WriteOptions,
+  options: DeleteRangeOptions,
 ): Promise<DeleteResponse> {
-  const query = new URLSearchParams({ all: 'true' });
-  const response = write<ApiDeleteResponse>(caller, { method: 'DELETE', path: '/v1/kv', query }, options);
-  deletions.noteDelete({ key: '', prefix: true }, response);
+  return deleteRange(caller, deletions, '', new URLSearchParams({ all: 'true' }), options);
+}
+
+async function deleteRange(
+  caller: Caller,
+  deletions: OwnDeletions,
+  prefix: Bytes,
+  query: URLSearchParams,
+  options: DeleteRangeOptions,
+): Promise<DeleteResponse> {
+  if (options.prev === true) query.set('prev', 'true');
+  const request = { method: 'DELETE', path: '/v1/kv', query, takes: deleteRangeOptions } as const;
+  const response = write<ApiDeleteResponse>(caller, request, options);
+  deletions.noteDelete({ ...jsonField('key', prefix), prefix: true }, response);
   return deleteResponse(await response);
 }
 
