@@ -1,10 +1,4 @@
-/** The headers of the HTTP API. */
-
-/**
- * The bearer token of a client that has a user but has not logged in yet. Without a token, a member would attribute the
- * call to the client certificate. A member ignores this token where it needs no user, and otherwise responds with 401.
- */
-export const PLACEHOLDER_TOKEN = 'login-required';
+/** The response headers of the HTTP API. */
 
 /**
  * The headers of responses with raw bodies. `GET /v1/log` returns `clusterId`, and `GET /v1/kv/KEY` returns the others.

@@ -2,7 +2,7 @@
  * Manages the client's token. A token can expire, and it becomes invalid when its user is modified. When a member
  * rejects the token, all concurrent calls share one request for a new token.
  */
-import { PLACEHOLDER_TOKEN } from '../api/headers.ts';
+import { PLACEHOLDER_TOKEN } from '../api/placeholder-token.ts';
 import { checkArgument, text } from '../arguments.ts';
 import { AuthChangingError, QuorateError } from '../errors.ts';
 import { waitFor, waitMs } from '../wait.ts';
