@@ -44,7 +44,7 @@ import { registeredPeerAddress } from './startup/registered-address.ts';
 import { describeService } from './startup/service-status.ts';
 import { shutDown } from './startup/shut-down.ts';
 import { type Bootstrap, hasNoData, type StartContext, type StartMode, startModeOf } from './startup/start-mode.ts';
-import { loadTls, type MemberTls } from './startup/tls-files.ts';
+import { loadTls, type MemberTls, pollTlsFiles } from './startup/tls-files.ts';
 import { unexpandedPathProblem } from './text/unexpanded-path.ts';
 import { documentText } from './text/utf8.ts';
 import { createTcpNetwork } from './transport/network.ts';
@@ -108,7 +108,7 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
   const describe = () => describeService(member?.faults() ?? null);
   // Like etcd, `quorate etcd` reports only its readiness.
   const systemd = new SystemdNotifier(log, mode.etcdFlags === null ? describe : undefined);
-  const completeTls = loadTls(config, log);
+  const completeTls = loadTls(config, log, addresses);
   const lifetime = untilSignal(log);
   const resources = new AsyncDisposableStack();
   try {
@@ -176,6 +176,7 @@ async function prepareSite(
   resources.adopt(await lockOwnDirectory(directory, config), (lock) => lock.release());
   await assertCanListen(addresses);
   const tls = await completeTls();
+  resources.adopt(pollTlsFiles(tls), (timer) => timer.cancel());
   const drain = new Drain();
   // Open the health port before reading any data, so that probes do not mistake a long start for a hung process.
   const health = resources.adopt(await startHealth(config, addresses, drain, log), (server) => server?.close());

@@ -110,6 +110,8 @@ function refuseContradictions(all: Settings, context: z.RefinementCtx): void {
   needTogether(all, ['peerTlsCert', 'peerTlsKey', 'peerTlsCa'], refuse);
   needTogether(all, ['clientTlsCert', 'clientTlsKey'], refuse);
   if (all.clientTlsCa !== null && all.clientTlsCert === null) refuse('clientTlsCa', `needs ${flag('clientTlsCert')}`);
+  if (all.peerTlsCrl !== null && all.peerTlsCa === null) refuse('peerTlsCrl', `needs ${flag('peerTlsCa')}`);
+  if (all.clientTlsCrl !== null && all.clientTlsCa === null) refuse('clientTlsCrl', `needs ${flag('clientTlsCa')}`);
   if (all.clientTlsRequireClientCert && all.clientTlsCa === null) {
     refuse('clientTlsRequireClientCert', `needs ${flag('clientTlsCa')}`);
   }
@@ -137,8 +139,9 @@ function suggestAddresses(addressOf: (host: string) => string): string {
 function assemble(all: Settings): Config {
   const { initialCluster, bootstrapExpect, join, replace, importEtcd, importEtcdPeers, ...withoutBootstrap } = all;
   const { historyRetentionMs, historyRetentionRevisions, ...others } = withoutBootstrap;
-  const { peerTlsCert, peerTlsKey, peerTlsCa, listenClient, listenPeer, ...withoutPeerTls } = others;
-  const { clientTlsCert, clientTlsKey, clientTlsCa, clientTlsRequireClientCert, ...rest } = withoutPeerTls;
+  const { peerTlsCert, peerTlsKey, peerTlsCa, peerTlsCrl, listenClient, listenPeer, ...withoutPeerTls } = others;
+  const { clientTlsCert, clientTlsKey, clientTlsCa, clientTlsCrl, clientTlsRequireClientCert, ...rest } =
+    withoutPeerTls;
   return deepFreeze({
     ...rest,
     ...nodeApiPolicies,
@@ -173,7 +176,13 @@ function assemble(all: Settings): Config {
     peerTls:
       peerTlsCert === null || peerTlsKey === null || peerTlsCa === null
         ? null
-        : { certFile: peerTlsCert, keyFile: peerTlsKey, caFile: peerTlsCa, requireClientCert: true },
+        : {
+            certFile: peerTlsCert,
+            keyFile: peerTlsKey,
+            caFile: peerTlsCa,
+            requireClientCert: true,
+            ...(peerTlsCrl !== null && { crlFile: peerTlsCrl }),
+          },
     clientTls:
       clientTlsCert === null || clientTlsKey === null
         ? null
@@ -182,6 +191,7 @@ function assemble(all: Settings): Config {
             keyFile: clientTlsKey,
             caFile: clientTlsCa,
             requireClientCert: clientTlsRequireClientCert,
+            ...(clientTlsCrl !== null && { crlFile: clientTlsCrl }),
           },
   });
 }

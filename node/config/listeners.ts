@@ -28,7 +28,7 @@ export type PeerScheme = 'http' | 'https' | 'unix' | 'unixs';
 
 export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
-/** TLS for the client or the peer listeners. Only etcd's command line sets the optional fields. */
+/** TLS for the client or the peer listeners. Only etcd's command line sets the optional fields, except `crlFile`. */
 export type TlsSettings = {
   readonly certFile: string;
   readonly keyFile: string;
@@ -44,7 +44,7 @@ export type TlsSettings = {
   readonly selfSigned?: { readonly hosts: readonly string[]; readonly validityYears: number };
   /** etcd's `--client-cert-file` and `--client-key-file`: the certificate for connections to other members. */
   readonly outgoing?: { readonly certFile: string; readonly keyFile: string };
-  /** etcd's `--client-crl-file` and `--peer-crl-file`. */
+  /** The certificate revocation list. */
   readonly crlFile?: string;
   /** etcd's `--peer-cert-allowed-cn`, `--peer-cert-allowed-hostname` and `--client-cert-allowed-hostname`. */
   readonly allowed?: { readonly by: 'CommonName' | 'Hostname'; readonly names: readonly string[] };

@@ -275,6 +275,12 @@ const shape = {
     placeholder: 'FILE',
     help: 'CA certificates (PEM) for verifying peer certificates.',
   }),
+  peerTlsCrl: maybe(filePath, 'Security', 'peer-tls-crl', {
+    placeholder: 'FILE',
+    help:
+      'Certificate revocation list (PEM or DER) for peer certificates. The member rejects the listed certificates, ' +
+      'and closes their connections.',
+  }),
   clientTlsCert: maybe(filePath, 'Security', 'client-tls-cert', {
     placeholder: 'FILE',
     help: 'TLS certificate (PEM) for client connections. Enables HTTPS on the client port.',
@@ -289,6 +295,12 @@ const shape = {
       'CA certificates (PEM) for verifying client certificates. A verified certificate grants administrative ' +
       'access, unless its subject contains OU=quorate-user, which marks it as a user certificate. See also ' +
       '--admin-certificates.',
+  }),
+  clientTlsCrl: maybe(filePath, 'Security', 'client-tls-crl', {
+    placeholder: 'FILE',
+    help:
+      'Certificate revocation list (PEM or DER) for client certificates. The member rejects the listed certificates, ' +
+      'also if certificates are optional, and closes their connections.',
   }),
   clientTlsRequireClientCert: always(bool, 'Security', 'client-tls-require-client-cert', 'false', {
     placeholder: null,

@@ -1,18 +1,16 @@
-import 'reflect-metadata'; // @peculiar/x509 needs it to be imported first
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { appendFileSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { ConnectionOptions } from 'node:tls';
-import { X509CrlGenerator } from '@peculiar/x509';
 import type { NetworkConfig, TlsSettings } from '../config/listeners.ts';
 import { startHttpServer } from '../http-api/server/http-server.ts';
 import { FileCheck } from '../transport/file-check.ts';
-import { type Ca, issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths, writeCrl } from '../transport/testing/certificates.ts';
 import type { ReloadingTls } from '../transport/tls.ts';
 import { loadTls } from './tls-files.ts';
 
@@ -79,19 +77,6 @@ async function clientListener(t: TestContext, settings: TlsSettings) {
 }
 
 const serialOf = ({ certFile }: TlsSettings): string => new X509Certificate(readFileSync(certFile)).serialNumber;
-
-async function writeCrl(path: string, issuer: Ca, serials: readonly string[], format: 'der' | 'pem'): Promise<void> {
-  const crl = await X509CrlGenerator.create({
-    issuer: issuer.certificate.subject,
-    signingKey: issuer.keys.privateKey,
-    signingAlgorithm: { name: 'ECDSA', hash: 'SHA-256' },
-    entries: serials.map((serialNumber) => ({ serialNumber })),
-  });
-  const der = Buffer.from(crl.rawData);
-  const pem = `-----BEGIN X509 CRL-----\n${der.toString('base64')}\n-----END X509 CRL-----\n`;
-  writeFileSync(`${path}.new`, format === 'der' ? der : pem);
-  renameSync(`${path}.new`, path);
-}
 
 test('a revocation list applies from the next connection, and an unusable one admits no client', async (t) => {
   const intermediate = await makeCa('intermediate', ca);

@@ -2,12 +2,17 @@
 import { existsSync } from 'node:fs';
 import type { NetworkConfig, TlsSettings } from '../config/listeners.ts';
 import { ConfigError } from '../process/configuration.ts';
+import { systemClock, type Timer } from '../runtime/clock.ts';
 import type { Log } from '../runtime/log.ts';
 import { reasonOf } from '../text/file-error-reason.ts';
 import { TlsFileError } from '../transport/pem-files.ts';
+import type { Expectations } from '../transport/renewal-checks.ts';
 import { RevocationList } from '../transport/revocation-list.ts';
-import { ReloadingTls } from '../transport/tls.ts';
+import { ReloadingTls, type TlsRules } from '../transport/tls.ts';
 import type { TlsPolicy } from '../transport/tls-policy.ts';
+import type { Addresses } from './addresses.ts';
+
+const POLL_INTERVAL_MS = 5000;
 
 type Use = 'peer' | 'client';
 
@@ -17,18 +22,39 @@ export type MemberTls = { readonly peerTls: ReloadingTls | null; readonly client
  * Loads the user's certificates immediately, and returns a function that loads or creates the self-signed ones. That
  * function may write to the data directory, so call it only while holding the directory's lock.
  *
+ * @param advertised the addresses that a renewed certificate must still name
  * @throws ConfigError if the files are unusable at startup. After that, changed files are loaded only if they are
  * usable.
  */
-export function loadTls(config: NetworkConfig, log: Log): () => Promise<MemberTls> {
-  const peer = loadOne('peer', config.peerTls, log);
-  const client = loadOne('client', config.clientTls, log);
+export function loadTls(
+  config: NetworkConfig,
+  log: Log,
+  advertised?: Pick<Addresses, 'advertisePeer' | 'advertiseClientUrl'>,
+): () => Promise<MemberTls> {
+  const hostOf = (url: string | undefined) => URL.parse(url ?? '')?.hostname ?? null;
+  const peer = loadOne('peer', config.peerTls, hostOf(advertised && `https://${advertised.advertisePeer}`), log);
+  const client = loadOne('client', config.clientTls, hostOf(advertised?.advertiseClientUrl), log);
   return async () => ({ peerTls: await peer(), clientTls: await client() });
 }
 
-function loadOne(use: Use, settings: TlsSettings | null, log: Log): () => Promise<ReloadingTls | null> {
+/** Loads renewed certificates and revocation lists, also while no new connection arrives. */
+export function pollTlsFiles({ peerTls, clientTls }: MemberTls): Timer {
+  const poll = (): void => {
+    for (const tls of [peerTls, clientTls]) void tls?.poll();
+    timer = systemClock.after(POLL_INTERVAL_MS, poll);
+  };
+  let timer = systemClock.after(POLL_INTERVAL_MS, poll);
+  return { cancel: () => timer.cancel() };
+}
+
+function loadOne(
+  use: Use,
+  settings: TlsSettings | null,
+  host: string | null,
+  log: Log,
+): () => Promise<ReloadingTls | null> {
   if (settings?.selfSigned === undefined) {
-    const tls = settings && usableTls(use, settings, log);
+    const tls = settings && usableTls(use, settings, host, log);
     return async () => tls;
   }
   const { certFile, keyFile, selfSigned } = settings;
@@ -40,13 +66,13 @@ function loadOne(use: Use, settings: TlsSettings | null, log: Log): () => Promis
       });
       log('info', 'certificate_created', { use, file: certFile });
     }
-    return usableTls(use, settings, log);
+    return usableTls(use, settings, host, log);
   };
 }
 
-function usableTls(use: Use, settings: TlsSettings, log: Log): ReloadingTls | null {
+function usableTls(use: Use, settings: TlsSettings, host: string | null, log: Log): ReloadingTls | null {
   try {
-    return reloadingTls(use, settings, log);
+    return reloadingTls(use, settings, host, log);
   } catch (error) {
     if (!(error instanceof ConfigError && settings.isOptional)) throw error;
     log('warn', 'peer_certificate_invalid', { why: `This member cannot call peers that use TLS. ${error.message}` });
@@ -54,20 +80,24 @@ function usableTls(use: Use, settings: TlsSettings, log: Log): ReloadingTls | nu
   }
 }
 
-function reloadingTls(use: Use, settings: TlsSettings, log: Log): ReloadingTls {
-  const { certFile, caFile, outgoing, flags } = settings;
-  const open = (pair: Pick<TlsSettings, 'certFile' | 'keyFile'>, policy: TlsPolicy | null, other?: ReloadingTls) =>
-    new ReloadingTls(
-      { certPath: pair.certFile, keyPath: pair.keyFile, caPath: caFile, allowedNames: null },
-      log,
-      policy,
-      other,
-    );
-  const ownFlags = flags ?? { cert: `--${use}-tls-cert`, key: `--${use}-tls-key`, ca: `--${use}-tls-ca` };
-  const policy = naming(ownFlags, () => policyOf(settings));
+function reloadingTls(use: Use, settings: TlsSettings, host: string | null, log: Log): ReloadingTls {
+  const { certFile, caFile, crlFile, outgoing, flags } = settings;
+  const prefix = `--${use}-tls`;
+  const ownFlags = flags ?? { cert: `${prefix}-cert`, key: `${prefix}-key`, ca: `${prefix}-ca`, crl: `${prefix}-crl` };
+  const shared = {
+    policy: policyOf(settings),
+    revoked: crlFile === undefined ? null : naming(ownFlags, () => new RevocationList(crlFile, log)),
+    onReloaded: () => warnIfRejected(use, settings, tls, log),
+  };
+  const open = (pair: Pick<TlsSettings, 'certFile' | 'keyFile'>, rules: TlsRules) =>
+    new ReloadingTls({ certPath: pair.certFile, keyPath: pair.keyFile, caPath: caFile, allowedNames: null }, log, {
+      ...shared,
+      ...rules,
+    });
+  const expected = expectationsOf(use, settings, host);
   const outgoingFlags = { ...flags, cert: flags?.outgoingCert, key: flags?.outgoingKey };
-  const outgoingTls = outgoing && naming(outgoingFlags, () => open(outgoing, policy));
-  const tls = naming(ownFlags, () => open(settings, policy, outgoingTls));
+  const outgoingTls = outgoing && naming(outgoingFlags, () => open(outgoing, { expected: expected.outgoing }));
+  const tls: ReloadingTls = naming(ownFlags, () => open(settings, { expected: expected.own, outgoing: outgoingTls }));
   if (tls.notAfterMs < Date.now()) {
     log(settings.isOptional ? 'warn' : 'error', 'certificate_expired', {
       use,
@@ -76,29 +106,53 @@ function reloadingTls(use: Use, settings: TlsSettings, log: Log): ReloadingTls {
       message: 'peers and clients will reject this certificate',
     });
   }
-  // etcd starts with such a certificate too: a single member never uses it, and peers can have other CAs.
+  warnIfRejected(use, settings, tls, log);
+  return tls;
+}
+
+/** Only a warning, as in etcd: a single member never uses its peer certificate, and peers can have other CAs. */
+function warnIfRejected(use: Use, { certFile, outgoing }: TlsSettings, tls: ReloadingTls, log: Log): void {
   for (const usage of use === 'peer' ? (['serverAuth', 'clientAuth'] as const) : []) {
     const problem = tls.ownProblem(usage);
     if (problem === null) continue;
     const file = usage === 'clientAuth' ? (outgoing?.certFile ?? certFile) : certFile;
     log('warn', 'peer_certificate_invalid', { file, why: `Peers with the same settings will reject it: ${problem}.` });
-    break;
+    return;
   }
-  return tls;
+}
+
+/** What peers with the same settings, or clients, demand of this member's certificates. */
+function expectationsOf(
+  use: Use,
+  settings: TlsSettings,
+  host: string | null,
+): Record<'own' | 'outgoing', Expectations> {
+  const { caFile, requireClientCert, outgoing, selfSigned, allowed = null } = settings;
+  const isPeer = use === 'peer';
+  // Without a CA file, peers verify against the system's CAs, but nothing is known about the CAs of clients.
+  const common = { sharesCas: isPeer || caFile !== null, allowed: isPeer ? allowed : null };
+  const asCaller = requireClientCert ? (['clientAuth'] as const) : [];
+  const asServer = selfSigned === undefined ? (['serverAuth'] as const) : [];
+  return {
+    own: {
+      ...common,
+      usages: isPeer && outgoing === undefined ? [...asServer, ...asCaller] : asServer,
+      host: selfSigned === undefined ? host : null,
+    },
+    outgoing: { ...common, usages: asCaller, host: null },
+  };
 }
 
 /** Null if the settings have none of etcd's options, as with `quorate node`. */
 function policyOf(settings: TlsSettings): TlsPolicy | null {
-  const { requireClientCert, selfSigned, verifyCallerAddress, protocol, allowed, crlFile } = settings;
-  if ([selfSigned, verifyCallerAddress, protocol, allowed, crlFile].every((option) => option === undefined))
-    return null;
+  const { requireClientCert, selfSigned, verifyCallerAddress, protocol, allowed } = settings;
+  if ([selfSigned, verifyCallerAddress, protocol, allowed].every((option) => option === undefined)) return null;
   return {
     requireClientCert,
     verifyServer: selfSigned === undefined,
     verifyCallerAddress: verifyCallerAddress ?? false,
     protocol: protocol ?? {},
     allowed: allowed ?? null,
-    revoked: crlFile === undefined ? null : new RevocationList(crlFile),
   };
 }
 

@@ -1,13 +1,13 @@
-/** `screenClients` sets Node's private field `_rejectUnauthorized`. These tests notice if a Node.js update ignores it. */
+/** `deferRejection` sets Node's private field `_rejectUnauthorized`. These tests notice if a Node.js update ignores it. */
 import assert from 'node:assert/strict';
-import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { connect, createServer } from 'node:tls';
 import { issueChain, type Pems, validChains } from './testing/certificate-cases.ts';
-import { screenClients } from './tls-policy.ts';
-import { TrustedCas } from './x509/verify-chain.ts';
+import { makeTlsPaths } from './testing/certificates.ts';
+import { ReloadingTls } from './tls.ts';
 
 // OpenSSL could not tell apart two trusted CAs with the same subject.
 const [ca, leaf] = validChains['an ordinary certificate'];
@@ -28,8 +28,11 @@ async function servedClients(t: TestContext, hasField: boolean, maxVersion: 'TLS
       socket.end();
     },
   );
-  const cas = new TrustedCas(trusted.map((pem) => new X509Certificate(pem)));
-  screenClients(server, { ...policy, allowed: null, revoked: null }, () => cas, false);
+  const paths = makeTlsPaths(t);
+  writeFileSync(paths.certPath, ordinary.cert);
+  writeFileSync(paths.keyPath, ordinary.key);
+  writeFileSync(paths.caPath, trusted.join('\n'));
+  new ReloadingTls(paths, () => {}, { policy: { ...policy, allowed: null } }).screen(server, false);
   if (!hasField) server.removeAllListeners('keylog');
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => void server.close());

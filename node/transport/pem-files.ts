@@ -79,6 +79,16 @@ export async function reloadMaterial(paths: TlsPaths, options: SecureContextOpti
   return parseMaterial(paths, await readEach(paths, (path) => readFile(path)), options);
 }
 
+/** The certificate and key of `own`, with the CAs of `other`. */
+export function withCasOf(other: LoadedFiles, own: LoadedFiles, options: SecureContextOptions): LoadedFiles {
+  const material = { ...other.material, cert: own.material.cert, key: own.material.key };
+  return { material, chain: own.chain, cas: other.cas, context: contextOf(material, options) };
+}
+
+function contextOf(material: Material, options: SecureContextOptions): SecureContext {
+  return createSecureContext({ ...outgoingTlsOptions(material), minVersion: 'TLSv1.2', ...options });
+}
+
 function parseMaterial(paths: TlsPaths, contents: readonly Buffer[], options: SecureContextOptions): LoadedFiles {
   const [cert, key, ca] = contents as [Buffer, Buffer, Buffer | undefined];
   const { certPath, keyPath, caPath } = paths;
@@ -95,9 +105,7 @@ function parseMaterial(paths: TlsPaths, contents: readonly Buffer[], options: Se
     material,
     chain: chain.map(({ certificate }) => certificate),
     cas: () => (cas ??= trustedCasIn(ca ?? Buffer.from(getCACertificates().join('\n')))),
-    context: checked('cert', certPath, () =>
-      createSecureContext({ ...outgoingTlsOptions(material), minVersion: 'TLSv1.2', ...options }),
-    ),
+    context: checked('cert', certPath, () => contextOf(material, options)),
   };
 }
 

@@ -2,6 +2,7 @@ import 'reflect-metadata';
 import assert from 'node:assert/strict';
 import type { webcrypto } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
+import { Socket } from 'node:net';
 import { join } from 'node:path';
 import test from 'node:test';
 import { X509CrlGenerator } from '@peculiar/x509';
@@ -36,7 +37,7 @@ test('a malformed revocation list loads, or is refused with an error that names 
   const property = fc.property(files, (bytes) => {
     writeFileSync(path, bytes);
     try {
-      new RevocationList(path).has('01');
+      new RevocationList(path, () => {}).findRevoked([{ serialNumber: '01' }]);
       outcomes.add('loaded');
     } catch (error) {
       assert.ok(error instanceof TlsFileError && error.message.includes(path), String(error));
@@ -52,18 +53,14 @@ test('a partly written list never admits a revoked certificate', async () => {
   const path = join(directory.path, 'list.crl');
   for (const whole of [der, pemOf(der)]) {
     writeFileSync(path, whole);
-    const list = new RevocationList(path);
-    assert.equal(list.has('02'), false);
+    const list = new RevocationList(path, () => {});
+    const admit = (serialNumber: string) => list.admit(new Socket(), [{ serialNumber }]);
+    assert.equal(admit('02'), null);
     for (let length = 0; length <= whole.length; length += 1) {
       writeFileSync(path, whole.subarray(0, length));
       await list.refresh();
-      for (const serial of REVOKED) {
-        try {
-          assert.ok(list.has(serial), `${length} bytes admit ${serial}`);
-        } catch (error) {
-          if (!(error instanceof TlsFileError) || length === whole.length) throw error;
-        }
-      }
+      for (const serial of REVOKED)
+        assert.match(admit(serial) ?? 'admitted', length === whole.length ? /is revoked/ : /is revoked|cannot use/);
     }
   }
 });

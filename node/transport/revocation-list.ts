@@ -2,8 +2,11 @@
  * A certificate revocation list (RFC 5280, section 5) in DER or PEM. As in etcd, only the serial numbers count: the
  * list's issuer, signature and expiry are not checked.
  */
+import type { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
+import type { Socket } from 'node:net';
+import type { Log } from '../runtime/log.ts';
 import { reasonOf } from '../text/file-error-reason.ts';
 import { FileCheck } from './file-check.ts';
 import { checked, formatSignature, TlsFileError } from './pem-files.ts';
@@ -12,43 +15,89 @@ import { elementsOf, fieldsOf, MalformedDer, Tag } from './x509/der.ts';
 /** Longer than the wait for a certificate, because a timeout rejects the connection. */
 const MAX_WAIT_MS = 5000;
 
+type Chain = readonly Pick<X509Certificate, 'serialNumber'>[];
+
 export class RevocationList {
   readonly #path: string;
+  readonly #log: Log;
   readonly #check = new FileCheck(() => this.#reload(), MAX_WAIT_MS);
+  /** The serial numbers that each open connection presented. */
+  readonly #admitted = new Map<Socket, Chain>();
   #signature = '';
   #serials: ReadonlySet<bigint>;
   #failure: string | null = null;
 
   /** @throws TlsFileError */
-  constructor(path: string) {
+  constructor(path: string, log: Log) {
     this.#path = path;
+    this.#log = log;
     this.#serials = checked('crl', path, () => revokedSerials(readFileSync(path)));
   }
 
-  /** Reloads the file if it has changed. Never rejects. */
+  /** Why the file is unusable, or null. */
+  get problem(): string | null {
+    return this.#failure === null ? null : new TlsFileError('crl', this.#path, this.#failure).message;
+  }
+
+  /** Reloads the file if it has changed, and closes the connections that it revokes. Never rejects. */
   async refresh(): Promise<void> {
     if ((await this.#check.run()) === 'TimedOut')
-      this.#failure = `reading the TLS files takes more than ${MAX_WAIT_MS} ms`;
+      this.#noteFailure(`reading the TLS files takes more than ${MAX_WAIT_MS} ms`);
+  }
+
+  /** Names a certificate of the chain that the last usable list revokes. Null if there is none. */
+  findRevoked(chain: Chain): string | null {
+    const listed = chain.find(({ serialNumber }) => this.#serials.has(BigInt(`0x${serialNumber.replace('-', '')}`)));
+    return listed === undefined ? null : `the certificate with serial number ${listed.serialNumber} is revoked`;
   }
 
   /**
-   * @param serial a serial number in hexadecimal
-   * @throws TlsFileError while the file is unusable. Falling back to an older list could admit a revoked certificate.
+   * Checks a new connection, and closes it later if its certificate is revoked. An unusable file admits no certificate,
+   * because an older list could admit a revoked one. It closes nothing, or a half-copied file would end the quorum.
+   *
+   * @returns the reason for rejecting the connection, or null
    */
-  has(serial: string): boolean {
-    if (this.#failure !== null) throw new TlsFileError('crl', this.#path, this.#failure);
-    return this.#serials.has(BigInt(`0x${serial.replace('-', '')}`));
+  admit(socket: Socket, chain: Chain): string | null {
+    if (chain.length === 0 || socket.destroyed) return null;
+    const problem = this.problem ?? this.findRevoked(chain);
+    if (problem !== null) return problem;
+    this.#admitted.set(
+      socket,
+      chain.map(({ serialNumber }) => ({ serialNumber })),
+    );
+    socket.once('close', () => this.#admitted.delete(socket));
+    return null;
   }
 
   async #reload(): Promise<void> {
     try {
       const signature = formatSignature(await stat(this.#path, { bigint: true }));
-      if (signature !== this.#signature) this.#serials = revokedSerials(await readFile(this.#path));
+      if (signature !== this.#signature) {
+        this.#serials = revokedSerials(await readFile(this.#path));
+        this.#closeRevoked();
+      }
       this.#signature = signature;
       this.#failure = null;
     } catch (error) {
-      this.#failure = reasonOf(error);
+      this.#noteFailure(reasonOf(error));
     }
+  }
+
+  #closeRevoked(): void {
+    const counts = new Map<string, number>();
+    for (const [socket, chain] of this.#admitted) {
+      const reason = this.findRevoked(chain);
+      if (reason === null) continue;
+      counts.set(reason, (counts.get(reason) ?? 0) + 1);
+      socket.destroy();
+    }
+    for (const [reason, connections] of counts)
+      this.#log('warn', 'certificate_revoked', { file: this.#path, reason, connections });
+  }
+
+  #noteFailure(reason: string): void {
+    if (this.#failure !== reason) this.#log('error', 'revocation_list_unusable', { file: this.#path, reason });
+    this.#failure = reason;
   }
 }
 

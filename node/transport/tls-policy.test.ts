@@ -8,9 +8,9 @@ import { type TestContext, test } from 'node:test';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import { startHttpServer } from '../http-api/server/http-server.ts';
 import { certificatesIn } from './pem-certificates.ts';
-import type { RevocationList } from './revocation-list.ts';
+import { RevocationList } from './revocation-list.ts';
 import { invalidChains, issueChain, type Pems, unloadableChains, validChains } from './testing/certificate-cases.ts';
-import { makeTlsPaths } from './testing/certificates.ts';
+import { makeCa, makeTlsPaths, writeCrl } from './testing/certificates.ts';
 import { ReloadingTls } from './tls.ts';
 import type { TlsPolicy } from './tls-policy.ts';
 import { TrustedCas } from './x509/verify-chain.ts';
@@ -19,7 +19,9 @@ const ordinary = await issueChain(validChains['an ordinary certificate']);
 const parsed = (pem: string) => certificatesIn(Buffer.from(pem)).map(({ certificate }) => certificate);
 const ACCEPTED = 'authorized: true, server name: localhost';
 
-function load(t: TestContext, { cert, key }: Pems, ca: string, policy: Partial<TlsPolicy> = {}): ReloadingTls {
+type Rules = Partial<TlsPolicy> & { readonly revoked?: RevocationList };
+
+function load(t: TestContext, { cert, key }: Pems, ca: string, { revoked, ...policy }: Rules = {}): ReloadingTls {
   const paths = makeTlsPaths(t);
   writeFileSync(paths.certPath, cert);
   writeFileSync(paths.keyPath, key);
@@ -30,9 +32,8 @@ function load(t: TestContext, { cert, key }: Pems, ca: string, policy: Partial<T
     verifyCallerAddress: false,
     protocol: {},
     allowed: null,
-    revoked: null,
   };
-  return new ReloadingTls(paths, () => {}, { ...defaults, ...policy });
+  return new ReloadingTls(paths, () => {}, { policy: { ...defaults, ...policy }, revoked: revoked ?? null });
 }
 
 async function listen(t: TestContext, tls: ReloadingTls) {
@@ -45,7 +46,7 @@ async function listen(t: TestContext, tls: ReloadingTls) {
 }
 
 /** What a member that trusts `pems.ca` makes of the chain: first as its client's, and then as its server's. */
-async function outcomes(t: TestContext, pems: Pems, policy: Partial<TlsPolicy> = {}): Promise<string[]> {
+async function outcomes(t: TestContext, pems: Pems, policy: Rules = {}): Promise<string[]> {
   const [verifier, holder] = [load(t, ordinary, pems.ca, policy), load(t, pems, ordinary.ca)];
   const call = async (from: ReloadingTls, to: ReloadingTls): Promise<string> => {
     const { server, target } = await listen(t, to);
@@ -64,10 +65,9 @@ for (const [name, profiles] of Object.entries(validChains)) {
     for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
       assert.deepEqual(await outcomes(t, pems, { protocol: { maxVersion } }), [ACCEPTED, ACCEPTED]);
     }
-    const revoked = {
-      refresh: async () => {},
-      has: (serial) => serial === parsed(pems.cert).at(-1)!.serialNumber,
-    } as RevocationList;
+    const crlPath = makeTlsPaths(t).caPath;
+    await writeCrl(crlPath, await makeCa('issuer'), [parsed(pems.cert).at(-1)!.serialNumber]);
+    const revoked = new RevocationList(crlPath, () => {});
     for (const outcome of await outcomes(t, pems, { revoked })) assert.match(outcome, /is revoked/);
     for (const outcome of await outcomes(t, { ...pems, ca: ordinary.ca }))
       assert.match(outcome, /not issued by a trusted CA/);

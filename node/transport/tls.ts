@@ -1,6 +1,6 @@
 /**
  * TLS with certificate files that can be renewed at runtime, as cert-manager and the kubelet do. As in etcd, the files
- * are checked on every new connection, so renewal needs no restart or signal.
+ * are checked on every new connection, so renewal needs no restart or signal. `poll` covers the time between connections.
  *
  * Used for both the peer port and the client port:
  *
@@ -22,25 +22,13 @@ import {
 } from 'node:tls';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
 import type { Log } from '../runtime/log.ts';
-import { dialedHostProblem } from './certificate-names.ts';
-import { FileCheck } from './file-check.ts';
-import {
-  type LoadedFiles,
-  type Material,
-  readMaterial,
-  readSignature,
-  readSignatureSync,
-  reloadMaterial,
-  type TlsPaths,
-} from './pem-files.ts';
-import {
-  contextOptions,
-  restrictionProblem,
-  type ScreeningErrorHandler,
-  screenClients,
-  type TlsPolicy,
-  verifiedCertificate,
-} from './tls-policy.ts';
+import { allowedNamesProblem, callerAddressProblem, dialedHostProblem } from './certificate-names.ts';
+import { OwnCertificate } from './own-certificate.ts';
+import type { LoadedFiles, Material, TlsPaths } from './pem-files.ts';
+import { type Expectations, renewalProblem } from './renewal-checks.ts';
+import type { RevocationList } from './revocation-list.ts';
+import { type ScreeningErrorHandler, screenClients } from './screen-clients.ts';
+import { contextOptions, deferRejection, policyProblem, type TlsPolicy, takePresentedChain } from './tls-policy.ts';
 import type { Usage } from './x509/verify-chain.ts';
 
 export type TlsFiles = TlsPaths & {
@@ -59,40 +47,61 @@ export type ClientCertificates =
   /** Rejects connections without a valid client certificate. */
   | 'Require';
 
-/** How long a connection waits for the files before it uses the loaded ones. */
-const MAX_WAIT_MS = 1000;
+export type TlsRules = {
+  /** etcd's verification. Default: OpenSSL's, with mutual TLS between peers. */
+  readonly policy?: TlsPolicy | null;
+  /** Applies in addition to either verification. */
+  readonly revoked?: RevocationList | null;
+  /** Another certificate for the connections that this member opens. */
+  readonly outgoing?: ReloadingTls | undefined;
+  /** What a renewed certificate is checked against. Default: only its dates and the revocation list. */
+  readonly expected?: Expectations;
+  readonly onReloaded?: () => void;
+};
+
+const NO_EXPECTATIONS: Expectations = { usages: [], sharesCas: false, host: null, allowed: null };
 
 export class ReloadingTls {
   readonly #files: TlsFiles;
-  readonly #log: Log;
   readonly #policy: TlsPolicy | null;
+  readonly #revoked: RevocationList | null;
   readonly #options: SecureContextOptions;
   readonly #outgoing: ReloadingTls;
-  readonly #check = new FileCheck(() => this.#reload(), MAX_WAIT_MS);
-  #signature: string;
-  /** The last failed reload, which is logged once and not for each connection. */
-  #failure: string | null = null;
-  #loaded: LoadedFiles;
+  readonly #own: OwnCertificate;
 
-  /**
-   * @param policy null means mutual TLS without further restrictions
-   * @param outgoing another certificate for the connections that this member opens
-   * @throws TlsFileError
-   */
-  constructor(files: TlsFiles, log: Log, policy: TlsPolicy | null = null, outgoing?: ReloadingTls) {
-    this.#policy = policy;
-    this.#options = contextOptions(policy);
-    this.#outgoing = outgoing ?? this;
+  /** @throws TlsFileError */
+  constructor(files: TlsFiles, log: Log, rules: TlsRules = {}) {
+    const { policy = null, revoked = null, outgoing = this, expected = NO_EXPECTATIONS, onReloaded = () => {} } = rules;
     this.#files = files;
-    this.#log = log;
-    this.#signature = readSignatureSync(files);
-    this.#loaded = readMaterial(files, this.#options);
+    this.#policy = policy;
+    this.#revoked = revoked;
+    this.#options = contextOptions(policy, revoked !== null);
+    this.#outgoing = outgoing;
+    this.#own = new OwnCertificate(files, this.#options, log, {
+      findProblem: (candidates) =>
+        renewalProblem(candidates, expected, ({ chain }) => revoked?.findRevoked(chain) ?? null, Date.now()),
+      onReloaded,
+    });
+  }
+
+  get #loaded(): LoadedFiles {
+    return this.#own.inUse;
   }
 
   /** Reloads the files if they have changed. Keeps the loaded ones if they are slow or unusable. */
-  async refresh(): Promise<void> {
-    if ((await this.#check.run()) === 'TimedOut')
-      this.#noteFailure(`reading the TLS files takes more than ${MAX_WAIT_MS} ms`);
+  refresh(): Promise<void> {
+    return this.#own.refresh();
+  }
+
+  /** Reloads all changed files, and closes revoked connections. Call it on a timer, because connections are long-lived. */
+  async poll(): Promise<void> {
+    await this.#revoked?.refresh();
+    for (const tls of new Set([this, this.#outgoing])) await tls.#own.poll();
+  }
+
+  /** Why one of the files on disk is not in use, or null if all are. */
+  get problem(): string | null {
+    return this.#revoked?.problem ?? this.#own.problem ?? this.#outgoing.#own.problem;
   }
 
   /** The loaded certificate, key and CAs in PEM, for a caller that retries. A renewal applies to a later attempt. */
@@ -147,10 +156,26 @@ export class ReloadingTls {
     server.on('connection', (socket: Socket) => void accept(socket));
   }
 
-  /** Applies the policy to the server's clients. Call it after adding the 'secureConnection' listeners. */
+  /** Applies the policy and the revocation list to the server's clients. Call it after adding the 'secureConnection' listeners. */
   screen(server: Server, verifyCallerAddress: boolean, onError?: ScreeningErrorHandler): void {
-    if (this.#policy !== null)
-      screenClients(server, this.#policy, () => this.#loaded.cas(), verifyCallerAddress, onError);
+    const policy = this.#policy?.requireClientCert || this.#policy?.allowed ? this.#policy : null;
+    const revoked = this.#revoked;
+    if (policy === null && revoked === null) return;
+    if (policy !== null) deferRejection(server);
+    const findProblem = async (socket: TLSSocket): Promise<string | null> => {
+      // Read the address now so that Node caches it for the log.
+      const address = socket.remoteAddress;
+      const chain = takePresentedChain(socket);
+      if (revoked !== null && chain.length > 0) await revoked.refresh();
+      if (policy === null) return revoked!.admit(socket, chain);
+      const problem =
+        policyProblem(socket, chain, 'clientAuth', policy, this.#loaded.cas) ?? revoked?.admit(socket, chain) ?? null;
+      // Authentication and logging read the result from the socket.
+      Object.assign(socket, { authorized: problem === null, authorizationError: null });
+      if (problem !== null || !verifyCallerAddress || address === undefined) return problem;
+      return callerAddressProblem(chain[0]!, address);
+    };
+    screenClients(server, findProblem, onError);
   }
 
   /**
@@ -180,12 +205,14 @@ export class ReloadingTls {
     // Proxies route by the server name (SNI), which must not be an IP address.
     const options = { ...target, secureContext, ...(isIP(host) === 0 && { servername: host.replace(/\.$/, '') }) };
     const policy = this.#policy;
-    const refreshed = Promise.all([outgoing.refresh(), policy?.revoked?.refresh()]);
+    const refreshed = Promise.all([outgoing.refresh(), this.#revoked?.refresh()]);
     const findProblem = (): string | null => {
       if (outgoing.#loaded.context !== secureContext) return 'the TLS files have changed: the next attempt uses them';
-      if (policy === null || !policy.verifyServer) return null;
-      const certificate = verifiedCertificate(socket, 'serverAuth', policy, cas);
-      return certificate instanceof Error ? certificate.message : dialedHostProblem(certificate, host);
+      if (policy?.verifyServer === false) return null;
+      const chain = takePresentedChain(socket);
+      const problem =
+        policy && (policyProblem(socket, chain, 'serverAuth', policy, cas) ?? dialedHostProblem(chain[0]!, host));
+      return problem ?? this.#revoked?.admit(socket, chain) ?? null;
     };
     const verifyPeer = async (): Promise<void> => {
       // The caller handles only errors so far.
@@ -206,9 +233,13 @@ export class ReloadingTls {
   /** Why a peer with the same CAs and policy would reject this member as a server or as a client. */
   ownProblem(usage: Usage): string | null {
     const policy = this.#policy;
-    if (policy === null || !(usage === 'serverAuth' ? policy.verifyServer : policy.requireClientCert)) return null;
+    if (policy !== null && !(usage === 'serverAuth' ? policy.verifyServer : policy.requireClientCert)) return null;
     const { chain, cas } = (usage === 'serverAuth' ? this : this.#outgoing).#loaded;
-    return cas().chainProblem(chain, usage, Date.now()) ?? restrictionProblem(policy, chain);
+    return (
+      cas().chainProblem(chain, usage, Date.now()) ??
+      this.#revoked?.findRevoked(chain) ??
+      (policy?.allowed ? allowedNamesProblem(chain[0]!, policy.allowed) : null)
+    );
   }
 
   #serverCheck(): ConnectionOptions {
@@ -228,28 +259,6 @@ export class ReloadingTls {
     return new Error(
       `the certificate is for ${names.join(', ') || 'no name'}, but the allowed names are ${allowed.join(', ')}`,
     );
-  }
-
-  async #reload(): Promise<void> {
-    let signature = '';
-    try {
-      signature = await readSignature(this.#files);
-      if (signature === this.#signature) return;
-      this.#loaded = await reloadMaterial(this.#files, this.#options);
-      // Only now, because a failure can end without a change to the files, for example after a chmod.
-      this.#signature = signature;
-      this.#failure = null;
-      this.#log('info', 'tls_files_reloaded', { cert: this.#files.certPath });
-    } catch (error) {
-      // During a renewal, the certificate and key may briefly not match. Keep using the old pair until they do.
-      this.#noteFailure((error as Error).message, signature);
-    }
-  }
-
-  #noteFailure(reason: string, signature = ''): void {
-    if (this.#failure === signature + reason) return;
-    this.#failure = signature + reason;
-    this.#log('warn', 'tls_files_not_reloaded', { cert: this.#files.certPath, reason });
   }
 }
 

@@ -22,9 +22,11 @@ test('config.settings offers exactly the member settings that the operator does 
   }).spec!.containers[0]!;
   const isSet = (flag: string) =>
     args.some((arg) => arg.split('=')[0] === `--${flag}`) || env.some(({ name }) => name === variableOf(flag));
+  // These name files that the operator does not mount.
+  const files = ['termination-log', 'peer-tls-crl', 'client-tls-crl'];
   const free = settingNames
     .map(aboutSetting)
-    .filter(({ flag, group }) => !isSet(flag) && group !== 'Bootstrap and joining' && flag !== 'termination-log');
+    .filter(({ flag, group }) => !isSet(flag) && group !== 'Bootstrap and joining' && !files.includes(flag));
   assert.deepEqual(free.map(({ flag }) => flag).sort(), FREE_SETTINGS);
 });
 

@@ -11,6 +11,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   bootstrap_failed: 'The member could not bootstrap or join a cluster.',
   certificate_created: 'The member generated a self-signed certificate for `--auto-tls` or `--peer-auto-tls`.',
   certificate_expired: "One of the member's own certificates has expired.",
+  certificate_revoked: 'The member closed the connections of a certificate that the revocation list names.',
   certificate_user_unknown: 'A request without a token was refused, because its client certificate names no user.',
   checksums_differ: 'The leader found that the checksums of the members differ at a revision.',
   client_connection_failed:
@@ -79,6 +80,8 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   quota_alarm_not_raised: 'The backend quota is exceeded, but the alarm could not be raised.',
   quota_exceeded: 'The backend quota is exceeded, and the member raised the `NOSPACE` alarm.',
   revisions_differ: 'Members have different revisions at the same log index, and no majority agrees.',
+  revocation_list_unusable:
+    'A revocation list is unreadable, so the member rejects new connections with a certificate.',
   role_changed: "The member's Raft role changed.",
   scrub_finished: "The leader finished the periodic comparison of the members' hashes.",
   scrub_interrupted: 'A scrub stopped because of an error.',
@@ -107,7 +110,8 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   stopped: 'The member has shut down.',
   stopping: 'The member received a signal, and is shutting down.',
   systemd_not_notified: 'The member could not notify systemd. It tries again every second.',
-  tls_files_not_reloaded: 'The changed TLS files are unusable, so the member keeps the previous ones.',
+  tls_files_not_reloaded:
+    'The changed TLS files are unusable, or the new certificate fails a check. The member keeps the previous one.',
   tls_files_reloaded: 'The member loaded changed TLS files.',
   token_rejected: 'A request had an invalid or expired token.',
   torn_batch_discarded: 'At startup, the member discarded an incomplete write at the end of the Raft log.',

@@ -11,6 +11,7 @@ import {
   SubjectAlternativeNameExtension,
   type X509Certificate,
   X509CertificateGenerator,
+  X509CrlGenerator,
 } from '@peculiar/x509';
 import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import type { TlsFiles } from '../tls.ts';
@@ -48,10 +49,12 @@ export async function issue(
   names: readonly string[],
   purposes: readonly string[] = [],
   subject = `CN=${names[0]}`,
+  validity: { readonly notBefore?: Date; readonly notAfter?: Date } = {},
 ): Promise<void> {
   const keys = await makeKeys();
   const certificate = await X509CertificateGenerator.create({
     subject,
+    ...validity,
     issuer: ca.certificate.subject,
     publicKey: keys.publicKey,
     signingKey: ca.keys.privateKey,
@@ -83,7 +86,24 @@ export function makeTlsPaths(
   };
 }
 
-export function replaceFile(path: string, content: string): void {
+export async function writeCrl(
+  path: string,
+  issuer: Ca,
+  serials: readonly string[],
+  format: 'der' | 'pem' = 'pem',
+): Promise<void> {
+  const crl = await X509CrlGenerator.create({
+    issuer: issuer.certificate.subject,
+    signingKey: issuer.keys.privateKey,
+    signingAlgorithm: ALGORITHM,
+    entries: serials.map((serialNumber) => ({ serialNumber })),
+  });
+  const der = Buffer.from(crl.rawData);
+  const pem = `-----BEGIN X509 CRL-----\n${der.toString('base64')}\n-----END X509 CRL-----\n`;
+  replaceFile(path, format === 'der' ? der : pem);
+}
+
+export function replaceFile(path: string, content: string | Buffer): void {
   writeFileSync(`${path}.new`, content);
   renameSync(`${path}.new`, path);
 }

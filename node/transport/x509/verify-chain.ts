@@ -17,7 +17,7 @@ export type Usage = 'serverAuth' | 'clientAuth';
 type Chain = readonly CertificateFields[];
 
 const USAGE_IDS = { serverAuth: '2b06010505070301', clientAuth: '2b06010505070302', any: '551d2500' } as const;
-const DOTTED_USAGE_IDS = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const;
+export const DOTTED_USAGE_IDS = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const;
 /** An encoded validity period without fractions or time zones. */
 const PLAIN_DATES = /\d{12}Z..\d{12,14}Z/s;
 /** Limits the work that an unauthenticated caller can cause. */

@@ -4,7 +4,12 @@ import { X509Certificate } from 'node:crypto';
 import { duplexPair } from 'node:stream';
 import { connect, createSecureContext, createServer, type SecureContextOptions, type TLSSocket } from 'node:tls';
 import { certificatesIn, trusted } from '../../../node/transport/pem-certificates.ts';
-import { contextOptions, type TlsPolicy, verifiedCertificate } from '../../../node/transport/tls-policy.ts';
+import {
+  contextOptions,
+  policyProblem,
+  type TlsPolicy,
+  takePresentedChain,
+} from '../../../node/transport/tls-policy.ts';
 import { TrustedCas } from '../../../node/transport/x509/verify-chain.ts';
 import { type Chain, issueChain } from './chains.ts';
 
@@ -55,7 +60,6 @@ const policy: TlsPolicy = {
   verifyCallerAddress: false,
   protocol: {},
   allowed: null,
-  revoked: null,
 };
 
 /** The decision of `quorate etcd` in a handshake, which combines OpenSSL and the verifier. */
@@ -63,11 +67,8 @@ export function memberVerdict(chain: Chain): Promise<Verdict> {
   const cas = () => new TrustedCas(chain.trusted.map((der) => new X509Certificate(der)));
   return handshake(
     chain,
-    () => ({ ca: trusted(certificatesIn(Buffer.from(pemOf(chain.trusted)))), ...contextOptions(policy) }),
-    (socket) => {
-      const result = verifiedCertificate(socket, chain.plan.usage, policy, cas);
-      return result instanceof Error ? result.message : null;
-    },
+    () => ({ ca: trusted(certificatesIn(Buffer.from(pemOf(chain.trusted)))), ...contextOptions(policy, false) }),
+    (socket) => policyProblem(socket, takePresentedChain(socket), chain.plan.usage, policy, cas),
   );
 }
 
