@@ -40,6 +40,7 @@ const calls: { readonly [Call in Name]: readonly unknown[] } = {
   leases: [],
   holdLease: [60],
   compact: [2],
+  raiseRevision: [2],
   status: [],
   statuses: [],
   cluster: [],

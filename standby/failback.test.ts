@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { REVISION_GAP } from '../node/store/initial-state.ts';
+import { REVISION_GAP } from '../node/formats/revision-clock.ts';
 import { assertNoUnreplicatedWrites } from './failback.ts';
 
 test('without a record of the promotion, a failover is recognized however many writes it lost', () => {

@@ -3,8 +3,8 @@
  * revisions do not make that safe: a cluster that was rolled back reuses them for other writes.
  */
 import type { ApiFollowed } from '../client/api/replication.ts';
+import { REVISION_GAP } from '../node/formats/revision-clock.ts';
 import { NO_AUTH } from '../node/store/auth/state.ts';
-import { REVISION_GAP } from '../node/store/initial-state.ts';
 import { replicationOf } from './cluster.ts';
 import { compareKeys } from './compare.ts';
 import { NewestWrite } from './continuity.ts';

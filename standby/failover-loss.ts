@@ -1,6 +1,6 @@
 /** Determines what a failover has left behind on the former source. */
 
-import { REVISION_GAP } from '../node/store/initial-state.ts';
+import { REVISION_GAP } from '../node/formats/revision-clock.ts';
 import { type Clusters, compareKeys } from './compare.ts';
 import { HistoriesDiffer } from './error.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { REVISION_GAP } from '../node/store/initial-state.ts';
+import { REVISION_GAP } from '../node/formats/revision-clock.ts';
 import { type FailoverOptions, failOver } from './failover.ts';
 
 /** Fails over a cluster that has no source, by default of data format 5. */

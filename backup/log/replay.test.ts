@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { REVISION_GAP } from '../../node/formats/revision-clock.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { encodeProposal } from '../../node/store/codec/codec.ts';
-import { REVISION_GAP } from '../../node/store/initial-state.ts';
 import { Store } from '../../node/store/store.ts';
 import { del, put, range, StoreUnderTest } from '../../node/store/testing/store-under-test.ts';
 import type { Command } from '../../node/store/types.ts';
@@ -45,4 +45,11 @@ test('replay does not pass the target revision at a failover', async () => {
     put('a', 'a mistake'),
   );
   assert.equal(await replay(subject.engine, archive, { revision: REVISION_GAP + 2 }), REVISION_GAP + 2);
+});
+
+test('replay does not pass the target revision after the revision was raised', async () => {
+  const subject = await StoreUnderTest.create();
+  const raise = { kind: 'RaiseRevision', revision: 1000 } as const;
+  const archive = archiveOf(subject, raise, put('a', 'wanted'), put('a', 'a mistake'));
+  assert.equal(await replay(subject.engine, archive, { revision: 1001 }), 1001);
 });

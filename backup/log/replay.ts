@@ -87,7 +87,7 @@ function leadsBeyond({ proposal }: CommittedEntry, last: number): boolean {
 function mayLeap({ proposal }: CommittedEntry): boolean {
   const command = proposal?.command;
   if (command?.kind === 'Replicate') return command.change.kind === 'FailOver';
-  return command?.kind === 'Follow' && command.mayLack;
+  return command?.kind === 'RaiseRevision' || (command?.kind === 'Follow' && command.mayLack);
 }
 
 export async function* committedEntriesAfter(

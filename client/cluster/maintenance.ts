@@ -15,6 +15,15 @@ export async function compact(caller: Caller, revision: number, options: WriteOp
   return write(caller, { method: 'POST', path: '/v1/compact', body: { revision } }, options);
 }
 
+export async function raiseRevision(
+  caller: Caller,
+  revision: number,
+  options: WriteOptions,
+): Promise<ApiCompactResponse> {
+  checkArgument('the revision', revision, wholeNumber);
+  return write(caller, { method: 'POST', path: '/v1/raise-revision', body: { revision } }, options);
+}
+
 export function openSnapshot(caller: Caller, options: SnapshotOptions): Promise<Snapshot> {
   const { consistency, format } = options;
   const query = new URLSearchParams({ ...(consistency && { consistency }), ...(format && { format }) });

@@ -22,7 +22,7 @@ import { history } from './routes/history.ts';
 import { deleteRange, getRange, putKeyInQuery } from './routes/kv-range.ts';
 import { grantLease, keepLeaseAlive, leaseStatus, listLeases, revokeLease } from './routes/leases.ts';
 import { log } from './routes/log.ts';
-import { compact, hash, snapshot } from './routes/maintenance.ts';
+import { compact, hash, raiseRevision, snapshot } from './routes/maintenance.ts';
 import { limits, removeLimit, setLimit } from './routes/prefix-quotas.ts';
 import { revisionAt } from './routes/revision.ts';
 import { txn } from './routes/txn.ts';
@@ -63,6 +63,7 @@ export const routes: readonly Route[] = [
   { path: '/v1/leases/:id/keepalive', methods: { POST: keepLeaseAlive }, access: 'Open' },
 
   { path: '/v1/compact', methods: { POST: compact }, access: 'Administrator' },
+  { path: '/v1/raise-revision', methods: { POST: raiseRevision }, access: 'Administrator' },
   { path: '/v1/snapshot', methods: { GET: snapshot }, access: 'Administrator' },
   { path: '/v1/hash', methods: { GET: hash }, access: 'Administrator' },
   { path: '/v1/follow', methods: { GET: followed, POST: follow }, access: 'Administrator' },

@@ -32,6 +32,8 @@ export type AppliedBatch = {
   /** All writes except the rows of `versions`, which a later batch may overwrite before they reach the engine. */
   readonly operations: readonly EngineOperation[];
   readonly deletedKeys: number;
+  /** Whether a `RaiseRevision` took effect. */
+  readonly hasRaisedRevision: boolean;
 };
 
 /** State that follows the applied entries. All of it changes in the synchronous step that makes a batch visible. */

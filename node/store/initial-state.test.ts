@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { MEMBER_DETAILS_FORMAT } from '../formats/data-formats.ts';
-import { keepRevisionsRow, REVISION_GAP, recoveryOperations, restoredRevision, restoredRows } from './initial-state.ts';
+import { REVISION_GAP, restoredRevision } from '../formats/revision-clock.ts';
+import { keepRevisionsRow, recoveryOperations, restoredRows } from './initial-state.ts';
 import { readMeta } from './layout/meta.ts';
 import { Store } from './store.ts';
 import {

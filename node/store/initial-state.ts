@@ -6,6 +6,7 @@
  */
 
 import { IDENTITY_FORMAT, MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from '../formats/data-formats.ts';
+import { REVISION_GAP, restoredRevision } from '../formats/revision-clock.ts';
 import type { EngineOperation, EngineReader } from './engine.ts';
 import { invariant } from './errors.ts';
 import { amongMembers, putAlarm } from './layout/alarms.ts';
@@ -20,22 +21,10 @@ import { acceptsWrites, NO_FOLLOWER, PRIMARY } from './replication/state.ts';
 import type { Membership } from './types.ts';
 
 /**
- * The revision gap. It must exceed the number of acknowledged writes that a restore or recovery can lose, and covers
- * four months at 100,000 writes per second. Thousands of gaps fit below 2^53, the limit of exact integers.
- */
-export const REVISION_GAP = 1_000_000_000_000;
-
-/**
  * The gap before data format 4, which members of older releases always use. Each initial member of a restored cluster
  * bumps the revision independently, so newer members must use this gap too, or the revisions would differ.
  */
 const GAP_BEFORE_FORMAT_4 = 1_000_000;
-
-/** The revision clock counts 100,000 revisions per second from 2020, which is faster than a cluster writes. */
-const CLOCK_START_MS = 1_577_836_800_000;
-const REVISIONS_PER_MS = 100;
-/** It wraps after a century, so that a wrong date cannot use up the exact integers. */
-const CLOCK_PERIOD_MS = 100 * 365 * 86_400_000;
 
 /**
  * Marks a snapshot whose revision must not be bumped on restore. Such a snapshot comes from a store that has been shut
@@ -157,18 +146,6 @@ export async function recoveryOperations(
 export async function raisedRevision(reader: EngineReader, reached: number): Promise<EngineOperation[]> {
   const { applied } = await readMeta(reader);
   return applied.revision >= reached ? [] : [putApplied(raisedTo(applied, reached))];
-}
-
-/**
- * The first revision of a restored cluster. No cluster overtakes the revision clock by writing, so a restore starts
- * above all earlier ones, whichever snapshots they used. That needs no record of them, which a read-only destination or
- * a plain file could not keep.
- */
-export function restoredRevision(snapshotRevision: number, restoredAtMs: number): number {
-  const clock = ((restoredAtMs - CLOCK_START_MS) % CLOCK_PERIOD_MS) * REVISIONS_PER_MS;
-  if (clock > Math.max(snapshotRevision, REVISION_GAP)) return clock;
-  // A clock was wrong, or a recovery or failover has jumped ahead. Adding whole gaps keeps repeated restores apart.
-  return clock + (Math.ceil((snapshotRevision - clock) / REVISION_GAP) + 1) * REVISION_GAP;
 }
 
 function raised(applied: Applied, { format }: Cluster): Applied {

@@ -45,6 +45,8 @@ type Step =
 
 const batches = fc.array(keyProposals, { minLength: 1, maxLength: 8 });
 
+const compacts = ({ kind }: Command): boolean => kind === 'Compact' || kind === 'RaiseRevision';
+
 const steps: fc.Arbitrary<Step[]> = fc.array(
   fc.oneof(
     { weight: 6, arbitrary: batches.map((proposals) => ({ kind: 'Apply' as const, proposals })) },
@@ -174,7 +176,7 @@ test('compaction changes nothing readable and leaves no obsolete row', async () 
   await fc.assert(
     fc.asyncProperty(commands, targets, fc.integer({ min: 1, max: 7 }), async (proposals, seeds, maxRows) => {
       const subject = await StoreUnderTest.create();
-      for (const { command } of proposals) if (command.kind !== 'Compact') await subject.apply(command);
+      for (const { command } of proposals) if (!compacts(command)) await subject.apply(command);
       const { engine } = subject;
       const newest = subject.store.revision;
       await subject.store.writeBack();
@@ -242,7 +244,7 @@ test('watches deliver every event once and in order, however slowly they are pul
         const open: OpenWatch[] = [];
         for (const step of planned) {
           if (step.kind === 'Apply') {
-            const commands = step.proposals.map(({ command }) => command).filter(({ kind }) => kind !== 'Compact');
+            const commands = step.proposals.map(({ command }) => command).filter((one) => !compacts(one));
             const first = subject.store.appliedIndex + 1;
             for (const [n, command] of commands.entries()) model.apply(entry(first + n, command));
             await subject.applyAll(commands);

@@ -85,6 +85,12 @@ export type Txn = {
 
 export type Compact = { readonly kind: 'Compact'; readonly revision: number };
 
+/**
+ * Skips ahead to `revision` and compacts the history up to it, after the cluster's disks were rolled back. It has no
+ * effect on a store that has reached that revision, so a retry is safe.
+ */
+export type RaiseRevision = { readonly kind: 'RaiseRevision'; readonly revision: number };
+
 export type LeaseGrant = { readonly kind: 'LeaseGrant'; readonly id: LeaseId; readonly ttlSeconds: number };
 export type LeaseRevoke = { readonly kind: 'LeaseRevoke'; readonly id: LeaseId };
 /**
@@ -231,6 +237,7 @@ export type Command =
   | Range
   | Txn
   | Compact
+  | RaiseRevision
   | LeaseGrant
   | LeaseRevoke
   | LeaseExpire

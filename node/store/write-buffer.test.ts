@@ -55,6 +55,7 @@ class Stalled {
       events: [],
       versions,
       unlisted: null,
+      hasRaisedRevision: false,
       leases: new LeaseChanges(new Map()),
       storedResults: new Map(),
       operations: [],

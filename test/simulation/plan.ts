@@ -51,6 +51,7 @@ export const REQUEST_KINDS = [
   'PastRead',
   'Lease',
   'Compact',
+  'RaiseRevision',
 ] as const;
 export type RequestKind = (typeof REQUEST_KINDS)[number];
 
@@ -215,6 +216,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
       PastRead: random.pick([0, 4]),
       Lease: random.pick(isDeposed ? [30] : [0, 8, 60]),
       Compact: random.pick([0, 2]),
+      RaiseRevision: random.fork('raised revisions').chance(0.1) ? 0.5 : 0,
     },
     restartMs: isContested ? 5 : random.pick([5, 50, 400]),
     hasAuth: random.fork('auth').chance(0.4),

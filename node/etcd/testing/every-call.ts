@@ -108,6 +108,7 @@ export const calls: Record<string, readonly [who: Who, path?: string, body?: obj
   'DELETE /v1/leases/:id': ['writer', '/v1/leases/7'],
   'POST /v1/leases/:id/keepalive': ['writer', '/v1/leases/7/keepalive'],
   'POST /v1/compact': ['root', '/v1/compact', { revision: 1 }],
+  'POST /v1/raise-revision': ['root', '/v1/raise-revision', { revision: 1 }],
   'GET /v1/snapshot': ['root'],
   'GET /v1/hash': ['root', '/v1/hash?revision=1'],
   'GET /v1/log': ['root', '/v1/log?from=1'],

@@ -1,13 +1,12 @@
 /**
- * `POST /v1/compact` compacts history, `GET /v1/snapshot` streams a consistent backup, and `GET /v1/hash` returns the
- * hash for verifying a backup.
+ * `POST /v1/compact` and `POST /v1/raise-revision` compact history, `GET /v1/snapshot` streams a consistent backup, and
+ * `GET /v1/hash` returns the hash for verifying a backup.
  */
 
 import type { ApiCompactResponse, ApiHash } from '../../../client/api/keys.ts';
 import type { SnapshotSource } from '../../data-directory/types.ts';
 import { openBackupSnapshot } from '../../server/backup-snapshot.ts';
 import { pacedChunks } from '../../server/reads/paced-encoding.ts';
-import type { Command } from '../../store/types.ts';
 import { objectOf } from '../json/json-object.ts';
 import { readJson } from '../server/body.ts';
 import { sendBytes } from '../server/byte-stream.ts';
@@ -20,21 +19,29 @@ const compactParameters: ReadonlySet<string> = new Set(requestParameters);
 const hashParameters: ReadonlySet<string> = new Set(['revision']);
 const snapshotParameters: ReadonlySet<string> = new Set(['format', ...readParameters]);
 
-export async function compact(exchange: Exchange): Promise<void> {
+export function compact(exchange: Exchange): Promise<void> {
+  return proposeCompaction(exchange, 'Compact');
+}
+
+export function raiseRevision(exchange: Exchange): Promise<void> {
+  return proposeCompaction(exchange, 'RaiseRevision');
+}
+
+async function proposeCompaction(exchange: Exchange, kind: 'Compact' | 'RaiseRevision'): Promise<void> {
   const query = exchange.query(compactParameters);
-  const { body, decoded: command } = await readJson(exchange, decodeCompaction);
-  const result = await propose(exchange, command, query, body);
+  const { body, decoded: revision } = await readJson(exchange, decodeRevision);
+  const result = await propose(exchange, { kind, revision }, query, body);
   if (result.kind !== 'Compact') throw new Error(`unexpected result ${result.kind} for a compaction`);
   const reply: ApiCompactResponse = { revision: result.revision, compacted_revision: result.compactedRevision };
   exchange.json(200, reply);
 }
 
-function decodeCompaction(json: unknown): Command {
+function decodeRevision(json: unknown): number {
   const fields = objectOf(json, 'body');
   fields.allow('body', ['revision']);
   const revision = fields.count('revision', 'body');
   if (revision === null || revision === 0) throw invalid('body.revision must be a positive integer');
-  return { kind: 'Compact', revision };
+  return revision;
 }
 
 export async function hash(exchange: Exchange): Promise<void> {

@@ -58,6 +58,7 @@ test('the administrative routes are those that change, copy or inspect the clust
     'POST /v1/join',
     'POST /v1/profile',
     'POST /v1/quorum-elsewhere',
+    'POST /v1/raise-revision',
     'POST /v1/recover',
     'POST /v1/replay',
     'POST /v1/replication',

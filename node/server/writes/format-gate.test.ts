@@ -66,7 +66,7 @@ for (let format = OLDEST_FORMAT; format <= NEWEST_FORMAT; format += 1) {
     await Promise.all(refusals);
     const known = commands.filter((command) => firstFormatOf(command) <= format);
     assert.deepEqual(new Set(proposed.map(({ command }) => command)), new Set(known));
-    assert.equal(refusals.length === 0, format >= 7);
+    assert.equal(refusals.length === 0, format === NEWEST_FORMAT);
   });
 }
 

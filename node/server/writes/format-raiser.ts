@@ -24,7 +24,13 @@ type WriteOutcome = Failed | { readonly kind: 'Submit'; readonly options: Propos
  * The commands whose first use raises the data format. Any user may do so with a large transaction, because the
  * administrator has already agreed to it by raising `--max-txn-operations`.
  */
-const RAISING_KINDS: ReadonlySet<Command['kind']> = new Set(['Txn', 'SetLimit', 'Follow', 'Replicate']);
+const RAISING_KINDS: ReadonlySet<Command['kind']> = new Set([
+  'Txn',
+  'SetLimit',
+  'Follow',
+  'Replicate',
+  'RaiseRevision',
+]);
 
 export class FormatRaiser {
   readonly #member: Member;

@@ -49,6 +49,7 @@ const Kind = {
   /** A `Replay` that has the `session` field. Without that field, it keeps the encoding of data format 5. */
   SessionReplay: 19,
   MarkOverQuota: 20,
+  RaiseRevision: 21,
 } as const;
 
 const COMPARISONS: readonly Comparison[] = ['Equal', 'NotEqual', 'Greater', 'Less'];
@@ -85,6 +86,7 @@ export function writeCommand(writer: ByteWriter, command: Command): void {
       writeList(writer, command.failure, writeCommand);
       return;
     case 'Compact':
+    case 'RaiseRevision':
       writer.varint(command.revision);
       return;
     case 'LeaseGrant':
@@ -203,6 +205,8 @@ export function readCommand(reader: ByteReader, kind: number = reader.u8()): Com
       };
     case Kind.Replicate:
       return { kind: 'Replicate', wallMs: reader.varint(), change: readReplicationChange(reader) };
+    case Kind.RaiseRevision:
+      return { kind: 'RaiseRevision', revision: reader.varint() };
     case Kind.SetLimit:
       return { kind: 'SetLimit', ...readLimit(reader) };
     default:

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { REVISION_GAP } from '../../formats/revision-clock.ts';
 import { type AuthState, NO_AUTH } from '../auth/state.ts';
 import { certificatesNeedRoot, tokenKeyFrom } from '../auth/token-key.ts';
-import { REVISION_GAP } from '../initial-state.ts';
 import { deletionOf } from '../key-event.ts';
 import { sourceOf } from '../replication/state.ts';
 import { replayOf } from '../testing/replays.ts';

@@ -1,9 +1,10 @@
 /** Applies changes to a cluster's role as primary or standby, with their effects on users, leases and revisions. */
+
+import { REVISION_GAP } from '../../formats/revision-clock.ts';
 import type { AuthState } from '../auth/state.ts';
 import { certificatesNeedRoot, withoutRootRequirement } from '../auth/token-key.ts';
 import { failed } from '../errors.ts';
 import { etcdClusterId } from '../etcd-ids.ts';
-import { REVISION_GAP } from '../initial-state.ts';
 import { stagedKey, stagedTable } from '../layout/row-keys.ts';
 import { acceptsWrites, sourceOf } from '../replication/state.ts';
 import { transition } from '../replication/transitions.ts';

@@ -12,6 +12,9 @@ import { findDuplicateWrite } from './duplicate-writes.ts';
 export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
 const MAX_LEASE_ID = 2n ** 63n - 1n;
 
+/** Leaves half of the exact integers for later writes, restores and failovers. */
+const MAX_RAISED_REVISION = 2 ** 52;
+
 /** Returns the reason why the command is invalid, or null if it is valid. */
 export function validate(command: Command, maxTxnOperations: number = DEFAULT_TXN_OPERATIONS): Failed | null {
   switch (command.kind) {
@@ -25,6 +28,10 @@ export function validate(command: Command, maxTxnOperations: number = DEFAULT_TX
       return validateRange(command);
     case 'Compact':
       return isCount(command.revision) ? null : invalid('a revision must be a non-negative integer');
+    case 'RaiseRevision':
+      return isCount(command.revision) && command.revision <= MAX_RAISED_REVISION
+        ? null
+        : invalid(`the revision can be raised to at most ${MAX_RAISED_REVISION}`);
     case 'LeaseGrant':
       return validateGrant(command.id, command.ttlSeconds);
     case 'LeaseRevoke':

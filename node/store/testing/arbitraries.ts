@@ -185,7 +185,10 @@ const idempotencies: fc.Arbitrary<Proposal['idempotency']> = fc.oneof(
 );
 
 export const keyProposals: fc.Arbitrary<Pick<Proposal, 'command' | 'idempotency'>> = record({
-  command: keyCommands,
+  command: fc.oneof(
+    { weight: 50, arbitrary: keyCommands },
+    record({ kind: fc.constant('RaiseRevision' as const), revision: fc.nat(30) }),
+  ),
   idempotency: idempotencies,
 });
 
@@ -260,6 +263,7 @@ const plainProposals: fc.Arbitrary<Omit<Proposal, 'proposer'>> = record({
       expectedConfigIndex: fc.maxSafeNat(),
       change: fc.oneof(changes, laterChanges),
     }),
+    record({ kind: fc.constant('RaiseRevision' as const), revision: fc.maxSafeNat() }),
     record({ kind: fc.constant('RaiseFormat' as const), format: fc.nat() }),
     record({ kind: fc.constant('ChangeAuth' as const), change: authChanges }),
     record({ kind: fc.constant('MarkCorrupt' as const), members: fc.array(fc.nat(9)), isCorrupt: fc.boolean() }),

@@ -115,6 +115,7 @@ const commands: { readonly [Kind in Command['kind']]: readonly CommandOf<Kind>[]
   ],
   Replicate: [{ kind: 'Replicate', wallMs: 2000, change: { kind: 'Attach', source: 'c2', epoch: 1 } }],
   SetLimit: [{ kind: 'SetLimit', prefix: Buffer.from('team/'), keys: 100, bytes: null, writesPerSecond: 200 }],
+  RaiseRevision: [{ kind: 'RaiseRevision', revision: 22_000_000_000_000 }],
 };
 
 export const everyCommand: readonly Command[] = Object.values(commands).flat();

@@ -122,6 +122,13 @@ export class Model {
         if (command.revision <= this.compactedRevision) return fail('compacted');
         this.compactedRevision = command.revision;
         return { kind: 'Compact', revision: this.revision, compactedRevision: command.revision };
+      case 'RaiseRevision':
+        if (command.revision > this.revision) {
+          this.revision = command.revision;
+          this.compactedRevision = command.revision;
+          this.states.set(this.revision, new Map(this.#now));
+        }
+        return { kind: 'Compact', revision: this.revision, compactedRevision: this.compactedRevision };
       case 'LeaseGrant': {
         const { id, ttlSeconds } = command;
         if (this.leases.has(id)) return fail('lease_exists');

@@ -123,9 +123,12 @@ export class WatchHub implements WatchedStore, ReadStore {
    * Publishes a batch. Its `unlisted` changes were too large for its list of events, so the watches on their keys read
    * the whole batch from history instead.
    */
-  applied({ events, unlisted, meta }: AppliedBatch): void {
+  applied({ events, unlisted, meta, hasRaisedRevision }: AppliedBatch): void {
     const { revision, compactedRevision } = meta.applied;
     if (unlisted !== null) this.#leaveToHistory(unlisted.ranges, revision);
+    // A client that reconnected before the raise may have cached writes that the cluster has lost, so its watch must fail
+    // as compacted too.
+    if (hasRaisedRevision) for (const watcher of this.synced.watchers) watcher.leave();
     this.compactedRevision = compactedRevision;
     if (this.synced.size > 0) this.synced.give(events, true);
     this.waiting.resumeAfter(events);

@@ -57,6 +57,7 @@ export class Client {
       PastRead: () => this.#readPast(),
       Lease: () => this.#useLease(),
       Compact: () => this.#compact(),
+      RaiseRevision: () => this.#raiseRevision(),
     };
     const { mixture } = this.#cluster.plan;
     let choice = this.#random.between(
@@ -185,6 +186,14 @@ export class Client {
   async #compact(): Promise<void> {
     const revision = this.#oracle.floor() - this.#random.integer(0, 20);
     if (revision > 0) await this.#writer.write({ kind: 'Compact', revision }, []);
+  }
+
+  /** The cluster has sometimes passed the revision already, as when the request is a late duplicate. */
+  async #raiseRevision(): Promise<void> {
+    const revision = this.#oracle.floor() + this.#random.pick([1, 5, 1_000]);
+    const response = await this.#writer.write({ kind: 'RaiseRevision', revision }, []);
+    if (response.kind === 'Answered' && response.value.kind === 'Compact')
+      this.#cluster.world.count('raised revisions');
   }
 
   #key(): string {

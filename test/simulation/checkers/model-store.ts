@@ -32,7 +32,15 @@ export type ModelItem = {
 export type ModelEvent = { readonly revision: number; readonly key: string; readonly item: ModelItem | null };
 
 /** Commands that are rejected while the cluster follows a source. */
-const KEYS_AND_LEASES = ['Put', 'DeleteRange', 'Txn', 'LeaseGrant', 'LeaseRevoke', 'LeaseExpire'] as const;
+const KEYS_AND_LEASES = [
+  'Put',
+  'DeleteRange',
+  'Txn',
+  'LeaseGrant',
+  'LeaseRevoke',
+  'LeaseExpire',
+  'RaiseRevision',
+] as const;
 
 type Operation = Exclude<TxnOperation, Txn>;
 
@@ -107,6 +115,9 @@ export class ModelStore {
         if (command.revision <= this.revision)
           this.compactedRevision = Math.max(this.compactedRevision, command.revision);
         break;
+      case 'RaiseRevision':
+        if (command.revision > this.revision) this.#raiseTo(command.revision);
+        break;
       case 'Follow':
         if (command.source === null && this.#followed === null) break;
         if (command.revision !== null && command.revision !== this.revision) break;
@@ -146,8 +157,12 @@ export class ModelStore {
 
   /** Bumps the revision for a successor cluster, which starts above all previously issued revisions. */
   raise(): void {
-    this.revision += REVISION_GAP;
-    this.compactedRevision = this.revision;
+    this.#raiseTo(this.revision + REVISION_GAP);
+  }
+
+  #raiseTo(revision: number): void {
+    this.revision = revision;
+    this.compactedRevision = revision;
   }
 
   /** The key as of a revision; null when it did not exist. */
