@@ -50,7 +50,7 @@ async function report(name: string | undefined, options: Options): Promise<void>
         const collected = await collect({ kubernetes, cluster, access, tailLines, signal });
         const about = { path: 'about.txt', content: aboutText(cluster.metadata, time, collected) };
         const content = await archive(directory, [...collected.files, about], time);
-        await createAtomically(file, (unfinished) => writeFile(unfinished, content));
+        await createAtomically(file, (unfinished) => writeFile(unfinished, content, { mode: 0o600 }));
         warn(collected.missing.map((one) => `not included: ${one}`));
         if (options.output === 'json') printJson({ file, missing: collected.missing });
         else printLines([`${file}: ${collected.files.length + 1} files`]);

@@ -32,6 +32,7 @@ import { allowedFields, scrubbed } from './allowed-fields.ts';
 import type { ReportFile } from './archive.ts';
 import { cleanLogLine, type LogSource } from './clean-log.ts';
 import { secretsIn } from './known-secrets.ts';
+import { isOwnObject, isOwnOperatorLine, maskPrefixes, ownOperatorMetrics } from './own-data.ts';
 import { type Scrub, scrubber } from './scrub.ts';
 
 export type Collected = { readonly files: readonly ReportFile[]; readonly missing: readonly string[] };
@@ -108,7 +109,7 @@ async function readObjects({ api }: Kubernetes, cluster: RaftCluster, note: Note
   const operator = findOperatorPods(api, namespace);
   const pods = await read('objects/pods.json', podKind, ofCluster(podKind));
   const nodes = new Set((pods.items as readonly Stored<Pod>[]).flatMap(({ spec }) => spec?.nodeName ?? []));
-  const others = await Promise.all([
+  const children = await Promise.all([
     read('objects/raftcluster.json', raftClusterKind, async () => [
       await api.get(raftClusterKind, { namespace, name }),
     ]),
@@ -117,13 +118,18 @@ async function readObjects({ api }: Kubernetes, cluster: RaftCluster, note: Note
     read('objects/disruption-budget.json', podDisruptionBudgetKind, ofCluster(podDisruptionBudgetKind)),
     read('objects/services.json', serviceKind, ofCluster(serviceKind)),
     read('objects/endpoint-slices.json', endpointSliceKind, ofCluster(endpointSliceKind)),
+  ]);
+  const existing = [pods, ...children].flatMap(({ kind, items }) =>
+    items.map(({ metadata }) => ({ kind, name: metadata.name })),
+  );
+  const others = await Promise.all([
+    read('objects/events.json', eventKind, async () => {
+      const { items } = await api.list(eventKind, { namespace });
+      return items.filter(({ regarding }) => isOwnObject(regarding ?? {}, name, existing)).sort(byTime);
+    }),
     read('objects/nodes.json', nodeKind, () =>
       Promise.all([...nodes].sort().map((node) => api.get(nodeKind, { namespace: '', name: node }))),
     ),
-    read('objects/events.json', eventKind, async () => {
-      const { items } = await api.list(eventKind, { namespace });
-      return items.filter(({ regarding }) => isOfCluster(regarding?.name ?? '', name)).sort(byTime);
-    }),
     read('operator/pods.json', podKind, async () => {
       const { pods: found, obstacle } = await operator;
       if (obstacle !== null) throw new Error(obstacle);
@@ -136,16 +142,7 @@ async function readObjects({ api }: Kubernetes, cluster: RaftCluster, note: Note
       return leases.filter(({ spec }) => found.some(({ metadata }) => spec?.holderIdentity?.startsWith(metadata.name)));
     }),
   ]);
-  return [pods, ...others];
-}
-
-/**
- * Whether an object belongs to the cluster: the RaftCluster itself, its pods and volumes, and anything else prefixed
- * with its name.
- */
-function isOfCluster(object: string, cluster: string): boolean {
-  const own = object.replace(/^data-/, '');
-  return own === cluster || own.startsWith(`${cluster}-`);
+  return [pods, ...children, ...others];
 }
 
 function byTime(a: Stored<KubeObject>, b: Stored<KubeObject>): number {
@@ -173,17 +170,21 @@ function commandOutputParts({ kubernetes, cluster, access }: Collecting, scrub: 
 function memberParts({ access }: Collecting, { metadata: { name } }: Stored<Pod>, scrub: Scrub): Part[] {
   return [
     { path: `members/${name}/status.json`, read: async () => json(scrubbed(await access.members.status(name), scrub)) },
-    { path: `members/${name}/metrics.txt`, read: () => get(access.fetch, `${access.healthUrl(name)}/metrics`) },
+    {
+      path: `members/${name}/metrics.txt`,
+      read: async () => maskPrefixes(await get(access.fetch, `${access.healthUrl(name)}/metrics`)),
+    },
   ];
 }
 
-function operatorMetrics({ kubernetes }: Collecting, { metadata: { name, namespace } }: Stored<Pod>): Part {
+function operatorMetrics({ kubernetes, cluster }: Collecting, { metadata: { name, namespace } }: Stored<Pod>): Part {
   return {
     path: `operator/${name}/metrics.txt`,
     read: async () => {
       const { fetch, close } = memberFetch(kubernetes.server, null);
       try {
-        return await get(fetch, `http://${name}.operator.${namespace}.svc:${OPERATOR_PORT}/metrics`);
+        const metrics = await get(fetch, `http://${name}.operator.${namespace}.svc:${OPERATOR_PORT}/metrics`);
+        return ownOperatorMetrics(metrics, cluster.metadata);
       } finally {
         await close();
       }
@@ -192,7 +193,7 @@ function operatorMetrics({ kubernetes }: Collecting, { metadata: { name, namespa
 }
 
 function logParts(
-  { kubernetes, tailLines, signal }: Collecting,
+  { kubernetes, cluster, tailLines, signal }: Collecting,
   { metadata: { name, namespace = '' }, status }: Stored<Pod>,
   container: string,
   source: LogSource,
@@ -205,7 +206,8 @@ function logParts(
       const clean: string[] = [];
       const options = { container, tailLines, ...(previous ? { previous } : {}) };
       for await (const line of podLog(kubernetes, { namespace, name }, options, signal))
-        clean.push(cleanLogLine(line, source, scrub));
+        if (source === 'Member' || isOwnOperatorLine(line, cluster.metadata))
+          clean.push(cleanLogLine(line, source, scrub));
       return text(clean);
     },
   });

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
@@ -178,6 +178,16 @@ test('report writes one file without secrets, even if some data cannot be read',
   for (const [name, secret] of Object.entries(planted)) assert.ok(!content.includes(secret), `it holds the ${name}`);
   // Check that the planted value is stored. Otherwise its absence from the report would prove nothing.
   assert.equal((await one.client.get(planted.storedKey))?.value, planted.storedValue);
+});
+
+test("report omits another application's events, and only its owner can read it", async () => {
+  one.api.forbidden.delete('list events');
+  const file = join(one.directory, 'own-report.tar.gz');
+  assert.equal((await kubectl('report', '--file', file)).code, 0);
+  const content = gunzipSync(await readFile(file)).toString('latin1');
+  assert.ok(content.includes('Started the member'));
+  for (const [name, secret] of Object.entries(planted)) assert.ok(!content.includes(secret), `it holds the ${name}`);
+  assert.equal((await stat(file)).mode & 0o777, 0o600);
 });
 
 test('a user error is reported in one line', async () => {

@@ -23,6 +23,8 @@ export const planted = {
   applied: 'applied-planted-0007',
   loggedKey: 'key-planted-0008',
   stack: 'stack-planted-0009',
+  otherEvent: 'other-event-planted-0012',
+  quotaPrefix: 'quota-prefix-planted-0013',
   storedKey: 'stored-key-planted-0010',
   storedValue: 'stored-value-planted-0011',
 } as const;
@@ -74,11 +76,19 @@ export async function startOneMember(): Promise<OneMember> {
     return response.role === 'Leader' ? response : null;
   });
   await direct.put(planted.storedKey, planted.storedValue);
+  await direct.setLimit(planted.quotaPrefix, { keys: 10 });
   const secret = (name: string, data: Readonly<Record<string, string>>): ObjectJson => ({
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name, namespace: 'apps', uid: name, resourceVersion: '1' },
     data: Object.fromEntries(Object.entries(data).map(([key, text]) => [key, Buffer.from(text).toString('base64')])),
+  });
+  const podEvent = (name: string, note: string) => ({
+    apiVersion: 'events.k8s.io/v1',
+    kind: 'Event',
+    metadata: { name, namespace: 'apps', uid: name, resourceVersion: '1' },
+    regarding: { kind: 'Pod', namespace: 'apps', name },
+    note,
   });
   // A renewal time in the far future keeps the Lease current whenever the test runs.
   const lease = { holderIdentity: 'quorate-operator-1', renewTime: '2100-01-02T03:04:05.000000Z' };
@@ -90,6 +100,7 @@ export async function startOneMember(): Promise<OneMember> {
       statefulsets: [statefulSet],
       persistentvolumeclaims: [volumeClaim(status.cluster_id ?? '', status.incarnation)],
       nodes: [node],
+      events: [podEvent('db-0', 'Started the member'), podEvent('db-api', planted.otherEvent)],
       secrets: [
         secret('db-admin-token', { token: planted.token }),
         secret('db-client-tls', {
