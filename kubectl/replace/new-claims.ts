@@ -1,12 +1,13 @@
 /** Predicts the volumes of the successors with the operator's own rules, and checks that they suffice. Pure. */
-import { volumeName } from '../../operator/api/names.ts';
 import { bytesText, quantityValue } from '../../operator/api/quantity.ts';
 import { mayBeHealthy } from '../../operator/decide/gate/manual-replacement.ts';
 import type { Instance } from '../../operator/decide/view/cluster-view.ts';
 import { memberCapacities, newMemberSize, smallestOfMembers } from '../../operator/decide/view/volume-size.ts';
-import { capacityBytesOf, listBindableVolumes } from '../../operator/observe/spare-volumes.ts';
+import { placementOf } from '../../operator/observe/spare-nodes.ts';
+import { capacityBytesOf } from '../../operator/observe/spare-volumes.ts';
 import { describeClass, differsFromNewClaims, requestedBytesOf } from './claim-templates.ts';
 import type { Situation } from './situation.ts';
+import { predictVolume, type SuccessorVolume } from './successor-volume.ts';
 
 export type NewClaim = {
   readonly instance: Instance;
@@ -14,31 +15,35 @@ export type NewClaim = {
   readonly initialBytes: number;
   /** The size of its volume once the operator has expanded it. */
   readonly finalBytes: number;
-  /** Whether the class has no provisioner, and no volume is known to fit. */
-  readonly lacksVolume: boolean;
+  readonly volume: SuccessorVolume;
 };
 
 /** @param targets in the order of their replacement, because each successor affects the size and volume of the next */
 export function predictClaims(situation: Situation, targets: readonly Instance[]): readonly NewClaim[] {
   const { view, storage } = situation;
-  const { namespace } = view.cluster.metadata;
   const capacities = new Map(memberCapacities(view));
   const isKnown = storage.kind !== 'NotKnown';
   let unused = (isKnown ? storage.volumes : null) ?? [];
+  let placements = view.observed.slots.map(placementOf);
   return targets.map((instance) => {
     const { name } = instance;
-    const requestedBytes = requestedBytesOf(situation, instance);
-    const request = { namespace, name: volumeName(name), className: storage.name ?? '', requestedBytes };
-    // A claim binds to an existing volume before one is provisioned, and gets the smallest that fits.
-    const [volume] = listBindableVolumes(request, unused).toSorted((a, b) => capacityBytesOf(a) - capacityBytesOf(b));
-    unused = unused.filter((other) => other !== volume);
-    const initialBytes = volume === undefined ? requestedBytes : capacityBytesOf(volume);
+    const volume = predictVolume(situation, instance, unused, placements);
+    if (volume.kind === 'Spare') {
+      unused = unused.filter((other) => other !== volume.volume);
+      placements = placements.map((one) => (one.name === name ? { ...one, node: volume.node } : one));
+    }
+    const initialBytes =
+      volume.kind === 'Spare' ? capacityBytesOf(volume.volume) : requestedBytesOf(situation, instance);
     const expandedBytes = isKnown && !storage.canExpand ? 0 : quantityValue(newMemberSize(view, name, capacities));
     const finalBytes = Math.max(initialBytes, expandedBytes ?? 0);
     capacities.set(name, finalBytes);
-    const lacksVolume = isKnown && storage.provisioner === 'Absent' && volume === undefined;
-    return { instance, initialBytes, finalBytes, lacksVolume };
+    return { instance, initialBytes, finalBytes, volume };
   });
+}
+
+/** Whether no volume that the successor can use is known to exist or to be provisioned. */
+export function lacksVolume({ volume }: NewClaim): boolean {
+  return volume.kind !== 'Spare' && volume.kind !== 'Provisioned';
 }
 
 /**
@@ -49,22 +54,25 @@ export function predictClaims(situation: Situation, targets: readonly Instance[]
  */
 export function missingVolumeRefusal(situation: Situation, claim: NewClaim, mayDiscard: boolean): string | null {
   const { storage } = situation;
-  const { instance, lacksVolume } = claim;
+  const { instance } = claim;
   const { volume } = instance;
-  if (!lacksVolume || storage.kind === 'NotKnown' || volume?.isTerminating === true) return null;
+  if (!lacksVolume(claim) || storage.kind === 'NotKnown' || volume?.isTerminating === true) return null;
   const problem = describeMissingVolume(situation, claim);
-  if (storage.kind === 'Absent' && (volume === null || differsFromNewClaims(situation, volume)))
+  const isMisplaced = claim.volume.kind === 'Misplaced';
+  if (!isMisplaced && storage.kind === 'Absent' && (volume === null || differsFromNewClaims(situation, volume)))
     return `${problem}: correct spec.storage.storageClassName, or create the class or a volume`;
   if (volume === null || !mayBeHealthy(instance) || storage.volumes === null) return null;
-  // A static provisioner erases such a disk, and offers it again.
-  const own = storage.volumes.find(({ metadata }) => metadata.name === volume.diskName);
-  if (own?.spec?.persistentVolumeReclaimPolicy === 'Delete') return null;
+  if (claim.volume.kind === 'Recycled') return null;
+  if (isMisplaced)
+    return `${problem}: use a class with volumeBindingMode: WaitForFirstConsumer, or reserve a suitable PersistentVolume for claim ${volume.name} with claimRef`;
   const alternative = `; to discard the member's data before one exists, delete claim ${volume.name}, and run the command again`;
   return `${problem}: create a PersistentVolume${mayDiscard ? alternative : ''}`;
 }
 
-export function describeMissingVolume(situation: Situation, { instance }: NewClaim): string {
+export function describeMissingVolume(situation: Situation, { instance, volume }: NewClaim): string {
   const { storage } = situation;
+  if (volume.kind === 'Misplaced')
+    return `the new claim of ${instance.name} may be bound at once to a PersistentVolume on a node that cannot run its pod`;
   const cause =
     storage.name === ''
       ? 'new claims get no StorageClass'
@@ -80,9 +88,11 @@ export function neededBytesOf(situation: Situation, instance: Instance): number 
   return Math.max(requestedBytesOf(situation, instance), smallestOfMembers(situation.view));
 }
 
-export function sizeRefusal({ view, storage }: Situation, { initialBytes, lacksVolume }: NewClaim): string | null {
+export function sizeRefusal({ view, storage }: Situation, claim: NewClaim): string | null {
+  const { initialBytes } = claim;
   // The size of a volume that does not exist yet is up to the user.
-  if (storage.kind !== 'NotKnown' && (storage.canExpand || (lacksVolume && storage.volumes !== null))) return null;
+  if (storage.kind !== 'NotKnown' && (storage.canExpand || (lacksVolume(claim) && storage.volumes !== null)))
+    return null;
   const currentBytes = smallestOfMembers(view);
   if (initialBytes >= currentBytes) return null;
   return (

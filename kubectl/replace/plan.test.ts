@@ -218,7 +218,9 @@ test('a check that the user may not make becomes a warning', () => {
 });
 
 test('a missing volume is only a warning if one may still appear, or if the data is already given up', () => {
-  const own = { ...spare('1Gi', { persistentVolumeReclaimPolicy: 'Delete' }), status: { phase: 'Bound' } };
+  const disk = spare('1Gi', { persistentVolumeReclaimPolicy: 'Delete' });
+  const annotations = { 'pv.kubernetes.io/provisioned-by': 'local-volume-provisioner' };
+  const own = { ...disk, metadata: { ...disk.metadata, annotations }, status: { phase: 'Bound' } };
   const recycled = {
     storage: { ...staticClass, volumes: [own] },
     slots: { 1: claim(1, { diskName: own.metadata.name }) },

@@ -5,7 +5,7 @@ import { bytesText } from '../../operator/api/quantity.ts';
 import { mayBeHealthy } from '../../operator/decide/gate/manual-replacement.ts';
 import type { Instance } from '../../operator/decide/view/cluster-view.ts';
 import { describeClass, findPreviousClass, listOutdatedTemplates, specifiedBytes } from './claim-templates.ts';
-import { describeMissingVolume, type NewClaim, predictClaims } from './new-claims.ts';
+import { describeMissingVolume, lacksVolume, type NewClaim, predictClaims } from './new-claims.ts';
 import { listRefusals } from './refusals.ts';
 import type { Situation } from './situation.ts';
 import { findVoterWithoutVolume, isUnfinished, type Selection, selectTargets } from './targets.ts';
@@ -95,6 +95,6 @@ function listWarnings(situation: Situation, claims: readonly NewClaim[]): readon
             'placeholder, create a PersistentVolume for each member',
         ]
       : []),
-    ...claims.filter(({ lacksVolume }) => lacksVolume).map((claim) => describeMissingVolume(situation, claim)),
+    ...claims.filter(lacksVolume).map((claim) => describeMissingVolume(situation, claim)),
   ];
 }

@@ -15,7 +15,6 @@ import {
 } from '../../operator/kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, Stored } from '../../operator/kube/types.ts';
 import { raftClusterKind, readCluster } from '../../operator/observe/cluster-kind.ts';
-import { isSuitable, parseSelector } from '../../operator/observe/node-constraints.ts';
 import {
   findDefaultClass,
   hasProvisioner,
@@ -52,9 +51,17 @@ export type NewStorage =
       readonly name: string;
       readonly canExpand: boolean;
       readonly provisioner: Provisioner;
-      /** The PersistentVolumes of the class, except spares that no member could use; null if the user may not list them. */
+      /** The PersistentVolumes of the class; null if the user may not list them. */
       readonly volumes: Storage['volumes'] | null;
+      /** Absent if the user may not list nodes or volumes, or if no volume of the class is tied to nodes. */
+      readonly topology?: Topology;
     };
+
+/** What decides whether a pod can follow its volume. */
+export type Topology = Pick<Storage, 'nodes' | 'classes'> & {
+  /** The tolerations of the members' pods. */
+  readonly tolerations: readonly object[];
+};
 
 /** `NotKnown`: a bare name, which may be a placeholder such as `manual`, or a provisioner that has not been used yet. */
 type Provisioner = 'Present' | 'Absent' | 'NotKnown';
@@ -97,12 +104,15 @@ async function readStorage(api: KubeApi, cluster: RaftCluster): Promise<NewStora
   const found = classes.find(({ metadata }) => metadata.name === name);
   const volumes = await listIfPermitted(api, persistentVolumeKind);
   const ofClass = volumes?.filter((volume) => (volume.spec?.storageClassName ?? '') === name);
+  const isConfined = ofClass?.some((volume) => volume.spec?.nodeAffinity !== undefined) ?? false;
+  const nodes = isConfined ? await listIfPermitted(api, nodeKind) : null;
   return {
     kind: found === undefined ? 'Absent' : 'Present',
     name,
     canExpand: found?.allowVolumeExpansion === true,
     provisioner: found === undefined ? 'Absent' : checkProvisioner(found, volumes ?? []),
-    volumes: ofClass === undefined ? null : await dropUnusableSpares(api, cluster, ofClass),
+    volumes: ofClass ?? null,
+    ...(nodes !== null && { topology: { nodes, classes, tolerations: await readTolerations(api, cluster) } }),
   };
 }
 
@@ -110,24 +120,6 @@ function checkProvisioner(storageClass: Stored<StorageClass>, volumes: Storage['
   if (hasProvisioner(storageClass, volumes)) return 'Present';
   const hasStaticVolumes = volumes.some(({ spec }) => spec?.storageClassName === storageClass.metadata.name);
   return storageClass.provisioner === NO_PROVISIONER || hasStaticVolumes ? 'Absent' : 'NotKnown';
-}
-
-/** Drops the Available volumes whose nodes accept no member, such as those of the previous node pool. */
-async function dropUnusableSpares(
-  api: KubeApi,
-  cluster: RaftCluster,
-  volumes: Storage['volumes'],
-): Promise<Storage['volumes']> {
-  const spares = volumes.filter(({ status }) => status?.phase === 'Available');
-  const confined = spares.filter(({ spec }) => spec?.nodeAffinity !== undefined);
-  const nodes = confined.length === 0 ? null : await listIfPermitted(api, nodeKind);
-  if (nodes === null) return volumes;
-  const scheduling = { ...cluster.spec.scheduling, tolerations: await readTolerations(api, cluster) };
-  const suitable = nodes.filter((node) => isSuitable(node, scheduling));
-  return volumes.filter((volume) => {
-    const matches = parseSelector(volume.spec?.nodeAffinity?.required);
-    return !confined.includes(volume) || suitable.some(({ metadata }) => matches(metadata.labels ?? {}));
-  });
 }
 
 /** A RuntimeClass or an admission policy can add tolerations that only the pods show. */

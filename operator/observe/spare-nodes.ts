@@ -22,6 +22,13 @@ type Requirements = {
 
 type Spread = { readonly topologyKey: string; readonly maxSkew: number };
 
+/** A member, and the node that it occupies, if any. */
+export type Placement = Pick<Slot, 'name' | 'set'> & { readonly node: string | undefined };
+
+export function placementOf(slot: Slot): Placement {
+  return { name: slot.name, set: slot.set, node: findHomeNode(slot)?.name };
+}
+
 /** The nodes on which `spec.scheduling` allows the slot's pod, once it has left its node. */
 export function listSpareNodes(
   cluster: RaftCluster,
@@ -29,16 +36,34 @@ export function listSpareNodes(
   slots: readonly Slot[],
   nodes: readonly Stored<Node>[],
 ): readonly Stored<Node>[] {
+  const member = placementOf(slot);
+  return (listNodesBesideMembers(cluster, member, slots.map(placementOf), nodes) ?? []).filter(
+    (node) => node.metadata.name !== member.node && isSuitable(node, cluster.spec.scheduling),
+  );
+}
+
+/**
+ * The nodes that the required anti-affinity and spread leave for the member's successor, including the member's own.
+ * Null if these rules cannot be evaluated.
+ */
+export function listNodesBesideMembers(
+  cluster: RaftCluster,
+  member: Placement,
+  members: readonly Placement[],
+  nodes: readonly Stored<Node>[],
+): readonly Stored<Node>[] | null {
   const requirements = readRequirements(cluster);
-  if (requirements === null) return [];
+  if (requirements === null) return null;
   const { avoids, topologyKeys } = requirements;
-  const home = nodes.find(({ metadata }) => metadata.name === findHomeNode(slot)?.name)?.metadata.labels ?? {};
-  const avoided = slots.filter(({ set }) => avoids === 'All' || (avoids === 'OwnSet' && set === slot.set));
+  const home = nodes.find(({ metadata }) => metadata.name === member.node)?.metadata.labels ?? {};
+  if (topologyKeys.some((key) => home[key] === undefined)) return null;
+  const avoided = members.filter(
+    ({ name, set }) => name !== member.name && (avoids === 'All' || (avoids === 'OwnSet' && set === member.set)),
+  );
   return nodes.filter(
-    (node) =>
-      topologyKeys.every((key) => home[key] !== undefined && node.metadata.labels?.[key] === home[key]) &&
-      ![slot, ...avoided].some((other) => findHomeNode(other)?.name === node.metadata.name) &&
-      isSuitable(node, cluster.spec.scheduling),
+    ({ metadata }) =>
+      topologyKeys.every((key) => metadata.labels?.[key] === home[key]) &&
+      !avoided.some(({ node }) => node === metadata.name),
   );
 }
 

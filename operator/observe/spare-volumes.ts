@@ -51,10 +51,7 @@ export function countSpareVolumes(
     if (!spares.some((spare) => served.includes(spare))) return 0;
     return bindsAtOnce && !coversDomains(spares, served, claim) ? 'Misplaced' : Number.POSITIVE_INFINITY;
   }
-  const isUsable = ({ spec }: PersistentVolume): boolean => {
-    const matches = parseSelector(spec?.nodeAffinity?.required);
-    return spares.some(({ metadata }) => matches(metadata.labels ?? {}));
-  };
+  const isUsable = (volume: PersistentVolume): boolean => listNodesOf(volume, spares).length > 0;
   const matching = listBindableVolumes(claim, volumes);
   if (matching.some(isReserved)) return matching.every(isUsable) ? Number.POSITIVE_INFINITY : 'Misplaced';
   const usable = matching.filter(isUsable);
@@ -65,6 +62,12 @@ export function countSpareVolumes(
 export function listBindableVolumes(claim: VolumeRequest, volumes: Storage['volumes']): Storage['volumes'] {
   const matching = volumes.filter((volume) => canBind(claim, volume));
   return matching.some(isReserved) ? matching.filter(isReserved) : matching;
+}
+
+/** The nodes that can mount the volume. */
+export function listNodesOf({ spec }: PersistentVolume, nodes: Storage['nodes']): Storage['nodes'] {
+  const matches = parseSelector(spec?.nodeAffinity?.required);
+  return nodes.filter(({ metadata }) => matches(metadata.labels ?? {}));
 }
 
 export function capacityBytesOf({ spec }: PersistentVolume): number {
@@ -104,7 +107,7 @@ function isReserved({ spec }: PersistentVolume): boolean {
 
 function canBind(claim: VolumeRequest, volume: Stored<PersistentVolume>): boolean {
   const { metadata, spec = {}, status } = volume;
-  const { claimRef, storageClassName = '', accessModes = [], volumeMode } = spec;
+  const { claimRef, storageClassName = '', accessModes = [], volumeMode, volumeAttributesClassName } = spec;
   const isFree =
     claimRef === undefined ||
     (claimRef.uid === undefined && claimRef.namespace === claim.namespace && claimRef.name === claim.name);
@@ -115,6 +118,8 @@ function canBind(claim: VolumeRequest, volume: Stored<PersistentVolume>): boolea
     storageClassName === claim.className &&
     accessModes.includes('ReadWriteOnce') &&
     volumeMode !== 'Block' &&
+    // Kubernetes binds only equal attribute classes, and a member's claim has none.
+    !volumeAttributesClassName &&
     capacityBytesOf(volume) >= claim.requestedBytes
   );
 }
