@@ -1,6 +1,5 @@
 /** `quorate snapshot fetch`: downloads the snapshot from which a new cluster bootstraps. */
-import { existsSync } from 'node:fs';
-import { chmod, copyFile } from 'node:fs/promises';
+import { chmod, copyFile, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import { fileURLToPath } from 'node:url';
 import { downloadSnapshot } from '../../node/restore/download-snapshot.ts';
@@ -8,32 +7,59 @@ import { describeFailedRequest, hasProxyVariable } from '../../node/runtime/prox
 import { RequestError } from '../../node/runtime/request-error.ts';
 import { explainFileError, formatFailure } from '../../node/runtime/source-failure.ts';
 import { UserError } from '../../node/text/user-error.ts';
-import { createAtomically } from '../terminal/atomic-files.ts';
+import { readToken } from '../connection.ts';
+import { createOnce, type Report } from '../snapshot/source-record.ts';
+import { dataRevisionOf, verifyNativeSnapshot } from '../snapshot/verify.ts';
+import { printLines } from '../terminal/output.ts';
+import { convertInPlace } from './snapshot-conversion.ts';
 
-/** Downloads a URL into a file that does not exist yet. */
-export type Fetch = (url: string, file: string) => Promise<void>;
+export type FetchOptions = {
+  tokenFile?: string;
+  reportFile?: string;
+  preserveRevisions?: boolean;
+  /** Identifies the snapshot in place of the URL. */
+  source?: string;
+};
 
-/**
- * @param verify a function that throws if the downloaded file is not a valid snapshot
- * @returns false if the file already exists, as after a restart
- * @throws UserError if the download fails, in which case no file is left behind
- */
-export async function fetchSnapshot(
+export async function fetchCommand(url: string, file: string, options: FetchOptions): Promise<void> {
+  const { isNew, report } = await fetchSnapshot(url, file, options);
+  if (options.reportFile !== undefined) await writeFile(options.reportFile, JSON.stringify(report));
+  printLines([
+    isNew ? `fetched ${file}` : `${file} was already fetched from this source; to fetch it again, remove it`,
+  ]);
+}
+
+/** @throws UserError if the download fails, in which case no file is left behind */
+export function fetchSnapshot(
   url: string,
   file: string,
-  verify: (file: string) => Promise<unknown>,
-  fetch: Fetch = download,
-): Promise<boolean> {
-  if (existsSync(file)) return false;
-  await createAtomically(file, async (unfinished) => {
-    await fetch(url, unfinished);
-    await verify(unfinished);
+  { tokenFile, preserveRevisions = false, source }: FetchOptions = {},
+): ReturnType<typeof createOnce> {
+  return createOnce(file, [source || withoutLogin(url), preserveRevisions], async (unfinished) => {
+    const about = await (tokenFile === undefined ? download(url, unfinished) : fetchServed(url, unfinished, tokenFile));
+    await convertInPlace(unfinished, preserveRevisions);
+    const { header, hash } = await verifyNativeSnapshot(unfinished);
+    return { hash, report: { cluster_id: header.clusterId, revision: dataRevisionOf(header), ...about } };
   });
-  return true;
+}
+
+/** A hash would let its reader guess a weak password. The query stays, because it can select the snapshot. */
+function withoutLogin(source: string): string {
+  const url = URL.parse(source);
+  if (url === null) return source;
+  url.username = '';
+  url.password = '';
+  return url.href;
+}
+
+/** Downloads from `quorate backup restore --serve`, and returns its description of the restore. */
+async function fetchServed(url: string, file: string, tokenFile: string): Promise<Report> {
+  const { fetchServedSnapshot } = await import('../../backup/snapshots/snapshot-server.ts');
+  return JSON.parse(await fetchServedSnapshot(url, await readToken(tokenFile), file)) as Report;
 }
 
 /** Supports http, https and file URLs. Downloads honor HTTPS_PROXY, HTTP_PROXY and NO_PROXY. */
-async function download(url: string, file: string): Promise<void> {
+async function download(url: string, file: string): Promise<undefined> {
   if (url.startsWith('file:')) return copy(url, file);
   const { signal } = new AbortController();
   // Node.js has this function since 24.14.
@@ -49,7 +75,7 @@ async function download(url: string, file: string): Promise<void> {
   }
 }
 
-async function copy(fileUrl: string, file: string): Promise<void> {
+async function copy(fileUrl: string, file: string): Promise<undefined> {
   try {
     await copyFile(fileURLToPath(fileUrl), file);
   } catch (error) {

@@ -1,31 +1,25 @@
 /** `quorate snapshot` */
 
 import { createWriteStream, existsSync } from 'node:fs';
-import { mkdir, open, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, open, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Command, Option } from 'commander';
-import type { SnapshotSummary } from '../../node/restore/restore-snapshot.ts';
 import { explainFileError, formatFailure } from '../../node/runtime/source-failure.ts';
 import { UserError } from '../../node/text/user-error.ts';
-import { addConnectionOptions, type ConnectionOptions, connect, readToken } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { flagAlias } from '../flag-alias.ts';
 import { createSnapshotFile, saveToFile, saveToOutput, writeChunk } from '../snapshot/save.ts';
+import { dataRevisionOf, verifyNativeSnapshot } from '../snapshot/verify.ts';
 import { createAtomically, withTemporary } from '../terminal/atomic-files.ts';
 import { Progress, printJson, printLines } from '../terminal/output.ts';
 import { formatBytes, renderTable } from '../terminal/table.ts';
 import { parseDataDirectory, parsePositive } from '../terminal/values.ts';
 import { HOST } from '../up/free-ports.ts';
 import { decidePlan, plannedMembers, recordOf } from '../up/plan.ts';
-import {
-  convertInPlace,
-  summaryOfEtcd,
-  verifyEtcdSnapshot,
-  withConverted,
-  withDecompressed,
-} from './snapshot-conversion.ts';
-import type { Fetch } from './snapshot-fetch.ts';
+import { summaryOfEtcd, verifyEtcdSnapshot, withConverted, withDecompressed } from './snapshot-conversion.ts';
+import type { FetchOptions } from './snapshot-fetch.ts';
 
 type SaveOptions = ConnectionOptions & { serializable?: true; format?: 'etcd' };
 type RestoreOptions = {
@@ -36,7 +30,6 @@ type RestoreOptions = {
   preserveRevisions?: true;
   json?: true;
 };
-type FetchOptions = { tokenFile?: string; reportFile?: string; preserveRevisions?: boolean };
 
 const PRESERVE_REVISIONS =
   'for an etcd snapshot: keep its revision, so that clients can resume their watches (by default, the revision ' +
@@ -75,9 +68,9 @@ status, fetch and restore also accept snapshots from etcdctl snapshot save, and 
     .action(status);
   command
     .command('fetch')
-    .description('Download and verify a snapshot. An existing file is only verified.')
+    .description('Download and verify a snapshot.')
     .argument('<URL>', 'an http, https or file URL')
-    .argument('<FILE>')
+    .argument('<FILE>', 'file to create; it is reused only if FILE.source shows that it was fetched from the same URL')
     .option('--token-file <FILE>', 'file with the shared secret of quorate backup restore --serve')
     .addOption(
       new Option('--report-file <FILE>', "write the snapshot's cluster ID and revision to this file as JSON").env(
@@ -86,7 +79,11 @@ status, fetch and restore also accept snapshots from etcdctl snapshot save, and 
     )
     .option('--preserve-revisions', PRESERVE_REVISIONS)
     .addOption(flagAlias('--go-on', '--preserve-revisions'))
-    .action(fetchAndVerify);
+    // The operator sets it, because it erases the URL once the cluster has formed.
+    .addOption(new Option('--source <NAME>').env('QUORATE_SNAPSHOT_SOURCE').hideHelp())
+    .action(async (url: string, file: string, options: FetchOptions) =>
+      (await import('./snapshot-fetch.ts')).fetchCommand(url, file, options),
+    );
   command
     .command('restore')
     .description('Create the data directories of a new cluster from a snapshot. Start the members afterwards.')
@@ -114,49 +111,6 @@ status, fetch and restore also accept snapshots from etcdctl snapshot save, and 
     });
 }
 
-async function fetchAndVerify(
-  url: string,
-  file: string,
-  { tokenFile, reportFile, preserveRevisions = false }: FetchOptions,
-): Promise<void> {
-  const { fetchSnapshot } = await import('./snapshot-fetch.ts');
-  let about = '{}';
-  let summary: SnapshotSummary | null = null;
-  const check = async (fetchedFile: string): Promise<void> => {
-    summary = await verifyNativeSnapshot(fetchedFile);
-  };
-  const fetch =
-    tokenFile === undefined
-      ? undefined
-      : await fetchWithToken(tokenFile, (reported) => {
-          about = reported;
-        });
-  const checkNew = async (fetchedFile: string): Promise<void> => {
-    await convertInPlace(fetchedFile, preserveRevisions);
-    await check(fetchedFile);
-  };
-  const isNew = await fetchSnapshot(url, file, checkNew, fetch);
-  if (!isNew) {
-    await check(file).catch(async (error: unknown) => {
-      // Remove an invalid file, or the next attempt would skip the download.
-      await rm(file, { force: true });
-      throw error;
-    });
-  }
-  if (reportFile !== undefined) {
-    const { clusterId: cluster_id, revision } = summary!.header;
-    await writeFile(reportFile, JSON.stringify({ cluster_id, revision, ...(JSON.parse(about) as object) }));
-  }
-  printLines([isNew ? `fetched ${file}` : `${file} already exists`]);
-}
-
-/** @param onDescription a callback that receives the description of the restore, as JSON */
-async function fetchWithToken(tokenFile: string, onDescription: (about: string) => void): Promise<Fetch> {
-  const { fetchServedSnapshot } = await import('../../backup/snapshots/snapshot-server.ts');
-  const token = await readToken(tokenFile);
-  return async (url, file) => onDescription(await fetchServedSnapshot(url, token, file));
-}
-
 async function restore(file: string, options: RestoreOptions): Promise<void> {
   const { dataDir } = options;
   if (existsSync(dataDir)) throw new UserError(`${dataDir} already exists: choose a new directory for --data-dir`);
@@ -179,7 +133,7 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
         const directories = members.map((member) => ({ ...member, directory: join(unfinished, member.name) }));
         const id = await restoreSnapshot(resolve(backup), directories, ({ name }) => progress.show(`restored ${name}`));
         if (isForUp) await writeFile(join(unfinished, 'cluster.json'), recordOf(plan));
-        return { clusterId: id, revision: header.revision };
+        return { clusterId: id, revision: dataRevisionOf(header) };
       }),
     );
   });
@@ -205,7 +159,8 @@ async function status(file: string, options: { json?: true }): Promise<void> {
     const own = await verifyNativeSnapshot(given);
     return { ...own, clusterId: own.header.clusterId };
   });
-  const { revision, index, term, format } = header;
+  const { index, term, format } = header;
+  const revision = dataRevisionOf(header);
   if (options.json)
     return printJson({
       cluster_id: clusterId,
@@ -223,16 +178,6 @@ async function status(file: string, options: { json?: true }): Promise<void> {
       [[clusterId ?? '-', revision, rowCount, formatBytes(sizeBytes), hash.slice(0, 16)]],
     ),
   );
-}
-
-async function verifyNativeSnapshot(file: string): Promise<SnapshotSummary> {
-  const { verifySnapshot } = await import('../../node/restore/restore-snapshot.ts');
-  try {
-    return await verifySnapshot(file);
-  } catch (error) {
-    if (!(error instanceof Error) || error.name !== 'SnapshotDamaged') throw error;
-    throw new UserError(`${error.message}. Copy the file again, or save a new snapshot`);
-  }
 }
 
 /**

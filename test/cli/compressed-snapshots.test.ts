@@ -31,7 +31,7 @@ for (const [name, bytes] of Object.entries({ gzipped, zipped: zipOf({ snapshot: 
     assert.equal(code, 0, stderr);
     // This is Quorate's own format, as `quorate snapshot save - | gzip` writes it.
     assert.equal(await revisionFrom(['status', '-'], gzipSync(await readFile(fetched))), 57);
-    assert.deepEqual((await readdir(directory.path)).sort(), ['data', 'fetched', 'file']);
+    assert.deepEqual((await readdir(directory.path)).sort(), ['data', 'fetched', 'fetched.source', 'file']);
   });
 }
 
