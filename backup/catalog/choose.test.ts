@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { newestUpTo, outdated, withId } from './choose.ts';
+import { newestOf, outdated, withId } from './choose.ts';
 import { compared, readBack } from './testing/records.ts';
 
 const records = [
@@ -10,12 +10,9 @@ const records = [
   readBack({ revision: 40 }),
 ];
 
-test('selects the newest backup at or before a revision', () => {
-  assert.equal(newestUpTo(records).revision, 40);
-  assert.equal(newestUpTo(records, 40).revision, 40);
-  assert.equal(newestUpTo(records, 39).revision, 30);
-  assert.throws(() => newestUpTo(records, 9), /no backup covers revision 9: the oldest backup is at revision 10/);
-  assert.throws(() => newestUpTo([]), /no backups found/);
+test('selects the newest backup', () => {
+  assert.equal(newestOf(records).revision, 40);
+  assert.throws(() => newestOf([]), /no backups found/);
 });
 
 test('finds a backup by its ID', () => {

@@ -2,16 +2,10 @@
 import { BackupError } from '../error.ts';
 import type { BackupRecord } from './record.ts';
 
-/** @param to the highest revision to consider; by default, the newest backup is selected */
-export function newestUpTo(records: readonly BackupRecord[], to = Number.POSITIVE_INFINITY): BackupRecord {
-  const found = records.findLast(({ revision }) => revision <= to);
-  if (found !== undefined) return found;
-  const first = records[0];
-  throw new BackupError(
-    first === undefined
-      ? 'no backups found'
-      : `no backup covers revision ${to}: the oldest backup is at revision ${first.revision}`,
-  );
+export function newestOf(records: readonly BackupRecord[]): BackupRecord {
+  const newest = records.at(-1);
+  if (newest === undefined) throw new BackupError('no backups found');
+  return newest;
 }
 
 /** Clocks that differ by less than this are not considered wrong. */

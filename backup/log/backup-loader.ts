@@ -1,40 +1,46 @@
-/**
- * Loads the base backups of one restore. The state of a damaged backup is rebuilt from an older backup and the archived
- * log, so damage can make a restore fail, but never makes it return an earlier revision.
- */
+/** Loads the base backups of one restore. The state of a damaged backup is rebuilt from an older one and the archived log. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Engine } from '../../node/store/engine.ts';
 import { LINEAGE_ROW, lineageInRow } from '../../node/store/layout/lineage-row.ts';
 import { readMeta } from '../../node/store/layout/meta.ts';
 import { continuity, type Lineage, lastWriter } from '../../node/store/lineage.ts';
-import { ArchivedLog } from '../catalog/archived-log.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { type BackupRecord, lineageOf } from '../catalog/record.ts';
 import { BackupError } from '../error.ts';
 import { BackupDamaged, readBackup } from '../snapshots/read-snapshot.ts';
 import { restoreSnapshotFile } from '../snapshots/restore.ts';
 import { withStore } from '../snapshots/scratch-store.ts';
+import type { ReadableLog } from './readable-log.ts';
 import { replay } from './replay.ts';
 
 export type BackupLoaderOptions = {
   readonly catalog: Catalog;
   /** All backups of the catalog's timeline, from oldest to newest. */
   readonly records: readonly BackupRecord[];
-  /** The target: a time, the last revision to restore, or infinity for the latest state. */
-  readonly to: number | Date;
   /** An empty local directory with space for the whole store. */
   readonly scratchDirectory: string;
   /** Called once for each backup that turns out to be damaged. */
   readonly onDamaged?: (record: BackupRecord, error: BackupDamaged) => void;
 };
 
+export type LoadedBackup = {
+  /** A temporary store. */
+  readonly engine: Engine;
+  /** The backup that was read. */
+  readonly base: BackupRecord;
+  /** False if the requested backup is damaged, and the store holds the closest earlier state. */
+  readonly isComplete: boolean;
+};
+
 export class BackupLoader {
   readonly #options: BackupLoaderOptions;
+  readonly #log: ReadableLog;
   readonly #damaged = new Map<BackupRecord, BackupDamaged>();
 
-  constructor(options: BackupLoaderOptions) {
+  constructor(options: BackupLoaderOptions, log: ReadableLog) {
     this.#options = options;
+    this.#log = log;
   }
 
   /** Copies a backup's snapshot to a new file. If the backup is damaged, returns false and leaves no file. */
@@ -51,18 +57,21 @@ export class BackupLoader {
   }
 
   /**
-   * Calls `use` with a temporary store in the state of `record`, and with the backup that was read for it.
+   * Calls `use` with the state of `record`.
    * @throws BackupError, NewerFormat
    */
-  async withState<T>(record: BackupRecord, use: (engine: Engine, base: BackupRecord) => Promise<T>): Promise<T> {
-    const { catalog, records, scratchDirectory } = this.#options;
+  async withState<T>(record: BackupRecord, use: (loaded: LoadedBackup) => Promise<T>): Promise<T> {
+    const { records } = this.#options;
     for (const base of records.slice(0, records.indexOf(record) + 1).toReversed()) {
       if (this.#damaged.has(base)) continue;
       try {
-        return await withStore(join(scratchDirectory, base.id), readBackup(catalog, base), async (engine) => {
-          if (base !== record) await this.#rebuild(engine, base, record);
-          return use(engine, base);
+        const used = await this.#withStore(base, async (engine) => {
+          const rebuilt = base === record ? 'Complete' : await this.#rebuild(engine, record);
+          if (rebuilt === 'Forked') return null;
+          return { result: await use({ engine, base, isComplete: rebuilt === 'Complete' }) };
         });
+        if (used !== null) return used.result;
+        return await this.#withStore(base, (engine) => use({ engine, base, isComplete: false }));
       } catch (error) {
         if (!(error instanceof BackupDamaged)) throw error;
         await this.#noteDamage(base, error);
@@ -79,21 +88,18 @@ export class BackupLoader {
       throw new BackupError(`backup ${id} was pruned during the restore: start the restore again`);
   }
 
-  async #rebuild(engine: Engine, base: BackupRecord, damaged: BackupRecord): Promise<void> {
-    const { catalog, to } = this.#options;
-    const revision = await replay(engine, new ArchivedLog(catalog), { index: damaged.index });
+  #withStore<T>(base: BackupRecord, use: (engine: Engine) => Promise<T>): Promise<T> {
+    const { catalog, scratchDirectory } = this.#options;
+    return withStore(join(scratchDirectory, base.id), readBackup(catalog, base), use);
+  }
+
+  /** Replays the log up to a damaged backup. If the log belongs to another history, the store is unusable. */
+  async #rebuild(engine: Engine, damaged: BackupRecord): Promise<'Complete' | 'Incomplete' | 'Forked'> {
+    const revision = await replay(engine, this.#log, { index: damaged.index });
     const state = await lineageIn(engine);
-    const isSameHistory = continuity(lineageOf(damaged), state.index, lastWriter(state)) !== 'Forked';
-    // Users and leases change without a new revision, so an equal revision suffices only if it is the target. `restore`
-    // then reports the shortfall.
-    const isComplete = revision === damaged.revision && (state.index === damaged.index || revision === to);
-    if (isSameHistory && isComplete) return;
-    await this.assertNotPruned(base);
-    throw new BackupError(
-      `backup ${damaged.id} is damaged, and the archived log does not lead to it from backup ${base.id}: ` +
-        `to accept the loss of later changes, restore revision ${isSameHistory ? revision : base.revision} with --to, ` +
-        'or revision on Kubernetes',
-    );
+    if (continuity(lineageOf(damaged), state.index, lastWriter(state)) === 'Forked') return 'Forked';
+    if (state.index < damaged.index) return 'Incomplete';
+    return revision === damaged.revision ? 'Complete' : 'Forked';
   }
 
   async #noteDamage(record: BackupRecord, error: BackupDamaged): Promise<void> {

@@ -12,7 +12,7 @@ import { decodeAuthorship, decodeEvent } from '../../node/store/layout/row-value
 import { changeOf, type KeyChange as StoredChange } from '../../node/store/reads/key-history.ts';
 import { ArchivedLog } from '../catalog/archived-log.ts';
 import type { Catalog } from '../catalog/catalog.ts';
-import { newestUpTo, takenBefore } from '../catalog/choose.ts';
+import { newestOf, takenBefore } from '../catalog/choose.ts';
 import type { BackupRecord } from '../catalog/record.ts';
 import { readBackup } from '../snapshots/read-snapshot.ts';
 import { withStore } from '../snapshots/scratch-store.ts';
@@ -41,7 +41,7 @@ export async function visitChanges(options: ChangesOptions): Promise<void> {
   const archive = new ArchivedLog(catalog);
   let [record] = takenBefore(records, since);
   if (record === undefined) {
-    record = records[0] ?? newestUpTo(records);
+    record = records[0] ?? newestOf(records);
     unknownBefore(record);
   }
   for (;;) {

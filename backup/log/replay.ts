@@ -12,7 +12,6 @@ import { type Lineage, lastWriter } from '../../node/store/lineage.ts';
 import { Store } from '../../node/store/store.ts';
 import type { CommittedEntry } from '../../node/store/types.ts';
 import type { ArchivedLog } from '../catalog/archived-log.ts';
-import { BackupError, ObjectCorrupt } from '../error.ts';
 import { isAfter, type Position } from './position-at-time.ts';
 
 const BATCH_ENTRIES = 1000;
@@ -33,7 +32,7 @@ export async function replay(
   const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // no watches
   const isReached = (): boolean => store.revision >= last || store.appliedIndex >= index;
   // Read entries only if needed, so that a corrupt log does not prevent restoring the backup itself.
-  const following = isReached() ? [] : readEntriesFor(store, archive);
+  const following = isReached() ? [] : committedEntriesAfter(store.lineage, archive);
   for await (const entries of following) {
     const end = entries.findIndex(
       (entry) =>
@@ -56,20 +55,6 @@ export async function replay(
   await store.writeBack();
   store.close();
   return store.revision;
-}
-
-/** The entries that continue the store. Object names have only indexes, so a user cannot tell which revisions are intact. */
-async function* readEntriesFor(
-  store: Store,
-  archive: Pick<ArchivedLog, 'entriesAfter'>,
-): AsyncGenerator<readonly CommittedEntry[], void> {
-  try {
-    yield* committedEntriesAfter(store.lineage, archive);
-  } catch (error) {
-    if (!(error instanceof BackupError && error.cause instanceof ObjectCorrupt)) throw error;
-    const advice = `for the last state before it, restore revision ${store.revision} with --to, or revision on Kubernetes`;
-    throw new BackupError(`${error.message}; ${advice}`, { cause: error.cause });
-  }
 }
 
 /**

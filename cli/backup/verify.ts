@@ -1,9 +1,9 @@
 /** `quorate backup verify` */
 
 import { join } from 'node:path';
-import { newestUpTo, withId } from '../../backup/catalog/choose.ts';
-import { RecordOffline } from '../../backup/catalog/record.ts';
+import { newestOf, withId } from '../../backup/catalog/choose.ts';
 import { findNewer } from '../../backup/catalog/unreadable-backup.ts';
+import { BackupError } from '../../backup/error.ts';
 import { verifyReplay } from '../../backup/log/verify-replay.ts';
 import { readBack } from '../../backup/snapshots/read-back.ts';
 import { readBackup } from '../../backup/snapshots/read-snapshot.ts';
@@ -18,10 +18,13 @@ export type VerifyOptions = TimelineOptions & { replay?: true };
 /** @param id the ID of the backup to verify; undefined for the newest backup */
 export async function verify(id: string | undefined, options: VerifyOptions): Promise<void> {
   const { catalog, records, unreadable } = selectTimeline(await timelinesOf(options), { ...options, id });
-  const record = id === undefined ? newestUpTo(records) : withId(records, id);
-  if (id === undefined) {
-    const newer = findNewer(unreadable, { revision: record.revision, asOfMs: Date.parse(record.taken_at) });
-    for (const { error } of newer) if (error instanceof RecordOffline) throw error;
+  const record = id === undefined ? newestOf(records) : withId(records, id);
+  const state = { revision: record.revision, asOfMs: Date.parse(record.taken_at) };
+  const newest = id === undefined ? findNewer(unreadable, state).at(-1) : undefined;
+  if (newest !== undefined) {
+    throw new BackupError(
+      `cannot verify the newest backup, ${newest.id}: ${newest.error.message}. To verify an older one, pass its ID, such as ${record.id}`,
+    );
   }
   const { snapshot, earlier } = await inScratchDirectory(async (directory) => {
     const { snapshot, keysHash } = await readBack(readBackup(catalog, record), join(directory, 'store'));

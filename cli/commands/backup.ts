@@ -104,16 +104,16 @@ Prints one line per change, oldest first, with tab-separated revision, time, use
       .description('Restore a backup or a point in time to a snapshot file, for use with quorate snapshot restore.')
       .option(
         '--to <REVISION|TIME>',
-        'restore the latest state at or before this revision or time: 14:05 (today), or 2026-12-18T14:05:00Z',
+        'state to restore: a revision, latest, or a time such as 14:05 (today) or 2026-12-18T14:05:00Z; if the backups do not reach it, the command fails and names the closest revision',
         parseTarget,
         'latest',
       )
-      .requiredOption('--out <FILE>', 'snapshot file to create; it must not exist, unless you use --serve')
+      .requiredOption('--out <FILE>', 'snapshot file to create; it must not exist')
       .option(...TIMELINE)
       .option(...KEY_FILE)
       .option(
         '--serve <PORT>',
-        'after the restore, serve the --out file over HTTP on this port for "quorate snapshot fetch"; an existing file is reused',
+        'after the restore, serve the --out file over HTTP on this port for "quorate snapshot fetch"; after a restart, the same command reuses its file',
         parsePositive,
       )
       .option('--token-file <FILE>', 'with --serve: file with a shared secret that encrypts the transfer')

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ArchivedLog } from '../../backup/catalog/archived-log.ts';
 import { Catalog } from '../../backup/catalog/catalog.ts';
-import { newestUpTo } from '../../backup/catalog/choose.ts';
+import { newestOf } from '../../backup/catalog/choose.ts';
 import { type BackupRecord, RecordOffline } from '../../backup/catalog/record.ts';
 import { BackupError } from '../../backup/error.ts';
 import { ArchiveSessions, type TimelineStatus } from '../../backup/log/archive-sessions.ts';
@@ -107,12 +107,15 @@ export class Archive {
 
   /** The last state of the selected timeline. */
   async restore(selection: Selection = {}): Promise<State> {
-    return this.replayOnto(newestUpTo(selectTimeline(await readTimelines(this.catalog), selection).records));
+    return this.replayOnto(newestOf(selectTimeline(await readTimelines(this.catalog), selection).records));
   }
 
   /** `quorate backup restore`. It is slower than `restore`, because it uses RocksDB and files. */
-  async restoreFile(to: Date | number | 'latest'): Promise<Restored & { readonly rows: readonly Row[] }> {
-    const timeline = selectTimeline(await readTimelines(this.catalog), { to });
+  async restoreFile(
+    to: Date | number | 'latest',
+    number?: number,
+  ): Promise<Restored & { readonly rows: readonly Row[] }> {
+    const timeline = selectTimeline(await readTimelines(this.catalog), { to, timeline: number });
     using scratch = mkdtempDisposableSync(join(this.#scratch.path, 'restore-'));
     const file = join(scratch.path, 'snapshot');
     const target = to === 'latest' ? Number.POSITIVE_INFINITY : to;

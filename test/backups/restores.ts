@@ -1,6 +1,7 @@
 /** An administrator's restores, and their invariants. */
 import assert from 'node:assert/strict';
 import { BackupError } from '../../backup/error.ts';
+import { type ClosestState, TargetMissed } from '../../backup/log/target-missed.ts';
 import type { Row } from '../../node/store/engine.ts';
 import { restoredRows } from '../../node/store/initial-state.ts';
 import { readMeta } from '../../node/store/layout/meta.ts';
@@ -57,19 +58,31 @@ export class Restores {
     this.#moments = [];
   }
 
-  /** A restore to a time returns the state at that time, or says that it does not. */
+  /** A restore to a time returns the state at that time, or names an earlier revision that can be restored. */
   async toTime(): Promise<void> {
     if (this.#moments.length === 0) return;
     const { time, state } = this.#random.pick(this.#moments);
     try {
-      const { revision, isTarget } = await this.#archive.restoreFile(time);
+      const { revision } = await this.#archive.restoreFile(time);
       assert.ok(revision <= state.revision, `a restore to revision ${state.revision} by time includes later writes`);
-      assert.ok(revision === state.revision || !isTarget, 'a restore to a time silently lacks earlier writes');
+      assert.ok(revision === state.revision, 'a restore to a time silently lacks earlier writes');
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
       const records = await this.#archive.records();
       const hasBase = records.some(({ taken_at }) => new Date(taken_at) < time);
-      assert.ok(!hasBase || (this.#setBackFromMs !== null && /ambiguous/.test(error.message)), error.message);
+      if (error instanceof TargetMissed) {
+        const { closest } = error;
+        assert.ok(!hasBase || closest.revision <= state.revision, 'the closest state to a time includes later writes');
+        await this.#restoreClosest(closest);
+      } else assert.ok(!hasBase || (this.#setBackFromMs !== null && /ambiguous/.test(error.message)), error.message);
+    }
+  }
+
+  /** Every way forward that an error offers works. */
+  async #restoreClosest({ revision, timeline, isLatest }: ClosestState): Promise<void> {
+    for (const to of isLatest ? [revision, 'latest' as const] : [revision]) {
+      const restored = await this.#archive.restoreFile(to, timeline ?? undefined);
+      assert.equal(restored.revision, revision, `--to ${to} does not restore the closest state`);
     }
   }
 
@@ -90,7 +103,11 @@ export class Restores {
   async repeatedly(): Promise<void> {
     const [random, archive] = [this.#random, this.#archive];
     const { revision: last } = await archive.restore();
-    const { rows } = await archive.restoreFile(random.pick(['latest', last]));
+    const { rows } = await archive.restoreFile(random.pick(['latest', last])).catch((error: unknown) => {
+      if (!(error instanceof TargetMissed)) throw error;
+      assert.equal(error.closest.revision, last, error.message);
+      return archive.restoreFile(last);
+    });
     for (let left = random.integer(1, 3); left > 0; left--) {
       const engine = await engineWith(random.pick([{ rows }, { rows }, ...this.#restored]).rows);
       await engine.write(await restoredRows(engine, CLUSTER, Date.now()));

@@ -202,19 +202,18 @@ for (const newer of ['log', 'backup']) {
     await cluster.write(2);
     await (newer === 'log' ? archive.follow(cluster) : archive.backUp(cluster));
     for (const [name, bytes] of visible) objects.set(name, bytes);
-    const shortfall = 'timeline 2 has later entries of the same history';
-    assert.partialDeepStrictEqual(await archive.restoreFile('latest'), { isTarget: false, shortfall });
+    await assert.rejects(archive.restoreFile('latest'), /timeline 2 has later entries of the same history/);
   });
 }
 
 test('a restore reports a newer backup with an unreadable record, but not an abandoned timeline', async () => {
   using archive = new Archive();
   const { cluster } = await expiredFork(archive);
-  assert.equal((await archive.restoreFile('latest')).isTarget, true);
+  assert.equal((await archive.restoreFile('latest')).revision, cluster.state.revision);
   await cluster.write(1);
   const { id } = await archive.backUp(cluster);
   archive.destination.objects.set(`c1/timelines/2/snapshots/${id}.json`, Buffer.from('damaged'));
-  assert.equal((await archive.restoreFile('latest')).shortfall, `the record of the later backup ${id} is unreadable`);
+  await assert.rejects(archive.restoreFile('latest'), new RegExp(`needs backup ${id}, .* --to \\d+ --timeline 2 `));
 });
 
 async function backUpLater(archive: Archive, cluster: Cluster, writes = 1) {
@@ -236,7 +235,7 @@ test('backups, archiving and restores continue after all older objects have move
   await cluster.write(1);
   await archive.follow(cluster);
   await archive.checkLatest(cluster);
-  assert.equal((await archive.restoreFile('latest')).isTarget, true);
+  assert.equal((await archive.restoreFile('latest')).revision, cluster.state.revision);
 });
 
 test('an idle cluster stays on its timeline after its last backup has moved to an archive tier', async () => {
@@ -294,14 +293,18 @@ test('a restore fails if it needs a backup in an archive tier, and only then', a
   const older = await backUpLater(archive, cluster);
   const newest = await backUpLater(archive, cluster, 3);
   archive.destination.isOffline = (name) => name.includes(newest.id);
-  const advice = new RegExp(`needs backup ${newest.id}, .* archive tier.* restore revision ${older.revision} with`);
+  const advice = new RegExp(`needs backup ${newest.id}, .* archive tier.* use --to ${older.revision} `);
   for (const to of ['latest', newest.revision, new Date(Date.now() + 1000)] as const)
     await assert.rejects(archive.restoreFile(to), advice);
-  for (const to of [older.revision, new Date(Date.now() - 30_000)])
+  for (const to of [older.revision, new Date(older.taken_at)])
     assert.equal((await archive.restoreFile(to)).revision, older.revision);
   await cluster.write(1);
   await archive.follow(cluster);
-  assert.equal((await archive.restoreFile('latest')).isTarget, true, 'the log leads past that backup');
+  assert.equal(
+    (await archive.restoreFile('latest')).revision,
+    cluster.state.revision,
+    'the log leads past that backup',
+  );
 
   await backUpLater(archive, cluster);
   const sameRevision = await backUpLater(archive, cluster, 0);
@@ -373,7 +376,7 @@ test('the log decides a time if only the clock of a backup was wrong', async () 
   await archive.follow(cluster);
   archive.clock.jump(-3_600_000);
   await archive.backUp(cluster);
-  assert.partialDeepStrictEqual(await archive.restoreFile(time), { revision, isTarget: true });
+  assert.equal((await archive.restoreFile(time)).revision, revision);
 });
 
 test('the listed time of a backup restores that backup', async () => {
@@ -383,7 +386,7 @@ test('the listed time of a backup restores that backup', async () => {
   await cluster.write(1);
   const second = await archive.backUp(cluster);
   for (const { taken_at, revision } of [first!, second])
-    assert.partialDeepStrictEqual(await archive.restoreFile(new Date(taken_at)), { revision, isTarget: true });
+    assert.equal((await archive.restoreFile(new Date(taken_at))).revision, revision);
 });
 
 test('a restore fails if its backup and log are pruned meanwhile, instead of returning an old state', async () => {

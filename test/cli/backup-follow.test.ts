@@ -50,16 +50,17 @@ test('restores any revision that was written while the log was archived', async 
   const ofWanted = new RegExp(`contains revision ${wanted}, as of \\S+Z\ncreate a new cluster`);
   assert.match(await restore(String(wanted)), ofWanted);
   const late = new Date(Date.now() + 3_600_000).toISOString();
-  assert.match(
-    await restore(late),
-    new RegExp(`revision ${last}, .*\nthis is the closest state to ${late} that the backups can restore\n`),
-  );
+  const missed = await cluster.run(['backup', 'restore', '--from', backups, '--to', late, '--out', `${out}.late`]);
+  assert.equal(missed.code, 1);
+  assert.match(missed.stderr, new RegExp(`the state at ${late}: .* closest state is revision ${last}, .* --to latest`));
   assert.match(await restore(time.toISOString()), ofWanted);
 
   const port = await freePorts(2);
   const data = join(directory.path, 'restored');
   const { code, stderr } = await run(['snapshot', 'restore', out, '--data-dir', data, '--members=1', `--port=${port}`]);
   assert.equal(code, 0, stderr);
+  assert.match(stderr, new RegExp(`restored revision ${wanted} `));
+  assert.equal(JSON.parse((await run(['snapshot', 'status', out, '--json'])).stdout).revision, wanted);
   await using program = start(['up', '--data-dir', data]);
   await program.printed('The cluster is ready');
   const restored = createClient({ endpoints: [`http://127.0.0.1:${port}`] });

@@ -140,18 +140,25 @@ describe('quorate backup', () => {
     assert.equal(JSON.parse(await ok('list', '--from', to, '--json')).at(-1).id, third.backup.id);
   });
 
-  test('restore warns when a gap in the log hides later states', async () => {
-    const from = join(directory.path, 'with-gap');
-    const { cluster_id }: BackupRecord = JSON.parse(await ok('run', '--to', from, '--json'));
-    const restore = (name: string): Promise<string> =>
-      ok('restore', '--from', from, '--out', join(directory.path, name));
-    assert.doesNotMatch(await restore('whole.snapshot'), /gap/);
-    await mkdir(join(from, cluster_id, 'log'));
-    await writeFile(join(from, cluster_id, 'log', '0000000000900000-0000000000900001.entries'), '');
-    assert.match(
-      await restore('before-gap.snapshot'),
-      /^this is not the latest state: the archived log has a gap after it/m,
-    );
+  test('restore and verify fail instead of using an older backup', async () => {
+    const from = join(directory.path, 'with-damaged-record');
+    const older: BackupRecord = JSON.parse(await ok('run', '--to', from, '--json'));
+    await cluster.client.put('a', 'newer');
+    const newest: BackupRecord = JSON.parse(await ok('run', '--to', from, '--json'));
+    await writeFile(join(from, newest.cluster_id, 'snapshots', `${newest.id}.json`), '{');
+    const outputs = join(directory.path, 'outputs');
+    const restore = ['restore', '--from', from, '--out', join(outputs, 'snapshot')];
+    for (const [args, message] of [
+      [restore, `needs backup ${newest.id}.* use --to ${older.revision} `],
+      [['verify', '--from', from], `cannot verify the newest backup, ${newest.id}: .* such as ${older.id}`],
+    ] as const) {
+      const { code, stdout, stderr } = await cluster.run(['backup', ...args]);
+      assert.deepEqual([code, stdout], [1, '']);
+      assert.match(stderr, new RegExp(message));
+    }
+    assert.deepEqual(await readdir(outputs), []);
+    await ok(...restore, `--to=${older.revision}`);
+    await ok('verify', '--from', from, older.id);
   });
 
   test('restores a backup despite a corrupt log after it, or another corrupt record', async () => {
@@ -182,7 +189,7 @@ describe('quorate backup', () => {
     const restore = ['restore', '--from', from, '--out', out!, `--serve=${port}`];
     assert.equal((await run(['backup', ...restore])).code, 2);
     const tooFar = await run(['backup', ...restore, '--token-file', token!, '--to=999999']);
-    assert.match(tooFar.stderr, /the backups cannot restore revision 999999: the closest earlier revision is \d+/);
+    assert.match(tooFar.stderr, /cannot restore revision 999999: .* The closest state is revision \d+/);
     for (const copy of copies) {
       await using server = start(['backup', ...restore, '--token-file', token!]);
       await server.printed('serving');
@@ -190,9 +197,8 @@ describe('quorate backup', () => {
       const fetch = ['snapshot', 'fetch', `http://127.0.0.1:${port}/`, copy, '--token-file', token!];
       const fetched = await run([...fetch, '--report-file', report]);
       assert.equal(fetched.code, 0, fetched.stderr);
-      const { backup, is_target } = JSON.parse(await readFile(report, 'utf8'));
+      const { backup } = JSON.parse(await readFile(report, 'utf8'));
       assert.match(backup, /^\d+-\d+T\d+Z$/);
-      assert.equal(is_target, true);
       // Later writes reach the archive, but not the file that some members have already fetched.
       await cluster.client.put('a', 'after the restore');
       await ok('run', '--to', from);
@@ -201,6 +207,7 @@ describe('quorate backup', () => {
     }
     const [first, second] = await Promise.all(copies.map((copy) => readFile(copy)));
     assert.ok(first!.equals(second!));
+    assert.match(await refused(...restore, '--token-file', token!, '--to=1'), /was not created from this source/);
   });
 
   test('an interrupted run leaves nothing behind', async () => {

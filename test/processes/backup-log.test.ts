@@ -71,7 +71,6 @@ test('a backup and the archive restore each later revision with the keys that me
     const { keysHash, snapshot } = await readBack(chunksOf(file), join(directory, 'read'));
     assert.equal(keysHash, await client.keysHash(restored.revision), `revision ${restored.revision}`);
     assert.ok(snapshot.header.revision >= revision, 'no revision that the cluster has reached is given again');
-    assert.ok(restored.isTarget);
     return restored.revision;
   };
   for (const to of [record.revision, record.revision + 1, record.revision + 170, revision, Number.POSITIVE_INFINITY]) {
