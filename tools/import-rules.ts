@@ -285,6 +285,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/resources/drill-job.ts',
       'operator/resources/member-arguments.ts',
       'operator/resources/pod-template.ts',
+      'operator/status/conditions/access.ts',
     ],
   },
   'examples/': { allowed: ['client/'] },

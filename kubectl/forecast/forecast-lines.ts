@@ -3,12 +3,13 @@ import type { Action } from '../../operator/decide/types.ts';
 import { describeAction } from './describe-action.ts';
 import type { Forecast, Step } from './forecast.ts';
 
-export function forecastLines(cluster: string, { steps, end, plan }: Forecast): string[] {
+export function forecastLines(cluster: string, { steps, end, plan, access }: Forecast): string[] {
   const width = String(steps.length).length;
   const lines = steps.map((step, index) => `${String(index + 1).padStart(width)}. ${stepText(step, cluster)}`);
+  if (access !== undefined) lines.push(`Access changes. ${access}`);
   switch (end) {
     case 'Done':
-      return steps.length === 0
+      return lines.length === 0
         ? ['Nothing to do: the cluster matches its spec.']
         : [...lines, 'The cluster then matches its spec.'];
     case 'Waits':

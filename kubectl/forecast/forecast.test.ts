@@ -195,3 +195,23 @@ test("the operator's new image is not rolled out outside the maintenance window,
   assert.ok(reported(restarted).some((step) => step.startsWith('EvictPod')));
   assert.equal(restarted.end, 'Waits');
 });
+
+test('the plan shows who can connect if that changes', () => {
+  const slots = ledSlots().map((slot) =>
+    slot.report?.kind === 'Answered'
+      ? { ...slot, report: { ...slot.report, status: { ...slot.report.status, auth_enabled: false } } }
+      : slot,
+  );
+  const linesOf = (spec: RaftClusterSpecInput, hasDefault: boolean): string => {
+    const policies = { hasDefault, hasDeclared: false, others: { Voters: null, Readers: null } };
+    const access = { raftUser: null, isExposed: false, policies };
+    return forecastLines('db', of(spec, {}, { slots, access })).join('\n');
+  };
+  assert.match(linesOf({}, true), /^Nothing to do/);
+  assert.match(linesOf({}, false), /^Access changes\. Only pods in namespace \w+ can connect.*\nThe cluster then/);
+  assert.match(linesOf({ authentication: 'Disabled' }, true), /^Access changes\. .*any client/);
+  assert.match(
+    linesOf({ services: { client: { type: 'NodePort' } } }, true),
+    /^1\. enable authentication: spec.services.client.type is NodePort.*\nAccess changes\. Authentication is on/,
+  );
+});

@@ -9,6 +9,7 @@ import type { Action, Plan } from '../../operator/decide/types.ts';
 import { viewOf } from '../../operator/decide/view/cluster-view.ts';
 import { failedTemplateOf } from '../../operator/decide/view/failed-template.ts';
 import type { Observed } from '../../operator/observe/types.ts';
+import { accessRestricted } from '../../operator/status/conditions/access.ts';
 import { afterAction } from './after-action.ts';
 import { settle } from './settle.ts';
 
@@ -24,6 +25,8 @@ export type Forecast = {
    */
   readonly end: 'Done' | 'Waits' | 'Open';
   readonly plan: Plan;
+  /** Who can connect afterward. Absent unless that changes. */
+  readonly access?: string;
 };
 
 export type TemplateHashes = (cluster: RaftCluster) => Observed['templateHashes'];
@@ -47,7 +50,8 @@ export function forecast(observed: Observed, templateHashes: TemplateHashes): Fo
     if (action === null) {
       // Even without an action, the state can change: the operator writes child objects, pods start and members catch
       // up. Stop only when nothing changes, because such a change may enable the next action.
-      if (next === now) return { steps, end: plan.action === 'Steady' ? 'Done' : 'Waits', plan };
+      if (next === now)
+        return { steps, end: plan.action === 'Steady' ? 'Done' : 'Waits', plan, ...accessChange(observed, now) };
       now = next;
       continue;
     }
@@ -55,7 +59,14 @@ export function forecast(observed: Observed, templateHashes: TemplateHashes): Fo
     const isRoutine = action.kind === 'Record' && ['TrialStarted', 'TrialPassed'].includes(action.event.reason);
     if (!isRoutine) steps.push({ action, subject: plan.subject, reason: plan.reason });
     const after = ++actions < MOST_STEPS ? afterAction(next, action) : null;
-    if (after === null) return { steps, end: 'Open', plan };
+    if (after === null) return { steps, end: 'Open', plan, ...accessChange(observed, next) };
     now = { ...after, templateHashes: templateHashes(after.cluster) };
   }
+}
+
+function accessChange(before: Observed, after: Observed): Pick<Forecast, 'access'> {
+  const [from, to] = [accessRestricted({ view: viewOf(before) }), accessRestricted({ view: viewOf(after) })];
+  // Only members can tell whether existing data has authentication enabled.
+  const isGuess = to.status === 'Unknown' || (from.status === 'Unknown' && before.cluster.status.hasFormed === true);
+  return isGuess || from.reason === to.reason ? {} : { access: to.message };
 }

@@ -74,7 +74,13 @@ function apply(now: Observed, { desired }: Decision): Observed {
   const pdb =
     minAvailable === null ? null : { minAvailable, disruptionsAllowed: Math.max(1, now.pdb?.disruptionsAllowed ?? 1) };
   const restorer = archiveToRestore(now.cluster) === null ? null : ({ kind: 'Serving', url: RESTORED } as const);
-  return { ...now, slots, pdb, restorer, sets: { Voters: setOf('Voters'), Readers: setOf('Readers') } };
+  const policies = now.access.policies && {
+    ...now.access.policies,
+    hasDefault: desired.defaultAccess.length > 0,
+    hasDeclared: now.cluster.spec.networkPolicy !== undefined,
+  };
+  const access = { ...now.access, policies };
+  return { ...now, slots, pdb, restorer, access, sets: { Voters: setOf('Voters'), Readers: setOf('Readers') } };
 }
 
 /**

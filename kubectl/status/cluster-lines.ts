@@ -23,6 +23,7 @@ const expected: Readonly<Record<Exclude<ConditionType, 'Ready'>, Condition['stat
   SurvivesNodeLoss: 'True',
   SurvivesZoneLoss: 'True',
   EvenVoters: 'False',
+  AccessRestricted: 'True',
   BackedUp: 'True',
   SoleOperator: 'True',
   Paused: 'False',

@@ -92,23 +92,19 @@ function linesWith(
   return clusterLines(observed.cluster, observed.nowMs);
 }
 
-test('authentication is mentioned if it is on while its field is unset, whether or not the cluster is ready', () => {
-  const isMentioned = (observed: Observed, spec: { authentication?: 'Enabled' }, reports: Partial<ApiStatus>) => {
+test('a cluster is reported as open only while it is', () => {
+  const isMentioned = (observed: Observed, reports: Partial<ApiStatus>) => {
     const slots = observed.slots.map((slot) =>
       slot.report?.kind === 'Answered'
         ? { ...slot, report: { ...slot.report, status: { ...slot.report.status, ...reports } } }
         : slot,
     );
-    const cluster = { ...observed.cluster, spec: { ...observed.cluster.spec, ...spec } };
-    const view = viewOf({ ...observed, cluster, slots });
-    const lines = clusterLines({ ...cluster, status: statusOf(view, decide(view), view.status) }, observed.nowMs);
-    return lines.some((line) => line.includes('Authentication is on, although spec.authentication is unset'));
+    const view = viewOf({ ...observed, slots, access: { ...observed.access, policies: null } });
+    const status = statusOf(view, decide(view), view.status);
+    return clusterLines({ ...observed.cluster, status }, observed.nowMs).some((line) => /has full access/.test(line));
   };
-  for (const observed of [seen(true), seen(false)]) {
-    assert.equal(isMentioned(observed, {}, { auth_enabled: true }), true);
-    assert.equal(isMentioned(observed, {}, { auth_enabled: false }), false);
-    assert.equal(isMentioned(observed, { authentication: 'Enabled' }, { auth_enabled: true }), false);
-  }
+  assert.equal(isMentioned(seen(true), { auth_enabled: false }), true);
+  assert.equal(isMentioned(seen(true), { auth_enabled: true }), false);
 });
 
 test('the status of a cluster that is forming or down omits what follows from that', () => {

@@ -33,6 +33,14 @@ export const labels = {
 /** The value of the `name` and `managedBy` labels, and the operator's field manager. */
 export const operatorName = 'quorate';
 
+/** The labels of every object that belongs to the RaftCluster with this name. */
+export const ownLabels = (cluster: string): Readonly<Record<string, string>> => ({
+  [labels.name]: operatorName,
+  [labels.instance]: cluster,
+  [labels.managedBy]: operatorName,
+  [labels.cluster]: cluster,
+});
+
 /** On the operator's pods, regardless of the release name. */
 export const operatorPodLabels = { 'app.kubernetes.io/component': 'operator' } as const;
 /** Kubernetes sets this label on every namespace to the namespace's name. */
@@ -138,6 +146,8 @@ export function homeOf(cluster: AddressedCluster): string {
 export const clientService = (cluster: string): string => cluster;
 export const leaderService = (cluster: string): string => `${cluster}-leader`;
 export const readService = (cluster: string): string => `${cluster}-read`;
+/** The NetworkPolicy that keeps anonymous access within the namespace. */
+export const defaultAccessPolicy = (cluster: string): string => `${cluster}-default-access`;
 /** The Service that shows how a protected RaftCluster was deleted. See resources/deletion-protection.ts. */
 export const deletionMarker = (cluster: string): string => `${cluster}-deletion-marker`;
 /** The Deployment that turns a backup archive into the snapshot that the initial members start from. */

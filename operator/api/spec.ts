@@ -104,7 +104,7 @@ export const raftClusterSpec = z
     networkPolicy: networkPolicySpec
       .optional()
       .describe(
-        "Creates NetworkPolicies that allow the cluster's own traffic and the listed clients. If unset, none are created. With Linkerd, first exclude ports 2379-2381 from the proxy, or the members lose contact with each other.",
+        "Creates NetworkPolicies that allow the cluster's own traffic and the listed clients. If unset, and authentication is unset and off, the policy NAME-default-access admits only clients in the same namespace. With Linkerd, first exclude ports 2379-2381 from the proxy, or the members lose contact with each other.",
       ),
     disruption: disruption.prefault({}).describe('Protection of the quorum during node drains.'),
     healing: healing.prefault({}).describe('Automatic replacement of failed members.'),
@@ -120,7 +120,7 @@ export const raftClusterSpec = z
       .enum(['Enabled', 'Disabled'])
       .optional()
       .describe(
-        'Whether clients must authenticate. Enabled rejects all unauthenticated clients, so create their RaftUsers first. Disabled allows all clients. If unset, the operator leaves the current setting unchanged.',
+        'Whether clients must authenticate. Enabled rejects all unauthenticated clients. Disabled allows all clients, from any namespace. If unset, anonymous access is limited to the namespace, and a RaftUser, a NodePort or a LoadBalancer turns authentication on. Only Disabled turns it off.',
       ),
     users: users.optional().describe('Namespaces that may create RaftUsers for this cluster, and the root password.'),
     secretTemplate: secretTemplate

@@ -22,6 +22,7 @@ export const conditionTypes = [
   'SurvivesNodeLoss',
   'SurvivesZoneLoss',
   'EvenVoters',
+  'AccessRestricted',
   'BackedUp',
   'SoleOperator',
   'Paused',
@@ -32,7 +33,7 @@ const condition = z.object({
   type: z
     .string()
     .describe(
-      'Type of the condition: Ready (all members are healthy and match the spec), Available (a quorum serves requests), Progressing, Degraded, MembersUpToDate, StorageReady, MemorySufficient (only while False), DrainBlocked, ClusterIDConsistent, DataConsistent, DisruptionBudget, SurvivesNodeLoss, SurvivesZoneLoss (only while False), EvenVoters, BackedUp (only with spec.backup), SoleOperator (only while a second operator watches the cluster), Paused or Stalled (manual intervention is needed).',
+      'Type of the condition: Ready (all members are healthy and match the spec), Available (a quorum serves requests), Progressing, Degraded, MembersUpToDate, StorageReady, MemorySufficient (only while False), DrainBlocked, ClusterIDConsistent, DataConsistent, DisruptionBudget, SurvivesNodeLoss, SurvivesZoneLoss (only while False), EvenVoters, AccessRestricted (who can connect), BackedUp (only with spec.backup), SoleOperator (only while a second operator watches the cluster), Paused or Stalled (manual intervention is needed).',
     ),
   status: z.enum(['True', 'False', 'Unknown']).describe('Status of the condition: True, False or Unknown.'),
   observedGeneration: generation.optional().describe('The metadata.generation that the condition is based on.'),

@@ -143,6 +143,7 @@ export const userReasons = [
   'PasswordMissing',
   'SecretTaken',
   'LimitNotSet',
+  'AuthenticationPending',
   'Failed',
 ] as const;
 
@@ -158,6 +159,18 @@ export const raftUserStatus = z.object({
     .describe(
       'User names issued to this RaftUser: the current one, then the previous one if it is still valid. The operator revokes all others.',
     ),
+  previousLogin: z
+    .object({
+      name: z.string().describe('User name of the login.'),
+      expiresAt: z
+        .string()
+        .optional()
+        .describe(
+          'Time when the operator revokes the login (RFC 3339), a day after the rotation. Absent for a login that was inherited at a switchover, which stays valid until the next rotation.',
+        ),
+    })
+    .optional()
+    .describe('The login that is still valid, but no longer in the Secret.'),
   awaitsSwitchover: z
     .boolean()
     .optional()

@@ -11,7 +11,6 @@ import {
   endpointSliceKind,
   type Job,
   jobKind,
-  type NetworkPolicy,
   namespaceKind,
   networkPolicyKind,
   nodeKind,
@@ -29,24 +28,21 @@ import { type RaftBackupObject, raftBackupKind } from '../observe/backup-runs.ts
 import { type RaftClusterObject, raftClusterKind } from '../observe/cluster-kind.ts';
 import type { Caches } from '../observe/source.ts';
 import type { MonitoringContext } from '../observe/types.ts';
+import { raftUserKind } from '../observe/user-kind.ts';
 import { grafanaDashboardKind } from '../resources/grafana-dashboard.ts';
 import { podMonitorKind } from '../resources/pod-monitor.ts';
 import { prometheusRuleKind } from '../resources/prometheus-rule.ts';
-import { type RaftUserObject, raftUserKind } from '../users/controller/user-kind.ts';
 import { clusterKeyOf } from '../users/raft-user.ts';
-import { trimmingApi, trimNode, trimPersistentVolume, trimPod } from './trim-objects.ts';
+import { trimmingApi, trimNetworkPolicy, trimNode, trimPersistentVolume, trimPod } from './trim-objects.ts';
 
 export type OperatorCaches = Caches & {
   readonly endpointSlices: Cache<EndpointSlice>;
   /** Null if the operator lacks permission for this kind, because its RBAC role comes from an older release. */
   readonly deployments: Cache<Deployment> | null;
-  readonly networkPolicies: Cache<NetworkPolicy> | null;
   /** The kinds of the Prometheus Operator and the Grafana Operator, whose CRDs may be installed at any time. */
   readonly monitoring: readonly Cache<KubeObject>[];
   /** Null if the RaftBackup CRD is not installed or the operator lacks permission for it. */
   readonly backups: BackupCaches | null;
-  /** Null if the RaftUser CRD is not installed or the operator lacks permission for it. */
-  readonly users: Cache<RaftUserObject> | null;
   readonly all: readonly Cache<KubeObject>[];
 };
 
@@ -102,7 +98,9 @@ export async function startCaches({ api, clock, random, namespace, observer }: C
     services: start(serviceKind, ours),
     endpointSlices: start(endpointSliceKind, ours),
     deployments: mayReadDeployments ? start(deploymentKind, ours) : null,
-    networkPolicies: mayReadNetworkPolicies ? start(networkPolicyKind, ours) : null,
+    networkPolicies: mayReadNetworkPolicies
+      ? start(networkPolicyKind, scope, { api: trimmingApi(api, trimNetworkPolicy) })
+      : null,
     monitoring: [podMonitorKind, prometheusRuleKind, grafanaDashboardKind].map((kind: Kind<KubeObject>) =>
       start(kind, ours, { isOptional: true }),
     ),
@@ -141,7 +139,6 @@ export function onClusterChange(caches: OperatorCaches, changed: (key: string) =
     caches.services,
     caches.endpointSlices,
     ...(caches.deployments === null ? [] : [caches.deployments]),
-    ...(caches.networkPolicies === null ? [] : [caches.networkPolicies]),
     ...caches.monitoring,
   ] as unknown as readonly Cache<KubeObject>[];
   for (const cache of owned) {
@@ -150,6 +147,13 @@ export function onClusterChange(caches: OperatorCaches, changed: (key: string) =
       for (const name of new Set(names)) if (name !== undefined) changed(`${change.namespace}/${name}`);
     });
   }
+  // Any policy in the namespace may select a cluster's members.
+  caches.networkPolicies?.onChange(({ namespace }) => {
+    for (const { metadata } of caches.clusters.list(namespace)) changed(`${namespace}/${metadata.name}`);
+  });
+  caches.users?.onChange(({ before, after }) => {
+    if (after !== null && before?.metadata.uid !== after.metadata.uid) changed(clusterKeyOf(after));
+  });
   caches.nodes?.onChange((change) => {
     if (!hasNewContent(change)) return;
     for (const { metadata, spec } of caches.pods.list()) {

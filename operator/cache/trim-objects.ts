@@ -1,8 +1,8 @@
 /** A KubeApi for caching large objects. It drops unused fields on arrival. */
 
-import { clientTlsVolume, provisionedByAnnotation } from '../api/names.ts';
+import { clientTlsVolume, labels, provisionedByAnnotation } from '../api/names.ts';
 import { isReloaderVariable } from '../api/restart-request.ts';
-import type { Node, PersistentVolume, Pod } from '../kube/kinds.ts';
+import type { NetworkPolicy, Node, PersistentVolume, Pod } from '../kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, ObjectList, Stored, WatchEvent } from '../kube/types.ts';
 import { definedOf } from './defined-of.ts';
 
@@ -73,6 +73,19 @@ export const trimPersistentVolume: Trim<PersistentVolume> = ({ apiVersion, kind,
     ...identity,
     spec: definedOf({ nodeAffinity, storageClassName, capacity, accessModes, volumeMode, claimRef }),
     status: { phase: status.phase },
+  };
+};
+
+/** Of a user's policy, keeps only which pods it selects. */
+export const trimNetworkPolicy: Trim<NetworkPolicy> = (policy) => {
+  const { apiVersion, kind, metadata, spec } = policy;
+  if (metadata.labels?.[labels.cluster] !== undefined) return policy;
+  const { namespace, name, uid, resourceVersion } = metadata;
+  return {
+    apiVersion,
+    kind,
+    metadata: { name, uid, resourceVersion, ...definedOf({ namespace }) },
+    spec: { podSelector: spec?.podSelector ?? {}, ...definedOf({ policyTypes: spec?.policyTypes }) },
   };
 };
 

@@ -12,9 +12,6 @@ import type { Decision, Plan, PlannedAction } from './types.ts';
 import { type ClusterView, isConfigured } from './view/cluster-view.ts';
 import { refusedWrites } from './view/refused-writes.ts';
 
-/** The polling interval for an idle cluster. Members can fail without any change in Kubernetes. */
-const QUIET_MS = 30_000;
-
 export function decide(view: ClusterView): Decision {
   const causes = new Set<string>();
   const consequences: string[] = [];
@@ -66,7 +63,7 @@ export function decide(view: ClusterView): Decision {
     plan,
     withoutDeadline,
     desired: desiredStateOf(view, true),
-    requeueAfterMs: requeueAfterMs ?? QUIET_MS,
+    requeueAfterMs,
   };
 }
 

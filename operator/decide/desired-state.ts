@@ -1,12 +1,13 @@
 /**
- * Computes the inputs to the child objects: the initial StatefulSet sizes, the disruption budget, the role labels and
- * the leader.
+ * Computes the inputs to the child objects: the initial StatefulSet sizes, the disruption budget, the role labels, the
+ * leader, and who can connect.
  */
 import { isLeaving } from '../api/deletion.ts';
 import { isImportPending } from '../api/etcd-import.ts';
 import type { SetName } from '../api/names.ts';
 import { chooseNext } from './rollout/rolling-update.ts';
 import type { DesiredState } from './types.ts';
+import { chooseDefaultAccess, withholdsExternalService } from './view/access.ts';
 import {
   type ClusterView,
   endOfData,
@@ -36,6 +37,8 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
     setReplicas: { Voters: replicasOf(view, 'Voters'), Readers: replicasOf(view, 'Readers') },
     minAvailable: minAvailable(view),
     roleLabels: roleLabels(view),
+    defaultAccess: chooseDefaultAccess(view),
+    withholdsExternalService: withholdsExternalService(view),
     leaderPod: leader?.isHealthy === true ? leader.name : null,
     snapshotUrl: observed.restorer?.kind === 'Serving' ? observed.restorer.url : null,
     // Child objects cannot be built until the image and size are recorded. They are also not written in a terminating

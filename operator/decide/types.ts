@@ -18,7 +18,7 @@ export type Decision = {
   /** The reasons and blockers in `plan` that are exempt from `spec.progressDeadlineSeconds`. */
   readonly withoutDeadline: readonly string[];
   readonly desired: DesiredState;
-  /** When to reconcile again if nothing changes; null to wait for a change in Kubernetes. */
+  /** When to reconcile again if nothing changes; null to wait for a change in Kubernetes or the next resync. */
   readonly requeueAfterMs: number | null;
 };
 
@@ -64,6 +64,10 @@ export type DesiredState = {
    * unknown.
    */
   readonly roleLabels: Readonly<Record<string, 'voter' | 'learner' | null>>;
+  /** The StatefulSets whose pods the policy NAME-default-access selects; empty for no policy. */
+  readonly defaultAccess: readonly SetName[];
+  /** Whether the client Service is a ClusterIP for now, whatever the spec says. */
+  readonly withholdsExternalService: boolean;
   /** The leader's pod name for the leader EndpointSlice; null if unknown. */
   readonly leaderPod: string | null;
   /** The URL from which initial members fetch the snapshot restored from an archive; null until it is available. */

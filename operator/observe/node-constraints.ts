@@ -79,7 +79,7 @@ export function parseSelector(selector: unknown): (labels: Readonly<Record<strin
     );
 }
 
-function holds({ key, operator, values }: Expression, labels: Readonly<Record<string, string>>): boolean {
+export function holds({ key, operator, values }: Expression, labels: Readonly<Record<string, string>>): boolean {
   const value = labels[key];
   switch (operator) {
     case 'In':

@@ -53,6 +53,8 @@ function source(change: object = {}): Source {
     persistentVolume: 'NotKnown',
     storageClass: { metadata: meta('fast'), allowVolumeExpansion: true },
     namespace: { metadata: meta('ns') },
+    networkPolicies: [],
+    raftUsers: [],
     ...change,
   };
   const asked = Object.entries(responses).map(([key, response]) => [key, async () => response]);

@@ -11,6 +11,7 @@ import { deepFreeze } from '../kube/freeze.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../kube/kinds.ts';
 import type { ObjectName, Stored } from '../kube/types.ts';
 import type { Members } from '../members/types.ts';
+import { observeAccess } from './access.ts';
 import { readCluster } from './cluster-kind.ts';
 import { crowdedNode, lacksNodes, nodesFor } from './critical-node.ts';
 import { type CheckClaimDeletion, observeDeadNodes } from './dead-nodes.ts';
@@ -138,6 +139,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     comparison: comparisonOf(slots, cluster.status.clusterID, reading.configuration),
     restorer: await viewRestorer(cluster, pods, parts.warningsOf),
     ...(parts.readTemplateTest && { templateTest: await parts.readTemplateTest(cluster) }),
+    access: await observeAccess(cluster, pods, source),
     pdb:
       budget === null
         ? null

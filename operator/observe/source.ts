@@ -5,8 +5,10 @@ import { controllerOf } from '../kube/controller-of.ts';
 import { isKubeError } from '../kube/errors.ts';
 import {
   type Namespace,
+  type NetworkPolicy,
   type Node,
   namespaceKind,
+  networkPolicyKind,
   nodeKind,
   type PersistentVolume,
   type PersistentVolumeClaim,
@@ -26,6 +28,7 @@ import {
 import type { Cache, Kind, KubeApi, KubeObject, ObjectName, Stored } from '../kube/types.ts';
 import { type RaftClusterObject, raftClusterKind } from './cluster-kind.ts';
 import type { NodeLabel } from './disk.ts';
+import { type RaftUserObject, raftUserKind } from './user-kind.ts';
 
 /** The result of a lookup. `NotKnown`: the operator may not read this kind, for example with namespace-scoped RBAC. */
 export type Found<T extends KubeObject> = Stored<T> | 'Absent' | 'NotKnown';
@@ -47,6 +50,10 @@ export interface Source {
   budget(cluster: ObjectName): Promise<Stored<PodDisruptionBudget> | null>;
   service(name: ObjectName): Promise<Found<Service>>;
   secret(name: ObjectName): Promise<Found<Secret>>;
+  /** All policies in the namespace, including those of users. */
+  networkPolicies(namespace: string): Promise<readonly Stored<NetworkPolicy>[] | 'NotKnown'>;
+  /** Empty if RaftUsers cannot be listed. */
+  raftUsers(namespace: string): Promise<readonly Stored<RaftUserObject>[]>;
   node(name: string): Promise<Found<Node>>;
   nodes(): Promise<readonly Stored<Node>[]>;
   nodesWith(label: NodeLabel): Promise<readonly Stored<Node>[] | 'NotKnown'>;
@@ -66,6 +73,9 @@ export type Caches = {
   readonly budgets: Cache<PodDisruptionBudget>;
   readonly services: Cache<Service>;
   readonly secrets: Cache<Secret>;
+  readonly networkPolicies: Cache<NetworkPolicy> | null;
+  /** Also null if the RaftUser CRD is not installed. */
+  readonly users: Cache<RaftUserObject> | null;
   readonly nodes: Cache<Node> | null;
   readonly persistentVolumes: Cache<PersistentVolume> | null;
   readonly storageClasses: Cache<StorageClass> | null;
@@ -85,6 +95,8 @@ export function cacheSource(caches: Caches): Source {
     budget: async ({ namespace, name }) => caches.budgets.get(namespace, name),
     service: async ({ namespace, name }) => caches.services.get(namespace, name) ?? 'Absent',
     secret: async ({ namespace, name }) => caches.secrets.get(namespace, name) ?? 'Absent',
+    networkPolicies: async (namespace) => caches.networkPolicies?.list(namespace) ?? 'NotKnown',
+    raftUsers: async (namespace) => caches.users?.list(namespace) ?? [],
     node: async (name) => found(caches.nodes, name),
     nodes: async () => caches.nodes?.list() ?? [],
     nodesWith: async ({ key, value }) =>
@@ -102,14 +114,18 @@ export function cacheSource(caches: Caches): Source {
  *
  * - Storage classes and disk locations do not change.
  * - Other clusters determine the upgrade order, and `clustersOf` rereads them for that decision.
+ * - A RaftUser turns authentication on for good, so it does not matter whether it was just deleted.
  * - The lists of nodes, volumes and clusters predict where a member could move. A fresh list would reserve nothing either.
  */
 export function freshSource(
   api: KubeApi,
-  caches: Pick<Caches, 'clusters' | 'nodes' | 'storageClasses' | 'persistentVolumes'>,
+  caches: Pick<Caches, 'clusters' | 'users' | 'networkPolicies' | 'nodes' | 'storageClasses' | 'persistentVolumes'>,
 ): Source {
   return {
     ...ownObjects(api),
+    // Without a cache, the operator could create a policy, but never delete it.
+    ...(caches.networkPolicies === null && { networkPolicies: async () => 'NotKnown' as const }),
+    raftUsers: async (namespace) => caches.users?.list(namespace) ?? [],
     clusters: async () => caches.clusters.list(),
     nodes: async () => caches.nodes?.list() ?? [],
     persistentVolume: async (name) => found(caches.persistentVolumes, name),
@@ -149,6 +165,15 @@ export function ownObjects(
     budget: (cluster) => api.get(podDisruptionBudgetKind, cluster),
     service: ({ namespace, name }) => read(serviceKind, name, namespace),
     secret: ({ namespace, name }) => read(secretKind, name, namespace),
+    networkPolicies: (namespace) => allowed(api.list(networkPolicyKind, { namespace }).then(({ items }) => items)),
+    raftUsers: async (namespace) => {
+      try {
+        return (await api.list(raftUserKind, { namespace })).items;
+      } catch (error) {
+        if (isKubeError(error, 'Forbidden', 'KindNotServed', 'NotFound')) return [];
+        throw error;
+      }
+    },
     node: (name) => read(nodeKind, name),
     nodesWith: async ({ key, value }) => {
       const nodes = await allowed(api.list(nodeKind, { labelSelector: `${key}=${value}` }));

@@ -66,6 +66,7 @@ export type Observed = {
   readonly restorer: RestorerView | null;
   /** The state of the Job that tests the spec's pod template. Absent if the operator cannot run Jobs. */
   readonly templateTest?: TemplateTest;
+  readonly access: AccessView;
   readonly pdb: { readonly minAvailable: number; readonly disruptionsAllowed: number } | null;
   /** The objects that the API server is known to refuse. */
   readonly refused: readonly RefusedWrite[];
@@ -79,6 +80,25 @@ export type Observed = {
    */
   readonly rollingElsewhere: string | null;
 } & MonitoringContext;
+
+/** The objects that determine who can connect. */
+export type AccessView = {
+  /** NAMESPACE/NAME of a RaftUser from an allowed namespace. Looked up only while `spec.authentication` is unset. */
+  readonly raftUser: string | null;
+  /** Null if NetworkPolicies cannot be listed. */
+  readonly policies: PoliciesView | null;
+  /** Whether the spec asks for a NodePort or LoadBalancer, and the client Service already is one. */
+  readonly isExposed: boolean;
+};
+
+export type PoliciesView = {
+  /** Whether NAME-default-access exists. */
+  readonly hasDefault: boolean;
+  /** Whether the policy for `spec.networkPolicy` exists. */
+  readonly hasDeclared: boolean;
+  /** For each StatefulSet, the name of another ingress policy that selects its pods. */
+  readonly others: Readonly<Record<SetName, string | null>>;
+};
 
 /** See successor.ts. */
 export type SuccessorNeed =

@@ -3,13 +3,30 @@
 import { isIP } from 'node:net';
 import { type ChildWrite, childWrites, type OwnedChild } from '../actions/children.ts';
 import type { ResourceWrite } from '../actions/resource-writes.ts';
-import { annotations, deletionMarker, leaderService, type SetName, setName, templateTestLabels } from '../api/names.ts';
+import {
+  annotations,
+  defaultAccessPolicy,
+  deletionMarker,
+  labels,
+  leaderService,
+  type SetName,
+  setName,
+  templateTestLabels,
+} from '../api/names.ts';
 import { readSavedTemplate } from '../api/saved-template.ts';
 import { finalizer, orphanFinalizer, type RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
 import type { DesiredState } from '../decide/types.ts';
 import { controllerOf } from '../kube/controller-of.ts';
-import { type Job, jobKind, type StatefulSet, secretKind, serviceKind, statefulSetKind } from '../kube/kinds.ts';
+import {
+  type Job,
+  jobKind,
+  networkPolicyKind,
+  type StatefulSet,
+  secretKind,
+  serviceKind,
+  statefulSetKind,
+} from '../kube/kinds.ts';
 import type { Cache, KubeObject, Stored } from '../kube/types.ts';
 import { ownerUidOf } from '../observe/ownership.ts';
 import type { Observed } from '../observe/types.ts';
@@ -117,7 +134,12 @@ function wantedChildren(
 }
 
 /** The RaftCluster's existing objects that are deleted when the spec no longer requires them. */
-function ownedChildren({ metadata: { namespace, uid } }: RaftCluster, caches: OperatorCaches): readonly OwnedChild[] {
+function ownedChildren(cluster: RaftCluster, caches: OperatorCaches): readonly OwnedChild[] {
+  const { namespace, name, uid } = cluster.metadata;
+  // An orphaned or restored default policy counts too, or it would lock clients out forever.
+  const isOwned = ({ kind }: Cache<KubeObject>, { metadata }: Stored<KubeObject>): boolean =>
+    metadata.labels?.[labels.cluster] !== undefined &&
+    (ownerUidOf(metadata) === uid || (kind === networkPolicyKind && metadata.name === defaultAccessPolicy(name)));
   const pruned = [
     caches.services,
     caches.endpointSlices,
@@ -130,7 +152,7 @@ function ownedChildren({ metadata: { namespace, uid } }: RaftCluster, caches: Op
     (cache) =>
       cache
         ?.list(namespace)
-        .filter(({ metadata }) => ownerUidOf(metadata) === uid)
+        .filter((object) => isOwned(cache, object))
         .map((object) => ({ kind: cache.kind, object })) ?? [],
   );
 }

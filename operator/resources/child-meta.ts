@@ -1,5 +1,5 @@
 /** Name, labels and owner of a child object. */
-import { labels, operatorName } from '../api/names.ts';
+import { ownLabels } from '../api/names.ts';
 import { apiVersion, kind, type RaftCluster } from '../api/types.ts';
 import type { ObjectMeta } from '../kube/types.ts';
 
@@ -25,10 +25,5 @@ export function childMeta(cluster: RaftCluster, name: string, more: Readonly<Rec
 
 /** The labels of every object that belongs to a cluster, pods and PersistentVolumeClaims included. */
 export function clusterLabels({ metadata }: RaftCluster): Readonly<Record<string, string>> {
-  return {
-    [labels.name]: operatorName,
-    [labels.instance]: metadata.name,
-    [labels.managedBy]: operatorName,
-    [labels.cluster]: metadata.name,
-  };
+  return ownLabels(metadata.name);
 }

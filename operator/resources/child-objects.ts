@@ -44,12 +44,12 @@ export function childObjects(
   const following = follower(cluster, desired);
   const hasReaders = cluster.spec.readReplicas > 0 || desired.setReplicas.Readers > 0 || context.sets.Readers !== null;
   const children: readonly ChildObject[] = [
-    ...services(cluster).map((object) => ({ kind: serviceKind, object })),
+    ...services(cluster, desired).map((object) => ({ kind: serviceKind, object })),
     ...(cluster.spec.services.leader.enabled
       ? [{ kind: endpointSliceKind, object: leaderEndpoints(cluster, context.leader) }]
       : []),
     ...(budget === null ? [] : [{ kind: podDisruptionBudgetKind, object: budget }]),
-    ...networkPolicies(cluster, context.operatorNamespace, archiving).map((object) => ({
+    ...networkPolicies(cluster, desired, context.operatorNamespace, archiving).map((object) => ({
       kind: networkPolicyKind,
       object,
     })),
@@ -92,11 +92,11 @@ export const prunedKinds: readonly Kind<KubeObject>[] = [
   grafanaDashboardKind,
 ];
 
-function services(cluster: RaftCluster): readonly Service[] {
+function services(cluster: RaftCluster, desired: DesiredState): readonly Service[] {
   const { leader, readOnly, peerServiceName } = cluster.spec.services;
   return [
     peerService(cluster),
-    ...(peerServiceName === cluster.metadata.name ? [] : [clientService(cluster)]),
+    ...(peerServiceName === cluster.metadata.name ? [] : [clientService(cluster, desired)]),
     ...(leader.enabled ? [leaderService(cluster)] : []),
     ...(readOnly.enabled ? [readService(cluster)] : []),
   ];

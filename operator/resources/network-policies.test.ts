@@ -3,12 +3,14 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
+import type { SetName } from '../api/names.ts';
 import type { RaftClusterSpecInput } from '../api/spec.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { Deployment, NetworkPolicy } from '../kube/kinds.ts';
 import { backupJob } from './backup-job.ts';
 import { childObjects } from './child-objects.ts';
 import { drillJob } from './drill-job.ts';
+import { follower } from './follower.ts';
 import { logArchiver } from './log-archiver.ts';
 import { restorer } from './restorer.ts';
 import { type Caller, type Pod, passes } from './testing/network.ts';
@@ -33,8 +35,8 @@ function clusterWith(spec: RaftClusterSpecInput): RaftCluster {
   return clusterOf({ readReplicas: 1, podTemplate, backup, ...spec }, { backup: { lastProved } });
 }
 
-function policiesOf(cluster: RaftCluster): readonly NetworkPolicy[] {
-  const children = childObjects(cluster, desired, nothingLive);
+function policiesOf(cluster: RaftCluster, defaultAccess: readonly SetName[] = []): readonly NetworkPolicy[] {
+  const children = childObjects(cluster, { ...desired, defaultAccess }, nothingLive);
   return children.filter(({ kind }) => kind.kind === 'NetworkPolicy').map(({ object }) => object as NetworkPolicy);
 }
 
@@ -61,12 +63,15 @@ function operatorPod(): Pod {
   return podOf(deployment.spec!.template, deployment.metadata!.namespace);
 }
 
-test("all of a cluster's own traffic is allowed under default deny", () => {
-  const cluster = clusterWith({ networkPolicy: { clientsFrom: [] } });
+/** The connections that a cluster needs, each as a description, a source, a destination and its ports. */
+function ownTraffic(cluster: RaftCluster): readonly (readonly [string, Caller, Pod, readonly number[]])[] {
   const { member, reader, archiver, backup: job, drill } = podsOf(cluster);
   const operator = operatorPod();
   const prometheus: Pod = { namespace: 'monitoring', labels: { app: 'prometheus' } };
-  const calls: readonly (readonly [string, Caller, Pod, readonly number[]])[] = [
+  const follow = { endpoints: ['http://source:2379'] };
+  const following = podOf(follower(clusterOf({ bootstrap: { follow } }, { hasFormed: true }), desired)!.spec!.template);
+  return [
+    ['a standby receives the writes of its source', following, member, [CLIENT]],
     ['members call each other', member, member, [CLIENT, PEER]],
     ['read replicas call members', reader, member, [CLIENT, PEER]],
     ['members call read replicas', member, reader, [CLIENT, PEER]],
@@ -77,7 +82,11 @@ test("all of a cluster's own traffic is allowed under default deny", () => {
     ['a drill writes to members', drill, member, [CLIENT]],
     ['Prometheus scrapes members', prometheus, member, [HEALTH]],
   ];
-  for (const [what, from, to, ports] of calls) {
+}
+
+test("all of a cluster's own traffic is allowed under default deny", () => {
+  const cluster = clusterWith({ networkPolicy: { clientsFrom: [] } });
+  for (const [what, from, to, ports] of ownTraffic(cluster)) {
     for (const port of ports) {
       assert.ok(!passes(everythingClosed, from, to, port), `${what}: the model lets all pass`);
       assert.ok(passes([...everythingClosed, ...policiesOf(cluster)], from, to, port), `${what}: ${port} is closed`);
@@ -131,4 +140,47 @@ test("policies exist only on request, and the archiver's only while it runs", ()
   assert.deepEqual(names(clusterWith({})), []);
   assert.deepEqual(names(clusterWith({ networkPolicy: { clientsFrom: [] } })), ['db', 'db-log-archiver']);
   assert.deepEqual(names(clusterOf({ networkPolicy: { clientsFrom: [] } })), ['db']);
+});
+
+test("the default policy allows the cluster's own traffic, and every port within the namespace", () => {
+  const cluster = clusterWith({});
+  const policies = policiesOf(cluster, ['Voters', 'Readers']);
+  const { member } = podsOf(cluster);
+  const archive = { destination: { volume: { claimName: 'backups' } } };
+  const restoring = podOf(restorer(clusterWith({ bootstrap: { restore: { archive } } }), desired)!.spec!.template);
+  for (const [what, from, to, ports] of [
+    ...ownTraffic(cluster),
+    ['initial members fetch a snapshot', member, restoring, [PEER]],
+    ['an application connects, also through a mesh', { namespace: 'apps', labels: {} }, member, [CLIENT, 4143, 15_008]],
+    ['a probe comes from another node', '10.0.0.1', member, [HEALTH]],
+  ] as const) {
+    for (const port of ports) assert.ok(passes(policies, from, to, port), `${what}: ${port} is closed`);
+  }
+});
+
+test("the default policy shows other namespaces only the health port and the sidecars' ports", () => {
+  const declaring = (name: string, ...ports: object[]) => ({ name, image: name, ports });
+  const podTemplate = {
+    sidecars: [declaring('exporter', { containerPort: 9100 }, { containerPort: CLIENT }), { name: 'bare' }],
+    initContainers: [
+      { ...declaring('statsd', { containerPort: 8125, protocol: 'UDP' }), restartPolicy: 'Always' },
+      declaring('once', { containerPort: 7000 }),
+    ],
+  };
+  const cluster = clusterWith({ podTemplate });
+  const policies = policiesOf(cluster, ['Voters', 'Readers']);
+  const { member, reader } = podsOf(cluster);
+  const outsiders = [member, operatorPod()].map(({ labels }) => ({ namespace: 'other', labels }));
+  for (const from of [...outsiders, { namespace: 'quorate-system', labels: {} }, '10.0.0.1']) {
+    for (const to of [member, reader]) {
+      const open = [CLIENT, PEER, HEALTH, 7000, 8125, 9100].filter((port) => passes(policies, from, to, port));
+      assert.deepEqual(open, [HEALTH, 9100], JSON.stringify(from));
+      assert.ok(passes(policies, from, to, 8125, 'UDP'));
+    }
+  }
+  const forVoters = policiesOf(cluster, ['Voters']);
+  assert.deepEqual(
+    [member, reader].map((to) => passes(forVoters, '10.0.0.1', to, CLIENT)),
+    [false, true],
+  );
 });

@@ -1,16 +1,21 @@
 /**
- * The ingress policies for `spec.networkPolicy`. Policies are additive: this traffic is allowed regardless of other
- * policies in the namespace, and users can allow more with their own policies. Egress is not restricted, because only
- * users know where their backups go and what their sidecars connect to.
+ * The ingress policies: those for `spec.networkPolicy`, and the default one. Policies are additive: this traffic is
+ * allowed regardless of other policies in the namespace. Egress is not restricted, because only users know where their
+ * backups go and what their sidecars connect to.
  */
 import {
+  defaultAccessPolicy,
   labels,
   logArchiver as logArchiverName,
   operatorNamespaceLabel,
   operatorPodLabels,
   ports,
+  type SetName,
+  setLabel,
 } from '../api/names.ts';
+import { sidecarPorts } from '../api/sidecar-ports.ts';
 import type { RaftCluster } from '../api/types.ts';
+import type { DesiredState } from '../decide/types.ts';
 import type { Deployment, NetworkPolicy } from '../kube/kinds.ts';
 import { childMeta } from './child-meta.ts';
 import { archiverPort, logArchiverLabels } from './log-archiver.ts';
@@ -24,9 +29,31 @@ type Peer = NonNullable<Rule['from']>[number];
  */
 export function networkPolicies(
   cluster: RaftCluster,
+  { defaultAccess }: Pick<DesiredState, 'defaultAccess'>,
   operatorNamespace: string,
   archiver: Deployment | null,
 ): readonly NetworkPolicy[] {
+  const operator: Peer = {
+    namespaceSelector: { matchLabels: { [operatorNamespaceLabel]: operatorNamespace } },
+    podSelector: { matchLabels: operatorPodLabels },
+  };
+  return [
+    ...declaredPolicies(cluster, operator, archiver),
+    ...(defaultAccess.length === 0 ? [] : [defaultPolicy(cluster, defaultAccess, operator)]),
+  ];
+}
+
+/** Admits the namespace on all ports, so that injected sidecars and service meshes keep working. */
+function defaultPolicy(cluster: RaftCluster, [set, ...more]: readonly SetName[], operator: Peer): NetworkPolicy {
+  const { name } = cluster.metadata;
+  const members = { [labels.cluster]: name, ...(more.length === 0 && { [labels.set]: setLabel(set!) }) };
+  return policy(cluster, defaultAccessPolicy(name), members, [
+    { from: [{ podSelector: {} }, operator] },
+    { ports: [tcp(ports.health), ...sidecarPorts(cluster.spec)] },
+  ]);
+}
+
+function declaredPolicies(cluster: RaftCluster, operator: Peer, archiver: Deployment | null): readonly NetworkPolicy[] {
   const { metadata, spec } = cluster;
   if (spec.networkPolicy === undefined) return [];
   const ofCluster = { [labels.cluster]: metadata.name };
@@ -38,10 +65,6 @@ export function networkPolicies(
         { key: labels.name, operator: 'In', values: ['quorate-backup', 'quorate-drill', 'quorate-follower'] },
       ],
     },
-  };
-  const operator: Peer = {
-    namespaceSelector: { matchLabels: { [operatorNamespaceLabel]: operatorNamespace } },
-    podSelector: { matchLabels: operatorPodLabels },
   };
   return [
     policy(cluster, metadata.name, ofCluster, [

@@ -1,6 +1,7 @@
 /** The Services of a cluster, and the EndpointSlice behind the leader's Service. */
 import * as names from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
+import type { DesiredState } from '../decide/types.ts';
 import type { EndpointSlice, Service } from '../kube/kinds.ts';
 import { childMeta } from './child-meta.ts';
 import { clientScheme } from './member-arguments.ts';
@@ -27,8 +28,13 @@ export function peerService(cluster: RaftCluster): Service {
 }
 
 /** Routes to every ready member, because each one serves reads and writes. */
-export function clientService(cluster: RaftCluster): Service {
-  const { type, annotations, nodePort, loadBalancerClass, loadBalancerSourceRanges } = cluster.spec.services.client;
+export function clientService(cluster: RaftCluster, desired: Pick<DesiredState, 'withholdsExternalService'>): Service {
+  const { client } = cluster.spec.services;
+  const { annotations, hostnames } = client;
+  const internal: typeof client = { type: 'ClusterIP', annotations, hostnames };
+  const { type, nodePort, loadBalancerClass, loadBalancerSourceRanges } = desired.withholdsExternalService
+    ? internal
+    : client;
   const made = service(cluster, names.clientService(cluster.metadata.name), {
     type,
     selector: membersOf(cluster),

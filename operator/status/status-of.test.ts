@@ -112,6 +112,7 @@ test('a healthy cluster has the expected status', () => {
       'DisruptionBudget=True QuorumKept',
       'SurvivesNodeLoss=True VotersApart',
       'EvenVoters=False OddVoters',
+      'AccessRestricted=True SameNamespace',
       'Paused=False Active',
       'Stalled=False NotStalled',
     ],
@@ -364,6 +365,7 @@ test('a cluster is not Ready while the API server rejects an access restriction'
   );
   assert.equal(readyReason(ranges, 'Service', 'db-leader', 'change'), 'Healthy');
   assert.equal(readyReason({}, 'Service', 'db', 'change'), 'Healthy');
+  assert.equal(readyReason({}, 'NetworkPolicy', 'db-default-access', 'create'), 'RestrictionRefused');
   assert.equal(readyReason({}, 'NetworkPolicy', 'db', 'delete'), 'Healthy');
 });
 

@@ -16,6 +16,7 @@ import type { Decision } from '../decide/types.ts';
 import type { ClusterView } from '../decide/view/cluster-view.ts';
 import { dataFormatOf } from '../decide/view/upgrade-path.ts';
 import type { VolumeView } from '../observe/types.ts';
+import { accessRestricted } from './conditions/access.ts';
 import { available } from './conditions/available.ts';
 import { backedUp } from './conditions/backed-up.ts';
 import { clusterIdConsistent } from './conditions/cluster-id.ts';
@@ -51,6 +52,7 @@ const finders: Readonly<Record<ConditionType, Finder>> = {
   SurvivesNodeLoss: survivesNodeLoss,
   SurvivesZoneLoss: survivesZoneLoss,
   EvenVoters: evenVoters,
+  AccessRestricted: accessRestricted,
   BackedUp: backedUp,
   SoleOperator: soleOperator,
   Paused: paused,

@@ -5,6 +5,7 @@
  * cluster's user list is not reliable: it may hold the logins of a deleted RaftUser with the same name, or revoked
  * logins that a restore brought back.
  */
+import type { RaftUserStatus } from '../api/user.ts';
 import type { StoredUsers } from '../members/users.ts';
 import { firstLogin, isLoginOf, loginNumber, ownerOf } from './names.ts';
 import type { RaftUser } from './raft-user.ts';
@@ -15,17 +16,23 @@ export function storedLogins(id: string, { users }: StoredUsers): readonly strin
   return [...users.keys()].filter((name) => ownerOf(name)?.id === id).sort((a, b) => loginNumber(b) - loginNumber(a));
 }
 
-/**
- * The logins that stay valid, newest first.
- *
- * @param wasStandby whether the cluster has completed a switchover
- */
-export function validLogins(
-  user: RaftUser,
-  secret: UserSecret | null,
-  stored: StoredUsers,
-  wasStandby: boolean,
-): readonly string[] {
+/** How long applications have to pick up a new Secret. */
+const PREVIOUS_LOGIN_MS = 86_400_000;
+
+export type LoginState = {
+  readonly user: RaftUser;
+  readonly secret: UserSecret | null;
+  readonly stored: StoredUsers;
+  /** Whether the cluster has completed a switchover. */
+  readonly wasStandby: boolean;
+  /** The wall-clock time. */
+  readonly nowMs: number;
+};
+
+export type PreviousLogin = NonNullable<RaftUserStatus['previousLogin']>;
+
+/** The logins that stay valid, newest first. */
+export function validLogins({ user, secret, stored, wasStandby, nowMs }: LoginState): readonly string[] {
   const { id, uid, spec } = user;
   if (spec.authentication === 'Certificate') return [firstLogin(id, uid)];
   const current = secret === null ? undefined : loginIn(secret.texts, id)?.user;
@@ -35,7 +42,26 @@ export function validLogins(
   if (current === undefined) return issued.slice(0, 1);
   // Keep no previous login for a user-supplied password, because the replaced password would stay valid.
   if (spec.passwordSecretRef !== undefined) return [current];
-  return [current, ...issued.filter((login) => login !== current).slice(0, 1)];
+  const previous = issued.find((login) => login !== current);
+  const { name, expiresAt } = user.status.previousLogin ?? {};
+  const hasExpired = name === previous && expiresAt !== undefined && Date.parse(expiresAt) <= nowMs;
+  return previous === undefined || hasExpired ? [current] : [current, previous];
+}
+
+/** The valid login that the Secret does not hold, and when it ends. */
+export function findPreviousLogin(state: LoginState): PreviousLogin | null {
+  const { user, secret, wasStandby, nowMs } = state;
+  const { id, spec, status } = user;
+  if (spec.authentication === 'Certificate') return null;
+  const current = secret === null ? undefined : loginIn(secret.texts, id)?.user;
+  const name = validLogins(state).find((login) => login !== current);
+  if (name === undefined) return null;
+  if (name === status.previousLogin?.name) return status.previousLogin;
+  // Applications may use the source cluster's Secret for as long as they like. If an earlier operator release has
+  // recorded the previous login, a rotation cannot be told from that.
+  if (wasStandby && (status.awaitsSwitchover === true || name === status.logins?.[1])) return { name };
+  // The day starts only when applications have a new Secret.
+  return current === undefined ? null : { name, expiresAt: new Date(nowMs + PREVIOUS_LOGIN_MS).toISOString() };
 }
 
 function issuedLogins(

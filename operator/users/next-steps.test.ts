@@ -59,6 +59,7 @@ function reconcile(world: World, crashAfter = Number.POSITIVE_INFINITY, certific
     suppliedPassword: null,
     stored: members.stored(userPrefix),
     wasStandby: false,
+    nowMs: 0,
   });
   const credential: Credential = certificate
     ? { kind: 'Certificate', certificate: { certificate, key: 'key' } }

@@ -7,10 +7,9 @@
 import type { UserPermission } from '../api/user.ts';
 import type { StoredUsers, UserChange } from '../members/users.ts';
 import { limitChanges } from './limits.ts';
-import { storedLogins, validLogins } from './logins.ts';
+import { findPreviousLogin, type LoginState, type PreviousLogin, storedLogins, validLogins } from './logins.ts';
 import { firstLogin, loginOf, nextLogin, ownerOf, roleOf } from './names.ts';
 import { permissionsOf, roleChanges, withdrawsAccess } from './permissions.ts';
-import type { RaftUser } from './raft-user.ts';
 import {
   type ClientCertificate,
   type Connection,
@@ -20,24 +19,18 @@ import {
   loginTexts,
   passwordTexts,
   type SecretTexts,
-  type UserSecret,
 } from './secret-data.ts';
 
 export type UserStep =
   | { readonly kind: 'WriteSecret'; readonly texts: SecretTexts }
-  | { readonly kind: 'RecordLogins'; readonly logins: readonly string[] }
+  | { readonly kind: 'RecordLogins'; readonly logins: readonly string[]; readonly previous: PreviousLogin | null }
   | { readonly kind: 'ChangeUsers'; readonly change: UserChange };
 
-export type UserState = {
-  readonly user: RaftUser;
+export type UserState = LoginState & {
   /** The requested permissions that the RaftCluster allows. */
   readonly permissions: readonly UserPermission[];
-  readonly secret: UserSecret | null;
   /** The password that `spec.passwordSecretRef` refers to; null if there is none. */
   readonly suppliedPassword: string | null;
-  readonly stored: StoredUsers;
-  /** Whether the cluster has completed a switchover. */
-  readonly wasStandby: boolean;
 };
 
 export type Credential =
@@ -45,9 +38,10 @@ export type Credential =
   | { readonly kind: 'Certificate'; readonly certificate: ClientCertificate };
 
 /** Deletes the logins that are no longer valid, and revokes permissions that are no longer requested or allowed. */
-export function revocationSteps({ user, permissions, secret, stored, wasStandby }: UserState): readonly UserStep[] {
+export function revocationSteps(state: UserState): readonly UserStep[] {
+  const { user, permissions, stored } = state;
   const role = roleOf(user.id);
-  const logins = validLogins(user, secret, stored, wasStandby);
+  const logins = validLogins(state);
   const wanted = permissionsOf(permissions);
   const present = stored.roles.get(role) ?? [];
   return [
@@ -55,7 +49,7 @@ export function revocationSteps({ user, permissions, secret, stored, wasStandby 
     // If any permission is revoked, grant the new permissions at the same time. Otherwise, replacing a prefix with a
     // wider one would lock the application out.
     ...(withdrawsAccess(wanted, present) ? roleChanges(role, wanted, present).map(changeUsers) : []),
-    ...recordLogins(user, logins),
+    ...recordLogins(state),
   ];
 }
 
@@ -82,7 +76,7 @@ export function provisioningSteps(
   connection: Connection,
   credential: Credential,
 ): readonly UserStep[] {
-  const { user, permissions, secret, stored, wasStandby } = state;
+  const { user, permissions, secret, stored } = state;
   const role = roleOf(user.id);
   const { login, password, texts } = wantedCredentials(state, connection, credential);
   const isWritten =
@@ -95,7 +89,7 @@ export function provisioningSteps(
     ...(stored.roles.has(role) ? [] : [changeUsers({ kind: 'AddRole', role })]),
     ...roleChanges(role, permissionsOf(permissions), stored.roles.get(role) ?? []).map(changeUsers),
     ...(isWritten ? [] : [{ kind: 'WriteSecret', texts } as const]),
-    ...recordLogins(user, validLogins(user, written, stored, wasStandby)),
+    ...recordLogins({ ...state, secret: written }),
     ...(roles === undefined ? [changeUsers({ kind: 'AddUser', user: login, password })] : []),
     ...(roles?.includes(role) ? [] : [changeUsers({ kind: 'GiveRole', user: login, role })]),
   ];
@@ -106,11 +100,11 @@ function wantedCredentials(
   connection: Connection,
   credential: Credential,
 ): { readonly login: string; readonly password: string | null; readonly texts: SecretTexts } {
-  const { user, secret, suppliedPassword, stored, wasStandby } = state;
+  const { user, suppliedPassword } = state;
   const first = user.spec.fixedUserName === true ? loginOf(user.id, 1) : firstLogin(user.id, user.uid);
   if (credential.kind === 'Certificate')
     return { login: first, password: null, texts: certificateTexts(credential.certificate, connection) };
-  const [newest] = validLogins(user, secret, stored, wasStandby);
+  const [newest] = validLogins(state);
   const login = knownLogin(state) ?? {
     user: newest === undefined ? first : nextLogin(user.id, newest),
     password: suppliedPassword ?? credential.generate(),
@@ -122,15 +116,21 @@ function wantedCredentials(
  * The current login and its password; null if a new login is needed. If the user supplies the password, a password
  * change keeps the same login.
  */
-function knownLogin({ user, secret, suppliedPassword, stored, wasStandby }: UserState): Login | null {
+function knownLogin(state: UserState): Login | null {
+  const { user, secret, suppliedPassword } = state;
   if (suppliedPassword === null) return secret === null ? null : loginIn(secret.texts, user.id);
-  const [current] = validLogins(user, secret, stored, wasStandby);
+  const [current] = validLogins(state);
   return current === undefined ? null : { user: current, password: suppliedPassword };
 }
 
-function recordLogins({ status }: RaftUser, logins: readonly string[]): readonly UserStep[] {
-  const isRecorded = status.awaitsSwitchover !== true && (status.logins ?? []).join() === logins.join();
-  return isRecorded ? [] : [{ kind: 'RecordLogins', logins }];
+function recordLogins(state: LoginState): readonly UserStep[] {
+  const { status } = state.user;
+  const [logins, previous] = [validLogins(state), findPreviousLogin(state)];
+  const isRecorded =
+    status.awaitsSwitchover !== true &&
+    (status.logins ?? []).join() === logins.join() &&
+    status.previousLogin?.name === previous?.name;
+  return isRecorded ? [] : [{ kind: 'RecordLogins', logins, previous }];
 }
 
 /** The IDs that still have users or a role in the cluster, but are not in `active`. */

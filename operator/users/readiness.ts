@@ -79,16 +79,26 @@ export function deniedPermission(cluster: RaftCluster, user: RaftUser): Readines
   };
 }
 
-export function ready(
-  cluster: string,
+/** The condition of a RaftUser whose login, permissions and limits are all in place. */
+export function provisioned(
+  { metadata, spec }: RaftCluster,
+  { status: { previousLogin } }: RaftUser,
   secret: string,
   isAuthEnabled: boolean,
   suppliedPassword: string | null,
 ): Readiness {
+  if (!isAuthEnabled && spec.authentication !== 'Disabled')
+    return {
+      reason: 'AuthenticationPending',
+      message: `Permissions are not enforced yet: the operator is enabling authentication. See the status of RaftCluster ${metadata.name}.`,
+    };
   const message = isAuthEnabled
     ? `The application logs in with the Secret ${secret}.`
-    : `The Secret ${secret} is ready. Permissions are not enforced until spec.authentication of RaftCluster ${cluster} is Enabled.`;
-  return { reason: 'Ready', message: `${message}${newlineWarning(suppliedPassword)}` };
+    : `The Secret ${secret} is ready. Permissions are not enforced, because spec.authentication of RaftCluster ${metadata.name} is Disabled.`;
+  const previous = previousLogin
+    ? ` The previous login stays valid until ${previousLogin.expiresAt ?? 'the next rotation'}.`
+    : '';
+  return { reason: 'Ready', message: `${message}${previous}${newlineWarning(suppliedPassword)}` };
 }
 
 /** A sentence to append to a message, or ''. The newline is kept, because applications may read the same Secret. */

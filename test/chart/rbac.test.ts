@@ -11,11 +11,11 @@ import * as kinds from '../../operator/kube/kinds.ts';
 import type { Kind, KubeObject } from '../../operator/kube/types.ts';
 import { raftBackupKind } from '../../operator/observe/backup-runs.ts';
 import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
+import { raftUserKind } from '../../operator/observe/user-kind.ts';
 import { prunedKinds } from '../../operator/resources/child-objects.ts';
 import { grafanaDashboardKind } from '../../operator/resources/grafana-dashboard.ts';
 import { podMonitorKind } from '../../operator/resources/pod-monitor.ts';
 import { prometheusRuleKind } from '../../operator/resources/prometheus-rule.ts';
-import { raftUserKind } from '../../operator/users/controller/user-kind.ts';
 import { type Manifest, render } from './helm.ts';
 
 const OPERATOR = fileURLToPath(new URL('../../operator', import.meta.url));

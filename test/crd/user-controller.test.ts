@@ -22,11 +22,11 @@ import {
 import { httpUsers } from '../../operator/members/http-users.ts';
 import type { Members } from '../../operator/members/types.ts';
 import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
+import { raftUserKind } from '../../operator/observe/user-kind.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import { clusterOf, decisionOf, observedOf } from '../../operator/status/testing/healthy.ts';
 import { createLog } from '../../operator/telemetry/logging.ts';
 import { UserController } from '../../operator/users/controller/user-controller.ts';
-import { raftUserKind } from '../../operator/users/controller/user-kind.ts';
 import { decodeSecretData } from '../../operator/users/controller/user-secret.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { userCrdFile } from '../../tools/user-crd.ts';

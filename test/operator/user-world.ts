@@ -8,8 +8,8 @@ import type { Work } from '../../operator/kube/work-queue.ts';
 import { ModelUsers } from '../../operator/members/testing/model-users.ts';
 import type { Members } from '../../operator/members/types.ts';
 import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
+import { type RaftUserObject, raftUserKind } from '../../operator/observe/user-kind.ts';
 import { UserController } from '../../operator/users/controller/user-controller.ts';
-import { type RaftUserObject, raftUserKind } from '../../operator/users/controller/user-kind.ts';
 import { decodeSecretData, encodeSecretData } from '../../operator/users/controller/user-secret.ts';
 import { parseUserId } from '../../operator/users/names.ts';
 import { type Fields, type Live, ObjectStore } from './simulation/object-store.ts';
@@ -49,7 +49,9 @@ export class UserWorld {
 
   constructor(fault: Fault = null, spec: object = {}, status: object = available) {
     const { apiVersion, kind } = raftClusterKind;
-    this.store.create({ apiVersion, kind, metadata: { namespace: NAMESPACE, name: NAME }, spec, status });
+    // Nothing here enables authentication, for which a RaftUser would otherwise wait.
+    const given = { authentication: 'Disabled', ...spec };
+    this.store.create({ apiVersion, kind, metadata: { namespace: NAMESPACE, name: NAME }, spec: given, status });
     this.#gate = this.#start(fault);
   }
 

@@ -9,7 +9,7 @@ import { type OperatorCaches, onUserChange } from '../../operator/cache/caches.t
 import { issueCa, type KeyPair } from '../../operator/certificates/issue.ts';
 import type { Stored } from '../../operator/kube/types.ts';
 import { type RaftClusterObject, raftClusterKind } from '../../operator/observe/cluster-kind.ts';
-import { raftUserKind } from '../../operator/users/controller/user-kind.ts';
+import { raftUserKind } from '../../operator/observe/user-kind.ts';
 import { encodeSecretData } from '../../operator/users/controller/user-secret.ts';
 import { KEY, NAME, NAMESPACE } from './simulation/stored-cluster.ts';
 import { available, START_MS, UserWorld } from './user-world.ts';
@@ -200,7 +200,10 @@ test('the Ready condition explains blockers, and warns while authentication is d
   const world = new UserWorld();
   world.createUser('orders');
   await world.settle();
-  assert.match(world.readiness('orders')!.message, /not enforced until spec\.authentication .* is Enabled/);
+  assert.match(world.readiness('orders')!.message, /not enforced, because spec\.authentication .* is Disabled/);
+  world.patch('RaftCluster', NAME, { spec: { authentication: null } });
+  await world.settle();
+  assert.equal(world.readiness('orders')!.reason, 'AuthenticationPending');
   await world.members.setAuthentication(true);
   await world.settle();
   assert.equal(world.readiness('orders')!.message, 'The application logs in with the Secret orders-quorate.');

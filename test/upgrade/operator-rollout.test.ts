@@ -12,6 +12,7 @@ import { BROKEN, CRASHING } from '../operator/simulation/images.ts';
 import type { Fields } from '../operator/simulation/object-store.ts';
 import { findClaim, memberPods, podImage } from '../operator/simulation/pods.ts';
 import { createStage } from '../operator/simulation/run.ts';
+import { NAME, NAMESPACE } from '../operator/simulation/stored-cluster.ts';
 import { releasedTree } from './released-tree.ts';
 
 const tree = await releasedTree(lastRelease);
@@ -196,4 +197,35 @@ test('the release continues from a status with an exempt replacement', async () 
   );
   await emptyDisk('c-2');
   assert.deepEqual([readyReason(stage), stage.cluster.status().replacements?.length], ['Healthy', 2]);
+});
+
+for (const authentication of [undefined, 'Disabled']) {
+  test(`with authentication ${authentication ?? 'unset'}, the upgrade and its rollback restart no member`, async () => {
+    const services = { client: { type: 'NodePort' } };
+    const { stage, seen } = await startCluster({ services }, () => false);
+    const { store, members, cluster } = stage;
+    const readAccess = () => [
+      members.rafts.get(cluster.status().clusterID!)!.isAuthEnabled === true,
+      store.list('NetworkPolicy').map(({ metadata }) => metadata.name),
+    ];
+    const readObjects = () => structuredClone([listUids(stage), store.get('Service', NAMESPACE, NAME)]);
+    const before = readObjects();
+    if (authentication !== undefined) stage.editSpec({ authentication });
+    await stage.settle();
+    for (const isUpgraded of [true, false]) {
+      seen.isUpgraded = isUpgraded;
+      await stage.settle();
+      assert.deepEqual([readyReason(stage), readObjects()], ['Healthy', before]);
+      assert.deepEqual(readAccess(), [authentication === undefined, []]);
+    }
+  });
+}
+
+test('the upgrade adds the default policy, and a rollback deletes it', async () => {
+  const { stage, seen } = await startCluster({}, () => false);
+  for (const isUpgraded of [true, false]) {
+    seen.isUpgraded = isUpgraded;
+    await stage.settle();
+    assert.deepEqual([stage.store.list('NetworkPolicy').length, seen.podUids.size], [isUpgraded ? 1 : 0, 3]);
+  }
 });

@@ -16,7 +16,7 @@ import { raftClusterSpec } from '../../operator/api/spec.ts';
 import { issueCa, issueCertificate } from '../../operator/certificates/issue.ts';
 import type { KubeObject } from '../../operator/kube/types.ts';
 import { clientService } from '../../operator/resources/services.ts';
-import { clusterOf } from '../../operator/resources/testing/specs.ts';
+import { clusterOf, desired } from '../../operator/resources/testing/specs.ts';
 import { endProcess } from '../harness/end-process.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
@@ -103,11 +103,14 @@ function exampleObjects(): readonly KubeObject[] {
   const file = new URL('../../examples/kubernetes/ingress.yaml', import.meta.url);
   const [ingress, cluster] = parseAllDocuments(readFileSync(file, 'utf8')).map((one) => one.toJS());
   const { metadata } = clusterOf();
-  const service = clientService({
-    ...clusterOf(),
-    metadata: { ...metadata, name: cluster.metadata.name, namespace },
-    spec: raftClusterSpec.parse(cluster.spec),
-  });
+  const service = clientService(
+    {
+      ...clusterOf(),
+      metadata: { ...metadata, name: cluster.metadata.name, namespace },
+      spec: raftClusterSpec.parse(cluster.spec),
+    },
+    desired,
+  );
   return [{ ...ingress, metadata: { ...ingress.metadata, namespace } }, service];
 }
 

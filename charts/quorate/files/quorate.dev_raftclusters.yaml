@@ -833,7 +833,7 @@ spec:
                       type: object
                       properties:
                         type:
-                          description: Type of the Service. Defaults to ClusterIP.
+                          description: Type of the Service. NodePort and LoadBalancer turn authentication on, unless authentication is set or client certificates are required. Defaults to ClusterIP.
                           default: ClusterIP
                           enum:
                             - ClusterIP
@@ -905,7 +905,7 @@ spec:
                       type: string
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                 networkPolicy:
-                  description: Creates NetworkPolicies that allow the cluster's own traffic and the listed clients. If unset, none are created. With Linkerd, first exclude ports 2379-2381 from the proxy, or the members lose contact with each other.
+                  description: Creates NetworkPolicies that allow the cluster's own traffic and the listed clients. If unset, and authentication is unset and off, the policy NAME-default-access admits only clients in the same namespace. With Linkerd, first exclude ports 2379-2381 from the proxy, or the members lose contact with each other.
                   required:
                     - clientsFrom
                   type: object
@@ -1290,7 +1290,7 @@ spec:
                             - Any
                           type: string
                 authentication:
-                  description: Whether clients must authenticate. Enabled rejects all unauthenticated clients, so create their RaftUsers first. Disabled allows all clients. If unset, the operator leaves the current setting unchanged.
+                  description: Whether clients must authenticate. Enabled rejects all unauthenticated clients. Disabled allows all clients, from any namespace. If unset, anonymous access is limited to the namespace, and a RaftUser, a NodePort or a LoadBalancer turns authentication on. Only Disabled turns it off.
                   enum:
                     - Enabled
                     - Disabled
@@ -2438,7 +2438,7 @@ spec:
                     type: object
                     properties:
                       type:
-                        description: "Type of the condition: Ready (all members are healthy and match the spec), Available (a quorum serves requests), Progressing, Degraded, MembersUpToDate, StorageReady, MemorySufficient (only while False), DrainBlocked, ClusterIDConsistent, DataConsistent, DisruptionBudget, SurvivesNodeLoss, SurvivesZoneLoss (only while False), EvenVoters, BackedUp (only with spec.backup), SoleOperator (only while a second operator watches the cluster), Paused or Stalled (manual intervention is needed)."
+                        description: "Type of the condition: Ready (all members are healthy and match the spec), Available (a quorum serves requests), Progressing, Degraded, MembersUpToDate, StorageReady, MemorySufficient (only while False), DrainBlocked, ClusterIDConsistent, DataConsistent, DisruptionBudget, SurvivesNodeLoss, SurvivesZoneLoss (only while False), EvenVoters, AccessRestricted (who can connect), BackedUp (only with spec.backup), SoleOperator (only while a second operator watches the cluster), Paused or Stalled (manual intervention is needed)."
                         type: string
                       status:
                         description: "Status of the condition: True, False or Unknown."

@@ -224,6 +224,18 @@ spec:
                   type: array
                   items:
                     type: string
+                previousLogin:
+                  description: The login that is still valid, but no longer in the Secret.
+                  required:
+                    - name
+                  type: object
+                  properties:
+                    name:
+                      description: User name of the login.
+                      type: string
+                    expiresAt:
+                      description: Time when the operator revokes the login (RFC 3339), a day after the rotation. Absent for a login that was inherited at a switchover, which stays valid until the next rotation.
+                      type: string
                 awaitsSwitchover:
                   description: True while the RaftCluster is a standby. After the switchover, the newest credentials that this RaftUser had on the source cluster still work.
                   type: boolean
@@ -258,7 +270,7 @@ spec:
                         format: int64
                         minimum: 0
                       reason:
-                        description: "Machine-readable reason: Ready, ClusterMissing, ClusterUnavailable, ClusterPaused, NamespaceNotAllowed, PermissionNotAllowed, CertificateRequired, CertificateNotTaken, PasswordMissing, SecretTaken, LimitNotSet, Failed."
+                        description: "Machine-readable reason: Ready, ClusterMissing, ClusterUnavailable, ClusterPaused, NamespaceNotAllowed, PermissionNotAllowed, CertificateRequired, CertificateNotTaken, PasswordMissing, SecretTaken, LimitNotSet, AuthenticationPending, Failed."
                         type: string
                       message:
                         description: Human-readable explanation.

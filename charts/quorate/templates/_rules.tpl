@@ -88,7 +88,7 @@ Server-side apply requires "patch", and also "create" for new objects.
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, patch, delete]
-# Manage NetworkPolicies for RaftClusters that set spec.networkPolicy.
+# Manage the members' NetworkPolicies, and find other policies that select the members.
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [get, list, watch, create, patch, delete]

@@ -56,6 +56,7 @@ export function observedCluster(change: Partial<Observed> = {}): Observed {
     refused: [],
     blocked: [],
     isNamespaceTerminating: false,
+    access: { raftUser: null, policies: null, isExposed: false },
     rollingElsewhere: null,
     hasPodMonitors: false,
     hasPrometheusRules: false,

@@ -16,7 +16,9 @@ export const services = z
         type: z
           .enum(['ClusterIP', 'NodePort', 'LoadBalancer'])
           .default('ClusterIP')
-          .describe('Type of the Service. Defaults to ClusterIP.'),
+          .describe(
+            'Type of the Service. NodePort and LoadBalancer turn authentication on, unless authentication is set or client certificates are required. Defaults to ClusterIP.',
+          ),
         annotations: foreignKeys('annotations').default({}).describe('Annotations of the Service.'),
         nodePort: z
           .int()

@@ -39,3 +39,7 @@ test('authentication waits for members of an older version without marking the c
   assert.match(plan.reason, /waiting for db-2 to report/);
   assert.deepEqual(withoutDeadline, plan.blockers);
 });
+
+test('authentication is disabled without waiting for every member', () => {
+  assert.equal(deciding('Disabled', [true, true, undefined]).action?.kind, 'SetAuthentication');
+});

@@ -1,20 +1,22 @@
 /**
- * Enables or disables authentication according to the spec. The current state comes from the members, because it can
- * originate elsewhere: retained volumes, a backup or `quorate auth enable`.
+ * Enables or disables authentication, as view/access.ts decides. The current state comes from the members, because it
+ * can originate elsewhere: retained volumes, a backup or `quorate auth enable`.
  */
 
-import type { ApiStatus } from '../../../client/api/status.ts';
 import { action, externalBlocker, type Rule, skip } from '../rule.ts';
+import { isStandby, wantedAuthentication } from '../view/access.ts';
 import type { ClusterView, ConfiguredView, Instance } from '../view/cluster-view.ts';
 
 export const authentication: Rule<ConfiguredView> = (view) => {
-  const { spec, leader, cluster } = view;
-  if (spec.authentication === undefined || leader?.status?.role !== 'Leader') return skip;
+  const { leader, cluster } = view;
+  const wanted = wantedAuthentication(view);
+  if (wanted === null || leader?.status?.role !== 'Leader') return skip;
   if (isStandby(leader.status)) return skip;
-  const isEnabled = spec.authentication === 'Enabled';
+  const { isEnabled, cause } = wanted;
   if (leader.status.auth_enabled === isEnabled) return skip;
-  const delay = authenticationDelay(view);
-  if (delay !== null) return externalBlocker(delay);
+  // Turning authentication off ends an outage of the clients, and cannot lock the operator out.
+  const delay = leader.status.auth_enabled === true ? null : authenticationDelay(view);
+  if (delay !== null) return externalBlocker(`${cause}: ${delay}`);
   const strict = isEnabled ? [] : view.instances.filter(({ pod }) => pod?.requiresAuth).map(({ name }) => name);
   // With authentication disabled, these members would reject every client.
   if (strict.length > 0)
@@ -23,31 +25,20 @@ export const authentication: Rule<ConfiguredView> = (view) => {
       isConsequence: true,
     };
   const reason = isEnabled
-    ? 'spec.authentication is Enabled, so unauthenticated clients will be rejected'
-    : 'spec.authentication is Disabled, so any client that can reach the members will have full access';
+    ? `${cause}, so unauthenticated clients will be rejected`
+    : `${cause}, so any client that can reach the members will have full access`;
   return action({ kind: 'SetAuthentication', isEnabled }, cluster.metadata.name, reason);
 };
 
-/** Whether the spec requires authentication, but the cluster has not enabled it yet. */
-export function isAuthenticationPending({ spec, instances }: ClusterView): boolean {
-  const reports = instances.flatMap(({ status }) => (status?.auth_enabled === undefined ? [] : [status]));
-  return spec.authentication === 'Enabled' && reports.some((status) => !status.auth_enabled && !isStandby(status));
-}
-
-/** Whether authentication is on although the spec does not say so, as after a rollback that removed the field. */
-export function isAuthenticationUndeclared({ spec, instances }: ClusterView): boolean {
-  const isOn = ({ isMember, status }: Instance): boolean =>
-    isMember && status?.auth_enabled === true && !isStandby(status);
-  return spec.authentication === undefined && instances.some(isOn);
-}
-
-/** A standby replicates its users and its authentication setting from its source. */
-function isStandby({ following, replication }: ApiStatus): boolean {
-  return following !== undefined || replication?.state === 'AwaitingSource';
+/** Why the cluster needs authentication, if it has not enabled it yet. */
+export function findPendingAuthentication(view: ClusterView): string | null {
+  const wanted = wantedAuthentication(view);
+  const isOff = view.instances.some(({ status }) => status?.auth_enabled === false && !isStandby(status));
+  return wanted?.isEnabled === true && isOff ? wanted.cause : null;
 }
 
 /**
- * Why `spec.authentication` cannot be applied yet; null if it can. Every member must support the setting first. A
+ * Why authentication cannot be enabled yet; null if it can. Every member must support the setting first. A
  * member of an older version rejects the operator's token once authentication is enabled, so the operator could not
  * disable authentication again. A member that is down counts as supporting the setting if its next image is known to
  * support it.
@@ -64,7 +55,7 @@ export function authenticationDelay(view: ClusterView): string | null {
   );
   if (unknown.length === 0) return null;
   const names = unknown.map(({ name }) => name).join(', ');
-  return `spec.authentication is ${view.spec.authentication}: waiting for ${names} to report the authentication state`;
+  return `waiting for ${names} to report the authentication state`;
 }
 
 /** The image that the member starts with next; null if it is unknown. */

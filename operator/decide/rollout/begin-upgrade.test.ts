@@ -167,13 +167,12 @@ test("a maintenance window delays only the operator's image, not spec.image or a
 test('a cluster waiting for a window reports when it opens, and still heals and restarts pods', () => {
   const maintenance = { windows: [{ start: '0 2 * * 6', durationMinutes: 60 }], timeZone: 'Europe/Berlin' };
   const waiting = latched(image, {}, 'quorate:new', { maintenance });
-  const { plan, requeueAfterMs } = decide(viewOf({ ...waiting, sets: { Voters: votersSet, Readers: null } }));
+  const { plan } = decide(viewOf({ ...waiting, sets: { Voters: votersSet, Readers: null } }));
   assert.equal(
     plan.reason,
     "the upgrade to the operator's image quorate:new is waiting for a maintenance window, which opens at 2026-01-03T01:00:00.000Z",
   );
   assert.deepEqual(plan.blockers, [plan.reason]);
-  assert.equal(requeueAfterMs, 30_000, 'members fail without telling Kubernetes');
 
   const outdated = waiting.slots.map((slot) => ({ ...slot, pod: { ...slot.pod!, templateHash: 'before' } }));
   const edited = { ...waiting, nowMs: startMs + 60_000, slots: outdated, sets: { Voters: votersSet, Readers: null } };

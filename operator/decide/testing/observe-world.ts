@@ -74,6 +74,7 @@ export function observeWorld(world: World): Observed {
     refused: [],
     blocked: [],
     isNamespaceTerminating: false,
+    access: { raftUser: null, policies: null, isExposed: false },
     rollingElsewhere: null,
     hasPodMonitors: false,
     hasPrometheusRules: false,

@@ -27,6 +27,8 @@ export const desired: DesiredState = {
   setReplicas: { Voters: 3, Readers: 0 },
   minAvailable: 2,
   roleLabels: {},
+  defaultAccess: [],
+  withholdsExternalService: false,
   leaderPod: null,
   snapshotUrl: null,
   mayApply: true,

@@ -3,6 +3,7 @@ import { refusalWithAdvice } from '../../api/refused-write.ts';
 import { sentence, wholeSentence } from '../../api/sentence.ts';
 import { blockerText } from '../../decide/blocked-actions.ts';
 import { authenticationDelay } from '../../decide/lifecycle/authentication.ts';
+import { wantedAuthentication } from '../../decide/view/access.ts';
 import { findInvalidSettings, findSuspectSettings, invalidSettingsAdvice } from '../../decide/view/invalid-settings.ts';
 import type { BlockedAction } from '../../observe/types.ts';
 import type { Facts } from '../facts.ts';
@@ -65,12 +66,13 @@ function refusedTemplate({ view, rollout, failedTemplate }: Facts): readonly Fin
 
 function pendingAuthentication({ view }: Facts): readonly Finding[] {
   const leader = view.leader?.status ?? null;
-  if (view.spec.authentication !== 'Enabled' || leader === null) return [];
+  const wanted = wantedAuthentication(view);
+  if (wanted?.isEnabled !== true || leader === null) return [];
   if (leader.auth_enabled === true || leader.following !== undefined) return [];
   const delay = authenticationDelay(view);
   return delay === null
     ? []
-    : [yes('AuthenticationPending', `${sentence(delay)} Anonymous clients still have access.`)];
+    : [yes('AuthenticationPending', `${sentence(`${wanted.cause}: ${delay}`)} Anonymous clients still have access.`)];
 }
 
 function invalidSettings({ view, observed }: Facts): readonly Finding[] {

@@ -1,11 +1,11 @@
 /** Ready: the cluster serves and matches its spec. `kubectl get` shows the reason in the column Status. */
 import type { ApiMember } from '../../../client/api/membership.ts';
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
-import { clientService, parsePodName } from '../../api/names.ts';
+import { clientService, defaultAccessPolicy, parsePodName } from '../../api/names.ts';
 import { reasonOf } from '../../api/plan-text.ts';
 import { refusalWithAdvice } from '../../api/refused-write.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
-import { isAuthenticationPending, isAuthenticationUndeclared } from '../../decide/lifecycle/authentication.ts';
+import { findPendingAuthentication } from '../../decide/lifecycle/authentication.ts';
 import { endangeredData } from '../../decide/view/last-copy.ts';
 import { isAttempting } from '../../decide/view/rollout-state.ts';
 import type { Facts } from '../facts.ts';
@@ -19,17 +19,8 @@ import { standbyNotReady } from './standby.ts';
 import { storageReady } from './storage-ready.ts';
 import { membersUpToDate, versionReasons } from './up-to-date.ts';
 
-const UNDECLARED_AUTHENTICATION =
-  'Authentication is on, although spec.authentication is unset: set it to Enabled or Disabled.';
-
-export const ready: Finder = (facts) => {
-  const finding = firstFinding(facts);
-  if (!isAuthenticationUndeclared(facts.view)) return finding;
-  return { ...finding, message: `${finding.message} ${UNDECLARED_AUTHENTICATION}` };
-};
-
 /** Reports the first of these findings that applies, the most important ones first. */
-const firstFinding: Finder = (facts) =>
+export const ready: Finder = (facts) =>
   deleting(facts) ??
   hibernating(facts) ??
   falseOf(clusterIdConsistent(facts)) ??
@@ -84,9 +75,8 @@ function unavailable(facts: Facts): Finding | null {
 }
 
 function authenticationPending({ view }: Facts): Finding | null {
-  return isAuthenticationPending(view)
-    ? no('EnablingAuthentication', 'spec.authentication is Enabled, but authentication is not on yet.')
-    : null;
+  const cause = findPendingAuthentication(view);
+  return cause === null ? null : no('EnablingAuthentication', `${cause}, but authentication is not on yet.`);
 }
 
 /** A deployment must not succeed while the cluster is open to clients that its spec excludes. */
@@ -98,6 +88,13 @@ function restrictionRefused({ cluster: { metadata, spec }, observed }: Facts): F
       kind === 'Service' ? hasSourceRanges && name === clientService(metadata.name) : kind === 'NetworkPolicy',
     );
   if (refused === undefined) return null;
+  if (refused.name === defaultAccessPolicy(metadata.name)) {
+    const advice = 'Allow the policy, or set spec.authentication.';
+    return no(
+      'RestrictionRefused',
+      `Other namespaces may have anonymous access. ${advice} ${refusalWithAdvice(refused)}`,
+    );
+  }
   const field = refused.kind === 'Service' ? 'services.client.loadBalancerSourceRanges' : 'networkPolicy';
   return no('RestrictionRefused', `spec.${field} may not be in effect. ${refusalWithAdvice(refused)}`);
 }

@@ -25,6 +25,7 @@ import {
   readCluster,
   SpecNotUnderstood,
 } from '../../observe/cluster-kind.ts';
+import { type RaftUserObject, raftUserKind } from '../../observe/user-kind.ts';
 import { clientUrl } from '../../resources/services.ts';
 import type { Log } from '../../telemetry/logging.ts';
 import { parseUserId } from '../names.ts';
@@ -42,7 +43,6 @@ import {
 import { VerifiedPasswords } from '../verified-passwords.ts';
 import { ClusterUsers } from './cluster-users.ts';
 import { untilEdited } from './edit-fence.ts';
-import { type RaftUserObject, raftUserKind } from './user-kind.ts';
 import { missingPassword, readPassword, type UserContext, UserReconciler } from './user-reconciler.ts';
 
 export type UserControllerParts = {
@@ -266,6 +266,10 @@ export class UserController {
       if (result === 'Stale') continue;
       if (result !== blocker && result.reason !== 'Ready') run.repeatWithin(FAILED_MS);
       if (reconciler.user.spec.passwordSecretRef !== undefined) run.repeatWithin(PASSWORD_POLL_MS);
+      const expiresAt = reconciler.user.status.previousLogin?.expiresAt;
+      // A revocation that is overdue has failed, and is retried like any other failure.
+      const expiresInMs = expiresAt === undefined ? 0 : Date.parse(expiresAt) - context.clock.wallMs();
+      if (expiresInMs > 0) run.repeatWithin(expiresInMs);
       await this.#report(run, reconciler.user, result, false);
     }
     for (const user of users) {

@@ -16,9 +16,11 @@ import { KubeError } from '../../kube/errors.ts';
 import { type Secret, secretKind } from '../../kube/kinds.ts';
 import type { Cache, EventRecorder, KubeApi, Stored } from '../../kube/types.ts';
 import type { Members } from '../../members/types.ts';
+import { raftUserKind } from '../../observe/user-kind.ts';
 import { metadataPatch } from '../../resources/user-metadata.ts';
 import type { Log } from '../../telemetry/logging.ts';
 import { limitChanges, limitProblem, limitsOf } from '../limits.ts';
+import type { PreviousLogin } from '../logins.ts';
 import { firstLogin } from '../names.ts';
 import {
   type Credential,
@@ -30,11 +32,10 @@ import {
   type UserStep,
 } from '../next-steps.ts';
 import { allowedPermissions, type RaftUser, readUser } from '../raft-user.ts';
-import { authenticationBlocker, deniedPermission, type Readiness, ready } from '../readiness.ts';
+import { authenticationBlocker, deniedPermission, provisioned, type Readiness } from '../readiness.ts';
 import { type Connection, hasCredentialsOf, type SecretTexts, type UserSecret } from '../secret-data.ts';
 import type { ClusterUsers } from './cluster-users.ts';
 import { memberWithoutUserAuth, userCertificate } from './user-certificate.ts';
-import { raftUserKind } from './user-kind.ts';
 import { decodeSecretData, encodeSecretData, userSecretMeta } from './user-secret.ts';
 
 /** Shared by all RaftUsers of a cluster during one reconciliation. */
@@ -106,7 +107,7 @@ export class UserReconciler {
       this.#secretConflict() ??
       (await this.#setLimits()) ??
       deniedPermission(cluster, this.#user) ??
-      ready(cluster.metadata.name, this.#secretName, clusterUsers.stored.isAuthEnabled, this.#suppliedPassword)
+      provisioned(cluster, this.#user, this.#secretName, clusterUsers.stored.isAuthEnabled, this.#suppliedPassword)
     );
   }
 
@@ -136,8 +137,9 @@ export class UserReconciler {
   }
 
   #state(): UserState {
-    const { cluster, clusterUsers } = this.#context;
+    const { cluster, clusterUsers, clock } = this.#context;
     return {
+      nowMs: clock.wallMs(),
       user: this.#user,
       permissions: allowedPermissions(cluster, this.#user),
       secret: this.#usableSecret(),
@@ -234,16 +236,17 @@ export class UserReconciler {
       case 'ChangeUsers':
         return this.#context.clusterUsers.change(this.#user.id, step.change);
       case 'RecordLogins':
-        return this.#recordLogins(step.logins);
+        return this.#recordLogins(step.logins, step.previous);
       case 'WriteSecret':
         return this.#writeSecret(step.texts);
     }
   }
 
-  async #recordLogins(logins: readonly string[]): Promise<void> {
+  async #recordLogins(logins: readonly string[], previous: PreviousLogin | null): Promise<void> {
     const { api, fence } = this.#context;
     const { namespace, name, uid, resourceVersion } = this.#user;
-    const status = { logins, awaitsSwitchover: null };
+    const previousLogin = previous && { name: previous.name, expiresAt: previous.expiresAt ?? null };
+    const status = { logins, previousLogin, awaitsSwitchover: null };
     const options = { subresource: 'status', uid, resourceVersion, ...fence.options } as const;
     const written = await api.patch(raftUserKind, { namespace, name }, { status }, options);
     this.#user = { ...this.#user, resourceVersion: written.metadata.resourceVersion, status: written.status ?? {} };

@@ -186,7 +186,12 @@ export class InvariantChecker {
     if (full !== undefined) return `in the steady state, ${full.metadata.name} is nearly full`;
     if (this.#cluster.spec()['bootstrap'] !== undefined && id === FORMER)
       throw new Error('the steady state has the data of a deleted RaftCluster instead of the snapshot');
-    return this.#wrongLabel(members) ?? this.#wrongVolume(members) ?? this.#criticalNode(members);
+    return (
+      this.#wrongDefaultAccess(id) ??
+      this.#wrongLabel(members) ??
+      this.#wrongVolume(members) ??
+      this.#criticalNode(members)
+    );
   }
 
   /** Checks that a NetworkPolicy exists if and only if the spec asks for one. */
@@ -194,6 +199,14 @@ export class InvariantChecker {
     const isThere = this.#world.store.get('NetworkPolicy', NAMESPACE, NAME) !== null;
     if (isThere !== (this.#cluster.spec()['networkPolicy'] !== undefined))
       throw new Error(`the steady state ${isThere ? 'has an unwanted NetworkPolicy' : 'lacks its NetworkPolicy'}`);
+  }
+
+  #wrongDefaultAccess(clusterId: string): string | null {
+    const { authentication, networkPolicy } = this.#cluster.spec();
+    const isAnonymous = this.#world.members.rafts.get(clusterId)?.isAuthEnabled !== true;
+    const isThere = this.#world.store.get('NetworkPolicy', NAMESPACE, `${NAME}-default-access`) !== null;
+    if (isThere === (isAnonymous && authentication === undefined && networkPolicy === undefined)) return null;
+    return `the steady state ${isThere ? 'has an unwanted' : 'lacks the'} default NetworkPolicy`;
   }
 
   #wrongLabel(members: readonly ApiMember[]): string | null {

@@ -20,6 +20,7 @@ import {
 import type { Kind, KubeObject } from '../../../operator/kube/types.ts';
 import { raftBackupKind } from '../../../operator/observe/backup-runs.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
+import { raftUserKind } from '../../../operator/observe/user-kind.ts';
 import { grafanaDashboardKind } from '../../../operator/resources/grafana-dashboard.ts';
 import { podMonitorKind } from '../../../operator/resources/pod-monitor.ts';
 import { prometheusRuleKind } from '../../../operator/resources/prometheus-rule.ts';
@@ -45,10 +46,10 @@ export function watchStore(store: ObjectStore): OperatorCaches & { readonly all:
     services: cacheOf(serviceKind),
     endpointSlices: cacheOf(endpointSliceKind),
     deployments: new PromptCache(deploymentKind, store, labels.cluster),
-    networkPolicies: new PromptCache(networkPolicyKind, store, labels.cluster),
+    networkPolicies: cacheOf(networkPolicyKind, null),
     monitoring: monitoringKinds.map((kind) => new PromptCache(kind, store, labels.cluster)),
     backups: { runs: new PromptCache(raftBackupKind, store, null), jobs: cacheOf(jobKind) },
-    users: null,
+    users: cacheOf(raftUserKind, null),
     nodes: cacheOf(nodeKind, null),
     persistentVolumes: cacheOf(persistentVolumeKind, null),
     storageClasses: cacheOf(storageClassKind, null),

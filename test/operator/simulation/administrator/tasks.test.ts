@@ -204,6 +204,12 @@ const bugs: readonly (readonly [name: string, task: TaskName, bug: Options, prob
     { statusOf: (view, ...rest) => statusOf({ ...view, spec: { ...view.spec, authentication: 'Disabled' } }, ...rest) },
     /Ready is True/,
   ],
+  [
+    'exposes a Service before authentication is on',
+    'inviteClients',
+    { decide: (view) => ({ ...decide(view), desired: { ...decide(view).desired, withholdsExternalService: false } }) },
+    /exposed without authentication/,
+  ],
 ];
 
 for (const [name, task, bug, problem] of bugs) {

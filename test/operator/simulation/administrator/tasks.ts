@@ -1,6 +1,7 @@
 /** The administrator's tasks. Each starts with a healthy cluster, and leaves one that the operator can make healthy. */
 
 import { endureLastingFaults } from '../progress/lasting-faults.ts';
+import { inviteClients } from './access.ts';
 import { cutOffOperator } from './cut-off-operator.ts';
 import { deleteInForeground, reuseClaimName } from './deletions.ts';
 import { damageMajority, rollBackOneDisk } from './disks.ts';
@@ -23,6 +24,7 @@ export const taskNames = [
   'damageMajority',
   'rollOperatorBack',
   'requireAuthentication',
+  'inviteClients',
   'combineDisruptions',
   'abandonBadEdit',
   'endureLastingFaults',
@@ -45,6 +47,7 @@ export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<voi
   damageMajority,
   rollOperatorBack,
   requireAuthentication,
+  inviteClients,
   combineDisruptions,
   abandonBadEdit,
   endureLastingFaults,

@@ -1,0 +1,119 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ApiStatus } from '../../../client/api/status.ts';
+import type { RaftClusterSpecInput } from '../../api/spec.ts';
+import type { AccessView, PoliciesView } from '../../observe/types.ts';
+import { accessRestricted } from '../../status/conditions/access.ts';
+import { statusOf } from '../../status/status-of.ts';
+import { ledSlots, settledOf } from '../../status/testing/healthy.ts';
+import { decide } from '../decide.ts';
+import { type ClusterView, viewOf } from './cluster-view.ts';
+
+type Scene = Partial<Omit<AccessView, 'policies'> & PoliciesView> & {
+  readonly spec?: RaftClusterSpecInput;
+  /** What the members report; null if none responds. */
+  readonly reports?: Partial<ApiStatus> | null;
+  readonly hasFormed?: boolean;
+};
+
+const ON = { auth_enabled: true };
+const STANDBY = { auth_enabled: false, following: 'aa' };
+const BOTH = ['Voters', 'Readers'];
+const balancer = { services: { client: { type: 'LoadBalancer' } } } as const;
+const certificates = { tls: { client: { mode: 'OperatorManaged', clientCertificates: 'Required' } } } as const;
+const declared = { networkPolicy: { clientsFrom: [] } };
+
+function viewIn({ spec = {}, reports = { auth_enabled: false }, hasFormed = true, ...access }: Scene): ClusterView {
+  const { raftUser = null, isExposed = false, ...given } = access;
+  const policies = { hasDefault: false, hasDeclared: false, others: { Voters: null, Readers: null }, ...given };
+  const slots = ledSlots().map(({ report, ...slot }) => ({
+    ...slot,
+    report: reports && report?.kind === 'Answered' ? { ...report, status: { ...report.status, ...reports } } : null,
+  }));
+  return viewOf(settledOf(spec, { hasFormed }, { slots, access: { raftUser, isExposed, policies } }));
+}
+
+function check<T>(read: (view: ClusterView) => T, cases: readonly (readonly [Scene, T])[]): void {
+  for (const [scene, expected] of cases) assert.deepEqual(read(viewIn(scene)), expected, JSON.stringify(scene));
+}
+
+test('a RaftUser or an external Service turns authentication on, and the cluster is not Ready until then', () => {
+  const read = (view: ClusterView) => {
+    const decision = decide(view);
+    const isPending = statusOf(view, decision, view.status).conditions![0]!.reason === 'EnablingAuthentication';
+    assert.equal(isPending, decision.action?.kind === 'SetAuthentication');
+    return isPending ? decision.plan.reason.split(',')[0] : null;
+  };
+  check(read, [
+    [{}, null],
+    [{ reports: ON }, null],
+    [{ raftUser: 'apps/orders' }, 'RaftUser apps/orders declares permissions'],
+    [{ raftUser: 'apps/orders', spec: certificates }, 'RaftUser apps/orders declares permissions'],
+    [{ raftUser: 'apps/orders', reports: STANDBY }, null],
+    [{ spec: balancer }, 'spec.services.client.type is LoadBalancer'],
+    [{ spec: { ...balancer, ...declared }, isExposed: true }, 'spec.services.client.type is LoadBalancer'],
+    [{ spec: { ...balancer, ...certificates } }, null],
+    [{ spec: { ...balancer, authentication: 'Disabled' }, raftUser: 'apps/orders' }, null],
+  ]);
+});
+
+test('a new external Service waits for authentication, and an existing one is never downgraded', () => {
+  const follow = { bootstrap: { follow: { endpoints: ['http://source:2379'] } } };
+  check(
+    (view) => decide(view).desired.withholdsExternalService,
+    [
+      [{ spec: balancer }, true],
+      [{ spec: balancer, reports: null }, true],
+      [{ spec: balancer, reports: ON }, false],
+      [{ spec: balancer, isExposed: true }, false],
+      [{ spec: balancer, reports: STANDBY }, false],
+      [{ spec: { ...balancer, ...follow }, reports: null, hasFormed: false }, false],
+      [{ spec: { ...balancer, ...certificates } }, false],
+      [{ spec: { ...balancer, authentication: 'Disabled' } }, false],
+    ],
+  );
+});
+
+test('the default policy exists while anonymous clients can read, and nothing else restricts them', () => {
+  check<readonly string[]>(
+    (view) => decide(view).desired.defaultAccess,
+    [
+      [{}, BOTH],
+      [{ reports: STANDBY }, BOTH],
+      [{ reports: null, hasFormed: false }, BOTH],
+      [{ reports: ON, hasDefault: true }, []],
+      [{ spec: certificates }, []],
+      // Without a leader, only the spec changes anything.
+      [{ reports: null }, []],
+      [{ reports: null, hasDefault: true }, BOTH],
+      [{ reports: null, hasDefault: true, spec: { authentication: 'Disabled' } }, []],
+      // No gap opens between the policy and its successor or predecessor.
+      [{ spec: { authentication: 'Enabled' } }, []],
+      [{ spec: { authentication: 'Enabled' }, hasDefault: true }, BOTH],
+      [{ spec: declared }, []],
+      [{ spec: declared, hasDefault: true }, BOTH],
+      [{ spec: declared, hasDefault: true, hasDeclared: true }, []],
+      [{ hasDeclared: true }, BOTH],
+      // It never widens another policy.
+      [{ others: { Voters: 'deny', Readers: null }, hasDefault: true }, []],
+      [{ others: { Voters: 'deny', Readers: null }, spec: { readReplicas: 1 } }, ['Readers']],
+      [{ others: { Voters: null, Readers: 'deny' } }, ['Voters']],
+    ],
+  );
+});
+
+test('the status says who can connect', () => {
+  const read = (view: ClusterView): string => {
+    const { status, reason } = accessRestricted({ view });
+    return `${status} ${reason}`;
+  };
+  check(read, [
+    [{ reports: ON }, 'True Authentication'],
+    [{ spec: certificates }, 'True ClientCertificates'],
+    [{ hasDefault: true }, 'True SameNamespace'],
+    [{ hasDeclared: true }, 'True NetworkPolicy'],
+    [{ others: { Voters: 'deny', Readers: 'deny' } }, 'True OtherNetworkPolicy'],
+    [{ spec: declared }, 'False Open'],
+    [{ reports: null }, 'Unknown NoLeader'],
+  ]);
+});

@@ -1,0 +1,76 @@
+/**
+ * Decides who can connect to a cluster. While `spec.authentication` is unset, anonymous access ends at the namespace: a
+ * NetworkPolicy excludes other clients, and anything that invites them turns authentication on.
+ */
+import type { ApiStatus } from '../../../client/api/status.ts';
+import type { SetName } from '../../api/names.ts';
+import type { PoliciesView } from '../../observe/types.ts';
+import { type ClusterView, reportOfLeader, setNames } from './cluster-view.ts';
+
+export type WantedAuthentication = { readonly isEnabled: boolean; readonly cause: string };
+
+/** Null if the current setting stays. Only the spec ever turns authentication off. */
+export function wantedAuthentication(view: ClusterView): WantedAuthentication | null {
+  const { spec, observed } = view;
+  if (spec.authentication !== undefined)
+    return { isEnabled: spec.authentication === 'Enabled', cause: `spec.authentication is ${spec.authentication}` };
+  const { raftUser } = observed.access;
+  if (raftUser !== null) return { isEnabled: true, cause: `RaftUser ${raftUser} declares permissions` };
+  if (!invitesExternalClients(view)) return null;
+  return { isEnabled: true, cause: `spec.services.client.type is ${spec.services.client.type}` };
+}
+
+/** Whether the client Service must stay a ClusterIP, because authentication is not on yet. */
+export function withholdsExternalService(view: ClusterView): boolean {
+  if (view.spec.authentication !== undefined || !invitesExternalClients(view)) return false;
+  return !view.observed.access.isExposed && !awaitsSwitchover(view) && isAuthenticationOn(view) !== true;
+}
+
+/** The StatefulSets whose pods the policy NAME-default-access selects. If there are none, it must not exist. */
+export function chooseDefaultAccess(view: ClusterView): readonly SetName[] {
+  const { spec, observed } = view;
+  const { policies } = observed.access;
+  if (policies === null || spec.authentication === 'Disabled' || requiresCertificates(view)) return [];
+  if (spec.networkPolicy !== undefined && policies.hasDeclared) return [];
+  const isOn = isAuthenticationOn(view);
+  const isUnset = spec.authentication === undefined && spec.networkPolicy === undefined;
+  // An existing policy stays until its successor, authentication or the spec's own policy, is in effect.
+  const isWanted = policies.hasDefault ? isOn !== true : isUnset && (isOn === false || (isOn === null && isNew(view)));
+  // Policies add up, so this one would widen any other.
+  return isWanted && !isCoveredByOthers(view, policies) ? setNames.filter((set) => policies.others[set] === null) : [];
+}
+
+/** Whether the policies of users select all members. */
+export function isCoveredByOthers({ spec, instances }: ClusterView, { others }: PoliciesView): boolean {
+  const hasReaders = spec.readReplicas > 0 || instances.some(({ set, pod }) => set === 'Readers' && pod !== null);
+  return others.Voters !== null && (others.Readers !== null || !hasReaders);
+}
+
+/** Null while no leader reports it. */
+export function isAuthenticationOn({ leader }: ClusterView): boolean | null {
+  return reportOfLeader(leader)?.auth_enabled ?? null;
+}
+
+export function requiresCertificates({ spec }: ClusterView): boolean {
+  return spec.tls.client.clientCertificates === 'Required';
+}
+
+/** A standby replicates its users and its authentication setting from its source. */
+export function isStandby({ following, replication }: ApiStatus): boolean {
+  return following !== undefined || replication?.state === 'AwaitingSource';
+}
+
+function invitesExternalClients(view: ClusterView): boolean {
+  return view.spec.services.client.type !== 'ClusterIP' && !requiresCertificates(view);
+}
+
+function awaitsSwitchover({ spec, status, leader }: ClusterView): boolean {
+  const report = reportOfLeader(leader);
+  if (report !== null) return isStandby(report);
+  return spec.bootstrap?.follow !== undefined && status.hasFormed !== true;
+}
+
+/** Whether the RaftCluster has served no client yet. It may be about to start on the volumes of a deleted one. */
+function isNew({ status, sets, instances }: ClusterView): boolean {
+  return status.hasFormed !== true || (sets.Voters === null && instances.every(({ pod }) => pod === null));
+}
