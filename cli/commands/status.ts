@@ -1,5 +1,6 @@
 /** `quorate status` */
 import type { Command } from 'commander';
+import { certificateWarnings } from '../certificate-warnings.ts';
 import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
 import {
   type MemberView,
@@ -10,7 +11,7 @@ import {
   viewMembers,
 } from '../members-view.ts';
 import { replicationLine } from '../replication-line.ts';
-import { printJson, printLines } from '../terminal/output.ts';
+import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { renderTable } from '../terminal/table.ts';
 
 type StatusOptions = ConnectionOptions & { readonly verbose?: true };
@@ -24,6 +25,7 @@ export function define(command: Command): void {
         `
 Each member reports its own view. LAG is the number of committed entries that it has not applied yet.
 The newest revision of any member follows on standard error. The exit code is 1 if any member is unhealthy.
+Warnings there name certificates that expire within 30 days, and changed TLS files that a member has not loaded.
 Every member of the cluster has a row. A default endpoint has none if it is silent and belongs to no member.
 
 Examples:
@@ -52,4 +54,5 @@ function printTable(views: readonly (MemberView | UnlocatedMember)[], { verbose 
   const revisions = statuses.flatMap(({ revision }) => revision ?? []);
   // Scripts read the columns of standard output by position, and treat each line as a member.
   if (revisions.length > 0) process.stderr.write(`\nrevision ${Math.max(...revisions)}\n`);
+  for (const warning of certificateWarnings(statuses, Date.now())) printWarning(warning);
 }

@@ -87,6 +87,14 @@ export type ApiStatus = {
     last_contact_ms: number | null;
     round_trip_ms: number | null;
   }[];
+  /** The member's own TLS certificates. Absent without TLS. */
+  certificates?: {
+    use: 'peer' | 'client';
+    /** When the certificate in use expires. */
+    not_after_ms: number;
+    /** Why one of the TLS files on disk is not in use. */
+    problem?: string;
+  }[];
   uptime_seconds: number;
 };
 

@@ -87,15 +87,17 @@ export async function startClientPort({
   const move = () => findMove(faults(), mode.etcdFlags === null ? 'node' : 'etcd');
   const mover = new ClientMover({ move, clock: systemClock, log });
   const disk = () => diskSizeOf(resolve(config.dataDir));
+  const certificates = () =>
+    (['peer', 'client'] as const).flatMap((use) => {
+      const tls = use === 'peer' ? peerTls : clientTls;
+      return tls === null ? [] : [{ use, notAfterMs: tls.notAfterMs, problem: tls.problem }];
+    });
   const shownMetrics = httpMetrics(metrics, {
     status: () => member.status(),
     isReady: () => passesProbe(faults(), 'ready'),
     hasQuotaAlarm: () => member.membersOverQuota().length > 0,
     disk: freshUnlessHung(disk),
-    certificates: () => [
-      ...(peerTls === null ? [] : [{ use: 'peer' as const, notAfterMs: peerTls.notAfterMs }]),
-      ...(clientTls === null ? [] : [{ use: 'client' as const, notAfterMs: clientTls.notAfterMs }]),
-    ],
+    certificates,
     peers: () => member.replica?.peers.states() ?? [],
     counts: () => member.counts(),
     admission: member.admission,
@@ -126,6 +128,7 @@ export async function startClientPort({
       audit: (event, fields) => log('info', event, fields),
       version: VERSION,
       disk: lastMeasured(disk),
+      certificates,
       statusOf: statusOverHttp(() => clientTls?.requestOptions() ?? null),
       etcdSnapshotOf,
     },

@@ -42,6 +42,12 @@ export type HttpApiOptions = {
   readonly mover: ClientMover;
   /** Size and free space of the file system that holds the data directory, or null if unavailable. */
   readonly disk: () => { readonly freeBytes: number; readonly sizeBytes: number } | null;
+  /** The member's own TLS certificates that are in use. */
+  readonly certificates: () => readonly {
+    readonly use: 'peer' | 'client';
+    readonly notAfterMs: number;
+    readonly problem: string | null;
+  }[];
   /** Fetches another member's status from its client port, for the console. */
   readonly statusOf: (clientUrl: string, timeoutMs: number) => Promise<ApiStatus>;
   /** Converts the contents of the storage engine to an etcd snapshot file, for `GET /v1/snapshot?format=etcd`. */

@@ -80,6 +80,7 @@ export async function startTestApi(t: TestContext, options: TestApiOptions = {})
       drain,
       mover: testMover({ cause: () => (drain.isOn ? 'Draining' : null) }),
       disk: () => ({ freeBytes: 3, sizeBytes: 4 }),
+      certificates: () => [],
       version: { etcdserver: '3.6.0', etcdcluster: '3.6.0', quorate: '0.1.0' },
       statusOf: () => Promise.reject(new Error('nobody is there')),
       etcdSnapshotOf,
