@@ -327,7 +327,7 @@ const shape = {
     placeholder: 'NAME,…',
     help:
       'Host names that browsers may use besides IP addresses and local names, or * for all. It protects against ' +
-      'DNS rebinding. If it is not set, all names are allowed. quorate up sets it to localhost.',
+      'DNS rebinding. If it is not set, the names are restricted only over plain HTTP while authentication is disabled.',
   }),
   authToken: always(authToken, 'Security', 'auth-token', 'simple', {
     placeholder: 'KIND',

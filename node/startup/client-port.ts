@@ -161,10 +161,15 @@ export async function startClientPort({
   const serve: RequestListener = (request, response) => {
     if (!gateway.serve(request, response)) api.listener(request, response);
   };
+  const browserAccess = {
+    allowedNames: config.browserHosts,
+    advertiseClientUrl: addresses.advertiseClientUrl,
+    isOpen: () => clientTls === null && !member.auth().isEnabled,
+  };
   const caFlag = config.clientTls?.flags?.ca ?? '--client-tls-ca';
   const optional = caFile === null ? 'None' : 'Request';
   const server = await startListeners(addresses.listeners, {
-    http: rules?.forClients(serve) ?? restrictBrowserHosts(config.browserHosts, serve),
+    http: rules?.forClients(serve) ?? restrictBrowserHosts(browserAccess, serve),
     metrics: rules?.forMetrics(serve) ?? null,
     endStreams: () => {
       api.endStreams();

@@ -10,10 +10,15 @@ const browsers = [
   { origin: 'http://page.example.com' },
 ];
 
-function isServed(headers: IncomingHttpHeaders, allowedNames: readonly string[] | null = ['dev.example.com']): boolean {
+function isServed(
+  headers: IncomingHttpHeaders,
+  allowedNames: readonly string[] | null = ['dev.example.com'],
+  isOpen = true,
+): boolean {
   let wasCalled = false;
   const response = { writeHead: () => {}, end: () => {} } as unknown as ServerResponse;
-  restrictBrowserHosts(allowedNames, () => (wasCalled = true))({ headers } as IncomingMessage, response);
+  const access = { allowedNames, advertiseClientUrl: 'http://m1.example.net:2379', isOpen: () => isOpen };
+  restrictBrowserHosts(access, () => (wasCalled = true))({ headers } as IncomingMessage, response);
   return wasCalled;
 }
 
@@ -25,6 +30,8 @@ test('a browser may use only addresses, local names and allowed names', () => {
     'db:80',
     'host.docker.internal:2379',
     'DEV.example.com.:1',
+    'm1.example.net:2379',
+    'store.default.svc:2379',
   ];
   const rebindable = [
     'page.example.com:2379',
@@ -32,12 +39,14 @@ test('a browser may use only addresses, local names and allowed names', () => {
     'localhost.page.example.com',
     '127.0.0.1.example.com',
     'a.contest',
+    'store.svc.example.com',
   ];
   for (const browser of browsers) {
     for (const host of safe) assert.equal(isServed({ ...browser, host }), true, host);
     for (const host of rebindable) {
       assert.equal(isServed({ ...browser, host }), false, host);
-      for (const names of [null, ['*']]) assert.equal(isServed({ ...browser, host }, names), true, host);
+      assert.equal(isServed({ ...browser, host }, null), false, host);
+      assert.equal(isServed({ ...browser, host }, ['*']), true, host);
     }
   }
 });
@@ -48,6 +57,15 @@ test("a browser may use a private network's names, and the machine's own name", 
     assert.equal(isServed({ ...browsers[0], host }), true, host);
   for (const host of ['box.land', 'box.lan.example.org', 'page.box.example.org', 'example.org'])
     assert.equal(isServed({ ...browsers[0], host }), false, host);
+});
+
+test('a store that is not open restricts the names only with the flag', () => {
+  const headers = { ...browsers[0], host: 'page.example.com' };
+  assert.deepEqual([isServed(headers, null, false), isServed(headers, ['localhost'], false)], [true, false]);
+});
+
+test('a browser may use any name behind a proxy that serves HTTPS', () => {
+  assert.equal(isServed({ ...browsers[0], host: 'store.example.com', 'sec-fetch-site': 'same-origin' }, null), true);
 });
 
 test('other programs may use any name', () => {
