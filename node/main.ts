@@ -222,7 +222,7 @@ async function serve(site: Site, started: Started, hooks: MemberHooks): Promise<
   const { member, bootstrap, network, metrics, rootPassword } = started;
   const { ending } = site.lifetime;
   const pressure = followMemoryLimit(config, member.admission, log);
-  const tokens = withRekeying(started.tokens, member, config.requestTimeoutMs);
+  const tokens = withRekeying(started.tokens, member, { timeoutMs: config.requestTimeoutMs, log, signal });
   let port: ClientPort | null = null;
   try {
     if (config.membership.exitWhenRemoved) untilRemoved(member, log).then(() => ending.resolve(CLEAN_STOP), fail);
@@ -253,8 +253,6 @@ async function serve(site: Site, started: Started, hooks: MemberHooks): Promise<
     if (bootstrap.port === 'Client') bootstrap.run(member, network).catch(fail);
     const onReady = (): void => {
       ready.resolve();
-      // If this fails, the next login or token repeats it.
-      tokens.prepare?.().catch(() => undefined);
       hooks.onReady?.(log);
       site.systemd.reportReady();
     };

@@ -1,7 +1,10 @@
 /** Opens the snapshots that clients request. Snapshots between members do not pass through here. */
 
+import { allRows } from '../data-directory/all-rows.ts';
+import { RowChunks } from '../data-directory/snapshot-source.ts';
 import type { SnapshotSource } from '../data-directory/types.ts';
 import { RequestError } from '../runtime/request-error.ts';
+import { redactRows } from '../store/backup-redaction.ts';
 import { readReplication } from '../store/layout/replication-rows.ts';
 import { REFUSAL_PHRASES } from '../store/replication/refusal-phrases.ts';
 import { isIncomplete } from '../store/replication/state.ts';
@@ -17,7 +20,7 @@ import type { Member } from './types.ts';
 export async function openBackupSnapshot(member: Pick<Member, 'openSnapshot'>): Promise<SnapshotSource> {
   const source = await member.openSnapshot();
   try {
-    if (!isIncomplete(await readReplication(source.rows))) return source;
+    if (!isIncomplete(await readReplication(source.rows))) return redacted(source);
     throw new RequestError(
       'follower',
       `cannot take a snapshot: ${REFUSAL_PHRASES.IncompleteCopy} of its source. Wait until quorate status reports that it is in sync, or back up the source`,
@@ -26,4 +29,10 @@ export async function openBackupSnapshot(member: Pick<Member, 'openSnapshot'>): 
     await source.close();
     throw error;
   }
+}
+
+function redacted(source: SnapshotSource): SnapshotSource {
+  const { id, header, rows } = source;
+  const chunks = new RowChunks(header, (first) => redactRows(allRows(rows, first)));
+  return { id, header, rows, chunks: (from) => chunks.chunks(from), close: () => source.close() };
 }

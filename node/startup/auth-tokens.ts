@@ -3,6 +3,7 @@ import { createPublicKey, createSecretKey, type KeyObject, randomBytes } from 'n
 import { readFileSync } from 'node:fs';
 import type { AuthTokenSetting } from '../config/auth-token-setting.ts';
 import { ConfigError } from '../process/configuration.ts';
+import type { Log } from '../runtime/log.ts';
 import { type JwtMethodName, jwtMethods } from '../server/auth/jwt-method.ts';
 import { JwtTokens } from '../server/auth/jwt-tokens.ts';
 import { RekeyingTokens } from '../server/auth/rekeying-tokens.ts';
@@ -86,8 +87,28 @@ function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Makes simple tokens replace a derived signing key. JWTs do not use that key. */
-export function withRekeying(tokens: Tokens, member: LocalMember, timeoutMs: number): Tokens {
+/** Makes simple tokens replace a signing key that is known outside the cluster. JWTs do not use that key. */
+export function withRekeying(
+  tokens: Tokens,
+  member: LocalMember,
+  { timeoutMs, log, signal }: { readonly timeoutMs: number; readonly log: Log; readonly signal: AbortSignal },
+): Tokens {
   if (!(tokens instanceof SimpleTokens)) return tokens;
-  return new RekeyingTokens(tokens, { member, isRestored: () => member.isRestored, randomBytes, timeoutMs });
+  const rekeying = new RekeyingTokens(tokens, {
+    member,
+    isRestored: () => member.isRestored,
+    isLeader: () => member.replica?.leader.isSelf ?? false,
+    peerReleases: () => peerReleasesOf(member),
+    randomBytes,
+    clock: member.admission.clock,
+    log,
+    timeoutMs,
+  });
+  rekeying.replaceWhenDue(signal);
+  return rekeying;
+}
+
+function peerReleasesOf({ replica }: LocalMember): readonly string[] | null {
+  if (replica?.state.membership == null) return null;
+  return replica.peers.hellos(replica.state.membership)?.map(({ version }) => version) ?? null;
 }

@@ -87,6 +87,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   scrub_interrupted: 'A scrub stopped because of an error.',
   scrub_time_not_saved: 'The time of the last scrub could not be written to disk.',
   serving: 'The member has opened its ports.',
+  signing_key_replaced: 'The member replaced the [key that signs tokens](etcd-api.md#tokens), so clients log in again.',
   slow_apply: 'A batch of entries was [slow to apply](../guides/diagnose-load.md).',
   slow_request: 'A request was [slow](../guides/diagnose-load.md).',
   snapshot_download_interrupted: 'The download of the initial snapshot was interrupted.',

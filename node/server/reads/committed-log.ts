@@ -8,6 +8,7 @@ import type { RaftLog } from '../../data-directory/types.ts';
 import { type Entry, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { RequestError } from '../../runtime/request-error.ts';
+import { redactEntry } from '../../store/backup-redaction.ts';
 
 /** The target size of a batch. A single large entry can exceed it. */
 const CHUNK_BYTES = 256 * 1024;
@@ -55,7 +56,7 @@ export class CommittedLog {
       // An empty batch asserts that nothing was written, which a member without a leader cannot know.
       const isQuiet = clock.nowMs() - lastSentMs >= QUIET_MS && raft.status().leader !== NO_MEMBER;
       if (entries.length > 0 || isQuiet) {
-        yield encodeLogChunk(entries, number++);
+        yield encodeLogChunk(entries.map(redacted), number++);
         lastSentMs = clock.nowMs();
       } else {
         await new Promise<void>((resolve) => void clock.after(GATHER_MS, resolve));
@@ -83,6 +84,10 @@ export class CommittedLog {
       if (next === before) throw entriesGone(next, firstIndex);
     }
   }
+}
+
+function redacted(entry: Entry): Entry {
+  return { ...entry, data: redactEntry(entry.data) };
 }
 
 function entriesGone(index: number, firstIndex: number): RequestError {

@@ -28,7 +28,7 @@ export type AuthState = {
    * `ENABLED_AT_FORMAT`.
    */
   readonly enabledAt?: number;
-  /** The base64 key that signs tokens. It is regenerated whenever authentication is enabled. */
+  /** The base64 key that signs tokens (token-key.ts). It is regenerated whenever authentication is enabled. */
   readonly tokenKey: string;
   /** Sorted by name, as are the roles. */
   readonly users: readonly User[];

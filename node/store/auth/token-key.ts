@@ -1,51 +1,76 @@
 /**
- * The format of the replicated key that signs tokens.
+ * The format of the replicated key that signs tokens: `[CertsUseRBAC] [mark] secret`. Every release stores and
+ * replicates the key as opaque base64, so neither the prefix nor the mark needs a data format.
  *
- * A prefix of the key also records whether client certificates are subject to roles. Clusters that enabled
- * authentication under an earlier release treat every client certificate as an administrator's, and must keep doing so.
- * Every release stores and replicates the key as opaque base64, so the prefix needs no new data format, and members of
- * different versions keep identical state.
+ * | Mark       | The key                                                                   |
+ * |------------|---------------------------------------------------------------------------|
+ * | `PrivKey1` | is private: it leaves the members only as a stand-in                      |
+ * | `StandIn1` | is a stand-in, which the readers of a backup know                         |
+ * | none       | is from release 0.11.0 or earlier, whose backups hold it, or from an etcd |
  */
+import { hash } from 'node:crypto';
 import type { AuthState } from './state.ts';
 
-/** Decodes as base64 to exactly 9 bytes, so the secret that follows is still valid base64. */
+/**
+ * Without this prefix, members of release 0.11.0 treat every client certificate as an administrator's. It decodes to
+ * exactly 9 bytes, so the rest is still valid base64.
+ */
 const ROLES_PREFIX = 'CertsUseRBAC';
+const PRIVATE_MARK = 'PrivKey1';
+const STAND_IN_MARK = 'StandIn1';
+const MARK_BYTES = 6;
+/** The size of a random key, including its mark. A key that is derived from etcd's data has 32 bytes. */
+const RANDOM_KEY_BYTES = 48;
+const SECRET_BYTES = RANDOM_KEY_BYTES - MARK_BYTES;
 
-/** Builds the token key of a cluster that enables authentication or imports its users. */
+/** Builds an unmarked key. */
 export function tokenKeyFrom(secret: Buffer): string {
   return `${ROLES_PREFIX}${secret.toString('base64')}`;
 }
 
-/** A derived secret has 32 bytes, as do the random ones of earlier releases. This length marks a secret as random. */
-const RANDOM_SECRET_BYTES = 48;
-
 export function randomTokenKey(randomBytes: (count: number) => Buffer): string {
-  return tokenKeyFrom(randomBytes(RANDOM_SECRET_BYTES));
+  return `${ROLES_PREFIX}${PRIVATE_MARK}${randomBytes(SECRET_BYTES).toString('base64')}`;
 }
 
-/** A random key that keeps the cluster's rule for client certificates. */
+/** A random key that has the prefix only if the current key has it. */
 export function replacementKey(state: AuthState, randomBytes: (count: number) => Buffer): string {
   const key = randomTokenKey(randomBytes);
   return certificatesNeedRoot(state) ? key : withoutRootRequirement(key);
 }
 
 /**
- * Whether the key in use may have been derived from etcd's data. Earlier releases did not record that, so this looks for
- * traces of an import. Replacing every old key would log out the clients of all other clusters.
+ * What a backup holds in place of a key. It is a one-way hash, so that all members produce the same stand-in, and so
+ * that it is no public key on a member of release 0.11.0, which signs tokens with it.
  */
-export function mayHaveDerivedKey({ isEnabled, enabledAt, tokenKey, users }: AuthState, isRestored: boolean): boolean {
-  const secretBytes = Buffer.byteLength(withoutRootRequirement(tokenKey), 'base64');
-  if (!isEnabled || enabledAt !== undefined || secretBytes === RANDOM_SECRET_BYTES) return false;
+export function standInFor(tokenKey: string): string {
+  const key = withoutRootRequirement(tokenKey);
+  if (key === '' || key.startsWith(STAND_IN_MARK)) return tokenKey;
+  const secret = hash('sha512', `stand-in for ${key}`, 'buffer').subarray(0, SECRET_BYTES);
+  return `${key === tokenKey ? '' : ROLES_PREFIX}${STAND_IN_MARK}${secret.toString('base64')}`;
+}
+
+export function hasPrivateKey({ tokenKey }: AuthState): boolean {
+  return withoutRootRequirement(tokenKey).startsWith(PRIVATE_MARK);
+}
+
+export function hasStandInKey({ tokenKey }: AuthState): boolean {
+  return withoutRootRequirement(tokenKey).startsWith(STAND_IN_MARK);
+}
+
+/** Whether the key may have been derived from etcd's data. The key does not say, so this looks for traces of an import. */
+export function mayHaveDerivedKey({ enabledAt, tokenKey, users }: AuthState, isRestored: boolean): boolean {
+  const keyBytes = Buffer.byteLength(withoutRootRequirement(tokenKey), 'base64');
+  if (enabledAt !== undefined || keyBytes === RANDOM_KEY_BYTES) return false;
   // Only an imported user has a bare bcrypt hash.
   return isRestored || users.some(({ passwordHash }) => passwordHash?.startsWith('$'));
 }
 
-/** Whether, by default, a client certificate needs the root role to make administrative calls. */
+/** Whether the key has the prefix. */
 export function certificatesNeedRoot({ tokenKey }: AuthState): boolean {
   return tokenKey.startsWith(ROLES_PREFIX);
 }
 
-/** Removes the prefix, so that every client certificate has administrative access, as in earlier releases. */
+/** Removes the prefix. */
 export function withoutRootRequirement(tokenKey: string): string {
   return tokenKey.startsWith(ROLES_PREFIX) ? tokenKey.slice(ROLES_PREFIX.length) : tokenKey;
 }
