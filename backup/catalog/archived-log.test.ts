@@ -2,6 +2,9 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
+import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { standInFor } from '../../node/store/auth/token-key.ts';
+import { encodeProposal } from '../../node/store/codec/codec.ts';
 import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { DirectoryDestination } from '../destination/directory.ts';
 import { ArchivedLog } from './archived-log.ts';
@@ -62,4 +65,16 @@ test('reads an object of format 1', async (t) => {
   const name = 'c1/log/0000000000000007-0000000000000008.entries';
   await destination.create(name, Readable.from([Buffer.from(stored, 'base64')]));
   assert.deepEqual(await entriesAfter(6), [entry(7, 'seven'), entry(8, '')]);
+});
+
+test('an entry with the signing key and its copy with the stand-in belong to one history', async (t) => {
+  const { archive } = await openArchive(t);
+  const enable = (tokenKey: string): Entry[] => {
+    const command = { kind: 'ChangeAuth', change: { kind: 'Enable', tokenKey } } as const;
+    const proposal = { origin: 1, sequence: 1, timeMs: 1, idempotency: null, proposer: BY_MEMBER, command };
+    return [entry(5, encodeProposal(proposal))];
+  };
+  await archive.add(enable('a2V5'));
+  assert.equal(await archive.add(enable(standInFor('a2V5'))), true);
+  assert.equal(await archive.add(enable(standInFor('b3RoZXI='))), false);
 });

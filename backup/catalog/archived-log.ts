@@ -8,8 +8,8 @@
 import { encodeLogChunk, readLogChunks } from '../../node/data-directory/log/chunk-codec.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { redactEntry } from '../../node/store/backup-redaction.ts';
-import { DamagedRecord, UnknownEntry } from '../../node/store/errors.ts';
 import { originOf } from '../../node/store/codec/codec.ts';
+import { DamagedRecord, UnknownEntry } from '../../node/store/errors.ts';
 import { writerOf } from '../../node/store/lineage.ts';
 import { pack, unpack } from '../archive/archive.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
@@ -200,7 +200,9 @@ export function writerAfter(entries: readonly Entry[], previousWriter: number | 
 }
 
 export function isSameEntry(a: Entry, b: Entry): boolean {
-  return a.term === b.term && a.kind === b.kind && (Buffer.compare(a.data, b.data) === 0 || differsOnlyInRedaction(a, b));
+  return (
+    a.term === b.term && a.kind === b.kind && (Buffer.compare(a.data, b.data) === 0 || differsOnlyInRedaction(a, b))
+  );
 }
 
 /** Members of release 0.11.0 and earlier send the signing key where later ones send its stand-in. */

@@ -1,8 +1,10 @@
 /** `quorate auth` */
 import type { Command } from 'commander';
+import { QuorateError } from '../../client/errors.ts';
+import type { AuthApi } from '../../client/gateway/auth-api.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
-import { printOutcome } from '../terminal/output.ts';
+import { printOutcome, printWarning } from '../terminal/output.ts';
 import { connectToUsers } from '../users.ts';
 
 export function define(command: Command): void {
@@ -29,6 +31,8 @@ Examples:
 
 async function enable(options: ConnectionOptions): Promise<void> {
   const users = await connectToUsers(options);
+  // Ask first, because the caller may have no access afterward.
+  const plainPeers = await listPlainPeerUrls(users);
   try {
     await users.change('enable', {});
   } catch (error) {
@@ -40,6 +44,21 @@ async function enable(options: ConnectionOptions): Promise<void> {
     await users.change('enable', {});
   }
   printOutcome(options, { enabled: true }, 'authentication is enabled: pass --user, or set QUORATE_USER');
+  if (plainPeers.length === 0) return;
+  printWarning(
+    `authentication does not protect the peer port, which has no TLS (${plainPeers.join(', ')}): ` +
+      'anyone who can reach it can read and change all data. Enable peer TLS: see quorate cert --help',
+  );
+}
+
+async function listPlainPeerUrls(users: AuthApi): Promise<string[]> {
+  try {
+    return (await users.peerUrls()).filter((url) => url.startsWith('http:'));
+  } catch (error) {
+    // An administrator may enable authentication without being allowed to list the members, as with `--require-auth`.
+    if (error instanceof QuorateError && error.code === 'unauthenticated') return [];
+    throw error;
+  }
 }
 
 async function disable(options: ConnectionOptions): Promise<void> {

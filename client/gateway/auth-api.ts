@@ -33,6 +33,15 @@ export class AuthApi {
     await this.#post(isEnabled ? 'enable' : 'disable', { body: {}, isRepeatable: true });
   }
 
+  /** The members' peer URLs, whose schemes show whether the peer port has TLS. */
+  async peerUrls(): Promise<string[]> {
+    const { members = [] } = await this.#caller.json<{ members?: { peerURLs?: string[] }[] }>(
+      { method: 'POST', path: '/v3/cluster/member/list', body: {}, isRepeatable: true, isReadOnly: true },
+      {},
+    );
+    return members.flatMap(({ peerURLs = [] }) => peerURLs);
+  }
+
   #post<Reply>(call: string, request: Omit<Request, 'method' | 'path'>): Promise<Reply> {
     return this.#caller.json({ method: 'POST', path: `/v3/auth/${call}`, headers: REQUIRE_LEADER, ...request }, {});
   }

@@ -306,12 +306,12 @@ const shape = {
     placeholder: null,
     help: 'Reject clients that have no certificate issued by --client-tls-ca.',
   }),
-  adminCertificates: always(oneOf(['auto', 'root', 'any'] as const), 'Security', 'admin-certificates', 'auto', {
+  adminCertificates: always(oneOf(['root', 'any', 'auto'] as const), 'Security', 'admin-certificates', 'root', {
     placeholder: 'POLICY',
     help:
       'Which client certificates may make administrative HTTP calls while authentication is enabled. "root": the ' +
       'common name must be a user with the root role, as in etcd. "any": every certificate without ' +
-      'OU=quorate-user. "auto": "root", unless the cluster kept "any" in an upgrade; see docs/releases/required-actions.md.',
+      'OU=quorate-user. "auto" is the same as "root".',
   }),
   adminTokenFile: maybe(filePath, 'Security', 'admin-token-file', {
     placeholder: 'FILE',

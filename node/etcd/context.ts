@@ -158,6 +158,7 @@ export class EtcdContext {
       {
         token: () => call.token,
         certificateName: () => call.certificateName,
+        watchesOutlivePassword: this.hasEtcdFlags,
         nowMs: Date.now,
         tokens: this.tokens,
         areRequired: this.#requiresAuth,
@@ -195,7 +196,7 @@ export class EtcdContext {
 
   /** Checks the permission for the status, the members and the alarms. @throws RequestError */
   requireHealthAccess(call: Call): void {
-    this.memberOf(call).require(this.hasEtcdFlags ? 'checkHealth' : 'describeCluster');
+    this.memberOf(call).require(this.hasEtcdFlags && call.isGrpc ? 'checkHealth' : 'describeCluster');
   }
 
   /**

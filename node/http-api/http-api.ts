@@ -8,7 +8,7 @@ import { statusToJson } from './json/status-json.ts';
 import { keyPathPrefix, serveKeyInPath } from './routes/kv-key.ts';
 import { findConsoleRedirect } from './routes/ui.ts';
 import { type Method, type Route, routes } from './routes.ts';
-import { adminCredentialsOf, bearerToken, hasAdminToken } from './server/admin-auth.ts';
+import { adminCredentialsOf, hasAdminToken } from './server/admin-auth.ts';
 import { ClusterView } from './server/cluster-view.ts';
 import type { ApiContext, HttpApiOptions } from './server/context.ts';
 import { invalid } from './server/errors.ts';
@@ -125,15 +125,7 @@ async function serve(
 async function assertAdministrator(exchange: Exchange): Promise<void> {
   const { api, request } = exchange;
   const { check } = await adminCredentialsOf(api.adminAuth, request, api.log);
-  const hasBearer = bearerToken(request.headers.authorization) !== null;
-  exchange.member.recognizeAdministrator((users) => {
-    try {
-      return check(users);
-    } catch (error) {
-      if (users.isEnabled && hasBearer) return false;
-      throw error;
-    }
-  });
+  exchange.member.recognizeAdministrator(check);
   if (api.adminAuth.tokenFile !== null || api.adminAuth.certificateNames !== null)
     exchange.member.require('administer');
 }

@@ -112,7 +112,7 @@ export async function startClientPort({
     tokenFile: config.adminTokenFile,
     // In etcd, a certificate grants no more than the permissions of its user.
     certificateNames: caFile === null || etcdAccess !== null ? null : 'Any',
-    certificatePolicy: config.adminCertificates,
+    certificatePolicy: config.adminCertificates === 'any' ? 'any' : 'root',
   };
   const api = createHttpApi(
     {

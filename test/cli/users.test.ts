@@ -45,7 +45,9 @@ describe('users, roles and permissions', () => {
     assert.equal(await ok(['auth', 'status']), 'disabled: requests need no user\n');
     assert.match(await refused(['auth', 'enable']), /root user does not exist: add it with: quorate user add root/);
     await ok(['user', 'add', 'root', '--new-password-file=-'], 'secret\n');
-    await ok(['auth', 'enable']);
+    const enabled = await cluster.run(['auth', 'enable']);
+    assert.equal(enabled.code, 0, enabled.stderr);
+    assert.match(enabled.stderr, /does not protect the peer port, which has no TLS \(http:/);
     assert.equal(JSON.parse(await ok(['auth', 'status', '--json'])).enabled, true);
     assert.match(await refused(['get', 'a']), /authentication is enabled.*; check --user/);
     const nameless = await cluster.run(['get', 'a', `--password-file=${passwords.root}`]);

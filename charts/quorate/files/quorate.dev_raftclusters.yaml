@@ -1284,7 +1284,7 @@ spec:
                             - Required
                           type: string
                         adminCertificates:
-                          description: "Client certificates that can make administrative calls while authentication is enabled. Root: only those of users with the root role. Any: all except those of RaftUsers. Defaults to Root, unless the cluster kept Any in an upgrade; see docs/releases/required-actions.md. Changing it restarts the members."
+                          description: "Client certificates that can make administrative calls while authentication is enabled. Root: only those of users with the root role. Any: all except those of RaftUsers. Defaults to Root. Changing it restarts the members."
                           enum:
                             - Root
                             - Any

@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { ClientRequest } from '../../admission/client-request.ts';
+import { clientConnectionOf } from '../../http2/port-sharing.ts';
 import { systemClock, type Timer } from '../../runtime/clock.ts';
 import { certificateNameOf } from '../../server/auth/certificate-name.ts';
 import type { Encoding } from './message-reader.ts';
@@ -20,6 +21,12 @@ export type CallStream = {
 
 /** Metadata by lowercase name. */
 export type Metadata = Readonly<Record<string, string | readonly string[] | undefined>>;
+
+/**
+ * etcd's JSON gateway ignores certificates, and its clients log in when they are refused. These calls are the exception,
+ * because the HTTP API has no equivalent through which the CLI could use an administrator's certificate.
+ */
+const GATEWAY_CALLS_BY_CERTIFICATE = /^\/etcdserverpb\.(?:Auth\/|Maintenance\/Alarm$)/;
 
 export class Call {
   readonly request: ClientRequest;
@@ -89,7 +96,8 @@ export class Call {
 
   /** The common name of the client certificate, if the client CA issued it. */
   get certificateName(): string | null {
-    return certificateNameOf(this.#stream.session?.socket);
+    if (this.isGrpc) return certificateNameOf(this.socket);
+    return GATEWAY_CALLS_BY_CERTIFICATE.test(this.path) ? certificateNameOf(clientConnectionOf(this)) : null;
   }
 
   /** The OpenSSL error code for a rejected client certificate. Null if the certificate is valid or absent. */

@@ -6,13 +6,13 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { PeerCertificate } from 'node:tls';
+import { PLACEHOLDER_TOKEN } from '../../../client/api/placeholder-token.ts';
 import { clientConnectionOf } from '../../http2/port-sharing.ts';
 import type { Log } from '../../runtime/log.ts';
 import { RequestError } from '../../runtime/request-error.ts';
 import type { AdminCredentials } from '../../server/auth/authorized-member.ts';
 import { isRoot } from '../../store/auth/authorization.ts';
 import type { AuthState } from '../../store/auth/state.ts';
-import { certificatesNeedRoot } from '../../store/auth/token-key.ts';
 import { REFUSAL_PHRASES } from '../../store/replication/refusal-phrases.ts';
 import { documentText } from '../../text/utf8.ts';
 import { commonNames, isOfUser, shownCertificate } from './client-certificate.ts';
@@ -31,10 +31,9 @@ export type AdminAuth = {
   readonly certificateNames: readonly string[] | 'Any' | null;
   /**
    * `--admin-certificates`: whether an accepted certificate must also name a user with the root role while
-   * authentication is enabled. `root`: yes. `any`: no. `auto`, the default: yes, unless an earlier release enabled
-   * authentication.
+   * authentication is enabled. `root`, the default: yes. `any`: no.
    */
-  readonly certificatePolicy?: 'auto' | 'root' | 'any';
+  readonly certificatePolicy?: 'root' | 'any';
 };
 
 /** The parts of an HTTP/1.1 or gRPC request that carry credentials. */
@@ -57,16 +56,20 @@ export async function adminCredentialsOf(auth: AdminAuth, request: AdminRequest,
 }
 
 /**
- * @returns true for an administrator's certificate; false if neither tokens nor certificates are configured
+ * @returns true for an administrator's certificate; false if the caller's user decides, or if neither tokens nor
+ * certificates are configured
  * @throws RequestError `unauthenticated` or `permission_denied`
  */
 function checkWithoutToken(auth: AdminAuth, users: AuthState, request: AdminRequest): boolean {
   if (auth.tokenFile === null && auth.certificateNames === null) return false;
+  const token = bearerToken(request.headers.authorization);
+  // A user's token overrides the certificate, as on all other calls.
+  if (users.isEnabled && token !== null) return false;
   const shown = shownCertificate(clientConnectionOf(request));
   const certificate = shown.kind === 'Valid' ? shown.certificate : null;
   const isAccepted = certificate !== null && hasAcceptedName(certificate, auth.certificateNames);
   if (isAccepted && !lacksRequiredRole(certificate, auth, users)) return true;
-  if (bearerToken(request.headers.authorization) !== null && auth.tokenFile !== null) {
+  if (token !== null && token !== PLACEHOLDER_TOKEN && auth.tokenFile !== null) {
     throw new RequestError('unauthenticated', 'the administrative token is not valid');
   }
   if (certificate !== null && auth.certificateNames !== null) {
@@ -152,12 +155,7 @@ function hasAcceptedName(certificate: PeerCertificate, names: AdminAuth['certifi
  * Whether the certificate needs the root role and lacks it. A certificate that names no existing user counts as lacking
  * the role. Otherwise, deleting a restricted user would give that user's certificate administrative access.
  */
-function lacksRequiredRole(
-  certificate: PeerCertificate,
-  { certificatePolicy = 'auto' }: AdminAuth,
-  users: AuthState,
-): boolean {
-  const needsRoot = certificatePolicy === 'auto' ? certificatesNeedRoot(users) : certificatePolicy === 'root';
+function lacksRequiredRole(certificate: PeerCertificate, { certificatePolicy }: AdminAuth, users: AuthState): boolean {
   const [user] = commonNames(certificate);
-  return users.isEnabled && needsRoot && (user === undefined || !isRoot(users, user));
+  return users.isEnabled && certificatePolicy !== 'any' && (user === undefined || !isRoot(users, user));
 }

@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ApiErrorCode } from '../../../client/api/errors.ts';
+import { PLACEHOLDER_TOKEN } from '../../../client/api/placeholder-token.ts';
 import { isInMemory } from '../../admission/chunk.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
 import { maxHeldResultBytes, streamChunks } from '../../admission/streamed-response.ts';
@@ -67,7 +68,7 @@ export class Exchange {
   get member(): AuthorizedMember {
     this.#member ??= this.api.authorize(
       {
-        token: () => bearerToken(this.request.headers.authorization) ?? undefined,
+        token: () => this.#token,
         certificateName: () => certificateNameOf(clientConnectionOf(this.request)),
         nowMs: Date.now,
         tokens: this.api.tokens,
@@ -76,6 +77,12 @@ export class Exchange {
       this.clientRequest,
     );
     return this.#member;
+  }
+
+  /** The status must be available without a quorum, and therefore without a login. */
+  get #token(): string | undefined {
+    const token = bearerToken(this.request.headers.authorization) ?? undefined;
+    return token === PLACEHOLDER_TOKEN && this.route === '/v1/status' ? undefined : token;
   }
 
   query(known: ReadonlySet<string>): Query {

@@ -37,6 +37,8 @@ export type Credentials = {
   readonly tokens: Tokens;
   /** `--require-auth`: the caller is rejected while authentication is disabled. */
   readonly areRequired?: boolean;
+  /** As in etcd, an established watch continues after its user's password has changed. */
+  readonly watchesOutlivePassword?: boolean;
 };
 
 /** Whether the caller is an administrator in this state. @throws if it must be one and is not */
@@ -63,7 +65,7 @@ class Caller {
   #verified: { readonly user: User; readonly tokenKey: string } | null = null;
   /**
    * A stream is established once its token has passed in a state that was current during the request. Only then does it
-   * outlive a password change, because a lagging member accepts tokens that were revoked before the request.
+   * outlive its token, because a lagging member accepts tokens that were revoked before the request.
    */
   #stream: 'Unconfirmed' | 'Confirming' | 'Established' = 'Unconfirmed';
   #adminCheck: AdminCheck | null = null;
@@ -191,7 +193,9 @@ class Caller {
     const needs = needsOf(invocation);
     this.#check(this.#member.auth(), needs);
     const check = (): void => {
-      this.#check(this.#member.servingAuth(), needs);
+      const state = this.#member.servingAuth();
+      this.#check(state, needs);
+      if (isWatch) this.#checkPassword(state);
       this.#establishStream();
     };
     const source = (await this.#run(invocation, isWatch ? { beforeBatch: check } : undefined)) as { close?(): unknown };
@@ -206,6 +210,17 @@ class Caller {
     // The other streams are snapshots and the log, which only administrators may read.
     if (!isWatch) this.#request.client.isAdministrator = true;
     return source;
+  }
+
+  /**
+   * After a leak, users change the password and then the stored secrets, which the old password's watch must not
+   * deliver. A call that waits for a lock also watches, but delivers nothing and keeps its place in the queue.
+   */
+  #checkPassword(state: AuthState): void {
+    if (this.#stream !== 'Established' || !state.isEnabled) return;
+    if (!this.#request.isStream || this.#credentials.watchesOutlivePassword) return;
+    if (this.#userIn(state, false).passwordHash !== this.#verified!.user.passwordHash)
+      throw unauthenticated("the user's password has changed: log in again");
   }
 
   /** The stream does not wait for this, because it must work without a quorum. After a failure, its next check retries. */

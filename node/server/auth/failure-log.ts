@@ -1,4 +1,5 @@
 /** Logs failed logins, rejected tokens and certificates without a user. A line never contains a password or a token. */
+import { PLACEHOLDER_TOKEN } from '../../../client/api/placeholder-token.ts';
 import type { Admission } from '../../admission/admission.ts';
 import type { Log } from '../../runtime/log.ts';
 import { RateLimitedLog } from '../../runtime/rate-limited-log.ts';
@@ -13,7 +14,7 @@ export function logAuthFailures(admission: Admission, log: Log): void {
   // Every probe of `etcdctl endpoint health` with such a certificate causes a refusal, so it is no warning.
   const certificates = new RateLimitedLog((line) => log('info', 'certificate_user_unknown', line), admission.clock, 1);
   admission.onRequestEnd(({ authFailure: failure, client, method }) => {
-    if (failure === null) return;
+    if (failure === null || (failure.kind === 'Token' && failure.token === PLACEHOLDER_TOKEN)) return;
     if (failure.kind === 'Certificate') {
       const user = failure.user.slice(0, MAX_NAME_CHARACTERS);
       return certificates.log(`${client.host.address} ${user}`, () => ({ client: client.address, user, method }));

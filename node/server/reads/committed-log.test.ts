@@ -5,6 +5,9 @@ import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { readLogChunks } from '../../data-directory/log/chunk-codec.ts';
 import { type Entry, EntryKind, type RaftStatus } from '../../raft/types.ts';
+import { ANONYMOUS } from '../../store/auth/proposer.ts';
+import { encodeProposal } from '../../store/codec/codec.ts';
+import { put } from '../../store/testing/store-under-test.ts';
 import { CommittedLog } from './committed-log.ts';
 
 /** A partly applied log of 100 kB entries, which are on disk, in memory, or both. */
@@ -53,11 +56,13 @@ function startLog() {
   return { at, clock, log, reading, read };
 }
 
+const PROPOSAL = { origin: 1, timeMs: 0, idempotency: null, proposer: ANONYMOUS };
+
 const entry = (index: number): Entry => ({
   index,
   term: 1,
   kind: EntryKind.Normal,
-  data: Buffer.alloc(100_000, index),
+  data: encodeProposal({ ...PROPOSAL, sequence: index, command: put('k', 'v'.repeat(100_000)) }),
 });
 
 test('applied entries are streamed in order and in pieces, followed by newly applied ones', async () => {

@@ -50,7 +50,7 @@ export const tlsModes = z.object({
         .enum(['Root', 'Any'])
         .optional()
         .describe(
-          'Client certificates that can make administrative calls while authentication is enabled. Root: only those of users with the root role. Any: all except those of RaftUsers. Defaults to Root, unless the cluster kept Any in an upgrade; see docs/releases/required-actions.md. Changing it restarts the members.',
+          'Client certificates that can make administrative calls while authentication is enabled. Root: only those of users with the root role. Any: all except those of RaftUsers. Defaults to Root. Changing it restarts the members.',
         ),
     })
     .meta(

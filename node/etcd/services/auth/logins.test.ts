@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHook } from 'node:async_hooks';
 import test from 'node:test';
+import { PLACEHOLDER_TOKEN } from '../../../../client/api/placeholder-token.ts';
 import { until } from '../../../../test/harness/until.ts';
 import { logAuthFailures } from '../../../server/auth/failure-log.ts';
 import { enableAuth } from '../../testing/enable-auth.ts';
@@ -42,7 +43,8 @@ test('failed logins and rejected tokens are logged at a limited rate, without se
   logAuthFailures(etcd.member.admission, (_level, event, fields) => void lines.push({ event, ...fields }));
   const token = `${await etcd.tokenOf('app', 'right')}secret`;
   await assert.rejects(etcd.client.call(PATH, TYPES, { ...APP, password: 'secret' }), /invalid user ID or password/);
-  await etcd.request('/v1/kv/a', { headers: { authorization: `Bearer ${token}` } });
+  for (const sent of [PLACEHOLDER_TOKEN, token])
+    await etcd.request('/v1/kv/a', { headers: { authorization: `Bearer ${sent}` } });
   await until(() => lines.length === 2);
   for (let n = 0; n < 10; n += 1) await etcd.as(token, 'KV/Range', 'RangeRequest', { key: Buffer.from('a') });
   assert.deepEqual(
