@@ -24,6 +24,8 @@ type LocalClusterOptions = {
   readonly browserHosts: string;
   /** Whether to print the endpoints even if they are the default ones. */
   readonly alwaysPrintsEndpoints: boolean;
+  /** How the user runs the CLI. */
+  readonly command: string;
 };
 
 export class LocalCluster {
@@ -31,6 +33,7 @@ export class LocalCluster {
   readonly #members: readonly PlannedMember[];
   readonly #processes: readonly MemberProcess[];
   readonly #alwaysPrintsEndpoints: boolean;
+  readonly #command: string;
   readonly #display: Display;
   readonly #stopping = new AbortController();
   #isKilled = false;
@@ -38,7 +41,7 @@ export class LocalCluster {
   constructor(
     dataDir: string,
     members: readonly PlannedMember[],
-    { browserHosts, alwaysPrintsEndpoints }: LocalClusterOptions,
+    { browserHosts, alwaysPrintsEndpoints, command }: LocalClusterOptions,
   ) {
     const write = (text: string) => void process.stdout.write(text);
     this.#display = process.stdout.isTTY
@@ -47,6 +50,7 @@ export class LocalCluster {
     this.#dataDir = dataDir;
     this.#members = members;
     this.#alwaysPrintsEndpoints = alwaysPrintsEndpoints;
+    this.#command = command;
     this.#processes = members.map(
       (plan) => new MemberProcess(dataDir, plan, browserHosts, { onDeath: (...death) => this.#noteDeath(...death) }),
     );
@@ -133,9 +137,9 @@ export class LocalCluster {
       'The cluster is ready. In another terminal:',
       '',
       ...(isDefault && !this.#alwaysPrintsEndpoints ? [] : [`  export QUORATE_ENDPOINTS=${endpoints}`]),
-      '  npx quorate put greeting hello',
-      '  npx quorate get greeting',
-      '  npx quorate status',
+      `  ${this.#command} put greeting hello`,
+      `  ${this.#command} get greeting`,
+      `  ${this.#command} status`,
       '',
       `The web console is at ${this.#members[0]!.endpoint}/ui`,
     ];

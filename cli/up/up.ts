@@ -45,12 +45,14 @@ export async function up(options: UpOptions): Promise<number> {
     if (needsGitignore) writeFileSync(join(dataDir, '.gitignore'), '*\n');
     await assertPortsFree(members, recorded === null);
     writeAtomically(recordFile, recordOf(plan));
+    const npmScript = process.env['npm_lifecycle_event'] ?? '';
     const cluster = new LocalCluster(dataDir, members, {
       browserHosts: options.browserHosts,
       alwaysPrintsEndpoints: options.port === 0,
+      command: npmScript === '' ? 'quorate' : 'npx quorate',
     });
     stopOnSignal(cluster);
-    if (['start', 'npx'].includes(process.env['npm_lifecycle_event'] ?? '')) stopWithParent(cluster);
+    if (['start', 'npx'].includes(npmScript)) stopWithParent(cluster);
     return await cluster.run();
   } finally {
     await lock.release();

@@ -29,8 +29,8 @@ test('up runs a cluster, stops it on Ctrl-C, and restarts with the same data', a
   const port = await freePorts(6);
   const args = ['up', `--port=${port}`, `--data-dir=${directory.path}/data`];
   {
-    await using program = start(args);
-    await program.printed('The cluster is ready');
+    await using program = start(args, { env: { npm_lifecycle_event: '' } });
+    await program.printed('\n  quorate put greeting hello\n');
     await program.printed(/m1 .*\n(.*\n)*m3 /);
     assert.match(program.stdout, /MEMBER +ENDPOINT +ROLE +TERM +COMMIT\n/);
     assert.match(program.stdout, new RegExp(`export QUORATE_ENDPOINTS=${endpointsFrom(port).join(',')}`));
@@ -161,7 +161,10 @@ for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
     const env = { ...process.env, npm_config_update_notifier: 'false' };
     const npm = spawn('npm', args, { cwd: ROOT, env, stdio: ['ignore', 'pipe', 'inherit'] });
     for await (const line of createInterface({ input: npm.stdout }))
-      if (line === 'The cluster is ready. In another terminal:') break;
+      if (line.endsWith('quorate status')) {
+        assert.equal(line, '  npx quorate status');
+        break;
+      }
     const [up] = await childrenOf(npm.pid!);
     const [member] = await childrenOf(up!);
     npm.kill(signal);
