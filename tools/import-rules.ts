@@ -167,11 +167,11 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     ],
   },
   'operator/decide/': {
-    allowed: ['operator/decide/view/', 'operator/api/', 'operator/observe/types.ts', 'client/api/'],
+    allowed: ['operator/decide/view/', 'operator/api/', 'operator/observe/types.ts', 'client/api/', 'node/formats/'],
     packages: pureNode,
   },
   'operator/decide/view/': {
-    allowed: ['operator/api/', 'operator/observe/types.ts', 'client/api/'],
+    allowed: ['operator/api/', 'operator/observe/types.ts', 'client/api/', 'node/formats/'],
     packages: pureNode,
   },
   'operator/backups/': {

@@ -29,6 +29,8 @@ export function describeAction(action: Action, cluster: string): string {
       return `transfer leadership to ${action.toName}`;
     case 'SetAuthentication':
       return `${action.isEnabled ? 'enable' : 'disable'} authentication`;
+    case 'RaiseRevision':
+      return 'raise the revision of the restored volumes, and compact the history';
     case 'RemoveMember':
       return `remove member ${action.name}`;
     case 'MarkVolume':

@@ -20,6 +20,7 @@ const actions: { readonly [Kind in Action['kind']]: Extract<Action, { kind: Kind
   SetVoters: { kind: 'SetVoters', voters: [1, 2, 3], expectedConfigIndex: 1 },
   TransferLeader: { kind: 'TransferLeader', to: 2, toName: 'db-1' },
   SetAuthentication: { kind: 'SetAuthentication', isEnabled: true },
+  RaiseRevision: { kind: 'RaiseRevision', revision: 9 },
   RemoveMember: { kind: 'RemoveMember', memberId: 4, name: 'db-1', incarnation: 'i', expectedConfigIndex: 1 },
   MarkVolume: {
     kind: 'MarkVolume',
@@ -96,6 +97,7 @@ test('each action is reported with its own reason, and as a warning if it puts d
     SetVoters: 'Normal VotersChanged',
     TransferLeader: 'Normal LeaderTransferred',
     SetAuthentication: 'Normal AuthenticationSet',
+    RaiseRevision: 'Normal RevisionRaised',
     RemoveMember: 'Normal MemberRemoved',
     MarkVolume: 'Normal VolumeMarked',
     DeleteVolume: 'Normal VolumeDeleted',

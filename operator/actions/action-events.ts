@@ -79,6 +79,14 @@ function describe(action: Action, { subject, reason: why }: Why): Description {
         : 'Disabled authentication: any client that can reach the members now has full access';
       return { type: action.isEnabled ? 'Normal' : 'Warning', reason: 'AuthenticationSet', task, done };
     }
+    case 'RaiseRevision': {
+      const task = `the revision to ${action.revision}`;
+      return {
+        reason: 'RevisionRaised',
+        task: `raise ${task}`,
+        done: `Raised ${task} and compacted the history: ${why}`,
+      };
+    }
     case 'RemoveMember': {
       const task = `${action.name} (member ${action.memberId}) from the cluster`;
       return { reason: 'MemberRemoved', task: `remove ${task}`, done: `Removed ${task}: ${why}` };

@@ -91,6 +91,7 @@ const cases: { readonly [Kind in ExternalAction['kind']]: readonly Case<Extract<
     action: { kind: 'SetAuthentication', isEnabled },
     calls: [['setAuthentication', leaderFirst, isEnabled]],
   })),
+  RaiseRevision: [{ action: { kind: 'RaiseRevision', revision: 9 }, calls: [['raiseRevision', leaderFirst, 9]] }],
   RemoveMember: [
     {
       action: { kind: 'RemoveMember', memberId: 3, name: 'db-2', incarnation: 'inc-2', expectedConfigIndex: 9 },
@@ -127,6 +128,7 @@ const cases: { readonly [Kind in ExternalAction['kind']]: readonly Case<Extract<
           [annotations.clusterId]: null,
           [annotations.memberId]: null,
           [annotations.restoredFrom]: null,
+          [annotations.minRevision]: null,
         }),
       ],
     },

@@ -97,6 +97,10 @@ async function attempt(
       fence.check('set authentication');
       await members.users(reachableMembers(observed)).setAuthentication(action.isEnabled);
       return;
+    case 'RaiseRevision':
+      fence.check('raise the revision');
+      await members.raiseRevision(reachableMembers(observed), action.revision);
+      return;
     case 'RemoveMember':
       fence.check('remove a member');
       await members.remove(reachableMembers(observed), action.memberId, {

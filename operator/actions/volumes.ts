@@ -24,7 +24,9 @@ export async function markVolume(
     [annotations.restoredFrom]: action.restoredFrom,
     // An adopted volume now belongs to this RaftCluster.
     [annotations.ownerUid]: action.isBorrowed ? null : observed.cluster.metadata.uid,
-    [annotations.claimUid]: action.volume.uid,
+    [annotations.claimUid]: action.isCopy ? 'copy' : action.volume.uid,
+    ...(action.minRevision !== undefined && { [annotations.minRevision]: String(action.minRevision) }),
+    ...(action.clusterId === null && { [annotations.minRevision]: null }),
     [annotations.home]: homeOf(observed.cluster),
     ...argoCdProtection,
   };

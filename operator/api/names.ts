@@ -70,6 +70,8 @@ export const annotations = {
   home: 'quorate.dev/home',
   /** On volumes: the claim's own UID, which tells it from a restored copy. */
   claimUid: 'quorate.dev/claim-uid',
+  /** On restored volumes: the revision that the cluster must skip to, so that it reuses none. */
+  minRevision: 'quorate.dev/min-revision',
   /**
    * On volumes: a digest of the cluster's `bootstrap.restore`. A recreated RaftCluster that restores from the same
    * source adopts these volumes.

@@ -94,7 +94,9 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
         restoredFrom,
         ownerUid: action.isBorrowed ? null : cluster.uid,
         hasArgoCdProtection: true,
-        isOriginal: true,
+        isOriginal: action.isCopy !== true,
+        isCopy: action.isCopy,
+        ...(action.minRevision !== undefined && { minRevision: action.minRevision }),
       };
       return { kind: 'VolumesChanged', names: [action.volume.name], fields: marks };
     }
@@ -122,6 +124,7 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
       return { kind: 'PodStopped', name: action.pod.name };
     case 'LeaveServices':
       return { kind: 'LeftServices', name: action.slot };
+    case 'RaiseRevision':
     case 'LetStop':
     case 'StopCascade':
       return { kind: 'Open' };

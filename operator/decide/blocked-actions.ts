@@ -11,12 +11,12 @@ import type { Action } from './types.ts';
 import type { ClusterView } from './view/cluster-view.ts';
 
 /**
- * Identifies an action across reconciliations. The key omits values that vary between attempts: resourceVersions, and
- * the timestamps in the fields of a `Record`.
+ * Identifies an action across reconciliations. The key omits values that vary between attempts: resourceVersions, a
+ * revision that is derived from the time, and the timestamps in the fields of a `Record`.
  */
 export function actionKey(action: Action): string {
   return JSON.stringify(action.kind === 'Record' ? action.event : action, (name, value: unknown) =>
-    name === 'resourceVersion' ? undefined : value,
+    name === 'resourceVersion' || name === 'minRevision' ? undefined : value,
   );
 }
 

@@ -45,6 +45,7 @@ import { protectFromPruning } from './volumes/argocd-protection.ts';
 import { chooseLargerSize, expandVolumes, revertExpansion } from './volumes/expand-volumes.ts';
 import { foreignVolumes } from './volumes/foreign-volumes.ts';
 import { markVolumes } from './volumes/mark-volumes.ts';
+import { raiseRevision } from './volumes/raise-revision.ts';
 import { releaseDeadNodes } from './volumes/release-dead-nodes.ts';
 import { disposeVolumes } from './volumes/scale-down-volumes.ts';
 import { unblockTerminatingVolumes } from './volumes/terminating-volumes.ts';
@@ -93,6 +94,7 @@ export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
   handleDataMismatch,
   // New members reject all clients until authentication is enabled.
   skippable(authentication),
+  skippable(raiseRevision),
   skippable(updateTargetSize),
   skippable(continueReplacement),
   skippable(finishJoins),

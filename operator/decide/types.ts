@@ -107,6 +107,8 @@ export type Action =
   | { readonly kind: 'TransferLeader'; readonly to: number; readonly toName: string }
   /** Enables or disables authentication. */
   | { readonly kind: 'SetAuthentication'; readonly isEnabled: boolean }
+  /** Skips ahead to the revision and compacts the history, unless the cluster has reached it. */
+  | { readonly kind: 'RaiseRevision'; readonly revision: number }
   | {
       readonly kind: 'RemoveMember';
       readonly memberId: number;
@@ -125,6 +127,10 @@ export type Action =
       readonly restoredFrom: string | null;
       /** The volume may hold other data too. It does not become the RaftCluster's, and is therefore never deleted. */
       readonly isBorrowed?: true;
+      /** The claim stays recognizable as a copy, because the cluster's revision is not known yet. */
+      readonly isCopy?: true;
+      /** The revision that the cluster must skip to, because the claim was a copy. */
+      readonly minRevision?: number;
     }
   /**
    * Deletes a volume only if a fresh linearizable read shows that cluster `clusterId` has no member with `incarnation`.

@@ -99,6 +99,9 @@ export function httpMembers(options: HttpMembersOptions): Members {
       const target: ApiTransfer = { to };
       await call(names, CHANGE_DEADLINE_MS, (client, signal) => client.transferLeader(target, { signal }));
     },
+    raiseRevision: async (names, revision) => {
+      await call(names, CHANGE_DEADLINE_MS, (client, signal) => client.raiseRevision(revision, { signal }));
+    },
     users: (names) => {
       const timeoutMs = CHANGE_DEADLINE_MS + distanceMs;
       // The lists of users, roles, permissions and quotas can be long, so only `USER_LIST_LIMITS` bounds their transfer.

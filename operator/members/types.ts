@@ -50,5 +50,7 @@ export interface Members {
    */
   quorumElsewhere(name: string): Promise<void>;
   transferLeader(names: readonly string[], to: number): Promise<void>;
+  /** Skips ahead to the revision and compacts the history, unless the cluster has reached it. */
+  raiseRevision(names: readonly string[], revision: number): Promise<void>;
   users(names: readonly string[]): Users;
 }

@@ -33,6 +33,11 @@ export function volumeView(
   );
   const phase = status?.phase === 'Bound' || status?.phase === 'Lost' ? status.phase : 'Pending';
   const isMarked = known[annotations.incarnation] !== undefined;
+  const claimUid = known[annotations.claimUid];
+  // Early operators recorded only the RaftCluster's UID, which a restore changes too.
+  const isCopy =
+    claimUid === undefined ? known[annotations.ownerUid] !== cluster.metadata.uid : claimUid !== metadata.uid;
+  const minRevision = Number(known[annotations.minRevision]);
   const hasSource = Boolean(spec?.volumeName || spec?.selector || spec?.dataSource || spec?.dataSourceRef);
   const className = spec?.storageClassName;
   return {
@@ -44,7 +49,9 @@ export function volumeView(
     isLabelled,
     ...(isOfOther ? { otherApplication: application } : {}),
     ...(phase === 'Pending' && !isMarked && !hasSource ? { isBlank: true } : {}),
-    ...(isMarked ? { isOriginal: known[annotations.claimUid] === metadata.uid } : {}),
+    ...(isMarked ? { isOriginal: claimUid === metadata.uid } : {}),
+    ...(isMarked && isCopy ? { isCopy } : {}),
+    ...(Number.isSafeInteger(minRevision) ? { minRevision } : {}),
     ...(className ? { storageClass: { name: className, isMissing: storageClass === 'Absent' } } : {}),
     requestedBytes: quantityValue(spec?.resources?.requests?.['storage'] ?? '0') ?? 0,
     capacityBytes: capacity === undefined ? null : quantityValue(capacity),

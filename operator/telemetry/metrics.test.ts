@@ -18,6 +18,7 @@ const actionKinds = namesOf<Action['kind']>({
   SetVoters: 0,
   TransferLeader: 0,
   SetAuthentication: 0,
+  RaiseRevision: 0,
   RemoveMember: 0,
   MarkVolume: 0,
   DeleteVolume: 0,

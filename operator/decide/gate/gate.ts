@@ -49,6 +49,7 @@ export function checkSafety(view: ClusterView, action: Action): string | null {
     case 'Promote':
     case 'TransferLeader':
     case 'SetAuthentication':
+    case 'RaiseRevision':
     case 'MarkVolume':
     case 'ShieldVolumes':
     case 'GrowVolume':

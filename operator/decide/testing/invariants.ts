@@ -101,6 +101,7 @@ export function violationsOf(action: Action, world: World): string[] {
         ? []
         : ['authentication is set contrary to the spec'];
     case 'AddFinalizer':
+    case 'RaiseRevision':
     case 'MarkCluster':
     case 'LeaveServices':
     case 'ShieldVolumes':

@@ -5,12 +5,14 @@
  */
 
 import type { ApiStatus } from '../../../client/api/status.ts';
+import { restoredRevision } from '../../../node/formats/revision-clock.ts';
 import { isImportPending } from '../../api/etcd-import.ts';
 import { homeOf } from '../../api/names.ts';
 import type { VolumeView } from '../../observe/types.ts';
 import { originIn } from '../recovery/restore-conflict.ts';
 import { action, firstOf, type Outcome, type Rule, skip } from '../rule.ts';
-import { type ClusterView, type Instance, isForeign, ref } from '../view/cluster-view.ts';
+import { type ClusterView, type Instance, isForeign, ref, reportOfLeader } from '../view/cluster-view.ts';
+import { assignsRevisions, holdsCopy } from '../view/restored-volumes.ts';
 
 export const markVolumes: Rule = (view) => firstOf(view.instances.map((instance) => mark(view, instance)));
 
@@ -25,12 +27,13 @@ function mark(view: ClusterView, instance: Instance): Outcome {
   const clusterId = status.cluster_id ?? (instance.isMember ? (view.configuration?.cluster_id ?? null) : null);
   const memberId = status.member_id ?? idOf(instance) ?? (clusterId === null ? null : volume.memberId);
   const restoredFrom = clusterId === null ? null : originIn(view, clusterId);
+  const copyMarks = holdsCopy(view, instance) ? marksOfCopy(view) : {};
   const isMarked =
     volume.incarnation === status.incarnation &&
     volume.clusterId === clusterId &&
     volume.memberId === memberId &&
     volume.restoredFrom === restoredFrom &&
-    volume.isOriginal !== false &&
+    (copyMarks.isCopy ? volume.isCopy === true : volume.isOriginal !== false) &&
     volume.home === homeOf(view.cluster) &&
     (!isOwned || volume.ownerUid === view.cluster.metadata.uid);
   if (isMarked) return skip;
@@ -43,10 +46,18 @@ function mark(view: ClusterView, instance: Instance): Outcome {
       memberId,
       restoredFrom,
       ...(isOwned ? {} : { isBorrowed: true }),
+      ...copyMarks,
     },
     volume.name,
     `it holds incarnation ${status.incarnation}${memberId === null ? '' : `, member ${memberId}`}`,
   );
+}
+
+/** A copy remains one until a quorum serves, because a member alone may not have applied its whole log. */
+function marksOfCopy({ configuration, leader, nowMs }: ClusterView): { isCopy?: true; minRevision?: number } {
+  const report = configuration === null ? null : reportOfLeader(leader);
+  if (report?.revision === undefined) return { isCopy: true };
+  return assignsRevisions(report) ? { minRevision: restoredRevision(report.revision, Math.floor(nowMs)) } : {};
 }
 
 /**

@@ -7,6 +7,7 @@ import { refusalWithAdvice } from '../../api/refused-write.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import { findPendingAuthentication } from '../../decide/lifecycle/authentication.ts';
 import { endangeredData } from '../../decide/view/last-copy.ts';
+import { mayReuseRevisions, oldMembersAdvice } from '../../decide/view/restored-volumes.ts';
 import { isAttempting } from '../../decide/view/rollout-state.ts';
 import type { Facts } from '../facts.ts';
 import { available } from './available.ts';
@@ -34,6 +35,7 @@ export const ready: Finder = (facts) =>
   scaling(facts) ??
   outdated(facts) ??
   notReady(facts) ??
+  revisionPending(facts) ??
   authenticationPending(facts) ??
   storageNotReady(facts) ??
   restrictionRefused(facts) ??
@@ -72,6 +74,14 @@ function recovering({ recovery }: Facts): Finding | null {
 function unavailable(facts: Facts): Finding | null {
   const finding = available(facts);
   return finding.status === 'True' ? null : finding;
+}
+
+function revisionPending({ view }: Facts): Finding | null {
+  if (!mayReuseRevisions(view)) return null;
+  const advice = oldMembersAdvice(view);
+  const message =
+    'The volumes were restored from copies, and the cluster reuses revisions until the operator has raised them.';
+  return no('RaisingRevision', advice === null ? message : `${message} ${wholeSentence(advice)}`);
 }
 
 function authenticationPending({ view }: Facts): Finding | null {

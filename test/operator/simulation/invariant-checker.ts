@@ -81,6 +81,9 @@ export class InvariantChecker {
     if (alive !== spec.replicas) members.problems.push(`Ready is True with ${alive} of ${spec.replicas} voters`);
     if (spec.authentication === 'Enabled' && members.rafts.get(clusterID)?.isAuthEnabled !== true)
       members.problems.push('Ready is True while authentication is disabled');
+    const revision = members.rafts.get(clusterID)?.revision ?? 0;
+    if (revision < (members.lostRevisions.get(clusterID) ?? 0))
+      members.problems.push(`Ready is True at revision ${revision}, whose successors clients have seen before`);
   }
 
   /**

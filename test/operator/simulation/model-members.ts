@@ -9,6 +9,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ApiBootstrap, ApiCluster, ApiMember } from '../../../client/api/membership.ts';
 import type { ApiStatus } from '../../../client/api/status.ts';
 import { QuorateError } from '../../../client/errors.ts';
+import { NEWEST_FORMAT } from '../../../node/formats/data-formats.ts';
 import type { Members } from '../../../operator/members/types.ts';
 import { copy } from './object-store.ts';
 
@@ -28,6 +29,7 @@ export type Raft = {
   leader: number;
   term: number;
   isAuthEnabled?: boolean;
+  revision: number;
 };
 
 const STEPS_UNREADY = 3;
@@ -41,6 +43,8 @@ export class ModelMembers {
   /** The number of quorum recoveries that the user acknowledged, and the number performed. */
   consents = 0;
   recoveries = 0;
+  /** The last revision that clients saw before the disks were rolled back, by cluster ID. */
+  readonly lostRevisions = new Map<string, number>();
   /** The data size of each member; null if members do not report disk usage. */
   dataBytes: number | null = null;
   /** The data format of the cluster. */
@@ -136,7 +140,7 @@ export class ModelMembers {
       this.directories.set(uid, { incarnation, grant: { clusterId, id: index + 1 }, hasState: true, isDamaged: false });
       return { id: index + 1, name, peer_address: addressOf(name), incarnation, role: 'Voter' };
     });
-    this.rafts.set(clusterId, { configIndex: 1, members, nextId: members.length + 1, leader: 1, term: 1 });
+    this.rafts.set(clusterId, { configIndex: 1, members, nextId: members.length + 1, leader: 1, term: 1, revision: 1 });
     return members;
   }
 
@@ -168,7 +172,7 @@ export class ModelMembers {
       peer_address: addressOf(name),
       client_url: '',
       version: '1.0.0',
-      format: 1,
+      format: this.withOldImage.has(name) ? 1 : NEWEST_FORMAT,
       state: 'Parked',
       uptime_seconds: 1,
     };
@@ -195,6 +199,7 @@ export class ModelMembers {
       commit: 10,
       applied: 10,
       last_index: 10,
+      revision: raft.revision,
       config_index: raft.configIndex,
       members: raft.members,
       cluster_format: this.dataFormat,
@@ -295,6 +300,16 @@ export class ModelMembers {
           raft.leader = to;
           raft.term++;
         }),
+      raiseRevision: (names, revision) =>
+        injector(() => {
+          const { id, raft } = this.#agreed(names);
+          if (this.sourceClusterId !== null) throw refusal('follower');
+          if (raft.members.some(({ name }) => this.withOldImage.has(name))) throw refusal('invalid_request');
+          if (revision <= raft.revision) return;
+          if (this.lostRevisions.size === 0)
+            this.problems.push(`cluster ${id} loses its history although no volume was restored`);
+          raft.revision = revision;
+        }),
       users: (names) => {
         const setAuthentication = (isEnabled: boolean) =>
           injector(() => {
@@ -326,6 +341,7 @@ export class ModelMembers {
         nextId: record.founders.length + 1,
         leader: self.id,
         term: 1,
+        revision: 1,
       });
       // Another cluster counts only while a volume belongs to it.
       const isElsewhere = [...this.directories.values()].some(
@@ -365,7 +381,14 @@ export class ModelMembers {
       role: 'Voter',
     };
     const nextId = (this.rafts.get(former)?.nextId ?? id) + 1;
-    this.rafts.set(clusterId, { configIndex: 1, members: [self], nextId, leader: id, term: 1 });
+    this.rafts.set(clusterId, {
+      configIndex: 1,
+      members: [self],
+      nextId,
+      leader: id,
+      term: 1,
+      revision: this.rafts.get(former)?.revision ?? 1,
+    });
     this.recoveries += 1;
     if (this.recoveries > this.consents) this.problems.push('a quorum recovery ran without consent');
   }

@@ -315,6 +315,7 @@ class Run {
         [annotations.clusterId]: FORMER,
         [annotations.memberId]: String(id),
         [annotations.ownerUid]: 'former',
+        [annotations.claimUid]: volumes[id - 1]!.uid,
       };
       this.#store.patch('PersistentVolumeClaim', NAMESPACE, volumeName(name), { metadata: { annotations: marks } });
     }

@@ -57,6 +57,17 @@ export async function restoreVolumesLate(stage: AdminStage): Promise<void> {
   assert.equal(stage.cluster.status().clusterID, backup.clusterId, 'the restored cluster has another ID');
 }
 
+/** Creates the claims from snapshots, without their annotations, as the manual describes. */
+export async function restoreSnapshots(stage: AdminStage): Promise<void> {
+  const spec = stage.cluster.spec();
+  const backup = await backUpAndLose(stage);
+  for (const claim of backup.objects.filter(({ kind }) => kind === CLAIM))
+    restore(stage, backup, { ...claim, metadata: { ...claim.metadata, annotations: {} } });
+  createCluster(stage, { ...spec, bootstrap: undefined });
+  await stage.settle();
+  assert.equal(stage.cluster.status().clusterID, backup.clusterId, 'the restored cluster has another ID');
+}
+
 /** Starts a RaftCluster on copies of another one's volumes. Its members would contact the original members. */
 export async function cloneCluster(stage: AdminStage): Promise<void> {
   const { store, cluster, editSpec, settle } = stage;
@@ -91,6 +102,7 @@ async function backUpAndLose(stage: AdminStage): Promise<Backup> {
   stage.editSpec({ readReplicas: stage.pick([0, 1]) });
   await stage.settle();
   await deleteNamespace(stage);
+  members.lostRevisions.set(clusterId, members.rafts.get(clusterId)!.revision + 1);
   members.rafts.set(clusterId, backup.raft);
   return backup;
 }

@@ -159,6 +159,18 @@ const bugs: readonly (readonly [name: string, task: TaskName, bug: Options, prob
     seeingIn('pod', () => ({ foreignInitContainer: undefined })),
     /just restored/,
   ],
+  [
+    'overlooks a copied claim',
+    'restoreNamespace',
+    seeingIn('volume', () => ({ isCopy: undefined })),
+    /clients have seen/,
+  ],
+  [
+    'never raises the revision',
+    'restoreSnapshots',
+    seeingIn('volume', () => ({ minRevision: 0 })),
+    /were restored from copies/,
+  ],
   ['starts a clone', 'cloneCluster', seeingIn('volume', () => ({ home: KEY })), /clone are started/],
   ['keeps owner references under protection', 'deleteInForeground', keepsOwnerReferences, /has deletion protection/],
   [

@@ -10,7 +10,7 @@ import { holdPods } from './held-pods.ts';
 import { loseNodes } from './node-loss.ts';
 import { changeNodePool, cutOffNode, fillNodes } from './node-pools.ts';
 import { upgradeNodes } from './node-upgrade.ts';
-import { cloneCluster, restoreNamespace, restoreVolumesLate } from './restores.ts';
+import { cloneCluster, restoreNamespace, restoreSnapshots, restoreVolumesLate } from './restores.ts';
 import { requireAuthentication, rollOperatorBack } from './settings.ts';
 import type { AdminStage } from './stage.ts';
 
@@ -32,6 +32,7 @@ export const taskNames = [
   'fillNodes',
   'holdPods',
   'cutOffNode',
+  'restoreSnapshots',
 ] as const;
 
 /** `loseNodes`, `upgradeNodes` and `cutOffOperator` each need a cluster of their own. */
@@ -40,6 +41,7 @@ export type TaskName = (typeof taskNames)[number] | 'loseNodes' | 'upgradeNodes'
 export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<void>>> = {
   restoreNamespace,
   restoreVolumesLate,
+  restoreSnapshots,
   cloneCluster,
   deleteInForeground,
   reuseClaimName,

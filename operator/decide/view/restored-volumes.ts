@@ -1,0 +1,58 @@
+/**
+ * Recognizes volumes that were restored from copies. Their cluster may have lost writes, and would reuse the revisions
+ * of those writes.
+ *
+ * The evidence is always on the claim, so it survives an operator crash and the loss of the status. The write that makes
+ * a copy an original also records the revision to skip to, and that annotation stays.
+ */
+import type { ApiStatus } from '../../../client/api/status.ts';
+import { RAISE_REVISION_FORMAT } from '../../../node/formats/data-formats.ts';
+import { annotations } from '../../api/names.ts';
+import { listed } from '../../api/sentence.ts';
+import type { VolumeView } from '../../observe/types.ts';
+import type { ClusterView, Instance } from './cluster-view.ts';
+
+/** Whether a claim has a member's data that was written under another claim. */
+export function holdsCopy(view: ClusterView, { volume, status, isMember }: Instance): boolean {
+  if (volume === null || status?.cluster_id === undefined) return false;
+  // The cluster does not use the data of a removed member.
+  if (view.configuration !== null && !isMember) return false;
+  // The operator annotates its own claims before their members receive any data.
+  return volume.incarnation === null ? !isImported(view, volume) : volume.isCopy === true;
+}
+
+/** An import continues etcd's revisions. Its claims precede the RaftCluster, or at least the end of its bootstrap. */
+function isImported({ cluster, spec, observed }: ClusterView, { createdMs = 0 }: VolumeView): boolean {
+  if (spec.bootstrap?.etcd === undefined) return false;
+  return observed.origin.kind !== 'Marked' || createdMs <= Date.parse(cluster.metadata.creationTimestamp);
+}
+
+/** A standby takes its revisions from its source, and a fenced cluster assigns none. */
+export function assignsRevisions({ following, replication }: ApiStatus): boolean {
+  return following === undefined && replication?.state !== 'AwaitingSource';
+}
+
+/** The revision that the cluster has yet to skip to; null if there is none. */
+export function pendingRevision({ instances }: ClusterView): number | null {
+  const members = instances.filter(({ isMember }) => isMember);
+  const reports = members.flatMap(({ reported }) => (reported?.revision === undefined ? [] : [reported]));
+  const wanted = Math.max(0, ...members.map(({ volume }) => volume?.minRevision ?? 0));
+  const isPending = reports.some(assignsRevisions) && reports.every(({ revision }) => revision! < wanted);
+  return isPending ? wanted : null;
+}
+
+export function mayReuseRevisions(view: ClusterView): boolean {
+  return pendingRevision(view) !== null || view.instances.some((instance) => holdsCopy(view, instance));
+}
+
+/** What the user must do if members are too old to raise the revision; null if none is known to be. */
+export function oldMembersAdvice({ instances }: ClusterView): string | null {
+  const names = instances
+    .filter(({ isMember, status }) => isMember && status !== null && status.format < RAISE_REVISION_FORMAT)
+    .map(({ name }) => name);
+  if (names.length === 0) return null;
+  return (
+    `the version of ${listed(names)} cannot raise the revision: set spec.image to 0.12.0 or later, or, if no client ` +
+    `remembers a revision from before the restore, remove the annotation ${annotations.minRevision} from the claims`
+  );
+}

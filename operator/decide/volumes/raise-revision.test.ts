@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ApiStatus } from '../../../client/api/status.ts';
+import { restoredRevision } from '../../../node/formats/revision-clock.ts';
+import { annotations, labels } from '../../api/names.ts';
+import type { RaftClusterSpecInput } from '../../api/types.ts';
+import type { Observed, VolumeView } from '../../observe/types.ts';
+import { volumeView } from '../../observe/volume-view.ts';
+import { statusOf } from '../../status/status-of.ts';
+import { clusterOf, ledSlots, settledOf, startMs, volumeOf } from '../../status/testing/healthy.ts';
+import { decide } from '../decide.ts';
+import { viewOf } from '../view/cluster-view.ts';
+
+const RAISED = restoredRevision(7, startMs);
+const bare = { incarnation: null, clusterId: null, memberId: null, createdMs: startMs };
+const copied = { isOriginal: false, isCopy: true } as const;
+const marked = { isOriginal: true, minRevision: RAISED };
+
+type Scene = { readonly spec?: RaftClusterSpecInput; readonly report?: Partial<ApiStatus> } & Partial<Observed>;
+
+/** Reconciles a cluster at revision 7 whose second claim has these fields. */
+function reconcile(volume: Partial<VolumeView>, { spec = {}, report = {}, ...observed }: Scene = {}) {
+  const slots = ledSlots([1, { volume: volumeOf(1, volume) }]).map((slot) => {
+    assert.ok(slot.report?.kind === 'Answered');
+    return {
+      ...slot,
+      report: { ...slot.report, status: { ...slot.report.status, revision: 7, format: 8, ...report } },
+    };
+  });
+  const view = viewOf(settledOf(spec, {}, { slots, ...observed }));
+  const decision = decide(view);
+  const ready = statusOf(view, decision, view.status).conditions!.find(({ type }) => type === 'Ready')!;
+  return { action: decision.action, ready };
+}
+
+function copyMarks(volume: Partial<VolumeView>, scene: Scene = {}) {
+  const { action } = reconcile(volume, scene);
+  assert.ok(action?.kind === 'MarkVolume', `the action is ${action?.kind}`);
+  return action.isCopy ? 'Copy' : (action.minRevision ?? 'Original');
+}
+
+test('a cluster on a copied claim is not Ready until it has skipped to the revision on that claim', () => {
+  for (const volume of [bare, copied]) assert.equal(copyMarks(volume), RAISED);
+  assert.deepEqual(reconcile(marked).action, { kind: 'RaiseRevision', revision: RAISED });
+  for (const volume of [bare, copied, marked]) assert.equal(reconcile(volume).ready.reason, 'RaisingRevision');
+  const done = reconcile(marked, { report: { revision: RAISED } });
+  assert.deepEqual([done.action, done.ready.reason], [null, 'Healthy']);
+});
+
+test('a claim stays a copy until a quorum serves', () => {
+  assert.equal(copyMarks(bare, { configuration: null }), 'Copy');
+  assert.equal(reconcile(copied, { configuration: null }).action?.kind, undefined);
+});
+
+test('a standby and a fenced cluster keep their revision', () => {
+  const scene = { report: { following: 'c2' } };
+  assert.equal(copyMarks(copied, scene), 'Original');
+  assert.notEqual(reconcile(marked, scene).action?.kind, 'RaiseRevision');
+});
+
+test('an import from etcd keeps its revision, but a later restore of its volumes does not', () => {
+  const spec = { bootstrap: { etcd: {} } };
+  assert.equal(copyMarks(bare, { spec, origin: { kind: 'Unmarked' } }), 'Original');
+  assert.equal(copyMarks({ ...bare, createdMs: 0 }, { spec, origin: { kind: 'Marked' } }), 'Original');
+  assert.equal(copyMarks(bare, { spec, origin: { kind: 'Marked' } }), RAISED);
+  assert.equal(copyMarks(copied, { spec, origin: { kind: 'Unmarked' } }), RAISED);
+});
+
+test('members that cannot raise the revision keep the cluster from becoming Ready, and can be upgraded', () => {
+  const report = { format: 7 };
+  const { action, ready } = reconcile(marked, { report });
+  assert.deepEqual([action, ready.reason], [null, 'RaisingRevision']);
+  assert.match(ready.message, /set spec.image to 0.12.0 or later/);
+  assert.notEqual(reconcile(marked, { report, spec: { image: 'quorate:1.0.1' } }).action, null);
+});
+
+test('a claim without a recorded UID is a copy unless it was annotated for this RaftCluster', () => {
+  const isCopy = (known: object) => {
+    const metadata = {
+      ...{ name: 'data-db-0', uid: 'u', resourceVersion: '1', labels: { [labels.cluster]: 'db' } },
+      annotations: { [annotations.incarnation]: 'i0', ...known },
+    };
+    const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata };
+    return volumeView(claim, clusterOf(), 'NotKnown', { kind: 'OnNetwork' }).isCopy === true;
+  };
+  assert.equal(isCopy({ [annotations.ownerUid]: 'cluster-uid' }), false);
+  assert.equal(isCopy({ [annotations.ownerUid]: 'former' }), true);
+  assert.equal(isCopy({ [annotations.ownerUid]: 'former', [annotations.claimUid]: 'u' }), false);
+  assert.equal(isCopy({ [annotations.ownerUid]: 'cluster-uid', [annotations.claimUid]: 'copy' }), true);
+});
