@@ -9,6 +9,10 @@ test('quorate status says whether a cluster is a standby or fenced, and why its 
     replicationLine({ following: 'c2', replication: { state: 'Fenced', complete: true, epoch: 0 } })!,
     /fenced.*c2/,
   );
+  assert.match(
+    replicationLine({ following: 'c2', replication: { state: 'Fenced', complete: true, epoch: 0, replaced: true } })!,
+    /replaced by cluster c2/,
+  );
   const synced = { revision: 9, time: '2026-01-01T00:00:00.000Z' };
   assert.equal(
     replicationLine({

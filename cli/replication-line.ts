@@ -34,6 +34,8 @@ function stateOf(source: string | undefined, replication: ApiStatus['replication
     case 'Promoted':
       return `promoted in place of cluster ${replication?.promotion?.source}`;
     case 'Fenced':
+      if (replication?.replaced)
+        return `replaced by cluster ${source}; fenced, and serves only serializable and past reads`;
       return `fenced and read-only, in favor of cluster ${source}`;
   }
 }

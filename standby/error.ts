@@ -22,6 +22,15 @@ export class SourceIncomplete extends SourceUnavailable {
   }
 }
 
+/** The source serves no watches until a failback makes it a standby of its successor. */
+export class SourceReplaced extends FollowError {
+  constructor(successor: string) {
+    super(
+      `the source was replaced by cluster ${successor}, whose writes do not reach this standby. Make the source follow that cluster, or create a standby of that cluster`,
+    );
+  }
+}
+
 export class SourceCompacted extends Error {
   constructor(revision: number) {
     super(`the source has compacted revision ${revision}`);

@@ -3,9 +3,11 @@
  * failover writes it after comparing the two clusters, because the successor soon compacts the evidence. The user can
  * also give it, with `--allow-recopy`. It is stored with the data that it covers, so a rollback removes both.
  *
- * The note uses the opaque field `source_process`, which members of all releases accept while they are fenced.
+ * The note uses the opaque field `source_process`, which members of all releases accept while they are fenced. It also
+ * marks the cluster as replaced.
  */
 import type { ApiFollowed } from '../client/api/replication.ts';
+import { failbackNote } from '../node/store/replication/replaced.ts';
 import { type ClusterAdmin, replicationOf } from './cluster.ts';
 import type { SourceConnection } from './source.ts';
 
@@ -48,5 +50,5 @@ export function hasUsersOf(former: ApiFollowed, successor: ApiFollowed): boolean
 }
 
 function noteFor({ source, revision, auth_revision }: ApiFollowed): string {
-  return `failback:${source}:${revision}:${auth_revision}`;
+  return failbackNote(source ?? '', revision, auth_revision);
 }

@@ -13,7 +13,8 @@ import { hasUsersOf, isFailbackApproved } from './failback-approval.ts';
 import type { Session } from './session.ts';
 import { vanishedKeys } from './vanished-keys.ts';
 
-const ADVICE = 'Copy what you need from this cluster, and then follow with a new, empty cluster';
+const ADVICE =
+  'Copy what you need from this cluster (quorate export --serializable), and then follow with a new, empty cluster';
 
 export type FormerPrimary = {
   readonly id: string;

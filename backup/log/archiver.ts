@@ -109,7 +109,9 @@ export async function archiveLog(options: FollowOptions): Promise<void> {
  */
 function isRetryable(error: unknown): boolean {
   // The code `follower` is temporary too: a standby cluster rejects snapshot requests with it until the standby has a
-  // complete copy of its source. A member returns `internal` if it fails to read a file, for example.
-  if (error instanceof QuorateError) return isTransientError(error) || ['follower', 'internal'].includes(error.code);
+  // complete copy of its source. `replaced` lasts until a failback. A member returns `internal` if it
+  // fails to read a file, for example.
+  if (error instanceof QuorateError)
+    return isTransientError(error) || ['follower', 'replaced', 'internal'].includes(error.code);
   return !(error instanceof PermanentError || error instanceof NewerFormat);
 }

@@ -10,11 +10,17 @@ import { Progress } from '../terminal/output.ts';
 import { unicodeEscapes } from '../terminal/printable.ts';
 import { parsePositive } from '../terminal/values.ts';
 
+type ExportOptions = ConnectionOptions & { readonly revision?: number; readonly serializable?: true };
+
 export function define(command: Command): void {
   addConnectionOptions(
     command
       .argument('[PREFIX]', 'export the keys that start with PREFIX (default: all keys)', '')
       .option('--revision <N>', 'export this past revision', parsePositive)
+      .option(
+        '--serializable',
+        'read the local state of a member; possibly stale, but also works on a replaced cluster',
+      )
       .addHelpText(
         'after',
         `
@@ -30,14 +36,15 @@ Examples:
   );
 }
 
-async function exportKeys(prefix: string, options: ConnectionOptions & { revision?: number }): Promise<void> {
+async function exportKeys(prefix: string, options: ExportOptions): Promise<void> {
   const client = await connect(options);
   // A progress line would overwrite the keys on a terminal.
   const progress = process.stdout.isTTY ? null : new Progress();
   let { revision } = options;
+  const consistency = options.serializable ? 'serializable' : 'linearizable';
   let exported = 0;
   try {
-    for await (const page of client.pages({ prefix, revision })) {
+    for await (const page of client.pages({ prefix, revision, consistency })) {
       revision ??= page.revision;
       if (exported === 0) await writeLines([{ ...EXPORT_BEGIN, ...jsonField('prefix', prefix), revision }]);
       await writeLines(page.items);

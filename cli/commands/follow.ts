@@ -128,11 +128,10 @@ async function follow(
   const advice = formerSource(kind, endpoints, options.endpoints);
   if (options.json) {
     if (kind !== 'Quorate') process.stderr.write(`warning: ${advice}\n`);
-    return printJson({ revision, pause_ms: Math.round(pauseMs) });
+    return printJson({ revision, pause_ms: pauseMs === null ? null : Math.round(pauseMs) });
   }
-  onMessage(
-    `the cluster has taken over at revision ${revision}, after a pause of ${Math.round(pauseMs)} ms for writers`,
-  );
+  const pause = pauseMs === null ? '' : `, after a pause of ${Math.round(pauseMs)} ms for writers`;
+  onMessage(`the cluster has taken over at revision ${revision}${pause}`);
   onMessage(advice);
 }
 

@@ -47,6 +47,7 @@ export type ApiErrorCode =
   | 'transfer_failed'
   | 'not_parked'
   | 'follower'
+  | 'replaced'
   | 'revision_mismatch'
   | 'limit_reached'
   // 410

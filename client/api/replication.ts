@@ -45,11 +45,15 @@ export type ApiReplication = {
   complete: boolean;
   /** The sequence number of the current `quorate follow` session. */
   epoch: number;
+  /** In the state `Fenced`: the number of the switchover attempt that raised the fence. */
+  attempt?: number;
+  /** In the state `Fenced`: the successor was promoted, so the cluster refuses linearizable reads and watches. */
+  replaced?: true;
   /** When the `quorate follow` process last reported, in RFC 3339. */
   active_at?: string;
   /** The last error of the `quorate follow` process. It is cleared when replication makes progress again. */
   problem?: string;
-  /** Identifies the source's server process whose history `quorate follow` last verified, or an approved failback. */
+  /** Identifies the source's server process whose history `quorate follow` last verified, or holds its note on a fenced cluster. */
   source_process?: string;
   /** Set by `quorate follow --allow-recopy`, and cleared when the standby is in sync again. */
   may_recopy?: true;

@@ -120,6 +120,8 @@ export class CallBudget {
   #inDoubtSince: Instant | null = null;
   #failureCount = 0;
   #unseenUploadCount = 0;
+  /** How many attempts in a row have reached a replaced cluster. */
+  #replacedCount = 0;
 
   constructor(client: TimeoutOptions, call: Call, startedAtMs: number) {
     this.timeouts = resolveTimeouts(client, call);
@@ -145,6 +147,7 @@ export class CallBudget {
   resetAttempts(): void {
     this.#failureCount = 0;
     this.#unseenUploadCount = 0;
+    this.#replacedCount = 0;
   }
 
   /** Call this just before sending, because the process may have been suspended during any wait. */
@@ -173,7 +176,10 @@ export class CallBudget {
     if (isVerdict(error)) this.#inDoubtSince = null;
     else if (certainty === 'Unknown' && isWrite) this.#inDoubtSince ??= report.startedAt;
 
-    if (certainty === 'Final' || (certainty === 'Unknown' && !isRepeatable)) return { kind: 'NotRetryable' };
+    this.#replacedCount = error.code === 'replaced' ? this.#replacedCount + 1 : 0;
+    // Another endpoint may belong to the successor.
+    const isFinal = error.code === 'replaced' ? this.#replacedCount >= endpointCount : certainty === 'Final';
+    if (isFinal || (certainty === 'Unknown' && !isRepeatable)) return { kind: 'NotRetryable' };
     const delayMs = delayBeforeRetryMs(failure, this.#failureCount, endpointCount, random);
     const areAllSilent = !this.#hasResponse && this.#failureCount >= endpointCount;
     const allowedMs = areAllSilent ? this.timeouts.silenceMs : this.timeouts.call.durationMs;

@@ -24,6 +24,32 @@ test('a call fails over after a refused connection, and later calls start at the
   assert.deepEqual(retried, ['unreachable']);
 });
 
+test('a read leaves a replaced cluster for the next endpoint, and fails once all endpoints belong to it', async () => {
+  await using old = await FakeMember.start(failure(409, 'replaced'));
+  await using alsoOld = await FakeMember.start(failure(409, 'replaced'));
+  await using successor = await FakeMember.start(
+    inTurn(failure(503, 'not_ready'), json(200, { revision: 7, items: [], count: 3, more: false })),
+  );
+  await assert.rejects(createClient({ endpoints: [old.url, alsoOld.url] }).count(), { code: 'replaced' });
+  assert.deepEqual([old.asked.length, alsoOld.asked.length], [1, 1]);
+  assert.equal(await createClient({ endpoints: [old.url, successor.url, alsoOld.url] }).count(), 3);
+});
+
+test('a read that runs out of time names the replacement only if no other cluster has responded', async (t) => {
+  let nowMs = 0;
+  t.mock.method(performance, 'now', () => nowMs);
+  const fetch = async (url: unknown): Promise<Response> => {
+    nowMs += 20_000;
+    const code = new URL(String(url)).hostname;
+    if (code === 'down') throw new TypeError('fetch failed');
+    return Response.json({ error: { code, message: code } }, { status: code === 'replaced' ? 409 : 503 });
+  };
+  const count = (...hosts: string[]) =>
+    createClient({ endpoints: hosts.map((host) => `http://${host}`), fetch }).count();
+  await assert.rejects(count('replaced', 'down', 'down'), { code: 'replaced' });
+  await assert.rejects(count('parked', 'down', 'replaced'), { code: 'parked' });
+});
+
 test('a write whose connection broke is retried on another member with the same idempotency key', async () => {
   await using first = await FakeMember.start(hangUp);
   await using second = await FakeMember.start(inTurn(failure(504, 'outcome_unknown'), put));

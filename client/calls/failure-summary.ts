@@ -20,8 +20,12 @@ export class FailureSummary {
   }
 
   explain(last: QuorateError): QuorateError {
-    if (last.code !== 'unreachable') return last;
     const errors = [...this.#errorsByEndpoint.values()];
+    const replaced = errors.find(({ code }) => code === 'replaced');
+    // `replaced` ends a watch, which must outlast an outage of a successor that responds.
+    if (replaced !== undefined)
+      return errors.find(({ code }) => code !== 'replaced' && code !== 'unreachable') ?? replaced;
+    if (last.code !== 'unreachable') return last;
     const reasons = errors.map(({ message }) => message);
     const { hasResponse, timeouts } = this.#budget;
     const timeoutMs = timeouts.call.durationMs;

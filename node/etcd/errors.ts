@@ -126,6 +126,8 @@ export function errorOfCode(code: ApiErrorCode | StoreErrorCode, message: string
     const { code: status, message: text } = etcdError(code === 'limit_reached' ? 'noSpace' : 'tooManyRequests');
     return new GrpcError(status, `${text}: ${message}`);
   }
+  // Clients retry this status on their next endpoint, and `quorate follow` waits for a failback.
+  if (code === 'replaced') return new GrpcError(Code.Unavailable, `etcdserver: ${message}`);
   if (code === 'follower') return new GrpcError(Code.FailedPrecondition, `etcdserver: ${message}`);
   return new GrpcError(code === 'invalid_request' ? Code.InvalidArgument : Code.Unknown, `etcdserver: ${message}`);
 }

@@ -85,6 +85,8 @@ export type StoreStatus = {
   /** Whether every call requires an authenticated user. */
   readonly isAuthEnabled: boolean;
   readonly replication: Replication;
+  /** Whether another cluster has replaced this one. */
+  readonly isReplaced: boolean;
 };
 
 export type PeerStatus = Pick<PeerProgress, 'id' | 'match' | 'next' | 'state'> & {

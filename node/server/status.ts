@@ -3,6 +3,7 @@ import type { Identity } from '../data-directory/types.ts';
 import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import type { RaftStatus } from '../raft/types.ts';
 import { isVoter } from '../store/membership.ts';
+import { successorOf } from '../store/replication/replaced.ts';
 import type { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';
 import { isQuorumCritical } from './leader/membership-guard.ts';
@@ -92,8 +93,17 @@ function runningStatus(replica: Replica, options: MemberOptions) {
   };
 }
 
-function storeStatus({ format, revision, compactedRevision, corrupt, auth, replication }: Store): StoreStatus {
-  return { format, revision, compactedRevision, corruptMembers: corrupt, isAuthEnabled: auth.isEnabled, replication };
+function storeStatus(store: Store): StoreStatus {
+  const { format, revision, compactedRevision, corrupt, auth, replication } = store;
+  return {
+    format,
+    revision,
+    compactedRevision,
+    corruptMembers: corrupt,
+    isAuthEnabled: auth.isEnabled,
+    replication,
+    isReplaced: successorOf(store) !== null,
+  };
 }
 
 export function peersOf(replica: Replica, raft: RaftStatus): PeerStatus[] {

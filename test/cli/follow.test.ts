@@ -27,6 +27,12 @@ test('two regions switch over without data loss, and the former source rejects w
   assert.equal(switched.code, 0, switched.stderr);
   const { revision } = JSON.parse(switched.stdout.trim().split('\n').at(-1)!) as { revision: number };
   await assert.rejects(ours.put('a', '2'), { code: 'follower' });
+  const atFormer = (...args: string[]) => run([...args, `--endpoints=${hereUrl}`]);
+  for (const { code, stdout, stderr } of await Promise.all([atFormer('status'), atFormer('export')])) {
+    assert.equal(code, 1);
+    assert.match(stdout + stderr, /replaced by cluster [0-9a-f]{16}/);
+  }
+  assert.match((await atFormer('export', '--serializable')).stdout, /"counted"/);
   const kept = await theirs.get('a');
   assert.deepEqual([kept?.value, kept?.createRevision, kept?.lease], ['1', 2, lease.id]);
   const next = await theirs.put('counted', 'on');
@@ -34,7 +40,10 @@ test('two regions switch over without data loss, and the former source rejects w
 
   // The former source is now the standby.
   await using following = start(['follow', thereUrl, `--endpoints=${hereUrl}`]);
-  await until('the write to arrive', async () => ((await ours.get('counted'))?.value === 'on' ? true : null));
+  await until('the write to arrive', async () =>
+    (await ours.get('counted', { consistency: 'serializable' }))?.value === 'on' ? true : null,
+  );
+  assert.equal((await ours.get('counted'))?.value, 'on');
   const metrics = await (await fetch(`${hereUrl}/metrics`)).text();
   assert.match(metrics, /^quorate_follow_behind_seconds [\d.e-]+$/m);
   following.child.kill('SIGTERM');
@@ -51,6 +60,7 @@ test('two regions switch over without data loss, and the former source rejects w
   await alone.printed(/the former source is back, and accepts no more writes\. 1 of its revisions/);
   assert.equal((await alone.ended).code, 0);
   await assert.rejects(theirs.put('a', 'stale'), { code: 'follower' });
+  await assert.rejects(theirs.get('a'), { code: 'replaced' });
 });
 
 test('a cluster that is bootstrapped as a standby refuses writes and is not ready until it has a copy', async (t) => {

@@ -43,6 +43,9 @@ test('a standby follows a cluster under write load, and has all acknowledged wri
   assert.ok(kept >= acknowledged, `${acknowledged} writes were acknowledged, and ${kept} are there`);
   assert.equal(await put(standby), 200);
   assert.equal(await put(first), 409);
+  await untilCluster(first, 'it to report its replacement', ({ status }) =>
+    status.conditions.some(({ reason }: { reason: string }) => reason === 'ClusterReplaced'),
+  );
   await isSettled(standby);
   await eventually(
     'the pod that followed to go',

@@ -107,7 +107,7 @@ export class Traffic {
     const report = await eventually('the writes to be refused', 120_000, async () =>
       (await this.#reported()).find((news) => news.kind === 'Ended'),
     );
-    assert.match(report.why ?? '', /^(?:lease \d+: )?this cluster follows cluster /);
+    assert.match(report.why ?? '', /^(?:lease \d+: )?this cluster (?:follows|was replaced by) cluster /);
     return report.writes;
   }
 

@@ -30,16 +30,18 @@ export class Commands {
   }
 
   follow(source: Site, standby: Site, mode: FollowOptions['mode']): Run {
-    return this.#start(`${mode} ${source.name} to ${standby.name}`, source, standby, (common) =>
-      follow({
+    return this.#start(`${mode} ${source.name} to ${standby.name}`, source, standby, async (common) => {
+      const startMs = this.#world.wallMs;
+      const switched = await follow({
         ...common,
         mode,
         connectTimeoutMs: 20_000,
         tuning: this.#tuning,
         onWarning: () => {},
         onProgress: () => {},
-      }),
-    );
+      });
+      if (switched !== null) this.#invariants.checkMarked(source, startMs);
+    });
   }
 
   failOver(source: Site, standby: Site, acceptsIncomplete: boolean): Run {
@@ -51,6 +53,7 @@ export class Commands {
       };
       await failOver({ ...common, onMessage, acceptsIncomplete, confirm: async (text) => common.onMessage(text) });
       if (common.signal.aborted) return;
+      this.#invariants.checkMarked(source, startMs);
       this.#invariants.unfenced.delete(standby);
       this.#invariants.checkWriters();
     });

@@ -39,6 +39,8 @@ function connectionTo(process: Process, site: Site, onAlarm: () => void): Source
   };
   const readCompleteCopy = <T>(read: () => T | Promise<T>): Promise<T> =>
     call(() => (isIncomplete(store.replication) ? Promise.reject(new SourceIncomplete()) : read()));
+  const readCurrent = <T>(read: () => T | Promise<T>): Promise<T> =>
+    call(() => (site.isReplaced ? Promise.reject(new SourceUnavailable(`${site.name} was replaced`)) : read()));
   return {
     position: () => readCompleteCopy(() => ({ clusterId: site.id, revision: store.revision })),
     role: () => readCompleteCopy(() => followedToJson(store)),
@@ -46,8 +48,8 @@ function connectionTo(process: Process, site: Site, onAlarm: () => void): Source
     isQuorate: async () => site.kind === 'Quorate',
     startTime: () => call(() => (site.hasMetrics ? String(generation) : null)),
     authStatus: () => call(() => ({ revision: store.auth.revision, isEnabled: store.auth.isEnabled })),
-    leases: () => call(() => [...store.leases()].map(({ id }) => id)),
-    ttlSecondsOf: (id) => call(() => store.lease(id)?.ttlSeconds ?? null),
+    leases: () => readCurrent(() => [...store.leases()].map(({ id }) => id)),
+    ttlSecondsOf: (id) => readCurrent(() => store.lease(id)?.ttlSeconds ?? null),
     corruptAlarms: () => call(() => [...site.alarms]),
     setCorruptAlarm: (memberId, isActive) =>
       call(() => {
@@ -62,10 +64,15 @@ function connectionTo(process: Process, site: Site, onAlarm: () => void): Source
       );
       return { items, hasMore: more };
     },
-    withSnapshot: async (use) => use(await readCompleteCopy(() => snapshotOf(site))),
+    withSnapshot: async (use) =>
+      use(
+        await readCurrent(() =>
+          isIncomplete(store.replication) ? Promise.reject(new SourceIncomplete()) : snapshotOf(site),
+        ),
+      ),
     async *watch(from, signal): AsyncGenerator<SourceBatch> {
       try {
-        const { watch, droppedRevision } = await call(() => ({
+        const { watch, droppedRevision } = await readCurrent(() => ({
           watch: store.watch({ ...ALL_KEYS, startRevision: from, returnPrevious: false }),
           // etcd before 3.5.18 drops the deletes of the compacted revision.
           droppedRevision: site.kind === 'Etcd' ? store.compactedRevision : 0,

@@ -19,6 +19,8 @@ export class Invariants {
   readonly #vouchedFor = new Map<Site, Moment>();
   /** What each cluster held just before its last promotion. Null if that was not a verified copy. */
   readonly #promotedWith = new Map<Site, Moment | null>();
+  /** The attempt of the fence behind which each cluster is marked as replaced. */
+  readonly #marked = new Map<Site, number>();
 
   /** @param second another standby of the pair's first cluster, which is never promoted */
   constructor(world: World, pair: readonly [Site, Site], second: Site, unrelated: Site) {
@@ -71,6 +73,18 @@ export class Invariants {
       this.#world.fail('the failback asks for consent, although it can compare the data');
   }
 
+  /** A switchover or failover that began at `sinceMs` and has succeeded leaves its Quorate source marked. */
+  checkMarked(former: Site, sinceMs: number): void {
+    // After a later promotion of the former source, its fence belongs to another command.
+    if (
+      former.state !== 'Fenced' ||
+      !this.other(former).isWritable ||
+      countPromotions(former.momentsSince(sinceMs)) > 0
+    )
+      return;
+    if (!former.isReplaced) this.#world.fail(`${former.name} was replaced, but still serves its keys as current`);
+  }
+
   checkWriters(): void {
     const [first, second] = this.#pair;
     this.#isPaired ||= !second.isWritable;
@@ -110,8 +124,32 @@ export class Invariants {
     }
     if (this.#pair.includes(site) && (state === 'Unverified' || state === 'Following'))
       this.#wasUnverified = state === 'Unverified';
+    // A rollback removes the fence without a command.
+    if (before.role.state !== 'Fenced') this.#marked.delete(site);
+    this.#checkMark(site);
     if (change?.kind === 'Synced') this.#checkInSync(site, change.revision, world.wallMs - site.lagMs);
     this.checkWriters();
+  }
+
+  /** A mark needs a successor that has accepted writes behind this fence, and lasts as long as the fence. */
+  #checkMark(site: Site): void {
+    const world = this.#world;
+    const { role } = site.store.replication;
+    const attempt = role.state === 'Fenced' ? role.attempt : null;
+    if (!site.isReplaced) {
+      if (this.#marked.get(site) === attempt) world.fail(`${site.name} lost its mark, although it is still fenced`);
+      this.#marked.delete(site);
+      return;
+    }
+    if (!this.#marked.has(site)) world.count('clusters marked as replaced');
+    this.#marked.set(site, attempt!);
+    const fencedMs = site.moments[site.moments.findLastIndex(({ isWritable }) => isWritable) + 1]!.wallMs;
+    if (
+      !this.other(site)
+        .momentsSince(fencedMs)
+        .some(({ isWritable }) => isWritable)
+    )
+      world.fail(`${site.name} is marked as replaced, but its successor was not promoted`);
   }
 
   #isCopy(site: Site, moment: Moment): boolean {

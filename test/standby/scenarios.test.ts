@@ -520,21 +520,87 @@ test('a late failback needs no consent if it is killed after any of its first ch
 
 for (const kind of ['Etcd', 'Quorate'] as const) {
   for (const when of ['before', 'after']) {
-    test(`a second standby that starts ${when} a switchover reports that it is behind (${kind})`, () =>
+    test(`a second standby that starts ${when} a switchover reports that its source is outdated (${kind})`, () =>
       scenario(kind, async (scene) => {
         const { a, second, commands, world } = scene;
         await scene.put(a, 'base');
         if (when === 'before') await scene.sync(a, second);
         await scene.promote('switchover');
-        commands.follow(a, second, 'Follow');
+        const run = commands.follow(a, second, 'Follow');
+        if (kind === 'Quorate' && when === 'after') {
+          assert.match(await scene.errorOf(run), /replaced by cluster bbbbbbbb00000002/);
+          return assert.equal(second.state, 'Primary');
+        }
         await world.sleep(40_000);
         const { state, synced, problem } = followedToJson(second.store).replication!;
         assert.deepEqual([state, synced !== undefined], ['Following', when === 'before']);
         assert.ok(second.lagMs >= 40_000);
-        assert.match(problem!, kind === 'Etcd' ? /CORRUPT alarm/ : /in favor of cluster bbbbbbbb00000002/);
+        assert.match(problem!, kind === 'Etcd' ? /CORRUPT alarm/ : /replaced by cluster bbbbbbbb00000002/);
       }));
   }
 }
+
+for (const mode of ['Switch', 'Follow'] as const) {
+  test(`after a switchover was killed at the promotion, a command in mode ${mode} marks the source and approves its failback`, () =>
+    scenario('Quorate', async (scene) => {
+      const { a, b, commands } = scene;
+      await scene.put(a, 'counter');
+      const killed = commands.follow(a, b, 'Switch');
+      await scene.until(() => b.isWritable);
+      commands.kill(killed);
+      assert.ok(!a.isReplaced);
+      assert.match(
+        await scene.errorOf(commands.follow(a, b, mode)),
+        mode === 'Switch' ? /^none$/ : /remove the service/,
+      );
+      assert.ok(a.isReplaced);
+      await scene.putAndCompact(b, 'counter');
+      await scene.sync(b, a);
+      assert.ok(!a.isReplaced);
+    }));
+}
+
+test('a switchover that cannot mark its source says so, and a second run completes it', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'base');
+    const run = commands.follow(a, b, 'Switch');
+    await scene.until(() => b.isWritable);
+    a.isUp = false;
+    assert.match(
+      await scene.errorOf(run),
+      /was promoted and accepts writes.*could not be marked.*run this command again/,
+    );
+    a.isUp = true;
+    await scene.promote('switchover');
+    assert.ok(a.isReplaced);
+  }));
+
+test('a switchover with stopped writers marks a source that an earlier attempt has fenced', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'base');
+    const killed = commands.follow(a, b, 'Switch');
+    await scene.until(() => !a.isWritable);
+    commands.kill(killed);
+    assert.equal(await scene.errorOf(commands.follow(a, b, 'SwitchFrozen')), 'none');
+    assert.ok(a.isReplaced);
+  }));
+
+test('idle clusters without metrics switch back and forth, and no old approval marks one too early', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    a.hasMetrics = false;
+    b.hasMetrics = false;
+    await scene.put(a, 'base');
+    for (const [from, to] of [
+      [a, b],
+      [b, a],
+      [a, b],
+      [b, a],
+    ] as const)
+      assert.equal(await scene.errorOf(commands.follow(from, to, 'Switch')), 'none');
+  }));
 
 test('a second standby follows its source across the revision gap of a failover', () =>
   scenario('Quorate', async (scene) => {

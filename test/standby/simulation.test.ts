@@ -19,6 +19,7 @@ test('replication between clusters keeps its invariants under faults and mistake
     'Following -> Promoted',
     'Fenced -> Following',
     'Unverified -> Following',
+    'clusters marked as replaced',
     'failovers',
     'refusals to erase writes',
     'reported losses',

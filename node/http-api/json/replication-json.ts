@@ -3,6 +3,7 @@
 import type { ApiFollowed, ApiReplication, ApiReplicationChange } from '../../../client/api/replication.ts';
 import { hashAuth } from '../../store/auth/auth-hash.ts';
 import { NO_AUTH } from '../../store/auth/state.ts';
+import { successorOf } from '../../store/replication/replaced.ts';
 import { isIncomplete, type Replication, sourceOf } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
 import type { Replicate } from '../../store/types.ts';
@@ -24,7 +25,7 @@ export function followedToJson(
     auth_revision: store.auth.revision,
     ...(store.auth.revision === NO_AUTH.revision ? {} : { auth_hash: hashAuth(store.auth) }),
     ...(store.auth.isEnabled ? { auth_enabled: true } : {}),
-    ...replicationField(store.replication),
+    ...replicationField(store.replication, successorOf(store) !== null),
   };
 }
 
@@ -32,8 +33,11 @@ export function followedToJson(
  * The `replication` field of the status, which needs no login. Keys are removed here and not where the messages are
  * written, because the messages are replicated state, and may come from an earlier release.
  */
-export function anonymousReplicationField(stored: Replication): { readonly replication?: ApiReplication } {
-  const { replication } = replicationField(stored);
+export function anonymousReplicationField(
+  stored: Replication,
+  isReplaced: boolean,
+): { readonly replication?: ApiReplication } {
+  const { replication } = replicationField(stored, isReplaced);
   if (replication === undefined) return {};
   for (const field of ['reason', 'problem'] as const) {
     const message = replication[field];
@@ -51,12 +55,14 @@ const QUOTED_TEXT = /"(?:\\.|[^"])*"?|(?<!\w|\buser )'.*/gs;
 /**
  * Returns the `replication` field of a response. Omits it for the simple states that already existed in data format 5.
  */
-function replicationField(replication: Replication): { readonly replication?: ApiReplication } {
+function replicationField(replication: Replication, isReplaced: boolean): { readonly replication?: ApiReplication } {
   const { role, follower } = replication;
   const { epoch, activeMs, problem, sourceProcess, mayRecopy } = follower;
   if ((role.state === 'Primary' || role.state === 'Unverified') && epoch === 0 && problem === null && !mayRecopy)
     return {};
   const json: ApiReplication = { state: role.state, complete: !isIncomplete(replication), epoch };
+  if (role.state === 'Fenced') json.attempt = role.attempt;
+  if (isReplaced) json.replaced = true;
   if (activeMs !== null) json.active_at = new Date(activeMs).toISOString();
   if (problem !== null) json.problem = problem;
   if (sourceProcess !== undefined) json.source_process = sourceProcess;

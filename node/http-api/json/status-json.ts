@@ -58,7 +58,7 @@ function runningToJson(status: RunningStatus): Partial<ApiStatus> {
     json.auth_enabled = store.isAuthEnabled;
     const source = sourceOf(store.replication);
     if (source !== null) json.following = source;
-    Object.assign(json, anonymousReplicationField(store.replication));
+    Object.assign(json, anonymousReplicationField(store.replication, store.isReplaced));
   }
   if (membership !== null) {
     Object.assign(json, membershipToJson(membership));

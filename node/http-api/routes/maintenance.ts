@@ -67,6 +67,7 @@ export async function snapshot(exchange: Exchange): Promise<void> {
     if (options.consistency === 'linearizable') {
       exchange.api.member.assertHasLeader();
       await exchange.api.member.readBarrier(options);
+      exchange.api.member.assertNotReplaced();
     }
     const source = await openBackupSnapshot(exchange.member);
     try {

@@ -72,6 +72,12 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
       'The cluster is a standby of another cluster, and rejects changes to keys and leases until the switchover. ' +
       'While its copy is incomplete, it also rejects reads of keys. The request had no effect.',
   },
+  replaced: {
+    status: 409,
+    meaning:
+      'Another cluster has [replaced](standby.md#replaced-clusters) this one, so its data is outdated. Use that ' +
+      'cluster, or a serializable read.',
+  },
   revision_mismatch: {
     status: 409,
     meaning: 'The store is not at the revision that the replication request expects. The request had no effect.',

@@ -1,4 +1,5 @@
 /** Collects the findings of a member's detectors. policy.ts says what each fault does. */
+import { successorOf } from '../../store/replication/replaced.ts';
 import { isIncomplete } from '../../store/replication/state.ts';
 import { DIRECTORY_DELETED } from '../disk/space-guard.ts';
 import type { Phase } from '../phase.ts';
@@ -61,6 +62,9 @@ function addDiskFaults(faults: Fault[], { log, state, space }: Replica): void {
 function addReplicatedFaults(faults: Fault[], { id, state: { store } }: Replica): void {
   if (store === null) return;
   if (isIncomplete(store.replication)) faults.push({ kind: 'IncompleteCopy', message: INCOMPLETE_COPY });
+  const successor = successorOf(store);
+  if (successor !== null)
+    faults.push({ kind: 'Replaced', message: `the cluster was replaced by cluster ${successor}` });
   if (store.corrupt.includes(id)) faults.push({ kind: 'Corrupt', message: KEYS_DIFFER });
   if (store.corrupt.length > 0) faults.push({ kind: 'CorruptAlarm', message: 'ALARM CORRUPT' });
   if (store.overQuota.length > 0) faults.push({ kind: 'QuotaAlarm', message: 'ALARM NOSPACE' });

@@ -15,6 +15,7 @@ export const CHECKS = [
   'progress',
   'data_directory',
   'standby_copy',
+  'replaced',
   'stopping',
   'data_corruption',
   'backend_quota',
@@ -188,6 +189,15 @@ const TABLE = {
     check: 'standby_copy',
     // All members have this fault at once, and a supervisor must still be able to restart them one at a time.
     fails: ['ready', ...HEALTH, 'node.serializableHealth'],
+    refuses: [],
+    move: null,
+    acceptsHandover: true,
+  },
+  Replaced: {
+    description: 'Another cluster has replaced this one in a switchover or failover.',
+    check: 'replaced',
+    // A failback and a rollout need the members, so neither a Service nor a supervisor may give them up.
+    fails: ['ready', 'etcd.linearizableRead'],
     refuses: [],
     move: null,
     acceptsHandover: true,

@@ -1,5 +1,6 @@
 /** Makes the detectors of a real member report a health fault. */
 import type { MockTracker } from 'node:test';
+import { replacementNote } from '../../store/replication/replaced.ts';
 import type { LocalMember } from '../member.ts';
 import { parked } from '../phase.ts';
 
@@ -47,5 +48,12 @@ export function faultInjectors(mock: MockTracker, member: LocalMember) {
     lowSpace: () => report(space, { isLow: true, isGrowthRefused: true }),
     lowSpaceOnPeer: () => report(space, { isGrowthRefused: true }),
     incompleteCopy: () => report(store, { replication: { ...store.replication, role: { state: 'AwaitingSource' } } }),
+    replaced: () =>
+      report(store, {
+        replication: {
+          role: { state: 'Fenced', source: 'c2', attempt: 1, promotion: null },
+          follower: { ...store.replication.follower, sourceProcess: replacementNote('c2', 1) },
+        },
+      }),
   };
 }

@@ -69,7 +69,7 @@ export type FollowerStatus = {
   readonly problem: string | null;
   /**
    * Opaque evidence that the source's history contains this store's history: the source's server process at the last
-   * check or, in the state `Fenced`, the approval of a failback.
+   * check. In the state `Fenced`, it holds a note of replaced.ts instead.
    */
   readonly sourceProcess?: string;
   /**

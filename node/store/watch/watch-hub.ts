@@ -251,6 +251,13 @@ export class WatchHub implements WatchedStore, ReadStore {
     this.#farReader.forget(watcher);
   }
 
+  failAll(error: Error): void {
+    for (const watcher of this.#all) {
+      this.#leaveReaders(watcher);
+      watcher.fail(error);
+    }
+  }
+
   close(): void {
     for (const watcher of this.#all) watcher.close();
   }

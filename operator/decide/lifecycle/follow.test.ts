@@ -144,6 +144,15 @@ test('a standby is not Ready until it has a complete copy', () => {
   ]);
 });
 
+test('a fenced cluster is Ready until it has been replaced', () => {
+  const fenced = { state: 'Fenced', complete: true, epoch: 1 } as const;
+  const reasonsOf = (replication: ApiReplication) =>
+    conditionsOf({ revision: 9, following: SOURCE, replication }, { follow: { ...following, state: 'TakenOver' } })
+      .reasons;
+  assert.deepEqual(reasonsOf(fenced), ['True Healthy', 'False AsExpected']);
+  assert.deepEqual(reasonsOf({ ...fenced, replaced: true }), ['False ClusterReplaced', 'False AsExpected']);
+});
+
 test('a standby is Degraded while its follower fails or does not run, but not during a short outage', () => {
   const problem = 'the source rejected the user name or password: check --source-user';
   const first = conditionsOf({ revision: 1, replication: { ...awaiting, problem } });

@@ -20,11 +20,11 @@ const FAILING_AFTER_MS = 60_000;
  */
 const SILENT_AFTER_MS = 120_000;
 
-const NOT_READY_REASONS: readonly string[] = ['AwaitingSource', 'CopyingSource', 'StandbyDiverged'];
+const NOT_READY_REASONS: readonly string[] = ['AwaitingSource', 'CopyingSource', 'StandbyDiverged', 'ClusterReplaced'];
 
 /**
  * Ready is False until the standby holds a complete copy of its source, so that tools which wait for Ready do not start
- * applications too early.
+ * applications too early. It is also False once another cluster has replaced this one.
  */
 export function standbyNotReady(facts: Facts): Finding | null {
   const status = memberStatusOf(facts);
@@ -36,6 +36,12 @@ export function standbyNotReady(facts: Facts): Finding | null {
   }
   const { replication, following } = status;
   if (replication?.state === 'Diverged') return no('StandbyDiverged', divergence(replication));
+  if (replication?.replaced) {
+    return no(
+      'ClusterReplaced',
+      `Cluster ${following} has replaced this cluster, which refuses writes, linearizable reads and backups. Point the clients at that cluster, and fail back or delete this one.`,
+    );
+  }
   if (replication?.state === 'Copying')
     return no('CopyingSource', `The cluster is copying cluster ${following}, and its keys are incomplete.`);
   if (replication?.state === 'AwaitingSource' || (hasNotStarted(facts, status) && status.revision === 1)) {

@@ -34,6 +34,8 @@ export function snapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotRespo
 async function sendSnapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotResponse>): Promise<void> {
   const source = await openBackupSnapshot(etcd.memberOf(call));
   try {
+    // The request cannot ask for outdated data, so a forgotten backup job must fail.
+    etcd.member.assertNotReplaced();
     const header = headerMessage(etcd.header(source.header.revision));
     const common = { header, version: etcd.storageVersion };
     for await (const piece of pacedChunks(etcd.etcdSnapshotOf(source.rows), call.request)) {

@@ -156,7 +156,7 @@ export class WatchStream {
   }
 
   /**
-   * The reason for canceling one watch, or null if the error is not about permissions.
+   * The reason for canceling one watch, or null if the error is about neither permissions nor a replaced cluster.
    *
    * A client gets no token while authentication is disabled, and it cannot add one to an open stream. So if
    * authentication was enabled after the stream opened, this throws a retryable status that ends the whole stream.
@@ -167,6 +167,8 @@ export class WatchStream {
   #cancelReason(error: unknown): string | null {
     if (this.#wasOpenedBeforeAuth && error instanceof RequestError && error.code === 'unauthenticated')
       throw new GrpcError(Code.Unavailable, 'etcdserver: authentication was enabled; log in and resume the watch');
+    // After a retryable status, clientv3 would reconnect forever, and never report that its keys are outdated.
+    if (error instanceof RequestError && error.code === 'replaced') return requestErrorOf(error, this.#call).message;
     return refusalIn(error, this.#call);
   }
 

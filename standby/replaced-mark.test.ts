@@ -1,0 +1,167 @@
+// @test {"suite": "integration"}
+
+/** What a real member serves behind a fence, and after `quorate follow` has marked it as replaced. */
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { createClient } from '../client/index.ts';
+import { Code } from '../node/etcd/grpc/status.ts';
+import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
+import { PATIENT, startWithFollower } from '../node/server/testing/test-cluster.ts';
+import { BY_MEMBER } from '../node/store/auth/proposer.ts';
+import { etcdClusterId } from '../node/store/etcd-ids.ts';
+import { replacementNote } from '../node/store/replication/replaced.ts';
+import type { ReplicationChange } from '../node/store/replication/state.ts';
+import { nextBatch } from '../node/store/watch/next-batch.ts';
+import { type ClusterAdmin, clusterIdOf } from './cluster.ts';
+import { approveFailback } from './failback-approval.ts';
+import { markReplaced } from './replaced-mark.ts';
+
+const SUCCESSOR = '00000000000000c2';
+const KEY = Buffer.from('k');
+const REPLACED = { code: 'replaced', message: /replaced by cluster 00000000000000c2/ };
+const UNAVAILABLE = { message: new RegExp(`^${Code.Unavailable} .*${REPLACED.message.source}`) };
+const WATCH_TYPES = ['etcdserverpb.WatchRequest', 'etcdserverpb.WatchResponse'] as const;
+
+function successorIn(state: 'Following' | 'Promoted'): ClusterAdmin {
+  return {
+    cluster: async () => ({ cluster_id: SUCCESSOR }),
+    followed: async () => ({ source: null, replication: { state } }),
+  } as unknown as ClusterAdmin;
+}
+
+async function startFenced(t: TestContext) {
+  const etcd = await startTestEtcd(t);
+  const client = createClient({ endpoints: [etcd.url] });
+  const { id: lease } = await client.grantLease(600);
+  const { revision } = await client.put('k', 'old');
+  const cluster = await clusterIdOf(client);
+  const fence = (attempt: number) =>
+    client.changeReplication({ kind: 'Fence', cluster, successor: SUCCESSOR, attempt });
+  await fence(3);
+  const mark = () => markReplaced(client, successorIn('Promoted'));
+  return { etcd, client, lease, revision, fence, mark };
+}
+
+async function sizeOf(snapshot: Promise<{ readonly chunks: AsyncIterable<Uint8Array> }>): Promise<number> {
+  return countOf((await snapshot).chunks);
+}
+
+async function countOf(items: AsyncIterable<unknown>): Promise<number> {
+  let count = 0;
+  for await (const _ of items) count += 1;
+  return count;
+}
+
+test('a cluster serves current reads behind the fence of an unfinished switchover, but not once it is replaced', async (t) => {
+  const { etcd, client, lease, mark } = await startFenced(t);
+  const overHttp = [
+    () => client.get('k'),
+    () => client.count(),
+    () => client.leases(),
+    () => client.lease(lease),
+    () => sizeOf(client.snapshot()),
+  ];
+  const overGrpc = [
+    () => etcd.call('KV/Range', 'RangeRequest', { key: KEY }),
+    () => etcd.call('KV/Range', 'RangeRequest', { key: Buffer.of(0), range_end: Buffer.of(0) }),
+    () => etcd.call('KV/Txn', 'TxnRequest', { success: [{ request_range: { key: KEY } }] }),
+  ];
+  await markReplaced(client, successorIn('Following'));
+  for (const read of [...overHttp, ...overGrpc]) await read();
+  assert.equal((await client.readiness()).ready, true);
+
+  await mark();
+  for (const read of overHttp) await assert.rejects(read, REPLACED);
+  for (const read of overGrpc) await assert.rejects(read, UNAVAILABLE);
+  const linearizable = { ...PATIENT, consistency: 'linearizable' } as const;
+  await assert.rejects(etcd.member.history(KEY, { from: null, limit: 1, maxBytes: 1 }, linearizable), REPLACED);
+  await assert.rejects(etcd.member.revisionAt(0, linearizable), REPLACED);
+  const snapshot = etcd.client.call(
+    '/etcdserverpb.Maintenance/Snapshot',
+    ['etcdserverpb.SnapshotRequest', 'etcdserverpb.SnapshotResponse'],
+    {},
+  );
+  await assert.rejects(snapshot, UNAVAILABLE);
+  assert.equal((await client.readiness()).ready, false);
+  assert.equal((await client.status()).replication?.replaced, true);
+});
+
+test('a replaced cluster still serves the reads that rescue its data, and those of a failback', async (t) => {
+  const { etcd, client, revision, mark } = await startFenced(t);
+  await mark();
+  assert.equal((await client.get('k', { revision }))?.value, 'old');
+  assert.equal((await client.get('k', { consistency: 'serializable' }))?.value, 'old');
+  assert.ok((await sizeOf(client.snapshot({ consistency: 'serializable' }))) > 0);
+  const { header } = await etcd.call('KV/Range', 'RangeRequest', { key: Buffer.of(0) });
+  assert.equal(Number(header.revision), revision);
+  await client.keysHash(revision);
+});
+
+test('the mark ends open watches and refuses new ones, on both APIs', async (t) => {
+  const { etcd, client, mark } = await startFenced(t);
+  const watch = client.watch({ key: 'k' });
+  await watch.start();
+  const ended = assert.rejects(countOf(watch), REPLACED);
+  const stream = etcd.client.open('/etcdserverpb.Watch/Watch', WATCH_TYPES);
+  stream.send({ create_request: { key: KEY } });
+  assert.equal((await stream.next()).created, true);
+
+  await mark();
+  await ended;
+  assert.match((await stream.next()).cancel_reason, REPLACED.message);
+  stream.send({ create_request: { key: KEY } });
+  assert.match((await stream.next()).cancel_reason, REPLACED.message);
+  await assert.rejects(client.watch({ key: 'k' }).start(), REPLACED);
+});
+
+test('a client that knows both clusters follows a key from the replaced one to its successor', async (t) => {
+  const { etcd, mark } = await startFenced(t);
+  const successor = await startTestEtcd(t);
+  const theirs = createClient({ endpoints: [successor.url] });
+  await theirs.put('k', 'old');
+  const values: (string | undefined)[] = [];
+  for await (const item of createClient({ endpoints: [etcd.url, successor.url] }).follow({ key: 'k' })) {
+    values.push(item?.value);
+    if (item?.value === 'new') break;
+    await mark();
+    await theirs.put('k', 'new');
+  }
+  assert.deepEqual([values[0], values.at(-1)], ['old', 'new']);
+});
+
+test('a lagging member refuses a read that arrived before the mark did, and ends its watches', async (t) => {
+  const { leader, follower, network } = await startWithFollower(t);
+  const change = (change: ReplicationChange) =>
+    leader.propose({ kind: 'Replicate', change, wallMs: 0 }, { ...PATIENT, proposer: BY_MEMBER });
+  await follower.member.readBarrier(PATIENT);
+  const watch = await follower.member.watch({ key: KEY, rangeEnd: null, startRevision: 0, returnPrevious: false });
+  network.links.set(follower.id, 'Lagging');
+  await change({ kind: 'Fence', cluster: etcdClusterId(leader.position()), successor: SUCCESSOR, attempt: 1 });
+  await change({ kind: 'TrustProcess', epoch: 1, process: replacementNote(SUCCESSOR, 1) });
+  const reading = follower.member.leases({ ...PATIENT, consistency: 'linearizable' });
+  network.heal();
+  await assert.rejects(reading, REPLACED);
+  await assert.rejects(async () => nextBatch(watch), REPLACED);
+});
+
+test('an approved failback is a mark, which a repeated command keeps', async (t) => {
+  const { client, mark } = await startFenced(t);
+  const fenced = await client.followed();
+  await approveFailback(client, fenced, fenced.replication!.epoch);
+  const approved = await client.followed();
+  await assert.rejects(client.get('k'), REPLACED);
+  await mark();
+  assert.deepEqual(await client.followed(), approved);
+});
+
+for (const note of ['mark', 'approval']) {
+  test(`an old ${note} does not apply to the fence of a later switchover`, async (t) => {
+    const { client, fence, mark } = await startFenced(t);
+    const fenced = await client.followed();
+    await (note === 'mark' ? mark() : approveFailback(client, fenced, fenced.replication!.epoch));
+    await client.followCluster({ source: null, revision: null });
+    await client.put('k', 'new');
+    await fence(4);
+    assert.equal((await client.get('k'))?.value, 'new');
+  });
+}

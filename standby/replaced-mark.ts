@@ -1,0 +1,63 @@
+/** Marks a fenced source as replaced, so that it stops serving its data as current. See node/store/replication/replaced.ts. */
+import { replacementNote } from '../node/store/replication/replaced.ts';
+import type { Clock } from './clock.ts';
+import { type ClusterAdmin, clusterIdOf, replicationOf } from './cluster.ts';
+import { FollowError, isSessionOver, isTransient } from './error.ts';
+import { isFailbackApproved } from './failback-approval.ts';
+import type { Source } from './source.ts';
+
+const RETRY_MS = 1000;
+
+/** Does nothing unless `former` is fenced in favor of `successor`, which accepts writes. */
+export async function markReplaced(former: ClusterAdmin, successor: ClusterAdmin): Promise<void> {
+  for (;;) {
+    // Read the former source first. The mark requires its epoch, and so cannot land behind a later fence.
+    const fenced = await former.followed();
+    const { state, epoch, attempt, source_process: note } = replicationOf(fenced);
+    if (state !== 'Fenced' || isFailbackApproved(fenced)) return;
+    const [id, own] = await Promise.all([clusterIdOf(successor), successor.followed()]);
+    const { state: ownState, promotion } = replicationOf(own);
+    if (fenced.source !== id || (ownState !== 'Promoted' && ownState !== 'Primary')) return;
+    // Members before release 0.12.0 do not report the attempt. It equals the promotion's, except after a rollback.
+    const mark = replacementNote(id, attempt ?? promotion?.epoch ?? 0);
+    if (note === mark) return;
+    try {
+      await former.changeReplication({ kind: 'TrustProcess', epoch, process: mark });
+      return;
+    } catch (error) {
+      if (!isSessionOver(error)) throw error;
+    }
+  }
+}
+
+type Switchover = {
+  readonly source: Pick<Source, 'admin'>;
+  readonly standby: ClusterAdmin;
+  readonly connectTimeoutMs: number;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+};
+
+/** Retries only for a limited time, because the user waits for the command to redirect the clients. @throws FollowError */
+export async function markAfterSwitchover({
+  source,
+  standby,
+  connectTimeoutMs,
+  clock,
+  signal,
+}: Switchover): Promise<void> {
+  const deadlineMs = clock.nowMs() + connectTimeoutMs;
+  for (;;) {
+    try {
+      return await markReplaced(source.admin, standby);
+    } catch (error) {
+      if (!isTransient(error) || signal.aborted || clock.nowMs() >= deadlineMs) {
+        throw new FollowError(
+          `the standby was promoted and accepts writes, but the source could not be marked as replaced (${(error as Error).message}), so it may serve outdated reads. ` +
+            'Point your clients at the promoted cluster, and run this command again',
+        );
+      }
+    }
+    await clock.sleep(RETRY_MS, signal);
+  }
+}
