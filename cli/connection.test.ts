@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { Command } from 'commander';
+import { issueCa, issueClientCertificate } from '../operator/certificates/issue.ts';
 import { addConnectionOptions, type ConnectionOptions, clientOptions } from './connection.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-connection-'));
@@ -80,4 +81,63 @@ test('only an explicit --timeout ends a transfer that makes progress', async () 
   };
   assert.equal(await excludesTransfers(), true);
   assert.equal(await excludesTransfers('--timeout=5s'), false);
+});
+
+/** The options for these variables and arguments. */
+async function parsed(env: Readonly<Record<string, string>>, ...args: string[]): Promise<ConnectionOptions> {
+  Object.assign(process.env, env);
+  try {
+    const command = addConnectionOptions(new Command('get')).action(() => undefined);
+    return (await command.parseAsync(args, { from: 'user' })).opts<ConnectionOptions>();
+  } finally {
+    for (const name of Object.keys(env)) delete process.env[name];
+  }
+}
+
+function connectionFile(name: string, fields: object): string {
+  const path = join(directory, name);
+  writeFileSync(path, JSON.stringify({ endpoints: ['https://file:2379'], ...fields }));
+  return path;
+}
+
+test('flags override a connection file, but variables never do', async () => {
+  const path = connectionFile('tls.json', { cert: 'a.crt', key: 'a.key' });
+  const leftovers = { QUORATE_ENDPOINTS: 'http://other:1', QUORATE_CA: 'other.crt', QUORATE_USER: 'root:secret' };
+  const { endpoints, ca, cert, user } = await parsed(leftovers, `--connection=${path}`);
+  assert.deepEqual(
+    [endpoints, ca, cert, user],
+    [['https://file:2379'], undefined, join(directory, 'a.crt'), undefined],
+  );
+
+  const chosen = { QUORATE_CONNECTION: path };
+  await assert.rejects(parsed({ ...leftovers, ...chosen }), /QUORATE_ENDPOINTS conflicts with .*tls\.json/);
+  const mixed = await parsed({ ...leftovers, ...chosen }, '--endpoints=flag:1');
+  assert.deepEqual([mixed.endpoints, mixed.ca, mixed.user?.name], [['https://flag:1'], 'other.crt', 'root']);
+  await parsed({ ...chosen, ETCDCTL_ENDPOINTS: 'https://etcd:2379' });
+});
+
+test("another identity replaces the file's whole identity", async () => {
+  const withUser = `--connection=${connectionFile('user.json', { user: 'app', 'password-file': file('apps') })}`;
+  const withToken = `--connection=${connectionFile('token.json', { 'token-file': file('files-token') })}`;
+  assert.equal((await parsed({}, withUser, '--user=root')).passwordFile, undefined);
+  assert.deepEqual(await identity({}, [withUser, `--token-file=${file('a-token')}`]), { token: 'a-token' });
+  assert.deepEqual(await identity({}, [withToken]), { token: 'files-token' });
+  assert.deepEqual(await identity({}, [withToken, '--user=root:secret']), { user: 'root', password: 'secret' });
+  const { user, passwordFile } = await parsed({}, withUser, '--password-file=typed');
+  assert.deepEqual([user?.name, passwordFile], ['app', 'typed']);
+});
+
+test('an expired certificate is reported once, and only if it is used', async (t) => {
+  const validity = { nowMs: Date.UTC(2020, 0, 1), lifetimeMs: 3_600_000 };
+  const { certificatePem, keyPem } = await issueClientCertificate(await issueCa('ca', validity), 'app', validity);
+  const pem = join(directory, 'expired.pem');
+  writeFileSync(pem, certificatePem + keyPem);
+  const write = t.mock.method(process.stderr, 'write', () => true);
+  const connectTo = (endpoint: string) => clientOptions({ endpoints: [endpoint], timeout: 1, cert: pem, key: pem });
+  await connectTo('http://127.0.0.1:1');
+  assert.equal(write.mock.callCount(), 0);
+  await connectTo('https://127.0.0.1:1');
+  await connectTo('https://127.0.0.1:1');
+  assert.equal(write.mock.callCount(), 1);
+  assert.match(String(write.mock.calls[0]!.arguments[0]), /expired\.pem expired on 2020-01-01T01:00:00Z/);
 });

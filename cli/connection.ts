@@ -5,6 +5,7 @@ import type { Client } from '../client/client.ts';
 import type { ClientOptions, Secret } from '../client/options.ts';
 import type { ClientTls } from '../client/tls.ts';
 import { UserError } from '../node/text/user-error.ts';
+import { describeExpiry } from './certificate-expiry.ts';
 import { describeIgnoredVariables, findOtherClusterVariable } from './etcdctl-equivalents.ts';
 import { askPassword, readPassword } from './password.ts';
 import { readDocument } from './terminal/input.ts';
@@ -31,6 +32,10 @@ export type ConnectionOptions = {
 /** @param timeout the command's default for --timeout */
 export function addConnectionOptions(command: Command, timeout = '5s'): Command {
   const options = [
+    new Option(
+      '--connection <FILE>',
+      'connection file with the endpoints and credentials, as written by quorate cert; other flags override it',
+    ).env('QUORATE_CONNECTION'),
     new Option('--endpoints <URL,...>', 'client URLs of the members, or HOST:PORT; the command fails over between them')
       .env('QUORATE_ENDPOINTS')
       .argParser(parseEndpointsOrAddresses)
@@ -56,7 +61,8 @@ export function addConnectionOptions(command: Command, timeout = '5s'): Command 
     new Option('--json', 'print JSON'),
   ];
   for (const option of options) command.addOption(option.helpGroup('Connection and output:'));
-  return command.hook('preAction', (_, acting) => {
+  return command.hook('preAction', async (_, acting) => {
+    await applyConnectionFile(acting);
     const isGiven = (option: string) => (acting.getOptionValueSource(option) ?? 'default') !== 'default';
     // A container's health check means the local member, whatever the environment says for etcdctl.
     if (!isGiven('endpoints') && acting.name() !== 'health') assertDefaultClusterIsMeant();
@@ -65,6 +71,42 @@ export function addConnectionOptions(command: Command, timeout = '5s'): Command 
     preferCommandLine(acting);
     addSchemes(acting);
   });
+}
+
+/** The options that a connection file can set. */
+const FILE_OPTIONS = ['endpoints', 'ca', 'cert', 'key', 'user', 'passwordFile', 'tokenFile'] as const;
+
+/**
+ * Flags override the file, but variables never do: a leftover one would send the command to another cluster, or run it
+ * as another user. `--connection` discards them, and with QUORATE_CONNECTION, a conflict is an error.
+ */
+async function applyConnectionFile(command: Command): Promise<void> {
+  const { connection } = command.opts<{ connection?: string }>();
+  if (connection === undefined) return;
+  const file = (await import('../client/node/connection-file.ts')).readConnectionFile(connection);
+  for (const name of FILE_OPTIONS.filter((one) => command.getOptionValueSource(one) === 'env')) {
+    if (command.getOptionValueSource('connection') === 'cli')
+      command.setOptionValueWithSource(name, undefined, 'default');
+    else if (file[name] !== undefined) {
+      const { envVar } = command.options.find((option) => option.attributeName() === name)!;
+      throw new UserError(
+        `${envVar} conflicts with ${connection} in QUORATE_CONNECTION: unset one of the variables`,
+        2,
+      );
+    }
+  }
+  const { user, passwordFile, tokenFile } = command.opts<ConnectionOptions>();
+  const hasOtherIdentity = user !== undefined || tokenFile !== undefined;
+  const values = {
+    ...file,
+    user: hasOtherIdentity || file.user === undefined ? undefined : { name: file.user, password: null },
+    passwordFile: hasOtherIdentity ? undefined : file.passwordFile,
+    tokenFile: hasOtherIdentity || passwordFile !== undefined ? undefined : file.tokenFile,
+  };
+  for (const name of FILE_OPTIONS) {
+    if (values[name] !== undefined && command.getOptionValueSource(name) !== 'cli')
+      command.setOptionValueWithSource(name, values[name], 'config');
+  }
 }
 
 function assertDefaultClusterIsMeant(): void {
@@ -156,19 +198,28 @@ async function passwordOf(name: string, file: string | undefined): Promise<Secre
  * Returns a function that rereads the certificates for each connection, because `quorate backup follow` can outlive a
  * certificate. The files are also validated up front, because a bad file would later look like an unreachable member.
  */
-async function certificatesOf({ ca, cert, key }: ConnectionOptions): Promise<(() => ClientTls) | null> {
+async function certificatesOf({ endpoints, ca, cert, key }: ConnectionOptions): Promise<(() => ClientTls) | null> {
   if ((cert === undefined) !== (key === undefined)) throw new UserError('--cert and --key must be used together', 2);
   if (cert === undefined && ca === undefined) return null;
   const { readCaCertificates, readMaterial } = await import('../node/transport/pem-files.ts');
+  const usesTls = endpoints.some((endpoint) => endpoint.startsWith('https:'));
   const read = (): ClientTls => {
     if (cert === undefined || key === undefined) return { ca: readCaCertificates(ca!).toString() };
-    const { material } = readMaterial({ certPath: cert, keyPath: key, caPath: ca ?? null });
+    const { material, chain } = readMaterial({ certPath: cert, keyPath: key, caPath: ca ?? null });
+    if (usesTls) warnOnce(describeExpiry(cert, chain[0]!, Date.now()));
     return { ca: material.ca?.toString(), cert: material.cert.toString(), key: material.key.toString() };
   };
   const certificates = read();
   // A pipe can be read only once.
   const areFiles = [ca, cert, key].every((path) => path === undefined || statSync(path).isFile());
   return areFiles ? read : () => certificates;
+}
+
+let lastWarning: string | null = null;
+
+function warnOnce(warning: string | null): void {
+  if (warning !== null && warning !== lastWarning) printWarning(warning);
+  lastWarning = warning;
 }
 
 /** Explains once why a command is waiting. It stays quiet during a quick failover. */

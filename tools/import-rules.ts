@@ -18,7 +18,10 @@ const pureNode = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:cryp
 export const modules: Readonly<Record<string, ModuleRules>> = {
   'client/': { allowed: [], packages: ['eventsource-parser', 'undici', '#client', '#client/node', '#client/tls'] },
   // The rest of the client also runs in browsers, so it may not import this module.
-  'client/node/': { allowed: ['client/'], packages: ['node:http', 'node:https', 'node:net', 'node:tls'] },
+  'client/node/': {
+    allowed: ['client/'],
+    packages: ['node:fs', 'node:http', 'node:https', 'node:net', 'node:path', 'node:tls'],
+  },
   'node/runtime/': { allowed: ['client/api/'] },
   'node/formats/': { allowed: [], packages: [] },
   'node/raft/': { allowed: [], packages: [] },
@@ -259,6 +262,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/data-directory/directory-lock.ts',
       'node/data-directory/snapshot-format/',
       'node/transport/pem-files.ts',
+      'operator/certificates/issue.ts',
       'operator/config.ts',
       'operator/main.ts',
     ],
