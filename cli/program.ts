@@ -133,6 +133,12 @@ const definitions: readonly Definition[] = [
     load: () => import('./commands/drill.ts'),
   },
   {
+    name: 'cert',
+    summary: 'issue, renew and revoke TLS certificates',
+    group: ACCESS,
+    load: () => import('./commands/cert.ts'),
+  },
+  {
     name: 'auth',
     summary: 'enable or disable authentication',
     group: ACCESS,
@@ -267,6 +273,7 @@ const errorTexts: ErrorTexts = {
     'BackupError',
     'CompactedError',
     'ConfigError',
+    'ConnectionFileError',
     'DataDirectoryInUse',
     'FollowError',
     'GrantConflict',

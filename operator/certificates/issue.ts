@@ -1,4 +1,4 @@
-/** Issues CAs and certificates as PEM (RFC 5280, ECDSA on P-256). It does not store them. */
+/** Issues CAs, certificates and revocation lists as PEM (RFC 5280, ECDSA on P-256). It does not store them. */
 import 'reflect-metadata'; // @peculiar/x509 throws unless this is imported first
 import { createPrivateKey, X509Certificate as NodeCertificate, randomBytes, type webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -7,7 +7,7 @@ import {
   BasicConstraintsExtension,
   ExtendedKeyUsage,
   ExtendedKeyUsageExtension,
-  type Extension,
+  Extension,
   type JsonName,
   KeyUsageFlags,
   KeyUsagesExtension,
@@ -16,6 +16,8 @@ import {
   SubjectKeyIdentifierExtension,
   X509Certificate,
   X509CertificateGenerator,
+  X509CrlGenerator,
+  X509CrlReason,
 } from '@peculiar/x509';
 import { signingAlgorithmOf } from './signing-algorithm.ts';
 
@@ -51,11 +53,16 @@ export async function issueCa(commonName: string, validity: Validity): Promise<K
  * Issues a certificate for both server and client authentication. Members use it to accept and to open connections, and
  * the operator uses it to connect to members.
  * @param hosts the subject alternative names: IP addresses and DNS names, which may have wildcards
+ * @param commonName not a host name by default, because Kubernetes names often exceed the 64-character limit of a common
+ * name (RFC 5280). Verifiers check only the subject alternative names (RFC 6125).
  */
-export function issueCertificate(ca: KeyPair, hosts: readonly string[], validity: Validity): Promise<KeyPair> {
-  // The subject is not a DNS name, because Kubernetes names often exceed the 64-character limit of a common name (RFC
-  // 5280). Verifiers check only the subject alternative names (RFC 6125).
-  return issue(ca, [{ CN: ['quorate'] }], validity, [
+export function issueCertificate(
+  ca: KeyPair,
+  hosts: readonly string[],
+  validity: Validity,
+  commonName = 'quorate',
+): Promise<KeyPair> {
+  return issue(ca, [{ CN: [commonName] }], validity, [
     new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
     new SubjectAlternativeNameExtension(hosts.map(alternativeName)),
   ]);
@@ -71,24 +78,53 @@ export function issueClientCertificate(ca: KeyPair, user: string, validity: Vali
   ]);
 }
 
+/** Like `issueClientCertificate`, but the certificate can also make admin calls. */
+export function issueAdminCertificate(ca: KeyPair, user: string, validity: Validity): Promise<KeyPair> {
+  return issue(ca, [{ CN: [user] }], validity, [new ExtendedKeyUsageExtension([ExtendedKeyUsage.clientAuth])]);
+}
+
+/** @param serial in hexadecimal */
+export type Revocation = { readonly serial: string; readonly revokedAt: Date };
+
+const CRL_NUMBER_OID = '2.5.29.20';
+
+/** The list is valid for as long as the CA, so that nobody has to reissue it on a schedule. */
+export async function issueRevocationList(
+  ca: KeyPair,
+  revocations: readonly Revocation[],
+  nowMs: number,
+): Promise<string> {
+  const { certificate, keyIdentifier, ...signer } = await signerOf(ca);
+  // The number must increase with each list. This is the time as a DER integer of six bytes.
+  const number = Buffer.from([0x02, 6, 0, 0, 0, 0, 0, 0]);
+  number.writeUIntBE(nowMs, 2, 6);
+  const list = await X509CrlGenerator.create({
+    ...signer,
+    thisUpdate: new Date(nowMs - BACKDATED_MS),
+    nextUpdate: certificate.notAfter,
+    extensions: [keyIdentifier, new Extension(CRL_NUMBER_OID, false, number)],
+    entries: revocations.map(({ serial, revokedAt }) => ({
+      serialNumber: serial,
+      revocationDate: revokedAt,
+      // Without a reason, the library writes an empty list of extensions, which RFC 5280 forbids.
+      reason: X509CrlReason.privilegeWithdrawn,
+    })),
+  });
+  return `${PemConverter.encode(list.rawData, 'X509 CRL')}\n`;
+}
+
 async function issue(
   ca: KeyPair,
   subject: JsonName,
   validity: Validity,
   extensions: readonly Extension[],
 ): Promise<KeyPair> {
-  const issuer = new X509Certificate(new Uint8Array(new NodeCertificate(ca.certificatePem).raw));
-  const issuerKeyId = issuer.getExtension(SubjectKeyIdentifierExtension)?.keyId;
-  const caKey = createPrivateKey(ca.keyPem);
-  const signingAlgorithm = signingAlgorithmOf(caKey);
-  if (signingAlgorithm === null) throw new Error(`cannot sign with the CA ${issuer.subject}: use an RSA or ECDSA key`);
-  const pkcs8 = caKey.export({ type: 'pkcs8', format: 'der' });
-  const signingKey = await crypto.subtle.importKey('pkcs8', pkcs8, signingAlgorithm, false, ['sign']);
+  const { issuer, signingKey, signingAlgorithm, keyIdentifier } = await signerOf(ca);
   const keys = await generateKeys();
   const certificate = await X509CertificateGenerator.create({
     serialNumber: serialNumber(),
     subject,
-    issuer: issuer.subjectName,
+    issuer,
     publicKey: keys.publicKey,
     signingKey,
     signingAlgorithm,
@@ -99,12 +135,38 @@ async function issue(
       ...extensions,
       await SubjectKeyIdentifierExtension.create(keys.publicKey),
       // Without this extension, OpenSSL treats a certificate that has its CA's subject as self-signed.
-      issuerKeyId === undefined
-        ? await AuthorityKeyIdentifierExtension.create(issuer.publicKey)
-        : new AuthorityKeyIdentifierExtension(issuerKeyId),
+      keyIdentifier,
     ],
   });
   return { certificatePem: pemOf(certificate), keyPem: await exportKey(keys.privateKey) };
+}
+
+type Signer = {
+  readonly certificate: X509Certificate;
+  readonly issuer: X509Certificate['subjectName'];
+  readonly signingKey: webcrypto.CryptoKey;
+  readonly signingAlgorithm: NonNullable<ReturnType<typeof signingAlgorithmOf>>;
+  readonly keyIdentifier: AuthorityKeyIdentifierExtension;
+};
+
+async function signerOf(ca: KeyPair): Promise<Signer> {
+  const certificate = new X509Certificate(new Uint8Array(new NodeCertificate(ca.certificatePem).raw));
+  const keyId = certificate.getExtension(SubjectKeyIdentifierExtension)?.keyId;
+  const key = createPrivateKey(ca.keyPem);
+  const signingAlgorithm = signingAlgorithmOf(key);
+  if (signingAlgorithm === null)
+    throw new Error(`cannot sign with the CA ${certificate.subject}: use an RSA or ECDSA key`);
+  const pkcs8 = key.export({ type: 'pkcs8', format: 'der' });
+  return {
+    certificate,
+    issuer: certificate.subjectName,
+    signingKey: await crypto.subtle.importKey('pkcs8', pkcs8, signingAlgorithm, false, ['sign']),
+    signingAlgorithm,
+    keyIdentifier:
+      keyId === undefined
+        ? await AuthorityKeyIdentifierExtension.create(certificate.publicKey)
+        : new AuthorityKeyIdentifierExtension(keyId),
+  };
 }
 
 function alternativeName(host: string): { type: 'dns' | 'ip'; value: string } {

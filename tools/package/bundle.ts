@@ -19,6 +19,7 @@ export const entryPoints: readonly string[] = [
   'cli/program.ts',
   // The large commands are separate, so that the other commands do not read their code.
   'cli/commands/backup.ts',
+  'cli/commands/cert.ts',
   'cli/commands/follow.ts',
   'cli/commands/import.ts',
   'cli/commands/node.ts',

@@ -1,0 +1,53 @@
+/** A CA, and the certificates that it issues to members and users. */
+import { X509Certificate } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { UserError } from '../../node/text/user-error.ts';
+import { checked, privateKeyIn } from '../../node/transport/pem-files.ts';
+import {
+  issueAdminCertificate,
+  issueCa,
+  issueCertificate,
+  issueClientCertificate,
+  type KeyPair,
+} from '../../operator/certificates/issue.ts';
+import type { Holder } from './holders.ts';
+import type { CaName, Entry } from './ledger.ts';
+
+const DAY_MS = 24 * 3_600_000;
+const CA_LIFETIME_MS = 3650 * DAY_MS;
+export const LIFETIME_MS: number = 365 * DAY_MS;
+
+export type Authority = KeyPair & { readonly name: CaName; readonly expires: Date };
+
+export type Issued = { readonly entry: Entry; readonly pair: KeyPair };
+
+export async function createAuthority(name: CaName, nowMs: number): Promise<Authority> {
+  const pair = await issueCa(`Quorate ${name} CA`, { nowMs, lifetimeMs: CA_LIFETIME_MS });
+  return { ...pair, name, expires: new X509Certificate(pair.certificatePem).validToDate };
+}
+
+/** @throws TlsFileError */
+export async function readAuthority(name: CaName, certificateFile: string, keyFile: string): Promise<Authority> {
+  const certificatePem = await readFile(certificateFile, 'utf8');
+  const keyPem = await readFile(keyFile, 'utf8');
+  const certificate = checked('ca', certificateFile, () => new X509Certificate(certificatePem));
+  checked('key', keyFile, () => {
+    if (!certificate.checkPrivateKey(privateKeyIn(Buffer.from(keyPem))))
+      throw new Error(`it is not the private key of ${certificateFile}`);
+  });
+  return { certificatePem, keyPem, name, expires: certificate.validToDate };
+}
+
+/** The certificate has a new key, and does not outlive its CA. */
+export async function issueTo(holder: Holder, ca: Authority, nowMs: number): Promise<Issued> {
+  const validity = { nowMs, lifetimeMs: Math.min(LIFETIME_MS, ca.expires.getTime() - nowMs) };
+  if (validity.lifetimeMs <= 0)
+    throw new UserError(
+      `the ${ca.name} CA expired on ${ca.expires.toISOString()}: create new CAs in another directory with quorate cert init`,
+    );
+  const pair = await (holder.kind === 'member'
+    ? issueCertificate(ca, holder.hosts, validity, holder.name)
+    : (holder.kind === 'admin' ? issueAdminCertificate : issueClientCertificate)(ca, holder.name, validity));
+  const { serialNumber: serial, validToDate } = new X509Certificate(pair.certificatePem);
+  return { pair, entry: { holder, ca: ca.name, serial, expires: validToDate.toISOString(), revoked: null } };
+}
