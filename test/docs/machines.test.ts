@@ -1,21 +1,18 @@
 /**
- * Runs the commands of docs/guides/deploy-on-machines.md and the files in examples/machines/, with loopback ports in
+ * Runs the commands of the guides to machines and their certificates, with loopback ports in
  * place of the three machines. The steps that need root run in test/machines/.
  */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import path from 'node:path';
 import { test } from 'node:test';
-import { type Program, start } from '../cli/testing/program.ts';
+import { start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
-import { assertPrints, linesOf, root } from './console-lines.ts';
+import { assertPrints, type Line, linesOf } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';
+import { loopbackMachines } from './loopback-machines.ts';
 
 const PAGE = 'docs/guides/deploy-on-machines.md';
-const numbers = [1, 2, 3] as const;
-
-const example = (name: string): string => readFileSync(path.join(root, 'examples/machines', name), 'utf8');
+const CERTIFICATES = 'docs/guides/certificates.md';
 
 test('the three commands form a cluster', async () => {
   await using directory = await temporaryDirectory();
@@ -32,26 +29,28 @@ test('the three commands form a cluster', async () => {
   }
 });
 
-test('with the documented certificates, the systemd unit starts members that require TLS', {}, async () => {
-  await using directory = await temporaryDirectory();
-  const loopback = await Loopback.reserve();
-  const shell = shellIn(directory.path);
-  const [, args] = /^ExecStart=\/usr\/bin\/env quorate (.*)$/m.exec(example('quorate.service')) ?? [];
-  const startMember = (n: number): Program => {
-    const etc = `${directory.path}/m${n}`;
-    const settings = loopback.exchange(example('member.yaml'), n).replaceAll('/etc/quorate', etc);
-    writeFileSync(`${etc}/member.yaml`, settings.replace('/var/lib/quorate', `${etc}/data`));
-    return start(args!.replace('/etc/quorate', etc).split(' '), { env: { QUORATE_NAME: `m${n}` } });
-  };
-  await using members = new AsyncDisposableStack();
-  const lines = [...linesOf(PAGE, 'TLS'), ...linesOf(PAGE, 'Run with systemd')];
-  for (const line of lines.filter(({ text }) => !/\b(?:sudo|scp) /.test(text))) {
-    // Start the members after the certificates exist and before the first client command.
-    if (line.text.startsWith('export QUORATE_ENDPOINTS')) for (const n of numbers) members.use(startMember(n));
-    assertPrints(line, await shell.run(loopback.exchange(line.text)));
-  }
-  await assert.rejects(
-    shell.run('env --unset=QUORATE_CERT --unset=QUORATE_KEY quorate get greeting --timeout 2s'),
-    /no member answered/,
-  );
+test('quorate cert sets up mutual TLS that etcdctl, curl and OpenSSL accept, and revokes a certificate', async () => {
+  await using machines = await loopbackMachines();
+  const { shell } = machines;
+  await machines.follow(linesOf(PAGE, 'Create the cluster'));
+  await machines.follow(linesOf(CERTIFICATES, 'Add an application'));
+
+  const verify = (file: string, ca: string, purpose: string): Promise<string> =>
+    shell.run(
+      `openssl verify -x509_strict -purpose ${purpose} -crl_check -CRLfile m1/etc/${ca}.crl -CAfile m1/etc/${ca}-ca.crt ${file}`,
+    );
+  for (const ca of ['peer', 'client'])
+    for (const purpose of ['sslserver', 'sslclient']) await verify(`m2/etc/${ca}.crt`, ca, purpose);
+  await verify('pki/users/admin/client.crt pki/users/shop/client.crt', 'client', 'sslclient');
+  await assert.rejects(verify('pki/users/admin/client.crt', 'peer', 'sslclient'), /unable to get local issuer/);
+
+  await shell.run('cp -r pki/users/shop revoked');
+  await machines.follow(linesOf(CERTIFICATES, 'Revoke certificates').map(withShortTimeout));
+  await assert.rejects(verify('revoked/client.crt', 'client', 'sslclient'), /certificate revoked/);
+  assert.equal(await shell.run('quorate get shop/greeting --connection pki/users/shop/connection.json'), 'hello');
 });
+
+/** A rejected certificate is retried until the timeout. */
+function withShortTimeout(line: Line): Line {
+  return { ...line, text: line.text.replace(' || ', ' --timeout 2s || ') };
+}

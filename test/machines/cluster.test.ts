@@ -5,6 +5,7 @@ import type { Line } from '../docs/console-lines.ts';
 import { until } from '../harness/until.ts';
 import { nextPackage } from './debian-package.ts';
 import {
+  CURL,
   DEPLOYMENT_GUIDE,
   enableAuthentication,
   installPackage,
@@ -26,7 +27,6 @@ after(() => machines[Symbol.asyncDispose]());
 const members = machines.all;
 const [m1, m2, m3] = members as [Machine, Machine, Machine];
 const admin = m1;
-const CURL = 'curl --silent --show-error --cacert client-ca.crt --cert admin/client.crt --key admin/client.key';
 const WAIT = { timeoutMs: 240_000, maxIntervalMs: 1000 };
 
 /** `quorate status` fails while a follower catches up. Other output than the documented one ends the wait. */
@@ -44,7 +44,9 @@ before(async () => {
 test('the guide deploys three members that require a client certificate', async () => {
   assert.equal(await admin.run('quorate get greeting --timeout 1m'), 'hello');
   await assert.rejects(
-    admin.run('env --unset=QUORATE_CERT --unset=QUORATE_KEY quorate get greeting --timeout 2s'),
+    admin.run(
+      'env --unset=QUORATE_CONNECTION quorate get greeting --timeout 2s --endpoints https://10.0.0.1:2379 --ca pki/ca/client-ca.crt',
+    ),
     /no member answered/,
   );
   for (const secret of ['/etc/quorate/peer.key', '/etc/quorate/member.yaml', '/var/lib/quorate/identity'])

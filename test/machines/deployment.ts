@@ -6,6 +6,10 @@ import type { Machine } from './machines.ts';
 import { Section } from './manual.ts';
 
 export const DEPLOYMENT_GUIDE = 'docs/guides/deploy-on-machines.md';
+export const CERTIFICATES_GUIDE = 'docs/guides/certificates.md';
+/** Connects as the administrator, from the home directory of that machine. */
+export const CURL =
+  'curl --silent --show-error --cacert pki/users/admin/client-ca.crt --cert pki/users/admin/client.crt --key pki/users/admin/client.key';
 
 export async function installPackage(machines: readonly Machine[]): Promise<void> {
   const { file, placeholders } = await currentPackage();
@@ -18,13 +22,12 @@ export async function installPackage(machines: readonly Machine[]): Promise<void
  * @param admin gets the CAs in its home directory, and the CLI's settings in its shell; it may be a member
  */
 export async function startCluster(members: readonly Machine[], admin: Machine): Promise<void> {
-  const tls = new Section(DEPLOYMENT_GUIDE, 'TLS');
-  const systemd = new Section(DEPLOYMENT_GUIDE, 'Run with systemd');
-  await admin.follow([1, 2, 3].flatMap((step) => tls.step(step)));
-  await Promise.all(members.map((member) => member.follow([...tls.step(4), ...systemd.step(1), ...systemd.step(3)])));
+  const guide = new Section(DEPLOYMENT_GUIDE, 'Create the cluster');
+  await admin.follow([...guide.step(1), ...guide.step(2)]);
+  await Promise.all(members.map((member) => member.follow(guide.step(3))));
   // A busy machine may take longer than the guide's timeout.
   await untilReady(members);
-  await admin.follow(withLongTimeouts(systemd.step(4)));
+  await admin.follow(withLongTimeouts(guide.step(4)));
 }
 
 /** Starts a cluster of only m1, with the example configuration but without TLS. */
@@ -51,7 +54,7 @@ export async function enableAuthentication(admin: Machine): Promise<void> {
 
 /** A busy machine may exceed the CLI's default of five seconds. */
 export function withLongTimeouts(lines: readonly Line[]): readonly Line[] {
-  return lines.map((line) => ({ ...line, text: line.text.replace(/^quorate .*/, '$& --timeout 1m') }));
+  return lines.map((line) => ({ ...line, text: line.text.replace(/^quorate (?!cert ).*/, '$& --timeout 1m') }));
 }
 
 /** Waits until each member's health port reports that it is ready. */

@@ -10,7 +10,7 @@ import { runCommand } from '../../tools/run-command.ts';
 import { root } from '../docs/console-lines.ts';
 import { releasedTree } from '../upgrade/released-tree.ts';
 import { currentPackage } from './debian-package.ts';
-import { DEPLOYMENT_GUIDE, startCluster, untilReady } from './deployment.ts';
+import { CURL, DEPLOYMENT_GUIDE, untilReady } from './deployment.ts';
 import { underLoad } from './load.ts';
 import { bootMachines, type Machine } from './machines.ts';
 import { Section } from './manual.ts';
@@ -31,22 +31,28 @@ function shareTree(tree: string, name: string): string {
 }
 
 async function readVersion(member: Machine): Promise<string> {
-  return JSON.parse(
-    await admin.run(
-      `curl -sS --cacert $QUORATE_CA --cert $QUORATE_CERT --key $QUORATE_KEY https://${member.address}:2379/version`,
-    ),
-  ).quorate;
+  return JSON.parse(await admin.run(`${CURL} https://${member.address}:2379/version`)).quorate;
 }
 
 before(async () => {
   const source = shareTree(released, 'released');
   const lines = new Section(DEPLOYMENT_GUIDE, 'Install with npm').lines();
   for (const member of members) {
-    for (const name of ['quorate.service', 'member.yaml'])
-      await member.receive(path.join(released, 'examples/machines', name));
+    await member.receive(path.join(released, 'examples/machines/quorate.service'));
     await member.follow(lines.map((line) => ({ ...line, text: line.text.replace(/\S+\.tgz/, source) })));
   }
-  await startCluster(members, admin);
+  // That release has neither `quorate cert` nor connection files, and runs with its own member.yaml.
+  const guide = new Section(DEPLOYMENT_GUIDE, 'Create the cluster');
+  const init = guide.step(1)[0]!.text.split(' ').slice(1);
+  runCommand(path.join(root, 'bin/quorate.cjs'), init, { cwd: admin.home });
+  await admin.run(`sudo chown -R "$USER" pki
+    for member in pki/members/*; do cp /share/released/examples/machines/member.yaml $member; done`);
+  await admin.follow(guide.step(2));
+  await Promise.all(members.map((member) => member.follow(guide.step(3))));
+  await untilReady(members);
+  await admin.run(`export QUORATE_ENDPOINTS=${members.map(({ address }) => `https://${address}:2379`).join(',')}
+    export QUORATE_CA=pki/ca/client-ca.crt QUORATE_CERT=pki/users/admin/client.crt QUORATE_KEY=pki/users/admin/client.key
+    quorate put greeting hello --timeout 1m`);
 });
 
 test("0.10.0's unit runs this version unchanged", async () => {

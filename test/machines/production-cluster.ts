@@ -15,7 +15,7 @@ const CLUSTER_ID = /\b[0-9a-f]{16}\b/;
 /** On a busy machine, an election can outlast the default timeout. `quorate recover` must do with its own. */
 const RAISE_TIMEOUTS = `quorate() {
   case "$1 \${2-}" in
-    recover* | 'snapshot restore' | -*) command quorate "$@" ;;
+    cert* | recover* | 'snapshot restore' | -*) command quorate "$@" ;;
     *) command quorate "$@" --timeout 1m ;;
   esac
 }`;
@@ -38,8 +38,7 @@ export async function mountDisk(machine: Machine): Promise<void> {
 }
 
 export function scheduleBackups(machine: Machine): Promise<void> {
-  const lines = new Section(BACKUP_GUIDE, 'Schedule backups with systemd').lines();
-  return machine.follow(lines.map((line) => ({ ...line, text: line.text.replace('--user root', '$&:secret') })));
+  return machine.follow(new Section(BACKUP_GUIDE, 'Schedule backups with systemd').lines());
 }
 
 export function startEmptyMember(machine: Machine): Promise<void> {

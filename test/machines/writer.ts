@@ -2,10 +2,10 @@
  * Writes new keys as an application would, until the file `writer.stop` exists, and prints a `WriterReport`. It runs in
  * the administrator's home directory on a test machine.
  */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient } from '../../client/index.ts';
-import { tlsFetch } from '../../client/tls.ts';
+import { loadConnection } from '../../client/node/index.ts';
 
 export type WriterReport = {
   readonly acknowledgedCount: number;
@@ -18,8 +18,7 @@ export type WriterReport = {
 const PAUSE_MS = 20;
 
 const [prefix = '', ...endpoints] = process.argv.slice(2);
-const read = (file: string): string => readFileSync(file, 'utf8');
-const fetch = tlsFetch({ ca: read('client-ca.crt'), cert: read('admin/client.crt'), key: read('admin/client.key') });
+const { fetch } = loadConnection('pki/users/admin/connection.json');
 const errors: string[] = [];
 let acknowledgedCount = 0;
 let slowestMs = 0;
