@@ -10,7 +10,8 @@ annotations: {}
 # the RaftCluster and its RaftUsers.
 spec: {}
 
-# The spec of each RaftUser by name, without clusterName: see `kubectl explain raftuser.spec`. For example:
+# The spec of each RaftUser by name, without clusterName: see `kubectl explain raftuser.spec`. A user turns
+# authentication on, unless spec.authentication is Disabled. For example:
 #   orders:
 #     permissions: [{prefix: orders/, access: ReadWrite}]
 users: {}

@@ -1,4 +1,9 @@
 # Recommended settings for production. For all other fields and their defaults: kubectl explain raftcluster.spec
+#
+# First set your bucket under `backup`, and create its Secrets. Keep a copy of backup.keys outside Kubernetes.
+#
+#   kubectl create secret generic settings-bucket --from-literal=AWS_ACCESS_KEY_ID=… --from-literal=AWS_SECRET_ACCESS_KEY=…
+#   openssl rand -hex 32 > backup.keys && kubectl create secret generic settings-backup-keys --from-file=keys=backup.keys
 apiVersion: quorate.dev/v1
 kind: RaftCluster
 metadata:
@@ -14,6 +19,7 @@ spec:
     # Expand volumes automatically up to this size, if the storage class allows expansion.
     # growTo: 100Gi
     # Use a class whose volumes survive the loss of a node. Otherwise recovery waits for the node.
+    # The class should also encrypt its volumes.
     # storageClassName: fast
     reclaimPolicy: Retain
     scaleDownPolicy: Delete
@@ -33,6 +39,23 @@ spec:
     # Peer TLS is on by default. Clients find the CA in the Secret settings-client-tls.
     client:
       mode: OperatorManaged
+  # Every client must log in. Give each application a RaftUser, like the one below.
+  authentication: Enabled
+  networkPolicy:
+    # The pods in this namespace. Add the namespaces of other clients.
+    clientsFrom:
+      - podSelector: {}
+  backup:
+    schedule: 0 3 * * *
+    # Also archive the log, for point-in-time recovery.
+    continuous: true
+    destination:
+      s3:
+        bucket: my-bucket
+        prefix: settings
+        region: eu-central-1
+        credentialsSecretName: settings-bucket
+    encryptionSecretName: settings-backup-keys
   monitoring:
     # The cluster is Degraded if the PodMonitor or PrometheusRule CRD is missing. For Grafana, add dashboards: Enabled.
     podMonitor: Enabled
@@ -45,3 +68,15 @@ spec:
     # Also replace a member whose node stays dead. This deletes its volume, and force-deletes its pod.
     # It needs a spare node in the member's zone, and a volume for that node.
     deadNodeAfterSeconds: 1800
+---
+# The application finds its login and the CA in the Secret orders-quorate.
+apiVersion: quorate.dev/v1
+kind: RaftUser
+metadata:
+  name: orders
+spec:
+  clusterName: settings
+  permissions:
+    - prefix: orders/
+      access: ReadWrite
+      limits: {keys: 100000, size: 256Mi, writesPerSecond: 200}

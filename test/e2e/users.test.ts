@@ -29,7 +29,7 @@ const TIMEOUT = '--timeout=1m';
 test('three teams log in with their Secrets and access their own keys, and a wrong password is rejected', async (t) => {
   const cluster = await useNamespace(t);
   const { kubectl, name: clusterName } = cluster;
-  await createCluster(cluster, { replicas: 3 });
+  await createCluster(cluster, { replicas: 3, authentication: 'Disabled' });
   await kubectl.apply(
     ...teams.map((name) => ({
       apiVersion: 'quorate.dev/v1',
@@ -46,7 +46,8 @@ test('three teams log in with their Secrets and access their own keys, and a wro
   for (const team of teams) await untilReady(cluster, team, /Permissions are not enforced/);
   assert.equal((await put(cluster, 'before', null, 'anybody', [])).phase, 'Succeeded');
 
-  await changeSpec(cluster, { authentication: 'Enabled' });
+  // With the field unset, the RaftUsers turn authentication on.
+  await changeSpec(cluster, { authentication: null });
   await isSettled(cluster);
   for (const team of teams) await untilReady(cluster, team, /logs in with the Secret/);
   const traffic = await startTraffic(cluster, { user: await giveRootPassword(cluster) });
