@@ -56,7 +56,7 @@ export async function* unpack(
   const pieces = object[Symbol.asyncIterator]();
   let compressed: AsyncIterable<Uint8Array>;
   try {
-    compressed = await readHeader(pieces, keys, onMetadata);
+    compressed = await openContent(pieces, keys, onMetadata);
   } catch (error) {
     // Close the source: an unread connection would keep the process alive.
     await pieces.return?.();
@@ -70,22 +70,42 @@ export async function* unpack(
   }
 }
 
-/** Parses the header and returns the content, which is still compressed. */
+/**
+ * Reads only the object's header.
+ * @throws BackupError like `unpack`
+ */
+export async function isEncrypted(object: AsyncIterable<Uint8Array>): Promise<boolean> {
+  const pieces = object[Symbol.asyncIterator]();
+  try {
+    return (await readHeader(pieces)).header.encryption !== undefined;
+  } finally {
+    await pieces.return?.();
+  }
+}
+
 async function readHeader(
   pieces: AsyncIterator<Uint8Array>,
-  keys: ArchiveKeys,
-  onMetadata: (metadata: Metadata) => void,
-): Promise<AsyncGenerator<Uint8Array, void>> {
+): Promise<{ header: Header; frame: Buffer; stored: AsyncGenerator<Uint8Array, void> }> {
   const [head, afterHead] = await splitAfter(FRAME_HEAD_BYTES, pieces);
   const headerBytes = head.length === FRAME_HEAD_BYTES ? head.readUInt32LE(4) : 0;
   if (headerBytes === 0 || headerBytes > MAX_HEADER_BYTES || head.readUInt32LE(0) !== SKIPPED_FRAME) {
     throw new ObjectCorrupt('the object was not created by quorate backup');
   }
   const [text, stored] = await splitAfter(headerBytes, afterHead);
-  const { encryption, ...metadata } = parseHeader(text);
+  return { header: parseHeader(text), frame: Buffer.concat([head, text]), stored };
+}
+
+/** Returns the content after the header, which is decrypted but still compressed. */
+async function openContent(
+  pieces: AsyncIterator<Uint8Array>,
+  keys: ArchiveKeys,
+  onMetadata: (metadata: Metadata) => void,
+): Promise<AsyncGenerator<Uint8Array, void>> {
+  const { header, frame, stored } = await readHeader(pieces);
+  const { encryption, ...metadata } = header;
   onMetadata(metadata);
   if (encryption === undefined) return stored;
-  return decrypt(stored, keyFor(encryption, keys), encryption, Buffer.concat([head, text]));
+  return decrypt(stored, keyFor(encryption, keys), encryption, frame);
 }
 
 function frameOf(header: Header): Buffer {

@@ -68,6 +68,12 @@ export class Catalog {
     return records.sort((a, b) => a.revision - b.revision || a.index - b.index || a.taken_at.localeCompare(b.taken_at));
   }
 
+  /** Returns null if the record is gone or unreadable. */
+  async record(id: string): Promise<BackupRecord | null> {
+    const record = await this.#read(this.#recordName(id));
+    return record instanceof RecordUnreadable ? null : record;
+  }
+
   async add(record: BackupRecord): Promise<void> {
     const content = Buffer.from(`${JSON.stringify(record)}\n`);
     try {
@@ -82,6 +88,12 @@ export class Catalog {
   /** The IDs of all backups, including those with an unreadable record. */
   async ids(): Promise<readonly string[]> {
     return (await this.destination.list(this.#directory)).flatMap((name) => withoutEnd(name, RECORD));
+  }
+
+  /** The IDs of the backups that have both a record and a snapshot. */
+  async completeIds(): Promise<readonly string[]> {
+    const names = new Set(await this.destination.list(this.#directory));
+    return [...names].flatMap((name) => withoutEnd(name, RECORD)).filter((id) => names.has(`${id}${SNAPSHOT}`));
   }
 
   /** The time of the newest backup, taken from its name; null if there is no backup. */

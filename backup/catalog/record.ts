@@ -35,6 +35,8 @@ const recordSchema = z.object({
   stored_bytes: z.number().int().positive(),
   stored_sha256: z.string().regex(/^[0-9a-f]{64}$/),
   proof: verificationSchema,
+  /** If absent, only the snapshot's header shows it. */
+  encrypted: z.boolean().exactOptional(),
   /** See timelines/timelines.ts. Releases before 0.3.0 do not write these fields. */
   timeline: z.int().min(1).default(1),
   sequence: z.int().exactOptional(),

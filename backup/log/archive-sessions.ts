@@ -9,6 +9,7 @@ import { firstBefore, lastAfter, lastOf, type Span } from '../catalog/spans.ts';
 import type { Destination } from '../destination/types.ts';
 import { BackupError } from '../error.ts';
 import type { Retrier } from '../retrier.ts';
+import { assertMayWrite } from '../snapshots/encrypted-backups.ts';
 import { assignTimeline, knownStates } from '../timelines/assign.ts';
 import {
   isStartMissing,
@@ -67,6 +68,7 @@ export class ArchiveSessions {
   /** Runs one session. */
   async run(): Promise<void> {
     const { client, destination, keys, signal } = this.#options;
+    await assertMayWrite(destination, keys);
     const cluster = new Catalog(destination, (await client.cluster({ signal })).cluster_id, keys);
     const rejected = new Set<number>();
     let next = await this.#runOn(cluster, null, rejected);

@@ -23,6 +23,7 @@ import { ifDiskIsFull } from '../full-disk.ts';
 import { assignTimeline } from '../timelines/assign.ts';
 import { allRecords, nextSequence, readTimelines, type Timeline } from '../timelines/timelines.ts';
 import { askMembers, cooldownEnd, type MembersHash, verificationOf } from './comparison.ts';
+import { assertMayWrite } from './encrypted-backups.ts';
 import { readBack } from './read-back.ts';
 import { readSnapshot } from './read-snapshot.ts';
 import { noSpaceIn } from './scratch-store.ts';
@@ -49,7 +50,8 @@ type Received = {
 
 /** @throws BackupError, client errors and disk errors; in each case, no backup is recorded */
 export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
-  const { destination, scratchDirectory, onStep } = options;
+  const { destination, keys, scratchDirectory, onStep } = options;
+  await assertMayWrite(destination, keys);
   // When this function returns, cancel any snapshot or hash that is still running on a member.
   const end = new AbortController();
   try {
@@ -123,6 +125,7 @@ async function verify(
     stored_bytes: storedBytes,
     stored_sha256: storedSha256,
     proof: verificationOf(keysHash, await membersHash),
+    encrypted: catalog.keys.length > 0,
     timeline: catalog.timeline,
     sequence: nextSequence(timelines),
     lineage: encodeLineage(lineage),
