@@ -18,7 +18,7 @@ const fetched: FetchedSnapshot = {
 function noted(restore: Restore | null, reported: FetchedSnapshot | null, status: RaftClusterStatus = {}) {
   const slots = [slotOf(0, { pod: podOf(0, { fetched: reported }) })];
   const spec = { replicas: 1, ...(restore === null ? {} : { bootstrap: { restore } }) };
-  const view = viewOf(observedOf({ cluster: clusterOf(spec, status), slots }));
+  const view = viewOf(observedOf({ cluster: clusterOf(spec, { ...status, hasFormed: undefined }), slots }));
   const outcome = recordRestore(view, view.instances);
   return outcome.kind === 'Action' && outcome.action.kind === 'Record' ? outcome.action : null;
 }
@@ -47,10 +47,10 @@ test('status.restored is cleared if the restore is removed before bootstrap', ()
   assert.equal(noted(null, null), null);
 });
 
-test('a target time after the end of the archive is reported', () => {
-  const { type, message } = noted({ archive }, { ...fetched, is_target: false })!.event;
+test('a warning of the restore is part of the event', () => {
+  const { type, message } = noted({ archive }, { ...fetched, warning: 'leases may be older' })!.event;
   assert.equal(type, 'Warning');
-  assert.match(message, /This is the closest restorable point to 2026-12-25T00:00:00Z$/);
+  assert.match(message, /quorate\. Leases may be older\.$/);
 });
 
 test('a URL is reported without credentials, and fields that an earlier release omits are left out', () => {
@@ -64,6 +64,6 @@ test('every kind of backup destination is reported', () => {
     [{ azure: { account: 'mine', container: 'backups', prefix: 'a/b' } }, 'azure://backups/a/b'],
     [{ volume: { claimName: 'backups', path: 'a/b' } }, 'backups/a/b'],
   ] as const) {
-    assert.deepEqual(noted({ archive: { destination } }, null)!.status.restored, { from });
+    assert.equal(noted({ archive: { destination } }, fetched)!.status.restored?.from, from);
   }
 });

@@ -1,9 +1,12 @@
 /** Records the restore point before bootstrap, so that a user who restores after an incident can verify it. */
 import { isDeepStrictEqual } from 'node:util';
 import { addressOf } from '../../api/backup-destination.ts';
+import { needsArchive } from '../../api/restore.ts';
+import { wholeSentence } from '../../api/sentence.ts';
 import type { RaftCluster, RaftClusterStatus } from '../../api/types.ts';
-import { type Outcome, record, skip } from '../rule.ts';
-import type { ClusterView, Instance } from '../view/cluster-view.ts';
+import type { PodView } from '../../observe/types.ts';
+import { action, type Outcome, record, SOON_MS, skip, wait } from '../rule.ts';
+import { type ClusterView, type Instance, ref } from '../view/cluster-view.ts';
 
 type Restored = NonNullable<RaftClusterStatus['restored']>;
 
@@ -14,7 +17,11 @@ export function recordRestore({ cluster, status }: ClusterView, initialMembers: 
     const message = 'The cluster starts empty: spec.bootstrap was removed';
     return record({ restored: undefined }, 'Normal', 'Restored', message, cluster.metadata.name);
   }
-  const fetched = initialMembers.map(({ pod }) => pod?.fetched ?? null).find((one) => one !== null);
+  const pods = initialMembers.flatMap(({ pod }) => pod ?? []);
+  const reports = pods.flatMap(({ fetched }) => fetched ?? []);
+  const isArchive = needsArchive(cluster);
+  const fetched = reports.find(({ backup }) => !isArchive || backup !== undefined);
+  if (isArchive && fetched === undefined) return awaitReport(pods);
   const restored: Restored = {
     from,
     ...(fetched === undefined ? {} : { clusterID: fetched.cluster_id, revision: fetched.revision }),
@@ -22,9 +29,24 @@ export function recordRestore({ cluster, status }: ClusterView, initialMembers: 
     ...(fetched?.as_of === undefined ? {} : { asOf: fetched.as_of }),
   };
   if (isDeepStrictEqual(restored, status.restored)) return skip;
-  const isShort = fetched?.is_target === false;
-  const message = `The cluster starts with ${describe(restored)}${isShort ? `. ${shortfall(cluster)}` : ''}`;
-  return record({ restored }, isShort ? 'Warning' : 'Normal', 'Restored', message, cluster.metadata.name);
+  const warning = fetched?.warning;
+  const message = `The cluster starts with ${describe(restored)}${warning === undefined ? '' : `. ${wholeSentence(warning)}`}`;
+  return record({ restored }, warning === undefined ? 'Normal' : 'Warning', 'Restored', message, cluster.metadata.name);
+}
+
+/** Only the report of a download says whether an archive was restored to its target. */
+function awaitReport(pods: readonly PodView[]): Outcome {
+  // The init container of an image before 0.12.0 drops that part of its report when it restarts.
+  const restarted = pods.find(({ fetched }) => fetched !== null);
+  if (restarted !== undefined)
+    return action(
+      { kind: 'DeletePod', pod: ref(restarted) },
+      restarted.name,
+      'the pod has lost its report of the restore',
+    );
+  const hasNoReport = pods.every(({ phase }) => phase === 'Running');
+  const blockers = hasNoReport ? ['the image reports nothing: set spec.image to a later version'] : [];
+  return wait('waiting for an initial member to report the restored revision', blockers, { requeueAfterMs: SOON_MS });
 }
 
 function describe({ from, clusterID, revision, backup, asOf }: Restored): string {
@@ -33,13 +55,6 @@ function describe({ from, clusterID, revision, backup, asOf }: Restored): string
     `${what}${asOf === undefined ? '' : `, as of ${asOf}`}, from ` +
     `${backup === undefined ? '' : `backup ${backup} in `}${from}`
   );
-}
-
-function shortfall({ spec }: RaftCluster): string {
-  const time = spec.bootstrap?.restore?.archive?.time;
-  return time === undefined
-    ? 'The destination has later writes that this restore could not reach, as after a gap in the archived log'
-    : `This is the closest restorable point to ${time}`;
 }
 
 /** The location of the snapshot or backups for display, without any credentials in the URL. */

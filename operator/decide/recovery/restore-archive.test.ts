@@ -23,7 +23,11 @@ const serving: RestorerView = { kind: 'Serving', url: 'http://10.0.0.7:2380/a' }
 function beginning(restorer: RestorerView | null, change: Partial<Observed> = {}): Observed {
   const { cluster } = settledOf(
     { bootstrap: { restore: { archive } } },
-    { hasFormed: false, clusterID: undefined, restored: { from: 'backups' } },
+    {
+      hasFormed: false,
+      clusterID: undefined,
+      restored: { from: 'backups', clusterID: 'aa', revision: 4711, backup: 'b' },
+    },
   );
   const nobody = { slots: [], configuration: null, configurationError: 'nobody is there' };
   return observedOf({ cluster, sets: { Voters: null, Readers: null }, ...nobody, restorer, ...change });
@@ -75,7 +79,11 @@ test('an initial member that fetched the snapshot from another restorer pod star
   const initialMemberWith = (ordinal: number, snapshot: string): Slot => {
     const { member_id: _, cluster_id: __, role: ___, leader: ____, ...checkClusterId } = reportedStatusOf(ordinal);
     return slotOf(ordinal, {
-      pod: podOf(ordinal, { isReady: false, snapshot }),
+      pod: podOf(ordinal, {
+        isReady: false,
+        snapshot,
+        fetched: { cluster_id: 'aa', revision: 4711, backup: 'b', is_target: true },
+      }),
       volume: volumeOf(ordinal, { clusterId: null, memberId: null }),
       report: { kind: 'Answered', status: { ...checkClusterId, state: 'Parked', reason: 'NoData' } },
     });

@@ -1,15 +1,19 @@
 /**
  * Waits until the backup archive in `spec.bootstrap` is restored. The initial members do not start before then, because
- * they would have no snapshot to fetch.
+ * they would have no snapshot to fetch. A restore that missed its target never bootstraps a cluster.
  */
 import { needsArchive } from '../../api/restore.ts';
 import { type Rule, skip, wait } from '../rule.ts';
+import { missedTarget } from '../view/missed-target.ts';
 
-export const restoreArchive: Rule = ({ cluster, observed: { restorer } }) => {
-  if (!needsArchive(cluster)) return skip;
+export const restoreArchive: Rule = (view) => {
+  if (!needsArchive(view.cluster)) return skip;
+  const { restorer } = view.observed;
   switch (restorer?.kind) {
-    case 'Serving':
-      return skip;
+    case 'Serving': {
+      const miss = missedTarget(view);
+      return miss === null ? skip : wait('the restore missed its target', [miss], { requeueAfterMs: null });
+    }
     case 'Failed':
       return waitFor([restorer.problem], false);
     case 'Restoring':

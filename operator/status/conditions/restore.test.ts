@@ -3,8 +3,9 @@ import { test } from 'node:test';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
 import { viewOf } from '../../decide/view/cluster-view.ts';
+import type { FetchedSnapshot } from '../../observe/fetched-snapshot.ts';
 import { statusOf } from '../status-of.ts';
-import { podOf, settledOf, slotOf, startMs, volumeOf, votersSet } from '../testing/healthy.ts';
+import { podOf, reportedStatusOf, settledOf, slotOf, startMs, volumeOf, votersSet } from '../testing/healthy.ts';
 
 const url = 'https://backups/db';
 const fetchError = `${url} returned HTTP 403 Forbidden`;
@@ -56,3 +57,61 @@ for (const restore of [{ url }, { archive: { destination: { volume: { claimName:
     assert.equal(findCondition(overdue, 'Stalled')?.reason, 'DeadlineExceeded');
   });
 }
+
+const destination = { volume: { claimName: 'backups' } };
+const reached = { cluster_id: 'aa', revision: 41, backup: 'b', as_of: '2026-12-24T06:47:43Z', is_target: true };
+const missed = { ...reached, is_target: false };
+
+/** Reconciles a cluster whose initial members wait for the bootstrap, after fetching from `url`. */
+function afterFetch(target: object, reports: readonly (FetchedSnapshot | null)[], servedUrl = url) {
+  const slots = reports.map((fetched, ordinal) => {
+    const { name, incarnation, peer_address, client_url } = reportedStatusOf(ordinal);
+    const identity = { name, incarnation, peer_address, client_url, version: '0.11.0', format: 7, uptime_seconds: 1 };
+    return slotOf(ordinal, {
+      pod: podOf(ordinal, { isReady: false, snapshot: url, fetched }),
+      volume: volumeOf(ordinal, { clusterId: null, memberId: null }),
+      report: { kind: 'Answered', status: { ...identity, state: 'Parked', reason: 'NoData' } },
+    });
+  });
+  const view = viewOf(
+    settledOf(
+      { bootstrap: { restore: { archive: { destination, ...target } } } },
+      { hasFormed: undefined, clusterID: undefined },
+      {
+        slots,
+        sets: { Voters: { ...votersSet, snapshot: servedUrl }, Readers: null },
+        configuration: null,
+        restorer: { kind: 'Serving', url: servedUrl },
+      },
+    ),
+  );
+  const decision = decide(view);
+  return { action: decision.action, status: statusOf(view, decision, view.status) };
+}
+
+test('a restore that an older image reports as missed stops, and names the closest revision and its time', () => {
+  for (const target of [{}, { time: '2026-12-25T00:00:00Z' }]) {
+    const { action, status } = afterFetch(target, [null, missed, missed]);
+    assert.equal(action, null);
+    for (const type of ['Ready', 'Degraded', 'Stalled']) {
+      const { reason, message } = findCondition(status, type)!;
+      assert.equal(reason, 'RestoreFailed');
+      assert.match(message, /revision 41, as of 2026-12-24T06:47:43Z\. To restore it, set revision: 41 in spec/);
+    }
+  }
+});
+
+test('the named revision then restores, with new pods', () => {
+  const corrected = afterFetch({ revision: 41 }, [missed, missed, missed], `${url}-again`);
+  assert.equal(corrected.action?.kind, 'DeletePod');
+  assert.equal(findCondition(corrected.status, 'Ready')?.reason, 'Forming');
+  const { action } = afterFetch({ revision: 41 }, [reached, reached, reached]);
+  assert.partialDeepStrictEqual(action, { kind: 'Record', status: { restored: { revision: 41 } } });
+});
+
+test('an archive is not bootstrapped before a pod has reported whether it reached its target', () => {
+  assert.equal(afterFetch({}, [null, null, null]).action, null);
+  const restarted = { cluster_id: 'aa', revision: 41, is_target: true };
+  assert.equal(afterFetch({}, [restarted, restarted, restarted]).action?.kind, 'DeletePod');
+  assert.equal(afterFetch({}, [restarted, restarted, reached]).action?.kind, 'Record');
+});

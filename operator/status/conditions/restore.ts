@@ -1,6 +1,7 @@
 /** Whether a new cluster is waiting for a backup that cannot be restored. */
 import { needsArchive } from '../../api/restore.ts';
 import { sentence, wholeSentence } from '../../api/sentence.ts';
+import { missedTarget } from '../../decide/view/missed-target.ts';
 import type { Facts } from '../facts.ts';
 import { type Finding, yes } from './finding.ts';
 
@@ -8,8 +9,10 @@ export function restoreFailed(facts: Facts): Finding | null {
   return archiveFailed(facts) ?? fetchFailed(facts);
 }
 
-/** The restore pod keeps failing, for example due to a wrong key or bucket. */
-export function archiveFailed({ cluster: { spec }, previous, observed: { restorer } }: Facts): Finding | null {
+/** The restore missed its target, or its pod keeps failing, for example due to a wrong key or bucket. */
+export function archiveFailed({ cluster: { spec }, previous, view, observed: { restorer } }: Facts): Finding | null {
+  const miss = missedTarget(view);
+  if (miss !== null) return yes('RestoreFailed', wholeSentence(miss));
   if (restorer?.kind !== 'Failed' || !needsArchive({ spec, status: previous })) return null;
   const { problem } = restorer;
   return yes(
