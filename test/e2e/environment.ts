@@ -6,10 +6,12 @@ export type Environment = {
   readonly context: string;
   /** The image of the members and the operator, available on every node. */
   readonly image: string;
+  readonly enforcesNetworkPolicies: boolean;
 };
 
 export function readEnvironment(): Environment {
-  return { context: e2eSetting('CONTEXT'), image: e2eSetting('IMAGE') };
+  const enforcesNetworkPolicies = process.env['QUORATE_E2E_NETWORK_POLICIES'] === 'enforced';
+  return { context: e2eSetting('CONTEXT'), image: e2eSetting('IMAGE'), enforcesNetworkPolicies };
 }
 
 /** Reads a variable that docs/internals/testing.md describes. */

@@ -11,6 +11,7 @@ import {
   isSettled,
   manifest,
   type RaftClusterUnderTest,
+  readMember,
   runInMember,
   startTraffic,
   untilCluster,
@@ -55,10 +56,10 @@ test('a standby follows a cluster under write load, and has all acknowledged wri
 });
 
 /** The number of traffic writes in a cluster. The traffic keeps counters in its own keys, next to its lock. */
-async function countWrites({ kubectl, name }: RaftClusterUnderTest): Promise<number> {
-  const { items } = JSON.parse(
-    await kubectl.read(`/api/v1/namespaces/${kubectl.namespace}/pods/${name}-0:2379/proxy/v1/kv?prefix=quorate-drill/`),
-  ) as { items: ApiKeyValue[] };
+async function countWrites(cluster: RaftClusterUnderTest): Promise<number> {
+  const { items } = JSON.parse(await readMember(cluster, `${cluster.name}-0`, '/v1/kv?prefix=quorate-drill/')) as {
+    items: ApiKeyValue[];
+  };
   return items.filter(({ key }) => key !== 'quorate-drill/lock').reduce((sum, { version }) => sum + version, 0);
 }
 

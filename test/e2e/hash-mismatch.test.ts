@@ -15,6 +15,7 @@ import {
   memberStatus,
   podsOf,
   type RaftClusterUnderTest,
+  readMember,
   runInMember,
   untilCluster,
   useNamespace,
@@ -102,9 +103,8 @@ async function call(
 }
 
 /** The value as stored on this member. */
-async function valueIn({ kubectl }: RaftClusterUnderTest, pod: string): Promise<string> {
-  const path = `/api/v1/namespaces/${kubectl.namespace}/pods/${pod}:2379/proxy/v1/kv/key`;
-  return kubectl.run(['get', '--raw', path]);
+function valueIn(cluster: RaftClusterUnderTest, pod: string): Promise<string> {
+  return readMember(cluster, pod, '/v1/kv/key');
 }
 
 /** Modifies the row that serves reads, while no member is using the volume. */

@@ -125,10 +125,21 @@ export function untilCluster(
 }
 
 /** The status reported by the member in a pod. */
-export async function memberStatus({ kubectl }: RaftClusterUnderTest, pod: string): Promise<ApiStatus> {
-  return JSON.parse(
-    await kubectl.read(`/api/v1/namespaces/${kubectl.namespace}/pods/${pod}:2379/proxy/v1/status`),
-  ) as ApiStatus;
+export async function memberStatus(cluster: RaftClusterUnderTest, pod: string): Promise<ApiStatus> {
+  return JSON.parse(await readMember(cluster, pod, '/v1/status')) as ApiStatus;
+}
+
+/** The body of a successful GET request to a member's client port. */
+export function readMember(cluster: RaftClusterUnderTest, pod: string, path: string): Promise<string> {
+  const { kubectl, environment } = cluster;
+  if (!environment.enforcesNetworkPolicies)
+    return kubectl.read(`/api/v1/namespaces/${kubectl.namespace}/pods/${pod}:2379/proxy${path}`);
+  // The default policy blocks the pod proxy, which is much cheaper than a process for each request.
+  const program = `fetch('http://127.0.0.1:2379' + process.argv[1]).then(async (response) => {
+    if (!response.ok) throw new Error(await response.text());
+    console.log(await response.text());
+  })`;
+  return runInMember(cluster, pod, program, path);
 }
 
 /** Runs a Node script in a member's pod, and returns its output. */

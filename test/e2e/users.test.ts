@@ -14,6 +14,7 @@ import {
   createCluster,
   isSettled,
   type RaftClusterUnderTest,
+  readMember,
   startTraffic,
   untilCluster,
   useNamespace,
@@ -185,8 +186,8 @@ async function giveRootPassword({ kubectl, name }: RaftClusterUnderTest): Promis
   return login;
 }
 
-async function keysOf({ kubectl, name }: RaftClusterUnderTest): Promise<readonly ApiKeyValue['key'][]> {
-  const page = await kubectl.read(`/api/v1/namespaces/${kubectl.namespace}/pods/${name}-0:2379/proxy/v1/kv?prefix=`);
+async function keysOf(cluster: RaftClusterUnderTest): Promise<readonly ApiKeyValue['key'][]> {
+  const page = await readMember(cluster, `${cluster.name}-0`, '/v1/kv?prefix=');
   return (JSON.parse(page) as { items: ApiKeyValue[] }).items.map(({ key }) => key);
 }
 
