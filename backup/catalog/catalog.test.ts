@@ -59,7 +59,7 @@ test('reports a corrupt or newer record, and still lists the others', async (t) 
     /^c1\/snapshots\/a\.json is corrupt or is not a backup record.*\n.*b\.json was written by a newer version of Quorate/,
   );
   assert.deepEqual(await catalog.records(), [compared()]);
-  await assert.rejects(pruneBackups(catalog, 1), /a\.json is corrupt or is not a backup record/);
+  await assert.rejects(pruneBackups(catalog, { keep: 1 }), /a\.json is corrupt or is not a backup record/);
 });
 
 test('omits a backup that is pruned during the listing', async (t) => {

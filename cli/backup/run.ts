@@ -5,12 +5,23 @@ import { Catalog } from '../../backup/catalog/catalog.ts';
 import type { BackupRecord } from '../../backup/catalog/record.ts';
 import { pruneBackups } from '../../backup/snapshots/prune.ts';
 import { reportOf } from '../../backup/snapshots/report.ts';
+import { UserError } from '../../node/text/user-error.ts';
 import { Progress, printJson } from '../terminal/output.ts';
 import { formatBytes } from '../terminal/table.ts';
 import type { BackupOptions } from './options.ts';
 import { prepareBackup } from './prepare-backup.ts';
 
-export type RunOptions = BackupOptions & { keep?: number; reportFile?: string };
+export type RunOptions = BackupOptions & {
+  keep?: number;
+  reportFile?: string;
+  /** The IDs of backups that `keep` neither counts nor prunes. */
+  pinned?: readonly string[];
+  /** Backups whose absence the report names, as `CLUSTER_ID/ID`. */
+  expected?: readonly string[];
+};
+
+/** Stands for the new backup in `pinned`. */
+const NEW = 'new';
 
 export async function run(options: RunOptions): Promise<void> {
   const { destination, take } = await prepareBackup(options);
@@ -24,19 +35,26 @@ export async function run(options: RunOptions): Promise<void> {
   );
   if (record.timeline > 1) progress.done(`the backup is on timeline ${record.timeline}`);
   const catalog = new Catalog(destination, record.cluster_id);
-  const report = await reportOf(catalog, record, await removeOld(catalog, options.keep, record));
-  if (report.prune_problem !== undefined) progress.done(`cannot remove old backups: ${report.prune_problem}`, 'warn');
-  if (options.reportFile !== undefined) await writeFile(options.reportFile, JSON.stringify(report));
-  if (options.json) printJson(record);
+  const problem = await removeOld(catalog, options, record);
+  const { reportFile, expected } = options;
+  if (reportFile !== undefined)
+    await writeFile(reportFile, JSON.stringify(await reportOf(catalog, record, problem, expected)));
+  if (options.json) printJson(problem === null ? record : { ...record, prune_problem: problem });
+  if (problem === null) return;
+  const message = `backup ${id} is valid, but old backups cannot be removed: ${problem}`;
+  // The report carries the problem instead, because a Job would repeat the whole backup after a failure.
+  if (reportFile !== undefined) return progress.done(message, 'warn');
+  throw new UserError(`${message}. If the destination forbids deletes, omit --keep`);
 }
 
-/**
- * Prunes old backups and returns the error message if that fails. The new backup is still valid, and the destination
- * may forbid deletes on purpose.
- */
-async function removeOld(catalog: Catalog, keep: number | undefined, own: BackupRecord): Promise<string | null> {
+/** Prunes old backups, and returns the error message if that fails. */
+async function removeOld(
+  catalog: Catalog,
+  { keep, pinned = [] }: RunOptions,
+  own: BackupRecord,
+): Promise<string | null> {
   if (keep === undefined) return null;
-  return pruneBackups(catalog, keep, own).then(
+  return pruneBackups(catalog, { keep, pinned: new Set(pinned.map((id) => (id === NEW ? own.id : id))) }, own).then(
     () => null,
     (error: Error) => error.message,
   );

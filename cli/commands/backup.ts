@@ -1,5 +1,5 @@
 /** `quorate backup` */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { BlameOptions } from '../backup/blame.ts';
 import type { FollowOptions } from '../backup/follow.ts';
 import { addBackupOptions, addStoredOptions, KEY_FILE, type StoredOptions } from '../backup/options.ts';
@@ -37,8 +37,17 @@ Verification and restore unpack the backup in TMPDIR, which needs enough free sp
     command
       .command('run')
       .description('Take a backup, read it back, and compare its keys with those of a quorum of the members.')
-      .option('--keep <N>', 'afterwards keep only the newest N backups, as prune does', parsePositive)
-      .option('--report-file <FILE>', 'also write the result to this file as JSON, overwriting it')
+      .option(
+        '--keep <N>',
+        'afterwards keep only the newest N backups, as prune does; exits with 1 if that fails, although the backup is valid',
+        parsePositive,
+      )
+      .option(
+        '--report-file <FILE>',
+        'also write the result to this file as JSON, overwriting it; a failure of --keep is then reported there, with exit code 0',
+      )
+      .addOption(listFromOperator('--pinned <IDS>', 'QUORATE_PINNED_BACKUPS'))
+      .addOption(listFromOperator('--expected <IDS>', 'QUORATE_EXPECTED_BACKUPS'))
       .action(async (options: RunOptions) => (await import('../backup/run.ts')).run(options)),
   );
   addBackupOptions(
@@ -126,4 +135,12 @@ Prints one line per change, oldest first, with tab-separated revision, time, use
 
 function parseTarget(text: string): Moment | 'latest' {
   return text === 'latest' ? text : parseMoment(text);
+}
+
+/** The operator uses variables, because an image of any version accepts them. */
+function listFromOperator(flags: string, variable: string): Option {
+  return new Option(flags)
+    .env(variable)
+    .argParser((text) => text.split(',').filter((item) => item !== ''))
+    .hideHelp();
 }

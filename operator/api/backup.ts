@@ -25,7 +25,9 @@ export const backupSpec = backupLocation
       .min(1)
       .max(10_000)
       .default(30)
-      .describe('Number of backups to retain. Older backups are deleted after each new one. Defaults to 30.'),
+      .describe(
+        'Number of backups to retain. Older backups are deleted after each new one. A backup whose RaftBackup you created is neither counted nor deleted while that object exists. Defaults to 30.',
+      ),
     continuous: z
       .boolean()
       .default(false)
@@ -71,7 +73,11 @@ export const raftBackupStatus = z.object({
       z.object({
         type: z.string().describe('Type of the condition. Always Complete.'),
         status: z.enum(['True', 'False']).describe('True when the backup is stored and verified.'),
-        reason: z.string().describe('Machine-readable reason: Proved (verified), Failed, Running or Waiting.'),
+        reason: z
+          .string()
+          .describe(
+            'Machine-readable reason: Proved (verified), Pruned (no longer at the destination), Failed, Running or Waiting.',
+          ),
         message: z.string().describe('Human-readable details.'),
         lastTransitionTime: time.describe('Time of the last status change (RFC 3339).'),
       }),
@@ -93,7 +99,16 @@ export const raftBackupStatus = z.object({
   everyRevisionSince: time
     .optional()
     .describe('Time of the oldest backup from which the archived log continued without a gap (RFC 3339).'),
+  pruneProblem: z.string().optional().describe('Why old backups could not be removed after this backup.'),
 });
 
 export type BackupSpec = z.output<typeof backupSpec>;
 export type RaftBackupStatus = z.output<typeof raftBackupStatus>;
+
+/** What a backup Job is told about the backups that have a RaftBackup. */
+export type KnownBackups = {
+  /** The IDs of the backups that `keep` neither counts nor prunes. `new` stands for the Job's own. */
+  readonly pinned: readonly string[];
+  /** The backups that should be at the destination, as `CLUSTER_ID/ID`, oldest first. */
+  readonly expected: readonly string[];
+};

@@ -131,6 +131,10 @@ const backupStatus = z.object({
     })
     .optional()
     .describe('The latest backup failure. Absent if the latest backup succeeded.'),
+  pruneProblem: z
+    .string()
+    .optional()
+    .describe('Why old backups could not be removed after the latest backup. Absent if pruning succeeded.'),
 });
 
 const rollout = z.object({

@@ -6,6 +6,7 @@ import type { BackupJob, BackupRun } from '../observe/types.ts';
 import { clusterOf } from '../status/testing/healthy.ts';
 import { type BackupPlan, decideBackups, decideOrphans } from './decide-backups.ts';
 import { isOver } from './run-status.ts';
+import { pruneEvent } from './summary.ts';
 
 const at = (time: string): number => Date.parse(`2026-03-${time}Z`);
 const nowMs = at('10T12:00:00');
@@ -284,7 +285,7 @@ test('a run reports that its backup was pruned, and the last scheduled run is ke
   };
   const plan = decide([runOf('scheduled', verified(nowMs - 60_000)), manual('a'), manual('b')]);
   assert.deepEqual(kinds(plan), ['UpdateStatus scheduled']);
-  const conditions = [{ message: 'The backup was verified, but is no longer at the destination.' }];
+  const conditions = [{ status: 'False', reason: 'Pruned' }];
   assert.partialDeepStrictEqual(plan.steps[0], { status: { conditions }, event: null });
 });
 
@@ -297,4 +298,57 @@ test('a run that could not list the destination does not mark older backups as r
     const done = runOf('done', { createdMs: nowMs, job: jobOf({ outcome: 'Complete', isActive: false, report }) });
     assert.equal(kinds(decide([older, done])).includes('UpdateStatus older'), !hasFailed);
   }
+});
+
+const storedAs = (id: string, createdMs: number, change: Partial<BackupRun> = {}): BackupRun => {
+  const run = verified(createdMs);
+  return runOf(id, { ...run, status: { ...run.status, id, clusterID: 'aa' }, ...change });
+};
+
+test("a Job is told the backups of users' RaftBackups, including its own and one that has just finished", () => {
+  const job = jobOf({ outcome: 'Complete', isActive: false, report: reportOf('2026-03-10T11:00:00Z') });
+  const runs = [
+    storedAs('scheduled', nowMs - 5),
+    storedAs('mine', nowMs - 4, { dueMs: null }),
+    storedAs('restored', nowMs - 3, { dueMs: null, isRestored: true }),
+    storedAs('deleted', nowMs - 2, { dueMs: null, isTerminating: true }),
+    runOf('finishing', { createdMs: nowMs - 1, dueMs: null, job }),
+  ];
+  const knownTo = (run: BackupRun) => decide([...runs, run]).steps.find((step) => step.kind === 'Start')?.known;
+  const expected = ['aa/scheduled', 'aa/mine', 'aa/restored', 'aa/i'];
+  assert.deepEqual(knownTo(runOf('next')), { pinned: ['mine', 'restored', 'i'], expected });
+  assert.deepEqual(knownTo(runOf('next', { dueMs: null }))?.pinned, ['mine', 'restored', 'i', 'new']);
+});
+
+test("users' RaftBackups do not displace scheduled ones", () => {
+  const scheduled = [storedAs('a', nowMs - 4), storedAs('b', nowMs - 3)];
+  const mine = [storedAs('c', nowMs - 2, { dueMs: null }), storedAs('d', nowMs - 1, { dueMs: null })];
+  assert.deepEqual(kinds(decide([...scheduled, ...mine])), []);
+});
+
+test('a backup that a Job reports missing is Pruned, also behind an older one, and stays so without the report', () => {
+  const [older, lost] = [storedAs('older', nowMs - 2, { dueMs: null }), storedAs('lost', nowMs - 1, { dueMs: null })];
+  const report = { ...reportOf(new Date(nowMs).toISOString()), missing: ['aa/lost', 'bb/older'] };
+  const plan = decide([older, lost, runOf('done', { job: jobOf({ outcome: 'Complete', isActive: false, report }) })]);
+  assert.deepEqual(kinds(plan), ['UpdateStatus lost', 'UpdateStatus done']);
+  const [step] = plan.steps;
+  assert.ok(step?.kind === 'UpdateStatus');
+  assert.partialDeepStrictEqual(step.status.conditions, [{ status: 'False', reason: 'Pruned' }]);
+  const pruned = { ...lost, status: step.status };
+  const later = decide([older, pruned, runOf('next', { createdMs: nowMs + 1 })]);
+  assert.deepEqual(kinds(later), ['Start next']);
+  assert.partialDeepStrictEqual(later.steps[0], { known: { pinned: ['older', 'lost'] } });
+  assert.equal(later.summary?.lastProved?.name, 'older');
+  assert.deepEqual(decideOrphans('db', [pruned], nowMs), []);
+});
+
+test('the cluster reports a failed prune until one succeeds', () => {
+  const report = { ...reportOf(new Date(nowMs).toISOString()), prune_problem: 'AccessDenied' };
+  const done = runOf('done', { job: jobOf({ outcome: 'Complete', isActive: false, report }) });
+  const { summary } = decide([done]);
+  assert.deepEqual([summary?.pruneProblem, summary?.failure], ['AccessDenied', undefined]);
+  assert.equal(pruneEvent(undefined, summary)?.message, 'Old backups cannot be removed: AccessDenied.');
+  assert.equal(pruneEvent(summary, summary), null);
+  const after = decide([done, runOf('after', verified(nowMs + 1))], nowMs + 1, {}, { backup: summary });
+  assert.equal(after.summary?.pruneProblem, undefined);
 });

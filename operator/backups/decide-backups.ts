@@ -5,20 +5,21 @@
  *
  * Object names are deterministic, so repeating a step or basing it on a stale cache is harmless.
  */
-import type { RaftBackupStatus } from '../api/backup.ts';
+import type { KnownBackups, RaftBackupStatus } from '../api/backup.ts';
 import { isLeaving } from '../api/deletion.ts';
 import { nextTime } from '../api/schedule.ts';
 import type { BackupStatus, RaftCluster } from '../api/types.ts';
 import type { ActionEvent } from '../decide/types.ts';
 import type { BackupRun } from '../observe/types.ts';
-import { type EvaluatedRun, isOver, nextStatus, notingRemoval, oldestFirst } from './run-status.ts';
+import { isOnDemand, knownBackups, notingRemovals } from './retention.ts';
+import { type EvaluatedRun, isOver, nextStatus, oldestFirst } from './run-status.ts';
 import { summaryOf } from './summary.ts';
 
 export type BackupStep =
   /** Creates a scheduled RaftBackup. */
   | { readonly kind: 'Schedule'; readonly name: string; readonly dueMs: number }
   /** Creates the Job of a run. */
-  | { readonly kind: 'Start'; readonly run: BackupRun }
+  | { readonly kind: 'Start'; readonly run: BackupRun; readonly known: KnownBackups }
   | BackupEvent
   /** Copies the status of a finished run to an annotation, which survives a restore of the object. */
   | { readonly kind: 'RecordResult'; readonly run: BackupRun }
@@ -77,7 +78,7 @@ export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], 
       ...(run === next ? [] : statusSteps(run)),
       ...(isOver(run.next) && run.job?.isActive ? [{ kind: 'GiveUp' as const, run }] : []),
     ]),
-    ...(next === undefined ? [] : [{ kind: 'Start' as const, run: next }]),
+    ...(next === undefined ? [] : [{ kind: 'Start' as const, run: next, known: knownBackups(updated, next) }]),
     ...(isDue ? [{ kind: 'Schedule' as const, name: nameOf(cluster, dueMs), dueMs }] : []),
     ...expiredRuns(updated, cluster).map((run) => ({ kind: 'Forget' as const, run })),
   ];
@@ -100,8 +101,7 @@ function evaluate(runs: readonly BackupRun[], blocker: string | null, nowMs: num
       const known = { ...run, isRestored: run.isRestored || hasLostStatus };
       return { ...known, next: nextStatus(known, blocker, nowMs) };
     });
-  const latest = evaluated.toSorted(oldestFirst).findLast(({ next }) => next.oldestTakenAt !== undefined)?.next;
-  return evaluated.map((run) => ({ ...run, next: notingRemoval(run.next, latest) }));
+  return notingRemovals(evaluated, nowMs);
 }
 
 function statusSteps(run: EvaluatedRun): BackupStep[] {
@@ -124,7 +124,7 @@ function mayStart({ refused }: BackupRun, nowMs: number): boolean {
 export function decideOrphans(clusterName: string, runs: readonly BackupRun[], nowMs: number): readonly BackupEvent[] {
   const blocker = `RaftCluster ${clusterName} does not exist in this namespace`;
   return runs.flatMap((run) => {
-    const status = nextStatus({ ...run, job: null }, blocker, nowMs);
+    const status = isOver(run.status) ? run.status : nextStatus({ ...run, job: null }, blocker, nowMs);
     return run.isTerminating || isSame(run.status, status) ? [] : [{ kind: 'UpdateStatus', run, status, event: null }];
   });
 }
@@ -189,9 +189,9 @@ function expiredRuns(runs: readonly EvaluatedRun[], { spec }: RaftCluster): read
   const over = runs.filter(({ next }) => isOver(next)).sort((a, b) => oldestFirst(b, a));
   // The last scheduled run determines the next scheduled time.
   const last = over.find(({ dueMs }) => dueMs !== null);
-  const verified = over.filter(({ next }) => next.id !== undefined);
+  const verified = over.filter((run) => !isOnDemand(run) && run.next.id !== undefined);
   const failed = over.filter(({ next }) => next.id === undefined);
   return [...verified.slice(spec.backup.keep), ...failed.slice(FAILED_KEPT)].filter(
-    (run) => run.dueMs !== null && run !== last,
+    (run) => !isOnDemand(run) && run !== last,
   );
 }

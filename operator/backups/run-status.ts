@@ -70,6 +70,7 @@ export function nextStatus(
       proof: proof.kind === 'compared' ? 'Compared' : 'ReadBack',
       ...(job.report.listing_failed === true ? {} : { oldestTakenAt }),
       ...(everyRevisionSince === undefined ? {} : { everyRevisionSince }),
+      ...(problem === undefined ? {} : { pruneProblem: problem }),
     });
   }
   const problem = problemOf(job, nowMs);
@@ -90,18 +91,14 @@ export function problemOf(
   return terminationMessage === null ? null : `retrying after: ${terminationMessage}`;
 }
 
-/** Reports that a run's backup is gone, if the latest run found no backup as old as it. */
-export function notingRemoval(status: RaftBackupStatus, latest: RaftBackupStatus | undefined): RaftBackupStatus {
-  const { takenAt, clusterID, conditions = [] } = status;
-  if (takenAt === undefined || clusterID !== latest?.clusterID || takenAt >= (latest?.oldestTakenAt ?? ''))
-    return status;
-  const message = 'The backup was verified, but is no longer at the destination.';
-  return { ...status, conditions: conditions.map((condition) => ({ ...condition, message })) };
-}
-
 /** Whether a run has succeeded or failed. */
 export function isOver(status: RaftBackupStatus): boolean {
-  return ['Proved', 'Failed'].includes(status.conditions?.[0]?.reason ?? '');
+  return ['Proved', 'Pruned', 'Failed'].includes(status.conditions?.[0]?.reason ?? '');
+}
+
+/** Whether a run's backup is verified, and is not known to be gone. */
+export function isVerified(status: RaftBackupStatus): boolean {
+  return status.conditions?.[0]?.reason === 'Proved';
 }
 
 /** Orders runs by creation time. Objects that were restored together can have the same one. */

@@ -2,9 +2,11 @@
  * Summarizes the backup runs (RaftBackups) of a RaftCluster for `status.backup`: the restorable time range, or why the
  * latest backup failed.
  */
+import { wholeSentence } from '../api/sentence.ts';
 import type { BackupStatus } from '../api/types.ts';
+import type { ActionEvent } from '../decide/types.ts';
 import type { BackupRun } from '../observe/types.ts';
-import { type EvaluatedRun, isOver, oldestFirst, problemOf } from './run-status.ts';
+import { type EvaluatedRun, isOver, isVerified, oldestFirst, problemOf } from './run-status.ts';
 
 /**
  * How long a run may have a problem before the RaftCluster reports it. Brief problems, such as a new claim that is not
@@ -17,8 +19,8 @@ export function summaryOf(runs: readonly EvaluatedRun[], before: BackupStatus, n
   if (runs.length === 0) return before;
   const sorted = runs.toSorted(oldestFirst);
   const last = sorted.findLast((run) => isOver(run.next) || isStuck(run, nowMs));
-  const verified = sorted.findLast(({ next }) => next.id !== undefined);
-  const { failure: _, ...kept } = before;
+  const verified = sorted.findLast(({ next }) => isVerified(next));
+  const { failure: _, pruneProblem: __, ...kept } = before;
   return {
     ...kept,
     ...(verified === undefined ? {} : verifiedIn(verified)),
@@ -32,6 +34,13 @@ export function summaryOf(runs: readonly EvaluatedRun[], before: BackupStatus, n
   };
 }
 
+/** Warns once for each backup after which pruning has failed. */
+export function pruneEvent(before: BackupStatus | undefined, after: BackupStatus | undefined): ActionEvent | null {
+  if (after?.pruneProblem === undefined || after.lastProved?.takenAt === before?.lastProved?.takenAt) return null;
+  const message = wholeSentence(`Old backups cannot be removed: ${after.pruneProblem}`);
+  return { type: 'Warning', reason: 'BackupPruneFailed', message };
+}
+
 function isStuck({ job, refused }: BackupRun, nowMs: number): boolean {
   if (job === null) return refused !== null;
   return nowMs - job.createdMs > TIMEOUT_MS && problemOf(job, nowMs) !== null;
@@ -40,11 +49,12 @@ function isStuck({ job, refused }: BackupRun, nowMs: number): boolean {
 function verifiedIn({ name, next }: EvaluatedRun): BackupStatus {
   const { takenAt = '', revision = 0, proof = 'ReadBack', conditions = [] } = next;
   const provedAt = conditions[0]?.lastTransitionTime ?? takenAt;
-  const { oldestTakenAt = takenAt, everyRevisionSince = takenAt } = next;
+  const { oldestTakenAt = takenAt, everyRevisionSince = takenAt, pruneProblem } = next;
   return {
     restorableFrom: oldestTakenAt,
     restorableUntil: takenAt,
     everyRevisionSince,
     lastProved: { name, revision, takenAt, provedAt, proof },
+    ...(pruneProblem === undefined ? {} : { pruneProblem }),
   };
 }

@@ -15,6 +15,8 @@ const schema = z.object({
   listing_failed: z.boolean().optional(),
   every_revision_since: z.string().optional(),
   prune_problem: z.string().optional(),
+  /** As `CLUSTER_ID/ID`. */
+  missing: z.array(z.string()).optional(),
 });
 
 export type BackupReport = z.output<typeof schema>;

@@ -1,5 +1,5 @@
 /** The objects of one backup run: the scheduled RaftBackup and its Job. */
-import type { BackupSpec } from '../api/backup.ts';
+import type { BackupSpec, KnownBackups } from '../api/backup.ts';
 import { backupKindName } from '../api/backup.ts';
 import { annotations, labels } from '../api/names.ts';
 import { apiVersion, type RaftCluster } from '../api/types.ts';
@@ -14,6 +14,8 @@ import { withCommonMetadata } from './user-metadata.ts';
 const DAY_SECONDS = 86_400;
 /** With backoff, the retries span five minutes, which covers a rollout or a brief bucket outage. */
 const RETRIES = 5;
+/** Linux limits a variable to 128 KiB, and an item has up to 52 bytes. */
+const MAX_LISTED_BACKUPS = 2000;
 
 export function scheduledBackup(
   cluster: RaftCluster,
@@ -35,8 +37,23 @@ export function backupJob(
   backup: BackupSpec,
   image: string,
   run: { readonly name: string; readonly uid: string },
+  { pinned, expected }: KnownBackups = { pinned: [], expected: [] },
 ): Job {
   const { metadata } = cluster;
+  // A Job that cannot be told all pinned backups must not prune.
+  const mayPrune = pinned.length <= MAX_LISTED_BACKUPS;
+  const args = [
+    'run',
+    ...(mayPrune ? [`--keep=${backup.keep}`] : []),
+    '--report-file=/dev/termination-log',
+    // Longer than a leader election or a member restart.
+    '--timeout=60s',
+  ];
+  // Older images ignore these variables, and would reject unknown flags.
+  const env = [
+    { name: 'QUORATE_PINNED_BACKUPS', value: mayPrune ? pinned.join(',') : '' },
+    { name: 'QUORATE_EXPECTED_BACKUPS', value: expected.slice(0, MAX_LISTED_BACKUPS).join(',') },
+  ].filter(({ value }) => value !== '');
   return withCommonMetadata(cluster, {
     apiVersion: 'batch/v1',
     kind: 'Job',
@@ -59,19 +76,7 @@ export function backupJob(
         }),
         spec: {
           restartPolicy: 'Never',
-          ...backupPod(
-            cluster,
-            backup,
-            image,
-            [
-              'run',
-              `--keep=${backup.keep}`,
-              '--report-file=/dev/termination-log',
-              // Longer than a leader election or a member restart.
-              '--timeout=60s',
-            ],
-            cluster.status.leader,
-          ),
+          ...backupPod(cluster, backup, image, args, { leader: cluster.status.leader, env }),
           ...besideArchiver(cluster, backup),
         },
       },

@@ -39,3 +39,15 @@ test('a backup pod leaves a dead node quickly, regardless of its other toleratio
   const leaving = tolerations.filter(({ tolerationSeconds }) => tolerationSeconds === 60).map(({ key }) => key);
   assert.deepEqual(leaving, ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']);
 });
+
+test('a Job that cannot be told all pinned backups prunes nothing', () => {
+  const cluster = clusterOf({ backup }, { hasFormed: true });
+  for (const [count, prunes] of [[2000, true], [2001, false]] as const) {
+    const ids = Array.from({ length: count }, (_, at) => `${10 ** 15 + at}-20261223T170500Z`);
+    const known = { pinned: ids, expected: [...ids, ...ids].map((id) => `${'f'.repeat(16)}/${id}`) };
+    const job = backupJob(cluster, cluster.spec.backup!, 'image', { name: 'b', uid: 'u' }, known);
+    const { args = [], env = [] } = job.spec!.template.spec!.containers[0]!;
+    assert.equal(args.includes('--keep=30'), prunes);
+    assert.ok(env.every(({ value = '' }) => value.length < 128_000));
+  }
+});

@@ -36,7 +36,7 @@ export function backupPod(
   backup: BackupSpec,
   image: string,
   [command, ...args]: readonly string[],
-  leader?: string,
+  { leader, env = [] }: { readonly leader?: string | undefined; readonly env?: Variables } = {},
 ): PodSpec {
   const location = destinationParts(backup);
   const members = memberParts(cluster, leader);
@@ -50,7 +50,7 @@ export function backupPod(
       ...location.keyArguments,
       ...args,
     ],
-    env: [{ name: 'TMPDIR', value: scratch.mountPath }, ...members.env, ...location.env],
+    env: [{ name: 'TMPDIR', value: scratch.mountPath }, ...members.env, ...location.env, ...env],
     envFrom: location.envFrom,
     volumes: [scratchVolume(cluster), ...members.volumes, ...location.volumes],
     mounts: [scratch, ...members.mounts, ...location.mounts],

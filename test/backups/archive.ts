@@ -59,7 +59,7 @@ export class Archive {
       onStep: () => {},
     });
     // Like `backup run`, keep the new backup although pruning is blocked.
-    await pruneBackups(this.catalog, keep, record).catch((error: unknown) => {
+    await pruneBackups(this.catalog, { keep }, record).catch((error: unknown) => {
       if (!(error instanceof RecordOffline)) throw error;
     });
     this.#onMessage(`backup ${record.id} at entry ${record.index} on timeline ${record.timeline}`);

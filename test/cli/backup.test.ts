@@ -114,7 +114,7 @@ describe('quorate backup', () => {
     assert.equal((await run(['snapshot', 'status', out])).code, 0);
   });
 
-  test('run prunes old backups, writes a report, and succeeds even if pruning fails', async () => {
+  test('run prunes old backups, and reports a failure to do so in its report or its exit code', async () => {
     const to = join(directory.path, 'kept');
     const report = join(directory.path, 'report');
     const run = async (): Promise<BackupReport> => {
@@ -138,6 +138,31 @@ describe('quorate backup', () => {
     const third = await run();
     assert.match(third.prune_problem ?? '', /directory/);
     assert.equal(JSON.parse(await ok('list', '--from', to, '--json')).at(-1).id, third.backup.id);
+    await writeFile(join(to, third.backup.cluster_id, 'snapshots', 'bad.json'), '{');
+    await cluster.client.put('later', 'z');
+    const { code, stdout, stderr } = await cluster.run(['backup', 'run', '--to', to, '--keep=1', '--json']);
+    const { id, prune_problem } = JSON.parse(stdout);
+    assert.equal(code, 1);
+    assert.match(prune_problem, /bad\.json is corrupt/);
+    assert.match(stderr, new RegExp(`backup ${id} is valid, but old backups cannot be removed: .* omit --keep`));
+  });
+
+  test("run keeps the backups in the operator's variables, and reports those that are gone", async () => {
+    const [to, report] = [join(directory.path, 'pinned'), join(directory.path, 'pinned-report')];
+    const takeWith = async (env: Record<string, string>): Promise<BackupReport> => {
+      await cluster.client.put('a', 'changed');
+      const args = ['backup', 'run', '--to', to, '--keep=1', '--report-file', report];
+      const { code, stderr } = await run(args, { env: { ...cluster.env, ...env } });
+      assert.equal(code, 0, stderr);
+      return JSON.parse(await readFile(report, 'utf8'));
+    };
+    const { id, cluster_id } = (await takeWith({})).backup;
+    const scheduled = `${cluster_id}/${id}`;
+    const mine = await takeWith({ QUORATE_PINNED_BACKUPS: 'new', QUORATE_EXPECTED_BACKUPS: scheduled });
+    assert.equal(mine.missing, undefined);
+    const QUORATE_EXPECTED_BACKUPS = `${scheduled},${cluster_id}/${mine.backup.id}`;
+    const next = await takeWith({ QUORATE_PINNED_BACKUPS: mine.backup.id, QUORATE_EXPECTED_BACKUPS });
+    assert.deepEqual(next.missing, [scheduled]);
   });
 
   test('restore and verify fail instead of using an older backup', async () => {

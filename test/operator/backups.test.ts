@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BackupController } from '../../operator/backups/controller/backup-controller.ts';
-import { jobKind, podKind } from '../../operator/kube/kinds.ts';
+import { type Job, jobKind, podKind } from '../../operator/kube/kinds.ts';
 import { type RaftBackupObject, raftBackupKind } from '../../operator/observe/backup-runs.ts';
 import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
 import { createOperatorMetrics } from '../../operator/telemetry/metrics.ts';
@@ -112,8 +112,9 @@ class World {
       const taken = new Date(START_MS + this.nowMs).toISOString();
       const proof = { kind: 'compared' };
       const backup = { id: name, cluster_id: 'aa', revision: 5, taken_at: taken, stored_bytes: 1, proof };
+      const oldest_taken_at = new Date(START_MS).toISOString();
       const message =
-        this.complaint === null ? JSON.stringify({ backup, oldest_taken_at: taken }) : `quorate: ${this.complaint}\n`;
+        this.complaint === null ? JSON.stringify({ backup, oldest_taken_at }) : `quorate: ${this.complaint}\n`;
       this.store.create({
         apiVersion: podKind.apiVersion,
         kind: podKind.kind,
@@ -194,6 +195,9 @@ test('an on-demand backup is owned by the cluster, and its deletion is left to t
   const mine = world.backups().find((one) => one.metadata?.name === 'before-upgrade');
   assert.equal(mine?.status?.conditions?.[0]?.reason, 'Proved');
   assert.equal(mine?.metadata?.ownerReferences?.[0]?.name, NAME);
+  const lastJob = world.store.list('Job').at(-1) as unknown as Job;
+  const variables = lastJob.spec!.template.spec!.containers[0]!.env!;
+  assert.equal(variables.find(({ name }) => name === 'QUORATE_PINNED_BACKUPS')?.value, mine?.status?.id);
 });
 
 test('a backup that was rejected at first and then lost its Job starts again', async () => {

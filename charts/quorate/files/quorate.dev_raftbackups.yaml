@@ -111,7 +111,7 @@ spec:
                           - "False"
                         type: string
                       reason:
-                        description: "Machine-readable reason: Proved (verified), Failed, Running or Waiting."
+                        description: "Machine-readable reason: Proved (verified), Pruned (no longer at the destination), Failed, Running or Waiting."
                         type: string
                       message:
                         description: Human-readable details.
@@ -154,6 +154,9 @@ spec:
                   type: string
                 everyRevisionSince:
                   description: Time of the oldest backup from which the archived log continued without a gap (RFC 3339).
+                  type: string
+                pruneProblem:
+                  description: Why old backups could not be removed after this backup.
                   type: string
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 63 && !self.metadata.name.contains('.')

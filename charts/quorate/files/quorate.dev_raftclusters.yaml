@@ -1725,7 +1725,7 @@ spec:
                           message: backup.timeZone must be an IANA time zone, such as Europe/Berlin
                       type: string
                     keep:
-                      description: Number of backups to retain. Older backups are deleted after each new one. Defaults to 30.
+                      description: Number of backups to retain. Older backups are deleted after each new one. A backup whose RaftBackup you created is neither counted nor deleted while that object exists. Defaults to 30.
                       default: 30
                       type: integer
                       format: int32
@@ -2422,6 +2422,9 @@ spec:
                         message:
                           description: Error message of the failed backup.
                           type: string
+                    pruneProblem:
+                      description: Why old backups could not be removed after the latest backup. Absent if pruning succeeded.
+                      type: string
                 conditions:
                   description: Conditions of the cluster.
                   x-kubernetes-list-type: map

@@ -9,6 +9,7 @@ import { type Fence, fenceOf } from '../../actions/fence.ts';
 import { NameTaken } from '../../actions/ownership-proof.ts';
 import { isRefusal } from '../../actions/refusal.ts';
 import { writeStatus } from '../../actions/write-status.ts';
+import type { KnownBackups } from '../../api/backup.ts';
 import { encodeBackupResult } from '../../api/backup-result.ts';
 import { annotations, labels } from '../../api/names.ts';
 import { sentence } from '../../api/sentence.ts';
@@ -38,6 +39,7 @@ import type { OperatorMetrics } from '../../telemetry/metrics.ts';
 import { timelineEvent, withArchive } from '../archive-summary.ts';
 import { type BackupEvent, type BackupStep, decideBackups, decideOrphans, RUNNING_MS } from '../decide-backups.ts';
 import { isOver } from '../run-status.ts';
+import { pruneEvent } from '../summary.ts';
 import { BackupAccounts } from './backup-accounts.ts';
 import { logArchiveStatus } from './log-archive-status.ts';
 
@@ -127,8 +129,10 @@ export class BackupController {
         ? undefined
         : withArchive(summary, await logArchiveStatus(cluster, this.#parts, this.#warnings.of));
     await writeStatus(cluster, withBackup(cluster, backupStatus), this.#parts.api, fence);
-    const forked = timelineEvent(cluster.status.backup, backupStatus);
-    if (forked !== null) this.#record(cluster, forked);
+    for (const eventOf of [timelineEvent, pruneEvent]) {
+      const event = eventOf(cluster.status.backup, backupStatus);
+      if (event !== null) this.#record(cluster, event);
+    }
     const isRefused = ({ uid, refused }: BackupRun): boolean => refused === null && this.#refused.find(uid) !== null;
     if (runs.some(isRefused)) return { againAfterMs: STALE_VIEW_MS };
     return {
@@ -177,7 +181,7 @@ export class BackupController {
         await api.create(raftBackupKind, scheduledBackup(cluster, name, step.dueMs), fence.options);
         return;
       case 'Start':
-        return this.#start(step.run, cluster, fence);
+        return this.#start(step.run, step.known, cluster, fence);
       case 'UpdateStatus': {
         await this.#updateStatus(namespace, step, fence);
         const { event } = step;
@@ -208,7 +212,7 @@ export class BackupController {
    * Creates the Job. If a user created the RaftBackup, first makes the RaftCluster its owner, so that the RaftBackup is
    * deleted with the RaftCluster.
    */
-  async #start(run: BackupRun, cluster: RaftCluster, fence: Fence): Promise<void> {
+  async #start(run: BackupRun, known: KnownBackups, cluster: RaftCluster, fence: Fence): Promise<void> {
     const { api, image } = this.#parts;
     const { name, uid, resourceVersion } = run;
     const { namespace } = cluster.metadata;
@@ -220,7 +224,7 @@ export class BackupController {
     const ownImage = cluster.status.image ?? cluster.spec.image ?? image;
     await this.#accounts.sync(cluster, fence);
     try {
-      await createJob(backupJob(cluster, cluster.spec.backup!, ownImage, { name, uid }), api, fence);
+      await createJob(backupJob(cluster, cluster.spec.backup!, ownImage, { name, uid }, known), api, fence);
     } catch (error) {
       if (!isRefusal(error)) throw error;
       const refusal = {

@@ -65,3 +65,9 @@ test('a bucket that never worked is reported like one that fails later', () => {
   assert.equal(backedUp({ failure }, failing(hoursAgo(1)))?.reason, 'BackupFailed');
   assert.equal(backedUp({ failure }, failing(hoursAgo(3)))?.reason, 'Overdue');
 });
+
+test('a failed prune is shown, although the cluster is backed up', () => {
+  const condition = backedUp({ ...provedAt(hoursAgo(1)), pruneProblem: 'Access Denied' });
+  assert.equal(condition?.status, 'True');
+  assert.match(condition.message, /\. Old backups cannot be removed: Access Denied\.$/);
+});

@@ -1,6 +1,7 @@
 /** BackedUp: whether the last backup succeeded and backups are on schedule. */
 import type { BackupSpec } from '../../api/backup.ts';
 import { nextTime } from '../../api/schedule.ts';
+import { wholeSentence } from '../../api/sentence.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { type Finder, type Finding, no, unknown, yes } from './finding.ts';
 
@@ -9,7 +10,7 @@ export const backedUp: Finder = ({ cluster: { spec }, previous, observed }) => {
   if (backup === undefined) return unknown('NotAsked', 'spec.backup is not set.');
   if (spec.replicas === 0)
     return unknown('Hibernating', 'spec.replicas is 0: there are no writes, and no backups are taken.');
-  const { lastProved, failure, restorableFrom, everyRevisionSince, log } = previous.backup ?? {};
+  const { lastProved, failure, restorableFrom, everyRevisionSince, log, pruneProblem } = previous.backup ?? {};
   const why =
     failure === undefined ? '' : `${failure.name === '' ? 'No backup can be taken' : failure.name}: ${failure.message}`;
   const misplanned = late(backup, lastProved?.takenAt ?? failingSince(previous), observed.nowMs);
@@ -30,10 +31,12 @@ export const backedUp: Finder = ({ cluster: { spec }, previous, observed }) => {
       : 'to any revision since ' +
         `${everyRevisionSince}${everyRevisionSince === restorableFrom ? '' : `, and ${eachBackup}`}`;
   const wasCompared = proof === 'Compared' ? ' and matches the data of a quorum' : '';
+  const notPruned =
+    pruneProblem === undefined ? '' : ` ${wholeSentence(`Old backups cannot be removed: ${pruneProblem}`)}`;
   return yes(
     'Proved',
     `The cluster can be restored ${span}. The latest backup, ${name} (${takenAt}, revision ${revision}), was ` +
-      `read back${wasCompared}.`,
+      `read back${wasCompared}.${notPruned}`,
   );
 };
 
