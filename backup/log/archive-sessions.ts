@@ -9,7 +9,7 @@ import { firstBefore, lastAfter, lastOf, type Span } from '../catalog/spans.ts';
 import type { Destination } from '../destination/types.ts';
 import { BackupError } from '../error.ts';
 import type { Retrier } from '../retrier.ts';
-import { assertMayWrite } from '../snapshots/encrypted-backups.ts';
+import { assertMayWrite, findBackupThatNeedsKey } from '../snapshots/encrypted-backups.ts';
 import { assignTimeline, knownStates } from '../timelines/assign.ts';
 import {
   isStartMissing,
@@ -22,7 +22,7 @@ import { archiveEntries } from './archive-entries.ts';
 import type { Wanted } from './base-backup.ts';
 import { type ArchivedCluster, type MemberLog, memberLogs } from './member-logs.ts';
 
-/** How often a session checks whether another process has started a timeline, or an object has expired. */
+/** How often a session checks whether another process has started a timeline or encryption, or an object has expired. */
 const CHECK_MS = 60_000;
 
 export type TimelineStatus = {
@@ -192,6 +192,8 @@ export class ArchiveSessions {
   }
 
   async #hasDestinationChanged({ timelines, timeline: { catalog } }: Session): Promise<boolean> {
+    // Scheduled backups get a new key at their next start, but this process would keep writing plain text.
+    if ((await findBackupThatNeedsKey(catalog.destination, catalog.keys)) !== null) return true;
     const known = new Set(timelines.map((one) => one.catalog.timeline));
     if ((await timelineNumbers(catalog)).some((number) => !known.has(number))) return true;
     // The log is useless once its last base backup has expired. The next session replaces what is missing.

@@ -16,18 +16,28 @@ type StoredBackup = { readonly catalog: Catalog; readonly id: string; readonly t
  * @throws PermanentError, StoreUnavailable
  */
 export async function assertMayWrite(destination: Destination, keys: ArchiveKeys): Promise<void> {
-  if (keys.length > 0) return;
+  const newest = await findBackupThatNeedsKey(destination, keys);
+  if (newest === null) return;
+  throw new PermanentError(
+    `the destination's newest backup, ${newest.id} of cluster ${newest.catalog.clusterId}, is encrypted, but no key was given: ` +
+      'set --encryption-key-file, or encryptionSecretName on Kubernetes. For unencrypted backups, use another directory or prefix',
+  );
+}
+
+/** The backup because of which `assertMayWrite` refuses; null if there is none. */
+export async function findBackupThatNeedsKey(
+  destination: Destination,
+  keys: ArchiveKeys,
+): Promise<StoredBackup | null> {
+  if (keys.length > 0) return null;
   const all = await backupsAt(destination);
   const newestMs = all.reduce((newest, { takenMs }) => Math.max(newest, takenMs), 0);
   // An ID has whole seconds, so several backups can be the newest.
-  for (const { catalog, id } of all.filter(({ takenMs }) => takenMs === newestMs)) {
-    const record = await unlessUnreadable(catalog.record(id));
-    if (!(record?.encrypted ?? (await readEncrypted(catalog, id)))) continue;
-    throw new PermanentError(
-      `the destination's newest backup, ${id} of cluster ${catalog.clusterId}, is encrypted, but no key was given: ` +
-        'set --encryption-key-file, or encryptionSecretName on Kubernetes. For unencrypted backups, use another directory or prefix',
-    );
+  for (const backup of all.filter(({ takenMs }) => takenMs === newestMs)) {
+    const record = await unlessUnreadable(backup.catalog.record(backup.id));
+    if (record?.encrypted ?? (await readEncrypted(backup.catalog, backup.id))) return backup;
   }
+  return null;
 }
 
 /** Adds the field `encrypted` to a record that lacks it, unless the snapshot cannot be read. */

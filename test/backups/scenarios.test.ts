@@ -1,6 +1,7 @@
 /** Scripted rollbacks of a simulated cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { backupId } from '../../backup/catalog/backup-id.ts';
 import { readTimelines, startTimeline } from '../../backup/timelines/timelines.ts';
 import { Random } from '../simulation/random.ts';
 import { Archive } from './archive.ts';
@@ -159,6 +160,17 @@ test('a running archiver replaces an expired start record', async () => {
   };
   await archive.follow(cluster);
   assert.deepEqual(await archive.destination.list('c1/timelines'), ['2.json', '2/']);
+});
+
+test('a running archiver without a key stops once the backups are encrypted', async () => {
+  using archive = new Archive();
+  const { cluster } = await archived(archive);
+  cluster.whileStreaming = async () => {
+    archive.clock.advance(60_000);
+    const [older] = await archive.records();
+    await archive.catalog.add({ ...older!, id: backupId(older!.revision, new Date()), encrypted: true });
+  };
+  await assert.rejects(archive.follow(cluster), /is encrypted, but no key was given/);
 });
 
 test('the empty directory of an expired timeline does not make it the live one', async () => {
