@@ -14,7 +14,7 @@ export function formerSource(kind: FormerSource, source: readonly string[], clus
         'etcd still renews leases, so stop it now: a client that stays connected for longer than its lease TTL keeps a lock that this cluster gives to another'
       );
     case 'Quorate':
-      return `the former source accepts no more writes or lease renewals. To make it a standby, run: quorate follow ${cluster.join()} --endpoints ${source.join()}`;
+      return `the former source accepts no more writes or lease renewals, and refuses linearizable reads, watches and backups. To make it a standby, run: quorate follow ${cluster.join()} --endpoints ${source.join()}`;
     case 'LeftAlone':
       return "the source was not fenced, and any further write to it is lost: stop it, and point its clients at this cluster's endpoints";
   }

@@ -9,7 +9,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /never had these keys|lacks keys/,
     seeds: 1000,
-    lastFoundBy: 10,
+    lastFoundBy: 69,
   },
   {
     name: 'resumes without verifying the history of a restored source',
@@ -91,7 +91,7 @@ export const bugs: readonly Bug[] = [
     replace: 'if (promotion.forced) {',
     finds: /refused without a reason/,
     seeds: 500,
-    lastFoundBy: 134,
+    lastFoundBy: 85,
   },
   {
     name: 'counts the lost revisions without comparing the keys',
@@ -127,7 +127,7 @@ export const bugs: readonly Bug[] = [
     replace: "'Canceled' as string",
     finds: /both clusters accept writes|in a switchover/,
     seeds: 1000,
-    lastFoundBy: 265,
+    lastFoundBy: 84,
   },
   {
     name: 'lifts the fence of a later switchover',
@@ -136,7 +136,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /both clusters accept writes|in a switchover/,
     seeds: 2000,
-    lastFoundBy: 4,
+    lastFoundBy: 101,
   },
   {
     name: 'takes every fence for a replacement',
@@ -154,7 +154,7 @@ export const bugs: readonly Bug[] = [
     replace: 'true ||',
     finds: /still serves its keys as current/,
     seeds: 1000,
-    lastFoundBy: 1,
+    lastFoundBy: 16,
   },
   {
     name: 'leaves the source unmarked after a failover that lost writes',
@@ -163,7 +163,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /still serves its keys as current/,
     seeds: 500,
-    lastFoundBy: 1,
+    lastFoundBy: 10,
   },
   {
     name: 'forgets the staged deletes of a large revision',
