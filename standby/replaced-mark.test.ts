@@ -114,19 +114,18 @@ test('the mark ends open watches and refuses new ones, on both APIs', async (t) 
   await assert.rejects(client.watch({ key: 'k' }).start(), REPLACED);
 });
 
-test('a client that knows both clusters follows a key from the replaced one to its successor', async (t) => {
+test('an open watch of a client that knows both clusters resumes on the successor', async (t) => {
   const { etcd, mark } = await startFenced(t);
   const successor = await startTestEtcd(t);
   const theirs = createClient({ endpoints: [successor.url] });
   await theirs.put('k', 'old');
-  const values: (string | undefined)[] = [];
-  for await (const item of createClient({ endpoints: [etcd.url, successor.url] }).follow({ key: 'k' })) {
-    values.push(item?.value);
-    if (item?.value === 'new') break;
-    await mark();
-    await theirs.put('k', 'new');
-  }
-  assert.deepEqual([values[0], values.at(-1)], ['old', 'new']);
+  const watch = createClient({ endpoints: [etcd.url, successor.url] }).watch({ key: 'k' });
+  await watch.start();
+  await mark();
+  await theirs.put('k', 'new');
+  const batches = watch[Symbol.asyncIterator]();
+  assert.equal((await batches.next()).value?.events[0]?.item.value, 'new');
+  await batches.return?.();
 });
 
 test('a lagging member refuses a read that arrived before the mark did, and ends its watches', async (t) => {

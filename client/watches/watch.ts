@@ -287,7 +287,8 @@ export class Watch implements AsyncIterable<WatchBatch> {
     if (event.event === 'failure') {
       const error = errorFromResponse(0, JSON.parse(event.data), 'the watch');
       // Reconnect if the token was rejected. Reconnecting gets a new token, and throws if that one is rejected too.
-      if (!isTransientError(error) && !isTokenRefused(error)) throw error;
+      // Likewise, it throws `replaced` unless another endpoint belongs to the successor.
+      if (!isTransientError(error) && !isTokenRefused(error) && error.code !== 'replaced') throw error;
       return this.#pause(signal);
     }
     if (event.event === 'progress') {
