@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { annotations, argoCdProtection, labels } from '../api/names.ts';
+import { urlDigest } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
 import { issueCa, issueCertificate } from '../certificates/issue.ts';
 import { KubeError } from '../kube/errors.ts';
@@ -329,4 +330,37 @@ test('a failure other than a refusal ends the writes', async (t) => {
   const later = { nowMs: nowMs + 61 * DAY_MS, clusterDomain };
   await assert.rejects(writeSecrets(clusterOf({ deletionProtection: true }), 'peer', later, api, fence), KubeError);
   assert.equal(mock.callCount(), 1);
+});
+
+test('the Secret with the restore URL follows the spec, and is emptied once nothing needs it', async () => {
+  const restoring = (url: string, hasFormed = false) => clusterOf({ bootstrap: { restore: { url } } }, { hasFormed });
+  const [api, nowMs, url] = [new MemoryApi(), Date.now(), 'https://a'];
+  const around = { nowMs, clusterDomain };
+  assert.ok(!dueOf(restoring(url, true), () => null, nowMs).includes('db-restore-url'));
+  await writeSecrets(restoring(url), 'restoreUrl', around, api, fence);
+  const secret = (await api.get(secretKind, { namespace: 'apps', name: 'db-restore-url' }))!;
+  assert.deepEqual(secret.data, { [urlDigest(url)]: btoa(url) });
+  const isDue = (cluster: RaftCluster, stored = secret): boolean =>
+    dueOf(cluster, (name) => (name === 'db-restore-url' ? stored : null), nowMs).includes('db-restore-url');
+  assert.equal(isDue(restoring(url)), false);
+  for (const [cluster, added] of [
+    [restoring('https://b'), { [urlDigest('https://b')]: btoa('https://b') }],
+    [restoring(url, true), {}],
+    [clusterOf(), {}],
+  ] as const) {
+    assert.equal(isDue(cluster), true);
+    await writeSecrets(cluster, 'restoreUrl', around, api, fence);
+    assert.deepEqual(api.writes.at(-1)!.body, { data: { ...added, [urlDigest(url)]: null } });
+    assert.equal(isDue(cluster, { ...secret, data: added }), false);
+  }
+});
+
+test("a user's Secret with the name for the restore URL is never written", async () => {
+  const metadata = { name: 'db-restore-url', namespace: 'apps' };
+  const api = new MemoryApi();
+  const secret = await api.create(secretKind, { apiVersion: 'v1', kind: 'Secret', metadata, data: { url: 'YQ==' } });
+  const read: ReadSecret = (name) => (name === metadata.name ? secret : null);
+  assert.ok(!dueOf(clusterOf(), read, Date.now()).includes(metadata.name));
+  const cluster = clusterOf({ bootstrap: { restore: { url: 'https://a' } } }, {});
+  await assert.rejects(writeSecrets(cluster, 'restoreUrl', { nowMs: 0, clusterDomain }, api, fence), /NameTaken/);
 });

@@ -1,8 +1,10 @@
 /**
  * Creates the Secrets of a RaftCluster that hold random tokens or issued certificates. They are generated once, and are
- * never overwritten based on a cached copy. A usable token or CA that is not the cluster's own is used unchanged.
+ * never overwritten based on a cached copy. A usable token or CA that is not the cluster's own is used unchanged. One
+ * more Secret holds the restore URL until the bootstrap.
  */
 import { randomBytes } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import {
   adminTokenSecret,
   caSecret,
@@ -12,8 +14,10 @@ import {
   operatorName,
   peerService,
   readService,
+  restoreUrlSecret,
   tlsSecret,
 } from '../api/names.ts';
+import { restoreUrlData } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
 import {
   type CaSecret,
@@ -54,8 +58,8 @@ const CA_WARNING_MS = 90 * 86_400_000;
 const uses = ['peer', 'client'] as const;
 type Use = (typeof uses)[number];
 
-/** Secrets that are written together: the admin token, or the peer or client CA and the certificate that it signs. */
-export type SecretGroup = 'token' | Use;
+/** Secrets that are written together: the admin token, the restore URL, or a CA and the certificate that it signs. */
+export type SecretGroup = 'token' | 'restoreUrl' | Use;
 
 export type DueSecrets = {
   readonly group: SecretGroup;
@@ -82,14 +86,19 @@ export function checkSecrets(cluster: RaftCluster, read: ReadSecret, around: Env
   const due: DueSecrets[] = [];
   const certificates: SecretsState['certificates'] = [];
   const expiringCas: SecretsState['certificates'] = [];
-  for (const group of groupsOf(cluster)) {
+  const groups = new Set(groupsOf(cluster));
+  // The spec may no longer name the URL that the Secret holds.
+  if (sortByOwnership(cluster, 'restoreUrl', read, around).own.length > 0) groups.add('restoreUrl');
+  for (const group of groups) {
     const { own, taken } = sortByOwnership(cluster, group, read, around);
     if (taken[0] !== undefined) {
       due.push({ group, names: [taken[0].metadata.name] });
       continue;
     }
     const outdated = new Set(own.filter((one) => needsPatch(cluster, one)).map(({ metadata }) => metadata.name));
-    if (group !== 'token') {
+    if (group === 'restoreUrl') {
+      if (hasOtherUrl(cluster, read)) outdated.add(restoreUrlSecret(name));
+    } else if (group !== 'token') {
       const current = currentOf(cluster, group, read);
       const { isCaChanged, isCertificateChanged } = dueCertificates(requestOf(cluster, group, around), current);
       if (isCaChanged) outdated.add(caSecret(name, group));
@@ -196,6 +205,11 @@ async function writeContents(
     );
     return [adminTokenSecret(name)];
   }
+  if (group === 'restoreUrl') {
+    if (!hasOtherUrl(cluster, read)) return [];
+    await write(cluster, restoreUrlSecret(name), 'Opaque', restoreUrlData(cluster), read, api, fence);
+    return needsRestoreUrl(cluster) ? [restoreUrlSecret(name)] : [];
+  }
   const { ca, certificate, isCaChanged, isCertificateChanged } = await freshCertificates(
     requestOf(cluster, group, around),
     currentOf(cluster, group, read),
@@ -218,13 +232,14 @@ function sortByOwnership(
 ): { readonly own: readonly Stored<Secret>[]; readonly taken: readonly Stored<Secret>[] } {
   const { name } = cluster.metadata;
   const isIssuedForCluster = ({ metadata }: Stored<Secret>): boolean => {
-    if (group === 'token' || metadata.name !== tlsSecret(name, group)) return false;
+    if (group === 'token' || group === 'restoreUrl' || metadata.name !== tlsSecret(name, group)) return false;
     // The cluster domain and the external names may have changed since the certificate was issued.
     const hosts = hostsOf(cluster, group, clusterDomain).filter((host) => host.endsWith('.svc'));
     return isIssuedFor(hosts, currentOf(cluster, group, read));
   };
   const isUsable = ({ metadata, data }: Stored<Secret>): boolean => {
     if (group === 'token') return Boolean(data?.['token']);
+    if (group === 'restoreUrl') return false;
     const { ca } = currentOf(cluster, group, read);
     return metadata.name === caSecret(name, group) && ca !== null && findCaProblem(ca, nowMs) === null;
   };
@@ -295,12 +310,22 @@ async function applyTemplate(
   }
 }
 
-function groupsOf({ spec }: RaftCluster): readonly SecretGroup[] {
-  return ['token', ...uses.filter((use) => spec.tls[use].mode === 'OperatorManaged')];
+function groupsOf(cluster: RaftCluster): readonly SecretGroup[] {
+  const managed = uses.filter((use) => cluster.spec.tls[use].mode === 'OperatorManaged');
+  return ['token', ...(needsRestoreUrl(cluster) ? (['restoreUrl'] as const) : []), ...managed];
 }
 
 function namesOf({ metadata: { name } }: RaftCluster, group: SecretGroup): readonly string[] {
+  if (group === 'restoreUrl') return [restoreUrlSecret(name)];
   return group === 'token' ? [adminTokenSecret(name)] : [caSecret(name, group), tlsSecret(name, group)];
+}
+
+function needsRestoreUrl(cluster: RaftCluster): boolean {
+  return Object.keys(restoreUrlData(cluster)).length > 0;
+}
+
+function hasOtherUrl(cluster: RaftCluster, read: ReadSecret): boolean {
+  return !isDeepStrictEqual(dataOf(read(restoreUrlSecret(cluster.metadata.name)), []), restoreUrlData(cluster));
 }
 
 function requestOf(cluster: RaftCluster, use: Use, { nowMs, clusterDomain }: Environment): CertificateRequest {
@@ -354,7 +379,7 @@ async function write(
   cluster: RaftCluster,
   name: string,
   type: string,
-  texts: CaSecret | CertificateSecret,
+  texts: CaSecret | CertificateSecret | Readonly<Record<string, string>>,
   read: ReadSecret,
   api: KubeApi,
   fence: Fence,

@@ -166,6 +166,8 @@ export const clientTlsVolume = 'quorate-client-tls';
 export const monitor = (cluster: string): string => cluster;
 /** The Secret that holds the admin token under the key `token`. */
 export const adminTokenSecret = (cluster: string): string => `${cluster}-admin-token`;
+/** The Secret that holds `bootstrap.restore.url` until the bootstrap. */
+export const restoreUrlSecret = (cluster: string): string => `${cluster}-restore-url`;
 /** The Secret of a CA, with the keys ca.crt and ca.key. */
 export const caSecret = (cluster: string, use: 'peer' | 'client'): string => `${cluster}-${use}-ca`;
 /** The Secret that pods mount, with the keys tls.crt, tls.key and ca.crt. */

@@ -1,4 +1,5 @@
 /** Locates the bootstrap snapshot in the pods of the initial members. */
+import { hash } from 'node:crypto';
 import type { RaftCluster } from './types.ts';
 
 export type Restore = NonNullable<NonNullable<RaftCluster['spec']['bootstrap']>['restore']>;
@@ -27,9 +28,31 @@ export function snapshotPath(cluster: RaftCluster): string | null {
 export function snapshotSource({ spec }: Pick<RaftCluster, 'spec'>, restoredUrl: string | null): string | null {
   const restore = spec.bootstrap?.restore;
   if (restore === undefined) return null;
-  return restore.volume === undefined
-    ? (restore.url ?? restoredUrl)
-    : `${restore.volume.claimName}/${restore.volume.path}`;
+  if (restore.url !== undefined) return urlDigest(restore.url);
+  return restore.volume === undefined ? restoredUrl : `${restore.volume.claimName}/${restore.volume.path}`;
+}
+
+const DIGEST_PREFIX = 'url-';
+
+/** Stands for a URL outside its Secret, because the URL may contain a password or a signature. */
+export function urlDigest(url: string): string {
+  return DIGEST_PREFIX + hash('sha256', url).slice(0, 16);
+}
+
+export function isUrlDigest(source: string): boolean {
+  return source.startsWith(DIGEST_PREFIX) && !source.includes('/');
+}
+
+/**
+ * The data of the Secret that passes the URL to the initial members; empty once nothing needs it. The key is the digest,
+ * so a pod never receives another URL than the one that its annotation names.
+ */
+export function restoreUrlData({
+  spec,
+  status,
+}: Pick<RaftCluster, 'spec' | 'status'>): Readonly<Record<string, string>> {
+  const url = spec.bootstrap?.restore?.url;
+  return url === undefined || status.hasFormed === true ? {} : { [urlDigest(url)]: url };
 }
 
 /** The backup archive to restore; null after bootstrap or if the spec names no archive. */

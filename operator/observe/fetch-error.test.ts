@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import { PROXY_URL_ADVICE } from '../../node/runtime/proxy/variables.ts';
 import { explainRequestError, explainStatus, formatFailure } from '../../node/runtime/source-failure.ts';
 import { annotations } from '../api/names.ts';
-import { fetchContainer } from '../api/restore.ts';
+import { fetchContainer, urlDigest } from '../api/restore.ts';
 import { podView } from './pod-view.ts';
 
-function readError(container: object, source?: string): string | undefined {
-  const metadata = { annotations: { [annotations.snapshot]: source } };
+function readError(container: object, url?: string, urlInSpec = url): string | undefined {
+  const metadata = { annotations: { [annotations.snapshot]: url && urlDigest(url) } };
   const status = { initContainerStatuses: [{ name: fetchContainer, ...container }] };
-  return podView({ metadata, status } as never, 'NotKnown').fetchError;
+  return podView({ metadata, status } as never, 'NotKnown', urlInSpec).fetchError;
 }
 
 const failed = (message: string) => ({ terminated: { exitCode: 1, message } });
@@ -71,4 +71,10 @@ test('the cause and the advice of a current image are shown whole', () => {
 test('a truncated line and a progress line are not quoted', () => {
   for (const log of ['ature=secret returned HTTP 403', 'quorate: snapshot downloading: {"received_bytes":7}\n'])
     assert.equal(readError({ state: failed(log) }), 'container quorate-restore exits with code 1: check its log');
+});
+
+test('the log is not quoted once the spec has another URL', () => {
+  const url = 'https://user:my secret@backups/db';
+  const error = readError({ state: failed(`quorate: cannot fetch ${url}`) }, url, 'https://backups/other');
+  assert.equal(error, 'container quorate-restore exits with code 1: check its log');
 });

@@ -200,7 +200,8 @@ async function viewPods(
 ): Promise<ReadonlyMap<string, PodView>> {
   const views = pods.map(async (pod) => {
     const node = pod.spec?.nodeName;
-    return addMissingLabels(podView(pod, node === undefined ? 'NotKnown' : await source.node(node)), spec, source);
+    const view = podView(pod, node === undefined ? 'NotKnown' : await source.node(node), spec.bootstrap?.restore?.url);
+    return addMissingLabels(view, spec, source);
   });
   return new Map((await Promise.all(views)).map((view) => [view.name, view]));
 }

@@ -27,7 +27,7 @@ const drainTaints: ReadonlySet<string> = new Set([
   'karpenter.sh/disruption',
 ]);
 
-export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
+export function podView(pod: Stored<Pod>, node: NodeObject, restoreUrl?: string): PodView {
   const { metadata, spec, status } = pod;
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
@@ -44,7 +44,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
   const logTail = terminated?.message ?? '';
   const runtimeError = findRuntimeError(logTail);
   const exitMessage = containerStatus?.state?.running === undefined ? (runtimeError ?? errorIn(logTail)) : '';
-  const fetchError = findFetchError(pod);
+  const fetchError = findFetchError(pod, restoreUrl);
   const containerProblem = containerProblemOf(pod);
   const madeForUid = metadata.annotations?.[annotations.ownerUid];
   const foreignInitContainer = foreignInitContainerOf(pod);

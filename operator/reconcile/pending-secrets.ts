@@ -3,6 +3,7 @@
 import type { Clock } from '../../node/runtime/clock.ts';
 import { expiringCaEvent } from '../actions/resource-events.ts';
 import { checkSecrets, type DueSecrets, secretNames } from '../actions/secrets.ts';
+import { restoreUrlSecret } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { EventRecorder } from '../kube/types.ts';
 import { clusterEventSubject } from '../observe/cluster-kind.ts';
@@ -26,12 +27,19 @@ export async function pendingSecrets(
 ): Promise<readonly DueSecrets[]> {
   const { clock, clusterDomain, events } = parts;
   const { uid, namespace, generation } = cluster.metadata;
-  const names = secretNames(cluster);
-  const stored = await Promise.all(names.map((name) => memory.secrets.read({ namespace, name }, parts)));
-  const versions = [uid, generation, ...stored.map((secret) => secret?.metadata.resourceVersion)].join(' ');
+  const stored = new Map(
+    await Promise.all(
+      secretNames(cluster).map(async (name) => [name, await memory.secrets.read({ namespace, name }, parts)] as const),
+    ),
+  );
+  // Most clusters never had this Secret, so only the cache says whether one is left to empty.
+  const urlSecret = restoreUrlSecret(cluster.metadata.name);
+  if (!stored.has(urlSecret)) stored.set(urlSecret, parts.caches.secrets.get(namespace, urlSecret));
+  const secretVersions = [...stored.values()].map((secret) => secret?.metadata.resourceVersion);
+  const versions = [uid, generation, cluster.status.hasFormed, ...secretVersions].join(' ');
   const known = memory.goodSecrets;
   if (known?.versions === versions && clock.nowMs() < known.untilMs) return [];
-  const { due, certificates, expiringCas } = checkSecrets(cluster, (name) => stored[names.indexOf(name)] ?? null, {
+  const { due, certificates, expiringCas } = checkSecrets(cluster, (name) => stored.get(name) ?? null, {
     nowMs: clock.wallMs(),
     clusterDomain,
   });

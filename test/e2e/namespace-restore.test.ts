@@ -42,6 +42,7 @@ test('a namespace is restored, and a point-in-time recovery then returns the liv
   const late = await saveObjects(kubectl, 'services,deployments,statefulsets', OF_CLUSTER);
   const volumes = await Promise.all(members.map((pod) => saveFiles(kubectl, pod, '/data')));
   await write(cluster, ['lost-1', 'lost-2', 'lost-3', 'lost-4', 'lost-5']);
+  const lost = await memberStatus(cluster, 'db-0');
   await untilArchived(cluster);
   await loseAllButBackups(cluster);
 
@@ -58,12 +59,17 @@ test('a namespace is restored, and a point-in-time recovery then returns the liv
   await Promise.all(members.map((pod, index) => restoreFiles(kubectl, pod, volumes[index]!)));
   assert.equal((await isSettled(cluster)).status.clusterID, status.clusterID);
   assert.deepEqual(await podUids(), restoredPods);
+  await eventually(
+    'the raised revision on db-0',
+    30_000,
+    async () => (await memberStatus(cluster, 'db-0')).revision! > lost.revision!,
+  );
   for (const { metadata, data } of early.filter(({ kind }) => kind === 'Secret'))
     assert.deepEqual((await kubectl.get('secret', metadata.name))?.data, data);
 
   await write(cluster, ['after']);
   await untilCluster(cluster, 'the log to be archived again', (object) => isConditionTrue(object, 'BackedUp'));
-  // These writes pass the end of the abandoned history.
+  // These writes pass the last index of the abandoned history.
   const later = Array.from({ length: 30 }, (_, index) => `new-${index + 10}`);
   await write(cluster, later);
   const { revision } = await memberStatus(cluster, 'db-0');

@@ -45,6 +45,13 @@ test('new clusters are bootstrapped from a backup at a URL and on a volume', asy
   await isSettled(fromUrl);
   for (const ordinal of [0, 1, 2]) assert.equal(await keptIn(fromUrl, `from-url-${ordinal}`), 'yes');
 
+  assert.ok(!JSON.stringify(await kubectl.list('pods')).includes(url), 'a pod contains the URL');
+  assert.doesNotMatch(JSON.stringify(await kubectl.list('controllerrevisions')), /signature=secret/);
+  await eventually('the Secret to be emptied', 60_000, async () => {
+    const secret = await kubectl.get('secret', 'from-url-restore-url');
+    return secret !== null && Object.keys(secret.data ?? {}).length === 0;
+  });
+
   const fromVolume = { ...cluster, name: 'from-volume' };
   await kubectl.apply(
     manifest('from-volume', {

@@ -6,6 +6,7 @@ import { childObjects } from '../../resources/child-objects.ts';
 import { nothingLive } from '../../resources/testing/specs.ts';
 import { statusOf } from '../../status/status-of.ts';
 import {
+  ledSlots,
   observedOf,
   podOf,
   reportedStatusOf,
@@ -98,4 +99,14 @@ test('an initial member that fetched the snapshot from another restorer pod star
   assert.ok(mixed?.kind === 'DeletePod' && mixed.pod.name === 'db-1');
   const same = decideWith([url, url, url]);
   assert.ok(same?.kind === 'Record' && same.status.founding?.snapshot_path === '/restore/snapshot');
+});
+
+test('after the bootstrap, a pod that has lost its snapshot is recreated without the init container', () => {
+  const pod = podOf(1, { isReady: false, phase: 'Pending', snapshot: serving.url, fetchError: 'it is gone' });
+  const actionWith = (snapshot: string | null) => {
+    const sets = { Voters: { ...votersSet, snapshot }, Readers: null };
+    return decide(viewOf(settledOf({}, {}, { slots: ledSlots([1, { pod, report: null }]), sets }))).action;
+  };
+  assert.partialDeepStrictEqual(actionWith(null), { kind: 'DeletePod', pod: { name: 'db-1' } });
+  assert.notEqual(actionWith(serving.url)?.kind, 'DeletePod');
 });

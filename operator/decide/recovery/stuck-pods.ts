@@ -1,6 +1,8 @@
 /**
- * Handles pods that Kubernetes leaves stuck: on an unresponsive node, without a claim, away from their disk, or with a
- * broken injected agent. The operator never force-deletes a member's pod, because a node that is only unresponsive, or
+ * Handles pods that Kubernetes leaves stuck: on an unresponsive node, without a claim, away from their disk, without
+ * their snapshot, or with a broken injected agent.
+ *
+ * The operator never force-deletes a member's pod, because a node that is only unresponsive, or
  * tainted by mistake, may still be running it. The Kubernetes pod garbage collector force-deletes the pod in two cases:
  * - The Node has been missing for a while.
  * - The Node is both not ready and tainted out-of-service.
@@ -40,6 +42,8 @@ function freePod(view: ClusterView, instance: Instance): Outcome {
     return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'its disk is local to another node');
   if (hasStaleRuntimeError(view, instance) && mayRecreateUnchanged(view, instance))
     return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'Node.js cannot start in it, and may in a new pod');
+  if (fetchesInVain(view, instance))
+    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'it cannot fetch a snapshot that it no longer needs');
   if (pod.node === null || pod.node.isReady) return skip;
   if (pod.deletionDueMs === null) {
     // The garbage collector removes only terminating pods. A pod that tolerates the out-of-service taint never
@@ -49,6 +53,15 @@ function freePod(view: ClusterView, instance: Instance): Outcome {
   }
   if (nowMs < pod.deletionDueMs) return skip;
   return note(`cannot confirm that pod ${pod.name} has stopped: ${nodeFencingAdvice(pod.node, volume)}`);
+}
+
+/** After the bootstrap, the snapshot's source is gone. An initial member's pod that has lost its file can never start. */
+function fetchesInVain(view: ClusterView, instance: Instance): boolean {
+  const { pod, set } = instance;
+  if (pod?.fetchError === undefined || pod.deletionDueMs !== null || instance.reported !== null) return false;
+  const live = view.sets[set];
+  if (view.status.hasFormed !== true || live?.snapshot !== null || !live.isObserved) return false;
+  return fileRestoreBlocker(view, instance) === null;
 }
 
 /**
