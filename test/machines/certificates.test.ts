@@ -41,7 +41,7 @@ test("an application's certificate has only the permissions of its role", async 
   const guide = new Section(CERTIFICATES_GUIDE, 'Add an application');
   // The machines have no etcdctl. test/docs/machines.test.ts runs that command.
   await admin.follow(guide.lines().filter(({ text }) => !text.startsWith('etcdctl')));
-  await assert.rejects(asShop('get greeting'), /permission denied/);
+  await assert.rejects(asShop('get greeting'), /lacks read permission/);
   await assert.rejects(asShop('snapshot save shop.snapshot'), /admin/);
   await untilPasses(m1, new Section(DEPLOYMENT_GUIDE, 'Read the status and the log').lines().slice(-1));
 });
