@@ -23,6 +23,12 @@ export class ConnectionFileError extends Error {
 /** Each field has the name of the CLI's flag. */
 const FIELDS = ['endpoints', 'ca', 'cert', 'key', 'user', 'password-file', 'token-file'];
 
+const READ_FAILURES: Readonly<Record<string, string>> = {
+  ENOENT: 'no such file: check the path',
+  EACCES: 'permission denied: fix the file permissions, or run as a user with access',
+  EISDIR: 'it is a directory: name the connection.json in it',
+};
+
 /** @throws ConnectionFileError */
 export function readConnectionFile(file: string): ConnectionFile {
   const invalid = (why: string): Error => new ConnectionFileError(file, why);
@@ -64,10 +70,13 @@ function readFields(file: string): Readonly<Record<string, unknown>> {
     // Unlike `toString`, the decoder removes a byte order mark.
     fields = JSON.parse(new TextDecoder().decode(readFileSync(file)));
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw new ConnectionFileError(file, (error as Error).message, error);
+    if (!(error instanceof SyntaxError)) {
+      const { code = '', message } = error as NodeJS.ErrnoException;
+      throw new ConnectionFileError(file, READ_FAILURES[code] ?? message, error);
+    }
     // The parser's message can quote the file, which may be a key or a password that was named by mistake.
     const [position = ''] = / \(line \d+ column \d+\)$/.exec(error.message) ?? [];
-    throw new ConnectionFileError(file, `it is not JSON in UTF-8${position}`);
+    throw new ConnectionFileError(file, `it is not JSON${position}: use UTF-8, without comments or trailing commas`);
   }
   if (typeof fields === 'object' && fields !== null && !Array.isArray(fields)) return fields as Record<string, unknown>;
   throw new ConnectionFileError(file, 'it must be a JSON object, such as {"endpoints": ["https://10.0.0.1:2379"]}');

@@ -58,8 +58,8 @@ test('a password or a token is read for each login', () => {
 });
 
 for (const [content, message] of [
-  ['a-password', /bad\.json: it is not JSON in UTF-8$/],
-  ['{\n"endpoints": [],\n}', /not JSON in UTF-8 \(line 3 column 1\)/],
+  ['a-password', /bad\.json: it is not JSON: use UTF-8, [a-z ]*$/],
+  ['{\n"endpoints": [],\n}', /not JSON \(line 3 column 1\)/],
   [[], /must be a JSON object/],
   [{}, /"endpoints" must be a list/],
   [{ endpoints: ['10.0.0.1:2379'] }, /"endpoints" must be a list/],
