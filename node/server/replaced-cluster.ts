@@ -1,7 +1,7 @@
 /** A cluster that another one has replaced refuses every call whose result would pass for current data. */
-import { RequestError } from '../../runtime/request-error.ts';
-import { type ReplicatedState, successorOf } from '../../store/replication/replaced.ts';
-import type { Range } from '../../store/types.ts';
+import { RequestError } from '../runtime/request-error.ts';
+import { type ReplicatedState, successorOf } from '../store/replication/replaced.ts';
+import type { Range } from '../store/types.ts';
 
 /** Null unless the cluster has been replaced. */
 export function replacedError(state: ReplicatedState): RequestError | null {
