@@ -18,7 +18,7 @@ for (const release of releasesUnderTest) {
     t.after(() => cluster.remove());
     const kept = await writeData(cluster.client());
     await enableUsers(cluster.members[0]!.url);
-    const client = await administrator(cluster.members.map(({ url }) => url));
+    const client = administrator(cluster.members.map(({ url }) => url));
     const load = new Load(client);
     t.after(() => load.stop());
 

@@ -1,12 +1,9 @@
 /** Creates users on members of a release, and checks their logins and permissions after the upgrade. */
 import assert from 'node:assert/strict';
 import { type Client, createClient } from '../../client/index.ts';
-import { until } from '../harness/until.ts';
 
 const ROOT = { name: 'root', password: 'of the administrator' };
 const READER = { name: 'reader', password: 'of somebody who may read' };
-/** How long a token is reused. It is valid for five minutes. */
-const TOKEN_USE_MS = 120_000;
 const READABLE = 'public/';
 
 /**
@@ -27,28 +24,9 @@ export async function enableUsers(endpoint: string, send: typeof fetch = fetch):
   await call('enable', {});
 }
 
-/**
- * Logs in as the administrator, and again before the token expires, because an upgrade on a busy machine takes longer.
- */
-export async function administrator(endpoints: readonly string[]): Promise<Client> {
-  let token = await logIn(endpoints);
-  let renewAtMs = performance.now() + TOKEN_USE_MS;
-  const fetchAsRoot: typeof fetch = async (url, init) => {
-    if (performance.now() > renewAtMs) {
-      renewAtMs = performance.now() + TOKEN_USE_MS;
-      token = await logIn(endpoints);
-    }
-    const headers = new Headers(init?.headers);
-    headers.set('authorization', `Bearer ${token}`);
-    return fetch(url, { ...init, headers });
-  };
-  return createClient({ endpoints, fetch: fetchAsRoot });
-}
-
-/** Logs in, and retries while there is no leader. */
-function logIn(endpoints: readonly string[]): Promise<string> {
-  const tries = () => endpoints.map((endpoint) => tokenOf(endpoint, ROOT));
-  return until('the administrator to be logged in', () => Promise.any(tries()).catch(() => null));
+/** The client logs in again when the upgraded cluster replaces its signing key. */
+export function administrator(endpoints: readonly string[]): Client {
+  return createClient({ endpoints, user: ROOT.name, password: ROOT.password });
 }
 
 export async function assertUsersAreThere(endpoint: string, send: typeof fetch = fetch): Promise<void> {
