@@ -42,7 +42,9 @@ test('the revision is parsed from an ETag altered by a proxy, and a missing ETag
     const found = await createClient({ endpoints: [member.url] }).get('a');
     assert.equal(found?.modRevision, 81);
   }
-  await using without = await FakeMember.start((response) => response.end('v'));
+  await using without = await FakeMember.start((response) =>
+    response.writeHead(200, { 'content-type': 'application/octet-stream' }).end('v'),
+  );
   const client = createClient({ endpoints: [without.url] });
   const ifRevision = (await client.get('a'))!.modRevision;
   await assert.rejects(client.put('a', 'w', { ifRevision }), /ifRevision is NaN.*proxy/);
@@ -140,7 +142,7 @@ test('KeyValue preserves binary data', () => {
 });
 
 test('statuses queries every endpoint and reports the unreachable ones', async () => {
-  await using member = await FakeMember.start(json(200, { name: 'm1' }));
+  await using member = await FakeMember.start(json(200, { name: 'm1', incarnation: 'a' }));
   await using other = await FakeMember.start(failure(500, 'internal'));
   const [first, second] = await createClient({ endpoints: [member.url, other.url] }).statuses();
   assert.ok(first && 'status' in first && first.status.name === 'm1');
@@ -149,7 +151,7 @@ test('statuses queries every endpoint and reports the unreachable ones', async (
 
 test('a broken snapshot stream throws instead of ending early', async () => {
   await using member = await FakeMember.start((response) => {
-    response.writeHead(200);
+    response.writeHead(200, { 'content-type': 'application/octet-stream' });
     response.write('first half', () => response.destroy());
   });
   const { chunks } = await createClient({ endpoints: [member.url] }).snapshot();
@@ -161,7 +163,7 @@ test('a broken snapshot stream throws instead of ending early', async () => {
 test('a snapshot stream fails promptly if the member hangs', async (t) => {
   const time = mockTime(t);
   await using member = await FakeMember.start((response, { path }) => {
-    if (path === '/v1/snapshot') response.writeHead(200).write('first half');
+    if (path === '/v1/snapshot') response.writeHead(200, { 'content-type': 'application/octet-stream' }).write('first half');
     // The liveness check times out.
     else time.advance(100);
   });

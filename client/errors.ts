@@ -112,11 +112,12 @@ export class ConnectionRefusedError extends QuorateError {
   }
 }
 
-/** A proxy or another web server responded with a page of its own, and with a status that means success. */
-export class WebPageError extends QuorateError {
-  constructor(url: string, status: number) {
+/** A proxy or another server responded with a body of its own, and with a status that means success. */
+export class ForeignResponseError extends QuorateError {
+  constructor(url: string, status: number, isWebPage: boolean) {
+    const body = isWebPage ? 'a web page' : `HTTP ${status} with another body`;
     const advice = "check that this is a member's client port, and that no proxy shows a login or maintenance page";
-    super('invalid_answer', `${url} returned a web page instead of a Quorate response; ${advice}`, { status });
+    super('invalid_answer', `${url} returned ${body} instead of a Quorate response; ${advice}`, { status });
   }
 }
 

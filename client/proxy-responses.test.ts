@@ -3,8 +3,9 @@
 /** Responses of proxies, CDNs and API gateways that the table in long-lived.test.ts does not have. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { acquireLock } from './locks/lock.ts';
 import { longLivedFeatures } from './testing/long-lived-features.ts';
-import { passOn, refusal, Scenario, track } from './testing/scenario.ts';
+import { type Intercept, passOn, refusal, Scenario, silence, track } from './testing/scenario.ts';
 
 const TTL_MS = 10_000;
 const maintenance = () => Response.json({ status: 'maintenance' });
@@ -68,4 +69,59 @@ test("a lock waiter and its holder outlast a proxy's JSON with status 200", asyn
   await scenario.expireLeases();
   link.intercept = passOn;
   await scenario.passUntil(await waiter.provoke(scenario.direct));
+});
+
+const POLL = 'POST /v1/txn';
+
+for (const [what, respond] of Object.entries({
+  ...OUTAGES,
+  "a proxy's 404": () => new Response('no route', { status: 404 }),
+  "a proxy's JSON": maintenance,
+})) {
+  test(`a holder loses its lock after a TTL if its renewals pass, but its polls get ${what}`, async (t) => {
+    const scenario = await Scenario.start(t);
+    const link = scenario.connect();
+    link.intercept = ({ route }, send) => (route === POLL ? respond() : send());
+    const { lost } = await acquireLock(link.client, 'job');
+    await scenario.pass(TTL_MS);
+    assert.equal(lost.aborted, false);
+    await scenario.pass(TTL_MS / 2);
+    assert.equal(lost.reason?.code, 'lease_lost');
+    assert.match(lost.reason.message, /could not be checked with POST \/v1\/txn for 10 s/);
+  });
+}
+
+const badGateway: Intercept = () => new Response(null, { status: 502 });
+
+/** What the polls get in turn, for 0.8 TTLs each. */
+const HARMLESS: Readonly<Record<string, readonly Intercept[]>> = {
+  'time out after an error of a proxy': [badGateway, silence, silence],
+  'succeed between the errors of a proxy': [badGateway, passOn, badGateway],
+  "get a member's error between the errors of a proxy": [badGateway, () => refusal(504, 'timeout'), badGateway],
+};
+
+for (const [what, phases] of Object.entries(HARMLESS)) {
+  test(`a holder keeps its lock if its polls ${what}`, async (t) => {
+    const scenario = await Scenario.start(t);
+    const link = scenario.connect();
+    const { lost } = await acquireLock(link.client, 'job');
+    for (const phase of phases) {
+      link.intercept = (request, send) => (request.route === POLL ? phase(request, send) : send());
+      await scenario.pass(0.8 * TTL_MS);
+    }
+    assert.equal(lost.aborted, false);
+  });
+}
+
+test("a new holder does not inherit a proxy's errors from an earlier lock", async (t) => {
+  const scenario = await Scenario.start(t);
+  const link = scenario.connect();
+  link.intercept = (request, send) => (request.route === POLL ? badGateway(request, send) : send());
+  const first = await acquireLock(link.client, 'job');
+  await scenario.pass(1_000);
+  await first.unlock();
+  await scenario.pass(TTL_MS);
+  const { lost } = await acquireLock(link.client, 'job');
+  await scenario.pass(1_000);
+  assert.equal(lost.aborted, false);
 });

@@ -140,7 +140,7 @@ test('each write gets its own idempotency key, and reads get none', async () => 
   const client = createClient({ endpoints: [member.url] });
   await client.put('a', '1');
   await client.put('a', '1');
-  await client.status();
+  await client.count();
   const [one, two, read] = member.asked.map(({ headers }) => headers['idempotency-key']);
   assert.notEqual(one, two);
   assert.equal(read, undefined);

@@ -1,7 +1,7 @@
 /** Executes calls: tries one endpoint after another, for as long as `call-budget.ts` allows. */
 
 import { abortSignal, checkOptions, duration, type Kinds } from '../arguments.ts';
-import { type QuorateError, WebPageError } from '../errors.ts';
+import { ForeignResponseError, type QuorateError } from '../errors.ts';
 import { readClocks } from '../instant.ts';
 import { waitMs } from '../wait.ts';
 import { AttemptTimer } from './attempt-timer.ts';
@@ -9,7 +9,7 @@ import { type Call, CallBudget } from './call-budget.ts';
 import type { Credentials, RunningCall } from './credentials.ts';
 import { FailureSummary } from './failure-summary.ts';
 import { IDEMPOTENCY_HEADER, type Request } from './http-request.ts';
-import { readJson, readStoreResult } from './response-body.ts';
+import { acceptResult } from './member-result.ts';
 import { type FailureListener, isProxyError, tooLateToRetry, unknownAfter } from './retry.ts';
 import { type Read, Transport, type TransportOptions } from './transport.ts';
 
@@ -36,6 +36,14 @@ export type CallerOptions = TransportOptions & {
   /** The source of tokens. Null if the client sends no token, or a fixed one in `headers`. */
   readonly credentials: Credentials | null;
   readonly onRetry: (error: QuorateError) => void;
+};
+
+/** A member's successful response. `json` is its parsed body, unless the request expects a raw one. */
+type Result = {
+  readonly response: Response;
+  readonly json: unknown;
+  readonly endpoint: string;
+  readonly onData: () => void;
 };
 
 export class Caller {
@@ -79,22 +87,23 @@ export class Caller {
     return new Caller({ ...this.#options, endpoints });
   }
 
-  /** Established work treats a proxy's JSON as an outage, even with status 200. */
   json<T>(request: Request, options: InternalCallOptions): Promise<T> {
-    return this.call(request, options, (response, _, onData) => {
-      const read = options[IS_ESTABLISHED] === true ? readStoreResult : readJson;
-      return read(response, onData) as Promise<T>;
-    });
+    return this.call(request, options, async ({ json }) => json as T);
   }
 
   /** Makes a call. `read` runs inside the attempt, so a truncated response is retried like a missing one. */
-  async call<T>(request: Request, options: InternalCallOptions, read: Read<T>): Promise<T> {
+  async call<T>(request: Request, options: InternalCallOptions, read: (result: Result) => Promise<T>): Promise<T> {
     checkOptions(options, request.takes ?? callOptions);
+    const { expects = 'revision', ignoresProgress } = request;
+    const readResult: Read<T> = async (response, endpoint, onData) => {
+      const json = await acceptResult(response, expects, endpoint, ignoresProgress ? () => undefined : onData);
+      return read({ response, json, endpoint, onData });
+    };
     const { credentials, timeouts } = this.#options;
     const { signal, [ON_FAILURE]: onFailure, [IS_ESTABLISHED]: isEstablished = false } = options;
     const budget = new CallBudget(timeouts, describeCall(request, options, this.endpoints.length), performance.now());
     const running = { budget, signal, onFailure, isEstablished };
-    const callWith = (token: string | null) => this.#tryEndpoints(withToken(request, token), running, read);
+    const callWith = (token: string | null) => this.#tryEndpoints(withToken(request, token), running, readResult);
     try {
       return await (credentials === null ? callWith(null) : credentials.showTo(callWith, running));
     } catch (error) {
@@ -108,7 +117,7 @@ export class Caller {
     const { budget, signal, onFailure, isEstablished } = running;
     const tokenWaitMs = this.#options.credentials === null ? 0 : performance.now() - budget.startedAtMs;
     const failures = new FailureSummary(budget, tokenWaitMs);
-    const webPageEndpoints = new Set<number>();
+    const foreignEndpoints = new Set<number>();
     budget.resetAttempts();
     for (let at = this.#preferred; ; at = (at + 1) % this.endpoints.length) {
       signal?.throwIfAborted();
@@ -124,9 +133,9 @@ export class Caller {
       const certainty = isEstablished && isProxyError(result.error) ? 'Unknown' : result.certainty;
       // The member may be hung. Start the next call at another member, so that it does not fail in the same way.
       if (certainty === 'Unknown') this.leave(endpoint);
-      if (result.error instanceof WebPageError && !request.retriesWebPages) webPageEndpoints.add(at);
-      // A login page does not go away, so do not wait for the timeout.
-      if (webPageEndpoints.size === this.endpoints.length) throw result.error;
+      if (result.error instanceof ForeignResponseError && request.expects === 'Bytes') foreignEndpoints.add(at);
+      // A login page does not go away, so a download does not wait for the timeout.
+      if (foreignEndpoints.size === this.endpoints.length) throw result.error;
       failures.add(endpoint, result.error, limits);
       const step = budget.recordFailure({ ...result, certainty }, timer.report(), Math.random());
       if (step.kind === 'NotRetryable') throw result.error;

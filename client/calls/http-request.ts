@@ -1,6 +1,7 @@
 /** A request to a member, and its encoding for `fetch`. */
 import type { Kinds } from '../arguments.ts';
 import type { RequestTimeouts } from './call-budget.ts';
+import type { Expected } from './member-result.ts';
 
 export const IDEMPOTENCY_HEADER = 'idempotency-key';
 
@@ -20,10 +21,10 @@ export type Request = RequestTimeouts & {
   readonly isReadOnly?: boolean;
   /** Whether the member may wait for a leader and a quorum. If so, the request includes a timeout for that wait. */
   readonly mayWait?: boolean;
-  /** Whether the response is bytes or a stream. Unlike with JSON, no parser would notice a web page in its place. */
-  readonly hasRawResponse?: boolean;
-  /** Whether to retry until the timeout even if every endpoint has returned a web page, as during maintenance. */
-  readonly retriesWebPages?: boolean;
+  /** What identifies a member's result. Default: JSON with a `revision`. */
+  readonly expects?: Expected;
+  /** Whether an attempt times out even while its JSON result keeps arriving. */
+  readonly ignoresProgress?: boolean;
   /** The options that the call accepts. Default: `callOptions`. */
   readonly takes?: Kinds;
 };

@@ -37,6 +37,7 @@ export function logIn(
       body: { name, password: current },
       isRepeatable: true,
       isReadOnly: true,
+      expects: 'token',
     };
     let failureCount = 0;
     const onRetry = (error: QuorateError): void => {

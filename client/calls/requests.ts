@@ -10,10 +10,10 @@ export function read<T>(
   path: string,
   query: URLSearchParams,
   options: GetOptions,
-  takes: Request['takes'] = getOptions,
+  more: Pick<Request, 'takes' | 'expects'> = {},
 ): Promise<T> {
   setReadOptions(query, options);
-  return caller.json({ ...readRequest(path, query), takes }, options);
+  return caller.json({ ...readRequest(path, query), ...more }, options);
 }
 
 /** Sends a write. All attempts carry the same idempotency key, so the write is applied at most once. */

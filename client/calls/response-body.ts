@@ -1,5 +1,4 @@
 /** Reads response bodies. The readers call `onData` as the parts of a body arrive. */
-import { apiHeaders } from '../api/headers.ts';
 
 const utf8 = new TextDecoder();
 
@@ -27,16 +26,6 @@ export async function readJson(response: Response, onData: () => void): Promise<
   return hasParts(response) ? JSON.parse(utf8.decode(await readBytes(response, onData))) : response.json();
 }
 
-/** A member's result has `revision`. A test double's may have only the field that the call needs. */
-const RESULT_FIELDS = ['revision', 'items', 'results', 'ttl_seconds'];
-
-/** Reads the result of a range, a write or a lease grant, and rejects a proxy's own JSON. */
-export async function readStoreResult(response: Response, onData: () => void): Promise<unknown> {
-  const body = (await readJson(response, onData)) as Record<string, unknown> | null;
-  if (RESULT_FIELDS.some((field) => body?.[field] !== undefined)) return body;
-  throw new Error('the response is not a result from a member; check that no proxy has replaced it');
-}
-
 function hasParts(response: Response): boolean {
   return READ_PARTS in response || hasWebStream(response);
 }
@@ -45,11 +34,6 @@ async function readParts(response: Response | PartsReader, onPart: (part: Uint8A
   if (READ_PARTS in response) return response[READ_PARTS](onPart);
   const reader = response.body!.getReader();
   for (let next = await reader.read(); !next.done; next = await reader.read()) onPart(next.value);
-}
-
-/** Neither sign is enough alone: a proxy may label a stored value as HTML, or remove headers that it does not know. */
-export function isWebPage({ headers }: Response): boolean {
-  return /^text\/html\b/i.test(headers.get('content-type') ?? '') && !headers.get(apiHeaders.version);
 }
 
 /** Frees the connection of a response that will not be read. */

@@ -1,6 +1,6 @@
 /** Classifies failures, and computes the backoff between attempts. */
 
-import { AuthChangingError, QuorateError, type QuorateErrorCode, WebPageError } from '../errors.ts';
+import { AuthChangingError, ForeignResponseError, QuorateError, type QuorateErrorCode } from '../errors.ts';
 import { describeConnectionFailure } from './connection-errors.ts';
 import { isError } from './is-error.ts';
 
@@ -45,7 +45,7 @@ export function failureOfResponse(error: QuorateError, retryAfter: string | null
     case 'invalid_answer': {
       // These come from a proxy or load balancer, which does not say whether the member received the request.
       const isTransientError =
-        error instanceof WebPageError || error.status === 429 || (error.status >= 502 && error.status <= 504);
+        error instanceof ForeignResponseError || error.status === 429 || (error.status >= 502 && error.status <= 504);
       return { certainty: isTransientError ? 'Unknown' : 'Final', isClusterWide: false, retryAfterMs, error };
     }
     default:
@@ -84,10 +84,15 @@ export function isOutage(error: unknown, isEstablished: boolean): boolean {
 /** API gateways use a member's error body, with codes such as `GatewayTimeout`. A newer member may add codes of this form. */
 const MEMBER_CODE = /^[a-z][a-z0-9_]*$/;
 
+/** Whether a proxy or another server responded in a member's place, with any status. */
+export function isFromProxy({ code, cause }: QuorateError): boolean {
+  if (code === 'outcome_unknown' && cause instanceof QuorateError) return isFromProxy(cause);
+  return code === 'invalid_answer' || !MEMBER_CODE.test(code);
+}
+
 /** Whether this is a 404, 408 or 5xx that did not come from a member, and that a single call does not retry. */
 export function isProxyError(error: unknown): boolean {
-  if (!(error instanceof QuorateError) || isTransientError(error)) return false;
-  if (error.code !== 'invalid_answer' && MEMBER_CODE.test(error.code)) return false;
+  if (!(error instanceof QuorateError) || isTransientError(error) || !isFromProxy(error)) return false;
   return error.status === 404 || error.status === 408 || error.status >= 500;
 }
 

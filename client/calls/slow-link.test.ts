@@ -56,7 +56,7 @@ function trickle(text: string, stallsAfterBytes = Number.POSITIVE_INFINITY): Lin
       stream.enqueue(Uint8Array.of(bytes[sent++]!));
       if (sent === bytes.length) stream.close();
     };
-    return new Response(new ReadableStream({ pull }));
+    return new Response(new ReadableStream({ pull }), { headers: { etag: '"2"' } });
   };
 }
 

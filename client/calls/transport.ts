@@ -1,12 +1,10 @@
 /** Sends one request to one endpoint, and classifies its failure. It never retries. */
 import { type ApiUploads, UPLOAD_HEADER } from '../api/uploads.ts';
-import { errorFromResponse, WebPageError } from '../errors.ts';
+import { errorFromResponse, ForeignResponseError } from '../errors.ts';
 import { AttemptTimer } from './attempt-timer.ts';
 import { type CacheOption, detectCacheOption } from './caching.ts';
 import { planProbe, type TimeoutOptions } from './call-budget.ts';
 import { encodeBody, encodeHeaders, encodeUrl, type Request } from './http-request.ts';
-import { isError } from './is-error.ts';
-import { discardBody, isWebPage } from './response-body.ts';
 import { type Failure, failureOfException, failureOfResponse } from './retry.ts';
 import { LARGE_BODY_BYTES, Uplink } from './uplink.ts';
 
@@ -64,16 +62,11 @@ export class Transport {
     const { controller } = timer;
     const abort = () => controller.abort(signal?.reason);
     signal?.addEventListener('abort', abort, { once: true });
-    let response: Response | undefined;
     try {
-      response = await this.#send(endpoint, request, timer);
+      const response = await this.#send(endpoint, request, timer);
       this.hasConnected = true;
       // A stopping member sends this header while it still serves, so that clients can switch members without errors.
       const isLeaving = response.headers.get('connection') === 'close';
-      if (response.ok && request.hasRawResponse && isWebPage(response)) {
-        discardBody(response);
-        return { ...failureOfResponse(new WebPageError(endpoint, response.status), null), isLeaving };
-      }
       if (response.ok) return { value: await read(response, endpoint, () => timer.noteData()), isLeaving };
       const body: unknown = await response.json().catch(() => null);
       const error = errorFromResponse(response.status, body, endpoint);
@@ -82,11 +75,8 @@ export class Transport {
       signal?.throwIfAborted();
       // Next.js throws this to stop prerendering, and must catch it to render the route on demand instead.
       if ((exception as { digest?: unknown } | null)?.digest === 'DYNAMIC_SERVER_USAGE') throw exception;
-      const failure = failureOfException(controller.signal.reason ?? exception, endpoint);
-      // The JSON parser's message does not name the cause. The code stays `unreachable`, which programs depend on.
-      if (isError(exception) && exception.name === 'SyntaxError' && response !== undefined && isWebPage(response))
-        failure.error.message = new WebPageError(endpoint, response.status).message;
-      return { ...failure, isLeaving: false };
+      if (exception instanceof ForeignResponseError) return { ...failureOfResponse(exception, null), isLeaving: false };
+      return { ...failureOfException(controller.signal.reason ?? exception, endpoint), isLeaving: false };
     } finally {
       timer.stop();
       signal?.removeEventListener('abort', abort);

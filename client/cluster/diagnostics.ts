@@ -26,7 +26,7 @@ type StatusReader = {
 };
 
 export function readStatus(caller: Caller, options: CallOptions): Promise<ApiStatus> {
-  return caller.json({ method: 'GET', path: '/v1/status', isRepeatable: true }, options);
+  return caller.json({ method: 'GET', path: '/v1/status', isRepeatable: true, expects: 'incarnation' }, options);
 }
 
 export async function readStatuses(client: StatusReader, options: CallOptions): Promise<EndpointStatus[]> {
@@ -48,13 +48,13 @@ export async function measureLoad(caller: Caller, options: TopOptions): Promise<
   checkOptions(options, topOptions);
   const { seconds = 2, limit = 10, depth = 2, ...rest } = options;
   const query = new URLSearchParams({ seconds: String(seconds), limit: String(limit), depth: String(depth) });
-  return measure(caller, { method: 'GET', path: '/v1/top', query }, seconds, rest);
+  return measure(caller, { method: 'GET', path: '/v1/top', query, expects: 'clients' }, seconds, rest);
 }
 
 export async function disconnectClient(caller: Caller, address: string, options: CallOptions): Promise<number> {
   checkArgument('the address', address, text);
   const query = new URLSearchParams({ client: address });
-  const request: Request = { method: 'DELETE', path: '/v1/top', query, isRepeatable: false };
+  const request: Request = { method: 'DELETE', path: '/v1/top', query, isRepeatable: false, expects: 'disconnected' };
   return (await caller.json<ApiDisconnected>(request, options)).disconnected;
 }
 
@@ -62,11 +62,11 @@ export async function recordCpuProfile(caller: Caller, seconds: number, options:
   checkOptions(options, callOptions);
   checkArgument('the number of seconds', seconds, wholeNumber);
   const query = new URLSearchParams({ seconds: String(seconds) });
-  return measure(caller, { method: 'POST', path: '/v1/profile', query }, seconds, options);
+  return measure(caller, { method: 'POST', path: '/v1/profile', query, expects: 'nodes' }, seconds, options);
 }
 
 export function readVersion(caller: Caller, options: CallOptions): Promise<ApiVersion> {
-  return caller.json({ method: 'GET', path: '/version', isRepeatable: true }, options);
+  return caller.json({ method: 'GET', path: '/version', isRepeatable: true, expects: 'quorate' }, options);
 }
 
 export async function checkReadiness(
@@ -87,7 +87,7 @@ export async function checkReadiness(
 
 function measure<T>(
   caller: Caller,
-  target: Pick<Request, 'method' | 'path' | 'query'>,
+  target: Pick<Request, 'method' | 'path' | 'query' | 'expects'>,
   seconds: number,
   options: CallOptions,
 ): Promise<T> {

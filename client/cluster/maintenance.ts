@@ -32,10 +32,10 @@ export function openSnapshot(caller: Caller, options: SnapshotOptions): Promise<
     path: '/v1/snapshot',
     query,
     isRepeatable: true,
-    hasRawResponse: true,
+    expects: 'Bytes',
     takes: snapshotOptions,
   };
-  return caller.call(request, options, (response, endpoint) =>
+  return caller.call(request, options, ({ response, endpoint }) =>
     readSnapshot(response, () => caller.isAlive(endpoint), options.signal),
   );
 }
@@ -43,8 +43,8 @@ export function openSnapshot(caller: Caller, options: SnapshotOptions): Promise<
 export async function openLog(caller: Caller, from: number, options: CallOptions): Promise<LogStream> {
   checkArgument('the index', from, wholeNumber);
   const query = new URLSearchParams({ from: String(from) });
-  const request: Request = { method: 'GET', path: '/v1/log', query, isRepeatable: true, hasRawResponse: true };
-  return caller.call(request, options, (response, endpoint) =>
+  const request: Request = { method: 'GET', path: '/v1/log', query, isRepeatable: true, expects: 'Bytes' };
+  return caller.call(request, options, ({ response, endpoint }) =>
     readLog(response, () => caller.isAlive(endpoint), options.signal),
   );
 }

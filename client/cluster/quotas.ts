@@ -7,7 +7,8 @@ import { read, write } from '../calls/requests.ts';
 import type { WriteOptions } from '../options.ts';
 
 export async function list(caller: Caller, options: CallOptions): Promise<ApiLimitedPrefix[]> {
-  return (await read<ApiLimitedPrefixes>(caller, '/v1/limits', new URLSearchParams(), options)).limits;
+  return (await read<ApiLimitedPrefixes>(caller, '/v1/limits', new URLSearchParams(), options, { expects: 'limits' }))
+    .limits;
 }
 
 export async function set(
@@ -18,11 +19,12 @@ export async function set(
 ): Promise<void> {
   const query = new URLSearchParams();
   setParameter(query, 'prefix', prefix);
-  await write(caller, { method: 'PUT', path: '/v1/limits', query, body: limits }, options);
+  await write(caller, { method: 'PUT', path: '/v1/limits', query, body: limits, expects: 'had_limit' }, options);
 }
 
 export async function remove(caller: Caller, prefix: Bytes, options: WriteOptions): Promise<boolean> {
   const query = new URLSearchParams();
   setParameter(query, 'prefix', prefix);
-  return (await write<ApiLimitResponse>(caller, { method: 'DELETE', path: '/v1/limits', query }, options)).had_limit;
+  const request = { method: 'DELETE', path: '/v1/limits', query, expects: 'had_limit' } as const;
+  return (await write<ApiLimitResponse>(caller, request, options)).had_limit;
 }

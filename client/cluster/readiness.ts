@@ -15,8 +15,10 @@ export async function readReadiness(response: Response, endpoint: string): Promi
   }));
   if (checks.length > 0) return { ready: response.ok, checks };
   try {
-    return JSON.parse(body) as ApiReadiness;
+    const readiness = JSON.parse(body) as ApiReadiness;
+    if (typeof readiness.ready === 'boolean') return readiness;
   } catch {
-    throw errorFromResponse(response.status, null, endpoint);
+    // Reported below.
   }
+  throw errorFromResponse(response.status, null, endpoint);
 }

@@ -7,7 +7,13 @@ import { createGatewayCaller } from './gateway.ts';
 /** `memberID` is the decimal ID that the etcd API shows. It is absent if the alarm names no member. */
 export type Alarm = { readonly alarm: 'NOSPACE' | 'CORRUPT'; readonly memberID?: string };
 
-const REQUEST = { method: 'POST', path: '/v3/maintenance/alarm', headers: REQUIRE_LEADER, isRepeatable: true } as const;
+const REQUEST = {
+  method: 'POST',
+  path: '/v3/maintenance/alarm',
+  headers: REQUIRE_LEADER,
+  isRepeatable: true,
+  expects: 'header',
+} as const;
 
 export class AlarmApi {
   readonly #caller: Caller;

@@ -7,7 +7,7 @@ test('a user change gets the full timeout of its call', async (t) => {
   const slow: typeof fetch = async (_url, init) => {
     t.mock.timers.tick(30_000);
     init!.signal!.throwIfAborted();
-    return Response.json({});
+    return Response.json({ header: {} });
   };
   const change = (timeoutMs: number) =>
     new AuthApi({ endpoints: ['http://a'], fetch: slow, timeoutMs }).change('user/changepw', {});
@@ -18,7 +18,7 @@ test('a user change gets the full timeout of its call', async (t) => {
 /** The first member responds with this error, and the second accepts every call. */
 function withFirstMember(status: number, message: string): AuthApi {
   const fetch: typeof globalThis.fetch = async (url) =>
-    new Request(url).url.startsWith('http://a') ? Response.json({ message }, { status }) : Response.json({});
+    new Request(url).url.startsWith('http://a') ? Response.json({ message }, { status }) : Response.json({ header: {} });
   return new AuthApi({ endpoints: ['http://a', 'http://b'], fetch });
 }
 

@@ -43,6 +43,7 @@ export class AuthApi {
   }
 
   #post<Reply>(call: string, request: Omit<Request, 'method' | 'path'>): Promise<Reply> {
-    return this.#caller.json({ method: 'POST', path: `/v3/auth/${call}`, headers: REQUIRE_LEADER, ...request }, {});
+    const path = `/v3/auth/${call}`;
+    return this.#caller.json({ method: 'POST', path, headers: REQUIRE_LEADER, expects: 'header', ...request }, {});
   }
 }

@@ -14,7 +14,7 @@ import { type RangePage, rangePage } from './transaction.ts';
 export async function* readPages(caller: Caller, options: RangeOptions): AsyncGenerator<RangePage, void, void> {
   const query = rangeQuery(options);
   for (let pageOptions = options; ; ) {
-    const reply = await read<ApiRangeResponse>(caller, '/v1/kv', query, pageOptions, rangeOptions);
+    const reply = await read<ApiRangeResponse>(caller, '/v1/kv', query, pageOptions, { takes: rangeOptions });
     yield rangePage(reply);
     if (!reply.more || reply.cursor === undefined) return;
     query.set('cursor', reply.cursor);
@@ -43,7 +43,7 @@ export async function get(caller: Caller, key: Bytes, options: GetOptions): Prom
   const { path, query } = keyPath(key);
   setReadOptions(query, options);
   try {
-    return await caller.call({ ...readRequest(path, query), hasRawResponse: true }, options, (response, _, onData) =>
+    return await caller.call({ ...readRequest(path, query), expects: 'Bytes' }, options, ({ response, onData }) =>
       readKeyValue(key, response, onData),
     );
   } catch (error) {
@@ -55,7 +55,7 @@ export async function get(caller: Caller, key: Bytes, options: GetOptions): Prom
 export async function count(caller: Caller, options: RangeOptions): Promise<number> {
   const query = rangeQuery(options);
   query.set('count_only', 'true');
-  return (await read<ApiRangeResponse>(caller, '/v1/kv', query, options, rangeOptions)).count;
+  return (await read<ApiRangeResponse>(caller, '/v1/kv', query, options, { takes: rangeOptions })).count;
 }
 
 export async function revisionAt(caller: Caller, time: Date | string, options: CallOptions): Promise<ApiRevisionAt> {
@@ -73,7 +73,9 @@ export async function* history(
   setParameter(query, 'key', key);
   if (options.limit !== undefined) query.set('limit', String(options.limit));
   for (;;) {
-    const { changes, cursor } = await read<ApiHistory>(caller, '/v1/history', query, options, historyOptions);
+    const { changes, cursor } = await read<ApiHistory>(caller, '/v1/history', query, options, {
+      takes: historyOptions,
+    });
     for (const change of changes) yield keyChange(change);
     if (cursor === undefined) return;
     query.set('cursor', cursor);

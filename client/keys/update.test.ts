@@ -57,9 +57,9 @@ test('an ETag is enough where ranges are not served, but an outage does not cost
     };
     return createClient({ endpoints: ['http://127.0.0.1:1'], fetch: proxy, timeoutMs: 100 }).update('a', () => '2');
   };
-  for (const status of [200, 403, 404]) assert.equal((await updateWith(status, { etag: '"5"' }))?.modRevision, 6);
-  for (const status of [429, 500, 503]) await assert.rejects(updateWith(status, { etag: '"5"' }), { status });
-  await assert.rejects(updateWith(403, {}), { status: 403 });
+  for (const status of [403, 404]) assert.equal((await updateWith(status, { etag: '"5"' }))?.modRevision, 6);
+  for (const status of [200, 429, 500, 503]) await assert.rejects(updateWith(status, { etag: '"5"' }), { status });
+  await assert.rejects(updateWith(403, { 'content-type': 'application/octet-stream' }), { status: 403 });
 });
 
 const changes = { 'endless conflicts': () => 'next', 'a change that hangs': () => new Promise<string>(() => {}) };

@@ -24,21 +24,22 @@ export async function grant(
   checkArgument('ttlSeconds', ttlSeconds, seconds);
   const body = { ttl_seconds: ttlSeconds, ...(options.id === undefined ? {} : { id: String(options.id) }) };
   const takes = { ...writeOptions, id: wholeNumber };
-  const response = await write<ApiLeaseResponse>(caller, { method: 'POST', path: '/v1/leases', body, takes }, options);
+  const request = { method: 'POST', path: '/v1/leases', body, takes, expects: 'ttl_seconds' } as const;
+  const response = await write<ApiLeaseResponse>(caller, request, options);
   return { id: response.id, ttlSeconds: response.ttl_seconds };
 }
 
 export async function keepAlive(caller: Caller, id: string, options: CallOptions): Promise<{ ttlSeconds: number }> {
-  const request: Request = { method: 'POST', path: `${leasePath(id)}/keepalive`, isRepeatable: true, mayWait: true };
-  // Progress must not extend a renewal, because its timeout is how a holder notices that the lease has expired.
-  return caller.call(request, options, (response) => readRenewal(response, id));
-}
-
-/** A proxy's response with status 200 must not count as a renewal, or the holder would outlive its lease. */
-async function readRenewal(response: Response, id: string): Promise<{ ttlSeconds: number }> {
-  const body = (await response.json()) as ApiKeepAliveResponse | null;
-  if (body?.id === id || typeof body?.ttl_seconds === 'number') return { ttlSeconds: body.ttl_seconds };
-  throw new Error(`the response does not confirm the renewal of lease ${id}; check that no proxy has replaced it`);
+  const request: Request = {
+    method: 'POST',
+    path: `${leasePath(id)}/keepalive`,
+    isRepeatable: true,
+    mayWait: true,
+    expects: 'ttl_seconds',
+    // The timeout of a renewal is how a holder notices that the lease has expired.
+    ignoresProgress: true,
+  };
+  return { ttlSeconds: (await caller.json<ApiKeepAliveResponse>(request, options)).ttl_seconds };
 }
 
 export async function revoke(caller: Caller, id: string, options: WriteOptions): Promise<ApiLeaseRevokeResponse> {
@@ -51,11 +52,11 @@ export async function describe(
   options: CallOptions & { readonly keys?: boolean | undefined },
 ): Promise<ApiLeaseStatus> {
   const query = new URLSearchParams(options.keys === true ? { keys: 'true' } : {});
-  return read(caller, leasePath(id), query, options, { ...getOptions, keys: flag });
+  return read(caller, leasePath(id), query, options, { takes: { ...getOptions, keys: flag }, expects: 'ttl_seconds' });
 }
 
 export async function list(caller: Caller, options: CallOptions): Promise<ApiLeases['leases']> {
-  return (await read<ApiLeases>(caller, '/v1/leases', new URLSearchParams(), options)).leases;
+  return (await read<ApiLeases>(caller, '/v1/leases', new URLSearchParams(), options, { expects: 'leases' })).leases;
 }
 
 export async function hold(client: LeaseGranter, ttlSeconds: number, options: CallOptions): Promise<HeldLease> {

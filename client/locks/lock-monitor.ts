@@ -6,7 +6,7 @@
  * not reveal the size of its pool. So the watches close whenever a poll stalls.
  */
 import { IS_ESTABLISHED, ON_FAILURE } from '../calls/caller.ts';
-import { isOutage } from '../calls/retry.ts';
+import { isFromProxy, isOutage } from '../calls/retry.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import { type Entry, isSameEntry } from './lock-queue.ts';
@@ -17,7 +17,7 @@ type Interest = { readonly entry: Entry; readonly ttlSeconds: number } & (
   | { readonly role: 'Holder' }
   | { readonly role: 'Waiter'; readonly outage: OutageTimer }
 );
-type Subscription = Interest & { resolve(): void; reject(error: unknown): void };
+type Subscription = Interest & { readonly startedAtMs: number; resolve(): void; reject(error: unknown): void };
 
 const MAX_WATCHES = 2;
 const STALL_MS = 500;
@@ -51,6 +51,8 @@ class LockMonitor {
   #batchKeys = MAX_BATCH_KEYS;
   #nextPoll: { readonly atMs: number; readonly timer: ReturnType<typeof setTimeout> } | null = null;
   #runningPoll: AbortController | null = null;
+  /** When a poll first got a proxy's error. Null if a member has responded to one since. */
+  #blockedSinceMs: number | null = null;
 
   constructor(client: Client) {
     this.#client = client;
@@ -61,7 +63,7 @@ class LockMonitor {
     signal.throwIfAborted();
     let subscription!: Subscription;
     const departure = new Promise<void>((resolve, reject) => {
-      subscription = { ...interest, resolve, reject };
+      subscription = { ...interest, startedAtMs: performance.now(), resolve, reject };
     });
     const abort = () => subscription.reject(signal.reason);
     signal.addEventListener('abort', abort);
@@ -137,12 +139,15 @@ class LockMonitor {
   async #check(batch: readonly Subscription[], signal: AbortSignal): Promise<void> {
     const recordFailure = (error: QuorateError): void => {
       for (const outage of this.#outageTimers()) outage.recordFailure(error);
+      if (isFromProxy(error)) this.#noteBlocked(error);
+      else if (error.status !== 0) this.#blockedSinceMs = null;
     };
     try {
       const reads = batch.map(({ entry }) => ({ get: { key: entry.key, keys_only: true } }));
       // Without an idempotency key, a read-only transaction is a linearizable read, and writes no log entry.
       const options = { signal, idempotencyKey: null, [ON_FAILURE]: recordFailure, [IS_ESTABLISHED]: true };
       const { results } = await this.#client.txn({ then: reads }, options);
+      this.#blockedSinceMs = null;
       for (const outage of this.#outageTimers()) outage.reset();
       for (const [at, { entry, resolve }] of batch.entries()) {
         const result = results[at];
@@ -162,6 +167,20 @@ class LockMonitor {
         this.#batchKeys = Math.min(this.#batchKeys, half);
       await this.#check(batch.slice(0, half), signal);
       await this.#check(batch.slice(half), signal);
+    }
+  }
+
+  /**
+   * A proxy can pass renewals but not polls, so the lease does not bound how long a holder overlooks a deletion. Only a
+   * proxy's errors count: timeouts and a member's errors affect the renewals too, and the lease decides on those.
+   */
+  #noteBlocked(cause: QuorateError): void {
+    const nowMs = performance.now();
+    this.#blockedSinceMs ??= nowMs;
+    for (const { role, startedAtMs, ttlSeconds, reject } of this.#subscriptions) {
+      if (role !== 'Holder' || nowMs - Math.max(this.#blockedSinceMs, startedAtMs) < ttlSeconds * 1000) continue;
+      const message = `its key could not be checked with POST /v1/txn for ${ttlSeconds} s: ${cause.message}`;
+      reject(new QuorateError('invalid_answer', message, { status: cause.status, cause }));
     }
   }
 

@@ -86,7 +86,7 @@ for (const scheme of ['http', 'https']) {
   test(`${scheme}: a write that fails on a reused connection is in doubt, and is not sent again`, async (t) => {
     const ports: unknown[] = [];
     const respond = (response: ServerResponse, connection: Socket) =>
-      ports.push(connection.remotePort) === 1 ? response.end('{}') : connection.resetAndDestroy();
+      ports.push(connection.remotePort) === 1 ? response.end('{"revision":2}') : connection.resetAndDestroy();
     const client = createClient({ endpoints: [await listen(t, respond, await tlsOf(t))], fetch: nodeFetch(trust) });
     await client.put('a', '1');
     await assert.rejects(client.put('a', '2', { idempotencyKey: null }), { code: 'unreachable' });

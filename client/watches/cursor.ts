@@ -19,8 +19,8 @@ export type WatchedKeys = { readonly key: Bytes } | { readonly prefix: Bytes };
 export function readCursor(caller: Caller, keys: WatchedKeys, options: InternalCallOptions): Promise<Cursor> {
   const first = 'key' in keys ? keys.key : keys.prefix;
   const query = rangeQuery({ ...rangeOfKey(toBytes(first).length === 0 ? '\0' : first), keysOnly: true });
-  return caller.call(readRequest('/v1/kv', query), options, async (response) => ({
-    revision: ((await response.json()) as ApiRangeResponse).revision,
+  return caller.call(readRequest('/v1/kv', query), options, async ({ response, json }) => ({
+    revision: (json as ApiRangeResponse).revision,
     history: response.headers.get(apiHeaders.history),
   }));
 }

@@ -241,17 +241,9 @@ export class Watch implements AsyncIterable<WatchBatch> {
     if (prev === true) query.set('prev', 'true');
     const headers = { accept: 'text/event-stream' };
     const opened = await this.#caller.call(
-      {
-        method: 'GET',
-        path: '/v1/watch',
-        query,
-        headers,
-        isRepeatable: true,
-        hasRawResponse: true,
-        retriesWebPages: true,
-      },
+      { method: 'GET', path: '/v1/watch', query, headers, isRepeatable: true, expects: 'Events' },
       { signal, [IS_ESTABLISHED]: this.#connection.isEstablished },
-      async (response, endpoint) => {
+      async ({ response, endpoint }) => {
         if (response.body === null) throw new Error('the response has no body');
         this.#endpoint = endpoint;
         const isAlive = () => this.#caller.isAlive(endpoint);

@@ -4,7 +4,7 @@ import { FakeMember, failure, json } from '../../client/testing/fake-member.ts';
 import { bootstrapOrJoin } from './auto-bootstrap.ts';
 
 test('a member that cannot join a cluster with authentication gets instructions for adding it', async () => {
-  const status = { name: 'm4', state: 'Parked', reason: 'NoData' };
+  const status = { name: 'm4', incarnation: 'a', state: 'Parked', reason: 'NoData' };
   await using self = await FakeMember.start(json(200, status));
   await using cluster = await FakeMember.start(failure(401, 'unauthenticated'));
   const joining = bootstrapOrJoin({

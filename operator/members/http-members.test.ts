@@ -79,7 +79,7 @@ test('every call reaches the named member with its arguments and preconditions',
           `${init?.method} ${pathname}`,
           init?.body ? await new Response(init.body).json() : undefined,
         ]);
-        return Response.json({});
+        return Response.json({ ok: true, revision: 1, config_index: 1, leader: 1, cluster_id: 'c', incarnation: 'a', peers: [] });
       }),
     );
     assert.deepEqual(sent, [['http://db-1.db-peers.ns.svc:2379', request, body]]);
@@ -163,7 +163,7 @@ test('lists of users, roles and quotas that keep arriving outlast the deadline',
   const time = mockTime(t);
   const members = membersWith(async (_url, init) => {
     const trickle = async function* (): AsyncGenerator<Uint8Array> {
-      for (const byte of Buffer.from('{"users":["a"],"roles":["a"],"limits":[]}')) {
+      for (const byte of Buffer.from('{"header":{},"users":["a"],"roles":["a"],"limits":[]}')) {
         time.advance(1000);
         init!.signal!.throwIfAborted();
         yield Uint8Array.of(byte);

@@ -148,7 +148,7 @@ test('requests to every port of a member, and to the archiver, are limited', asy
   const redirects: unknown[] = [];
   const send: Fetch = async (_, init) => {
     redirects.push(init?.redirect);
-    return Response.json({});
+    return Response.json({ incarnation: 'a', token: 'a' });
   };
   const members = membersWith(send);
   await members.status('db-0');
@@ -162,7 +162,7 @@ test('requests to every port of a member, and to the archiver, are limited', asy
 test('more permissions than a cluster can store are read, and again by later operations', async () => {
   const perm = Array(120_000).fill({ permType: 'READWRITE', key: 'YWJj', range_end: 'YWJk' });
   const users = membersWith(async (url) =>
-    Response.json((url as string).includes('role/get') ? { perm } : { roles: ['a'], limits: [] }),
+    Response.json((url as string).includes('role/get') ? { header: {}, perm } : { header: {}, roles: ['a'], limits: [] }),
   ).users(['db-0']);
   for (let reads = 0; reads < 3; reads++) assert.equal((await users.read('')).roles.get('a')?.length, perm.length);
 });

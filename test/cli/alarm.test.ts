@@ -9,7 +9,7 @@ test("names members by Quorate's IDs, and fails if a full disk keeps its alarm",
   await using member = await FakeMember.start((response, asked) => {
     const members = [{ id: 2, etcd_id: '8e9e05c52164694d', name: 'm2' }];
     if (asked.body === '{"action":"DEACTIVATE","alarm":"CORRUPT"}') alarms = [fullDisk];
-    json(200, asked.path === '/v1/cluster' ? { members } : { alarms })(response, asked);
+    json(200, asked.path === '/v1/cluster' ? { config_index: 1, members } : { header: {}, alarms })(response, asked);
   });
   const env = { QUORATE_ENDPOINTS: member.url };
   assert.deepEqual(JSON.parse((await run(['alarm', 'list', '--json'], { env })).stdout).alarms, [

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { createClient } from '../client.ts';
-import { eventStream, FakeMember, inTurn, type Responder } from '../testing/fake-member.ts';
+import { eventStream, FakeMember, inTurn, json, type Responder } from '../testing/fake-member.ts';
 
 const HTML = '<html>Sign in</html>';
 
@@ -40,11 +40,33 @@ test("a proxy may change a value's type, or remove the member's headers", async 
   for (const headers of [
     { 'content-type': 'text/html', 'x-quorate-version': '1' },
     { 'content-type': 'application/octet-stream' },
-    {},
+    { 'content-type': 'text/plain', etag: 'W/"81-gzip"' },
   ]) {
     await using proxy = await FakeMember.start(htmlWith(headers));
     assert.equal((await createClient({ endpoints: [proxy.url] }).get('a'))?.value, HTML);
   }
+});
+
+test("a web server's file is not a value, although it has an ETag", async () => {
+  for (const headers of [
+    {},
+    { 'content-type': 'text/html', etag: '"81"' },
+    { 'content-type': 'application/json', etag: '"65012345-18"' },
+    { 'content-type': 'application/json', etag: 'W/"18-vyGp6PvFo4RvsFtPoIWeCReyIC8"' },
+  ]) {
+    await using proxy = await FakeMember.start(htmlWith(headers));
+    await assert.rejects(createClient({ endpoints: [proxy.url] }).get('a'), { code: 'invalid_answer' });
+  }
+});
+
+test("a write and a watch fail over from a proxy's JSON to a member", async (t) => {
+  await using proxy = await FakeMember.start(json(200, { status: 'maintenance', revision: 'v7' }));
+  const { url } = await startTestApi(t);
+  const connect = () => createClient({ endpoints: [proxy.url, url] });
+  assert.equal((await connect().put('a', '1', { ifAbsent: true })).revision, 2);
+  const watch = connect().watch({ key: 'a' });
+  assert.equal(await watch.start(), 3);
+  await watch.close();
 });
 
 test('a started watch outlasts a maintenance page', async () => {
@@ -71,7 +93,7 @@ test('a new watch retries a web page until its timeout, as in any other outage',
 test('a JSON call names a web page in its error, and accepts JSON that is labeled as HTML', async () => {
   const put = (body: string) =>
     createClient({ endpoints: ['http://127.0.0.1:1'], fetch: fetchHtml(body), timeoutMs: 100 }).put('a', 'b');
-  await assert.rejects(put(HTML), { code: 'unreachable', message: /returned a web page/ });
+  await assert.rejects(put(HTML), { code: 'invalid_answer', message: /returned a web page/ });
   assert.equal((await put('{"revision":2}')).revision, 2);
 });
 
