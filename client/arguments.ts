@@ -68,6 +68,16 @@ export function checkOptions(options: object, kinds: Kinds): void {
   }
 }
 
+/**
+ * Rejects a property that is present but undefined, where omitting it selects all keys or drops a condition. Such a value
+ * usually comes from a lookup that found nothing, as in `ifRevision: pair?.modRevision`.
+ */
+export function checkNotUndefined(object: object, name: string, advice: string): void {
+  // `Object` leaves an argument of the wrong type to the check that can name it.
+  if (name in Object(object) && Reflect.get(object, name) === undefined)
+    throw invalid(`'${name}' is undefined; ${advice}`);
+}
+
 function invalid(message: string): QuorateError {
   return new QuorateError('invalid_request', message);
 }

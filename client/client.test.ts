@@ -163,7 +163,8 @@ test('a broken snapshot stream throws instead of ending early', async () => {
 test('a snapshot stream fails promptly if the member hangs', async (t) => {
   const time = mockTime(t);
   await using member = await FakeMember.start((response, { path }) => {
-    if (path === '/v1/snapshot') response.writeHead(200, { 'content-type': 'application/octet-stream' }).write('first half');
+    if (path === '/v1/snapshot')
+      response.writeHead(200, { 'content-type': 'application/octet-stream' }).write('first half');
     // The liveness check times out.
     else time.advance(100);
   });

@@ -119,7 +119,10 @@ export type PutOptions = WriteOptions & {
   readonly ttlSeconds?: number | undefined;
   /** Whether to return the previous key-value pair. */
   readonly prev?: boolean | undefined;
-  /** Writes only if this is the key's modification revision. Otherwise the call fails with `precondition_failed`. */
+  /**
+   * Writes only if this is the key's modification revision, which is 0 for a missing key. Otherwise the call fails with
+   * `precondition_failed`. An explicit `undefined` is rejected, unless `ifAbsent` is true.
+   */
   readonly ifRevision?: number | undefined;
   /** Writes only if the key does not exist. Otherwise the call fails with `precondition_failed`. */
   readonly ifAbsent?: boolean | undefined;
@@ -149,13 +152,17 @@ export type DeleteRangeOptions = WriteOptions & {
 export const deleteRangeOptions: Kinds<DeleteRangeOptions> = { ...writeOptions, prev: flag };
 
 export type DeleteOptions = DeleteRangeOptions & {
-  readonly ifRevision?: number | undefined;
+  /** Deletes only if this is the key's modification revision. An explicit `undefined` is rejected. */
+  readonly ifRevision?: number;
 };
 
 export const deleteOptions: Kinds<DeleteOptions> = { ...deleteRangeOptions, ifRevision: wholeNumber };
 
 export type RangeOptions = GetOptions & {
-  /** Selects the keys with this prefix. Without `prefix` and `from`, the range covers all keys. */
+  /**
+   * Selects the keys with this prefix. If it is empty or omitted, only `from` and `to` limit the range. Without those, an
+   * explicit `undefined` is rejected.
+   */
   readonly prefix?: Bytes | undefined;
   /** The first key of the range, inclusive. It can be combined with `prefix`. */
   readonly from?: Bytes | undefined;

@@ -41,7 +41,7 @@ async function del(key: string | undefined, options: Options): Promise<void> {
     if (options.all) return client.deleteAll({ ...call, prev });
     return options.prefix
       ? client.deletePrefix(key!, { ...call, prev })
-      : client.delete(key!, { ...call, ifRevision, prev });
+      : client.delete(key!, { ...call, ...(ifRevision !== undefined && { ifRevision }), prev });
   });
   const advice = response.deleted > 0 || options.all || options.prefix ? null : suggestPrefix(key!);
   if (advice !== null) printWarning(`key '${printable(key!)}' not found; ${advice}`);

@@ -73,7 +73,7 @@ async function get(key: string | undefined, options: Options): Promise<void> {
 }
 
 async function getMany(client: Client, prefix: string, options: Options): Promise<void> {
-  const range = { ...readOptions(options), ...(prefix === '' ? {} : { prefix }) };
+  const range = { ...readOptions(options), prefix };
   if (options.count) {
     const count = await client.count(range);
     return options.json ? printJson({ count }) : printLines([String(count)]);

@@ -1,6 +1,7 @@
 /** `quorate put` */
-import { existsSync } from 'node:fs';
+import { existsSync, fstatSync } from 'node:fs';
 import { type Command, Option } from 'commander';
+import { UserError } from '../../node/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
 import { readInput } from '../terminal/input.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
@@ -14,7 +15,10 @@ export function define(command: Command): void {
   addConnectionOptions(
     command
       .argument('<KEY>')
-      .argument('[VALUE]', 'the value; if omitted or -, it is read from standard input')
+      .argument(
+        '[VALUE]',
+        'the value; if omitted or -, it is read from standard input, which may be empty only if it is a file',
+      )
       .option('--lease <ID>', 'attach the key to this lease', parseLease)
       .addOption(
         new Option('--ttl <SECONDS>', 'delete the key after this many seconds, by attaching it to a new lease')
@@ -39,16 +43,28 @@ Examples:
 }
 
 async function put(key: string, value: string | undefined, options: Options): Promise<void> {
-  const bytes = value === undefined || value === '-' ? await readInput('-') : value;
-  if (typeof bytes !== 'string' && bytes.length === 0)
-    printWarning("standard input is empty, so the value is empty; if you intend that, pass '' as the value");
+  const bytes = value === undefined || value === '-' ? await readValue() : value;
   if (value?.startsWith('@') && existsSync(value.slice(1)))
     printWarning(`the value is the text '${value}'; to store the file, use quorate put KEY < ${value.slice(1)}`);
   const client = await connectBriefly(options);
   const { lease, ttl: ttlSeconds, ifRevision, ifAbsent, prev } = options;
   const { revision, previous } = await warnIfUnknown('the key may have been written: check with quorate get', (call) =>
-    client.put(key, bytes, { ...call, lease, ttlSeconds, ifRevision, ifAbsent, prev }),
+    client.put(key, bytes, {
+      ...call,
+      lease,
+      ttlSeconds,
+      ...(ifRevision !== undefined && { ifRevision }),
+      ifAbsent,
+      prev,
+    }),
   );
   if (options.json) return printJson({ revision, ...(previous === null ? {} : { previous }) });
   printLines([`revision ${revision}`, ...(previous === null ? [] : [`was ${printable(previous.valueBytes)}`])]);
+}
+
+/** An empty pipe usually means that the command before it has failed. */
+async function readValue(): Promise<Buffer> {
+  const bytes = await readInput('-');
+  if (bytes.length > 0 || fstatSync(0).isFile()) return bytes;
+  throw new UserError("standard input is empty, so nothing was written: for an empty value, use quorate put KEY ''", 2);
 }

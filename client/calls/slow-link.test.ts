@@ -82,7 +82,7 @@ function unseenUpload(durationMs: number, pollStatus: number, silentFromMs = FOR
 }
 
 test('a response that keeps arriving outlasts the default timeouts', async (t) => {
-  const status = { name: 'é'.repeat(40) };
+  const status = { name: 'é'.repeat(40), incarnation: 'a', clients: [] };
   const { client, settle, retriesAtMs } = connect(t, trickle(JSON.stringify(status)));
   assert.deepEqual(await settle(client.status()), status);
   assert.equal((await settle(client.get('a')))?.value, JSON.stringify(status));

@@ -18,7 +18,9 @@ test('a user change gets the full timeout of its call', async (t) => {
 /** The first member responds with this error, and the second accepts every call. */
 function withFirstMember(status: number, message: string): AuthApi {
   const fetch: typeof globalThis.fetch = async (url) =>
-    new Request(url).url.startsWith('http://a') ? Response.json({ message }, { status }) : Response.json({ header: {} });
+    new Request(url).url.startsWith('http://a')
+      ? Response.json({ message }, { status })
+      : Response.json({ header: {} });
   return new AuthApi({ endpoints: ['http://a', 'http://b'], fetch });
 }
 

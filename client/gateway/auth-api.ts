@@ -36,7 +36,14 @@ export class AuthApi {
   /** The members' peer URLs, whose schemes show whether the peer port has TLS. */
   async peerUrls(): Promise<string[]> {
     const { members = [] } = await this.#caller.json<{ members?: { peerURLs?: string[] }[] }>(
-      { method: 'POST', path: '/v3/cluster/member/list', body: {}, isRepeatable: true, isReadOnly: true },
+      {
+        method: 'POST',
+        path: '/v3/cluster/member/list',
+        body: {},
+        isRepeatable: true,
+        isReadOnly: true,
+        expects: 'header',
+      },
       {},
     );
     return members.flatMap(({ peerURLs = [] }) => peerURLs);

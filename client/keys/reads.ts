@@ -1,7 +1,7 @@
 /** Reads keys and ranges. */
 
 import type { ApiHistory, ApiRangeResponse, ApiRevisionAt } from '../api/keys.ts';
-import { checkArgument, timeOfDay } from '../arguments.ts';
+import { checkArgument, checkNotUndefined, timeOfDay } from '../arguments.ts';
 import { type Bytes, keyPath, setParameter, toBytes } from '../bytes.ts';
 import type { Caller, CallOptions } from '../calls/caller.ts';
 import { read, readRequest, setReadOptions } from '../calls/requests.ts';
@@ -30,6 +30,8 @@ export function rangeOfKey(key: Bytes): { from: Bytes; to: Bytes } {
 }
 
 export function rangeQuery(options: RangeOptions): URLSearchParams {
+  if (options.from === undefined && options.to === undefined)
+    checkNotUndefined(options, 'prefix', "to read all keys, pass '' or omit it");
   const query = new URLSearchParams();
   if (options.prefix !== undefined) setParameter(query, 'prefix', options.prefix);
   if (options.from !== undefined) setParameter(query, 'from', options.from);

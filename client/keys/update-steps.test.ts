@@ -130,7 +130,10 @@ function withoutHeaders(onRange: Intercept): Intercept {
   return async (request, send) => {
     if (request.route === RANGE) return onRange(request, send);
     const response = await send();
-    return new Response(await response.text(), { status: response.status, headers: { 'content-type': 'application/octet-stream' } });
+    return new Response(await response.text(), {
+      status: response.status,
+      headers: { 'content-type': 'application/octet-stream' },
+    });
   };
 }
 

@@ -1,7 +1,7 @@
 /** Writes keys, ranges and transactions. */
 
 import type { ApiDeleteResponse, ApiPutResponse, ApiTxn, ApiTxnResponse } from '../api/keys.ts';
-import { checkArgument, checkOptions, textOrBytes } from '../arguments.ts';
+import { checkArgument, checkNotUndefined, checkOptions, textOrBytes } from '../arguments.ts';
 import { type Bytes, jsonField, keyPath, setParameter, toBytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
 import { write } from '../calls/requests.ts';
@@ -108,14 +108,24 @@ export async function txn(
   transaction: ApiTxn,
   options: WriteOptions,
 ): Promise<TxnResponse> {
+  checkConditions(transaction);
   const request = { method: 'POST', path: '/v1/txn', body: transaction } as const;
   const response = write<ApiTxnResponse>(caller, request, options);
   deletions.noteTxn(transaction, response);
   return txnResponse(await response);
 }
 
+/** JSON omits an undefined `if`, so the member cannot refuse it. The member reports all other mistakes. */
+function checkConditions(transaction: ApiTxn): void {
+  checkNotUndefined(transaction, 'if', 'pass [] or omit it for an unconditional transaction');
+  for (const operation of [transaction?.then, transaction?.else].flat())
+    if (operation && 'txn' in Object(operation)) checkConditions((operation as { txn: ApiTxn }).txn);
+}
+
 function conditions(options: Pick<PutOptions, 'ifRevision' | 'ifAbsent'>): Record<string, string> {
   const { ifRevision } = options;
+  if (options.ifAbsent !== true)
+    checkNotUndefined(options, 'ifRevision', 'pass 0 to require a missing key, or omit it for an unconditional write');
   if (ifRevision !== undefined && !Number.isSafeInteger(ifRevision)) {
     const why = 'it must be a whole number; if it comes from a read, check that no proxy removes the ETag header';
     throw new QuorateError('invalid_request', `ifRevision is ${ifRevision}: ${why}`);

@@ -18,7 +18,13 @@ function start(t: TestContext) {
   const fetch: typeof globalThis.fetch = (_, init) =>
     new Promise((resolve, reject) => {
       // This body suits every request. A real `Response` would double the cost of the tests.
-      const json = async () => ({ revision: 2, id: '1', ttl_seconds: 0, items: [HOLDER], ...JSON.parse(init!.body as string) });
+      const json = async () => ({
+        revision: 2,
+        id: '1',
+        ttl_seconds: 0,
+        items: [HOLDER],
+        ...JSON.parse(init!.body as string),
+      });
       const respond = () => resolve({ ok: true, headers: new Headers(), json } as Response);
       pool.add(respond);
       init!.signal!.addEventListener('abort', () => {

@@ -79,7 +79,15 @@ test('every call reaches the named member with its arguments and preconditions',
           `${init?.method} ${pathname}`,
           init?.body ? await new Response(init.body).json() : undefined,
         ]);
-        return Response.json({ ok: true, revision: 1, config_index: 1, leader: 1, cluster_id: 'c', incarnation: 'a', peers: [] });
+        return Response.json({
+          ok: true,
+          revision: 1,
+          config_index: 1,
+          leader: 1,
+          cluster_id: 'c',
+          incarnation: 'a',
+          peers: [],
+        });
       }),
     );
     assert.deepEqual(sent, [['http://db-1.db-peers.ns.svc:2379', request, body]]);

@@ -162,7 +162,9 @@ test('requests to every port of a member, and to the archiver, are limited', asy
 test('more permissions than a cluster can store are read, and again by later operations', async () => {
   const perm = Array(120_000).fill({ permType: 'READWRITE', key: 'YWJj', range_end: 'YWJk' });
   const users = membersWith(async (url) =>
-    Response.json((url as string).includes('role/get') ? { header: {}, perm } : { header: {}, roles: ['a'], limits: [] }),
+    Response.json(
+      (url as string).includes('role/get') ? { header: {}, perm } : { header: {}, roles: ['a'], limits: [] },
+    ),
   ).users(['db-0']);
   for (let reads = 0; reads < 3; reads++) assert.equal((await users.read('')).roles.get('a')?.length, perm.length);
 });

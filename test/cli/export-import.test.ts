@@ -125,7 +125,6 @@ test("a value above the members' limit stops the import before the first write",
 
 test('a likely mistake gets the next step', async () => {
   const cases: [string[], number, RegExp][] = [
-    [['put', 'blank'], 0, /^warning: standard input is empty/],
     [['put', 'blank', ''], 0, /^$/],
     [['put', 'blank', `@${root}/LICENSE`], 0, /quorate put KEY </],
     [['import', '@keys.json'], 1, /without Consul's '@'/],

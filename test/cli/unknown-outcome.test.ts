@@ -6,7 +6,16 @@ import { run } from './testing/program.ts';
 
 const members = [1, 2, 3].map((id) => ({ id, name: `m${id}`, role: 'Voter' }));
 /** Serves as the status and as the membership. */
-const survivor = { name: 'm1', incarnation: 'a', state: 'Member', member_id: 1, cluster_id: 'old', leader: 0, config_index: 1, members };
+const survivor = {
+  name: 'm1',
+  incarnation: 'a',
+  state: 'Member',
+  member_id: 1,
+  cluster_id: 'old',
+  leader: 0,
+  config_index: 1,
+  members,
+};
 
 function startMember(onChange: Responder, status: object = survivor): Promise<FakeMember> {
   return FakeMember.start((response, asked) =>
@@ -15,7 +24,9 @@ function startMember(onChange: Responder, status: object = survivor): Promise<Fa
 }
 
 test('a recovery may take longer than other commands, in one attempt', async () => {
-  await using member = await startMember((response, asked) => setTimeout(json(200, { ok: true }), 5500, response, asked));
+  await using member = await startMember((response, asked) =>
+    setTimeout(json(200, { ok: true }), 5500, response, asked),
+  );
   const { code, stdout, stderr } = await run(['recover', member.url, '--others-are-stopped']);
   assert.equal(code, 0, stderr);
   assert.match(stdout, /^m1 is the only voter/);

@@ -82,22 +82,31 @@ export async function deleteRange(exchange: Exchange): Promise<void> {
     throw invalid('If-Match and If-None-Match apply to a single key; use /v1/txn to delete a range conditionally');
   }
   const query = exchange.query(deleteParameters);
+  const keys = keysToDelete(query);
+  const returnPrevious = query.flag('prev', false);
+  const command = { kind: 'DeleteRange', ...keys, returnPrevious } as const;
+  const result = await propose(exchange, command, query, null, itemsToJson);
+  if (result.kind !== 'DeleteRange') throw new Error(`unexpected result ${result.kind} for a delete`);
+  const encoded = await encodeWriteResult(result, command, exchange.clientRequest, itemsToJson);
+  exchange.pagedJson(deleteToJson(encoded, returnPrevious));
+}
+
+/** A script with an empty variable must not delete more than it meant to, so deleting all keys needs `all=true`. */
+function keysToDelete(query: Query): Keys {
   const given = keysOfQuery(query);
-  // Deleting all keys requires confirmation, so that a script with an empty variable cannot wipe the store.
   const isAll = given === null || (given.key.equals(allKeys.key) && given.rangeEnd!.equals(allKeys.rangeEnd!));
-  if (isAll !== query.flag('all', false)) {
+  const isConfirmed = query.flag('all', false) && query.text('all') !== '';
+  if (isAll !== isConfirmed) {
     throw invalid(
       isAll
         ? "this would delete every key: specify a non-empty 'prefix', or 'from' and 'to', or confirm with all=true"
         : "all=true cannot be combined with 'prefix', 'from' or 'to'",
     );
   }
-  const returnPrevious = query.flag('prev', false);
-  const command = { kind: 'DeleteRange', ...(given ?? allKeys), returnPrevious } as const;
-  const result = await propose(exchange, command, query, null, itemsToJson);
-  if (result.kind !== 'DeleteRange') throw new Error(`unexpected result ${result.kind} for a delete`);
-  const encoded = await encodeWriteResult(result, command, exchange.clientRequest, itemsToJson);
-  exchange.pagedJson(deleteToJson(encoded, returnPrevious));
+  const empty = isAll ? undefined : ['prefix', 'from'].find((name) => query.bytes(name)?.length === 0);
+  if (empty !== undefined)
+    throw invalid(`'${empty}' is empty, which would widen the delete; omit it if you intend that`);
+  return given ?? allKeys;
 }
 
 function keyInQuery(exchange: Exchange, kind: 'get' | 'put' | 'delete'): { keys: Keys; query: Query } | null {

@@ -84,7 +84,8 @@ function matches(revisions: Revisions, modRevision: number): boolean {
 /** Parses the revisions in a header. Tags that are not revisions can never match, and are dropped. */
 function parseRevisions(text: string, header: string): Revisions {
   const tags = parseEntityTags(text);
-  if (tags === null) {
+  // An empty tag matches nothing, so `If-None-Match` would be no condition.
+  if (tags === null || (tags !== 'Any' && tags.every((tag) => tag === ''))) {
     throw invalid(`${header} is '${text}'; it must be * or revisions in double quotes, such as "123"`);
   }
   if (tags === 'Any') return tags;

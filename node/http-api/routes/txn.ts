@@ -138,6 +138,9 @@ class TxnDecoder {
       }
       case 'delete':
         body.allow(inner, [...keysFields, 'prev']);
+        // A script with an empty variable must not wipe the store.
+        if (body.boolean('prefix', inner) && body.bytes('key', inner)?.length === 0)
+          throw invalid(`${inner}: an empty prefix would delete every key; to do that, use DELETE /v1/kv?all=true`);
         return { kind: 'DeleteRange', ...this.#keys(body, inner), returnPrevious: body.boolean('prev', inner) };
       case 'get':
         body.allow(inner, [...keysFields, 'limit', 'keys_only', 'count_only']);
