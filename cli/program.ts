@@ -6,6 +6,7 @@ import { Command } from 'commander';
 import { ConnectionRefusedError } from '../client/errors.ts';
 import { writeStandardError } from '../node/process/journal.ts';
 import { VERSION } from '../node/process/version.ts';
+import { hideCredentials } from '../node/runtime/url-secrets.ts';
 import { UserError } from '../node/text/user-error.ts';
 import { explainBindingError } from './binding-error.ts';
 import { completeWord, resolveWords, typedWords } from './command-line.ts';
@@ -248,7 +249,7 @@ export async function quorateProgram(
     .addHelpText('after', examples)
     .exitOverride()
     .configureOutput({
-      outputError: (message, write) => write(explainError(message)),
+      outputError: (message, write) => write(hideCredentials(explainError(message))),
       writeErr: (text) => writeStandardError('error', text.replace(/^error: /, 'quorate: ')),
     })
     .showHelpAfterError('(use --help for usage)');

@@ -15,6 +15,12 @@ export async function openDestination(
 ): Promise<Destination> {
   if (!/^[a-z][a-z\d+.-]*:\/\//i.test(address)) return new DirectoryDestination(address);
   const [, scheme, name, path] = /^(s3|azure):\/\/([a-z\d][\w.-]+)(?:\/+(.*?))?\/*$/i.exec(address) ?? [];
+  // Errors and reports quote both URLs. An `@` in the prefix of a valid address is only part of a name.
+  if ((scheme === undefined && address.includes('@')) || s3Endpoint?.includes('@')) {
+    throw new BackupError(
+      'the URL of a backup destination must not contain credentials: set the AWS_* or AZURE_* variables instead',
+    );
+  }
   if (scheme === undefined || name === undefined) {
     throw new BackupError(
       `${address}: unsupported backup destination; use a directory, s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX`,

@@ -1,6 +1,7 @@
 /** Prints an error, as one line if the user can fix it, and sets the exit code. */
 import { CommanderError } from 'commander';
 import { writeStandardError } from '../../node/process/journal.ts';
+import { hideCredentials } from '../../node/runtime/url-secrets.ts';
 import { reasonOf } from '../../node/text/file-error-reason.ts';
 import { ownerHint } from '../../node/text/file-owner-hint.ts';
 import { escapeHidden } from './printable.ts';
@@ -24,7 +25,7 @@ export function reportError(program: string, error: unknown, errorTexts: ErrorTe
   const print = (text: string, kept = '') =>
     writeStandardError('error', `${escapeHidden(text, process.stderr.isTTY, kept)}\n`);
   const isPrinted = error instanceof CommanderError;
-  const message = isPrinted ? error.message.replace(/^error: /, '') : messageOf(error, errorTexts);
+  const message = hideCredentials(isPrinted ? error.message.replace(/^error: /, '') : messageOf(error, errorTexts));
   // A member's message is one line, so a newline in it comes from a key or a name.
   if (!isPrinted) print(`${program}: ${message}`, error instanceof Error && error.name === 'QuorateError' ? '' : '\n');
   if (!addsJson || exitCode === 0) return;

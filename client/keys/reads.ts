@@ -26,6 +26,8 @@ export async function* readPages(caller: Caller, options: RangeOptions): AsyncGe
 
 /** Unlike a get, a single-key range returns the store's revision even if the key does not exist. */
 export function rangeOfKey(key: Bytes): { from: Bytes; to: Bytes } {
+  // As the end of a range, a single zero byte means that there is none.
+  if (toBytes(key).length === 0) throw new QuorateError('invalid_request', 'a key must not be empty');
   return { from: key, to: Uint8Array.from([...toBytes(key), 0]) };
 }
 

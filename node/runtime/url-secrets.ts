@@ -41,6 +41,11 @@ export function redactUrls(message: string, source: string): string {
   return fragments.reduce(hideFragment, withoutSource.replace(/\bhttps?:\/\/\S*[^\s:,]/gi, redact));
 }
 
+/** Hides the user and password of every URL in a message, also if the password has a delimiter such as a slash. */
+export function hideCredentials(message: string): string {
+  return message.replace(/:\/\/(?:[^\s/:]*:\S*|[^\s/]*)@/g, `://${HIDDEN}@`);
+}
+
 /** Returns the parts of a URL's address that may belong to its password. Connection errors quote them. */
 export function findPasswordFragments(source: string): string[] {
   const url = mayHaveSplitPassword(source) ? URL.parse(source) : null;

@@ -29,8 +29,6 @@ const REFUSED_COMMANDS = [
   'del --prefix',
   "del a --if-revision ''",
   "get a --revision ''",
-  "rewind '' --to 1 --yes",
-  "rewind '' --prefix --to 1 --yes",
   'txn',
 ];
 

@@ -36,3 +36,17 @@ test('an import refuses a failed download, even if the pipe has a file name', as
   const importing = promisify(execFile)('sh', ['-c', script, 'sh', process.execPath, CLI]);
   await assert.rejects(importing, { code: 1, stderr: /looks like an error response/ });
 });
+
+test('no error repeats the credentials of a URL', async () => {
+  for (const args of [
+    ['get', 'a', '--json', '--endpoint=http://me:se/cret@127.0.0.1:1'],
+    ['backup', 'list', '--from=s3://me:se cret@bucket/backups'],
+    ['backup', 'list', '--from=s3://bucket', '--s3-endpoint=http://me:secret@127.0.0.1:1'],
+    ['node', '--name=m1', '--join=htp://me:secret@127.0.0.1:1'],
+  ]) {
+    const { code, stdout, stderr } = await run(args);
+    assert.notEqual(code, 0);
+    assert.match(stderr, /\*\*\*@|must not contain credentials/);
+    assert.doesNotMatch(stdout + stderr, /cret/);
+  }
+});
