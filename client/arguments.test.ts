@@ -104,6 +104,17 @@ test('the argument table covers every client method', () => {
   assert.deepEqual(Object.keys(calls).sort(), methods.sort());
 });
 
+test("no call takes a proxy's JSON for its result", async () => {
+  const fetch = async () => Response.json({ status: 'maintenance' });
+  const client = createClient({ endpoints: ['http://127.0.0.1:1'], fetch, timeoutMs: 1 });
+  for (const [name, args] of Object.entries(calls) as [Name, readonly unknown[]][]) {
+    if (name === 'statuses') continue;
+    const options =
+      name === 'watch' || name === 'follow' ? { key: 'kept' } : { timeoutMs: name === 'update' ? 60_000 : 1 };
+    await assert.rejects(make(client, name, [...args, options]), { code: 'invalid_answer' }, name);
+  }
+});
+
 test('every call rejects unknown options and options of the wrong type', async (t) => {
   const client = await start(t);
   for (const [name, args] of Object.entries(calls) as [Name, readonly unknown[]][]) {

@@ -172,7 +172,7 @@ test('lists of users, roles and quotas that keep arriving outlast the deadline',
   const members = membersWith(async (_url, init) => {
     const trickle = async function* (): AsyncGenerator<Uint8Array> {
       for (const byte of Buffer.from('{"header":{},"users":["a"],"roles":["a"],"limits":[]}')) {
-        time.advance(1000);
+        time.advance(700);
         init!.signal!.throwIfAborted();
         yield Uint8Array.of(byte);
       }

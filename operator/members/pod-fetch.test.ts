@@ -85,7 +85,9 @@ function testRequests(fetch: BasicFetch): void {
     for (const [encoding, compress] of Object.entries(COMPRESSORS)) {
       const url = await serve(t, (request, response) => {
         const [status, body] =
-          request.method === 'GET' ? [200, { leader: 1 }] : [400, { message: 'etcdserver: authentication failed' }];
+          request.method === 'GET'
+            ? [200, { incarnation: 'a', leader: 1 }]
+            : [400, { message: 'etcdserver: authentication failed' }];
         response.writeHead(status, { 'content-encoding': encoding }).end(compress(JSON.stringify(body)));
       });
       const members = membersWith((_, init) => fetch(url, init));
@@ -148,7 +150,7 @@ test('requests to every port of a member, and to the archiver, are limited', asy
   const redirects: unknown[] = [];
   const send: Fetch = async (_, init) => {
     redirects.push(init?.redirect);
-    return Response.json({ incarnation: 'a', token: 'a' });
+    return Response.json({ incarnation: 'a', header: {} });
   };
   const members = membersWith(send);
   await members.status('db-0');
