@@ -60,13 +60,6 @@ async function runUndo(deletion, message, undoButton) {
   try {
     await undo.run(deletion);
     show(describeCounts(undo.counts));
-    if (undo.counts.locks > 0 && 'prefix' in deletion.target) {
-      message.append(
-        ' This command restores keys that only look like locks, such as some service registrations. ',
-        element('strong', {}, 'Do not run it for real locks: their owners have lost them.'),
-        drawRewind(deletion.target.prefix, deletion.revision),
-      );
-    }
   } catch (error) {
     const isCompacted = error instanceof Refusal && error.code === 'compacted';
     const cause = isCompacted
