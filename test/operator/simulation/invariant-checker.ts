@@ -17,6 +17,9 @@ import { hasQuorumOfData } from './progress/obstacles.ts';
 import { FORMER, NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts';
 import type { World } from './world.ts';
 
+/** The secret part of the restore URL. */
+export const URL_SIGNATURE = 'signature=hidden';
+
 export class InvariantChecker {
   readonly #cluster: StoredCluster;
   readonly #world: World;
@@ -50,6 +53,15 @@ export class InvariantChecker {
       if (now?.uid !== metadata.uid || now.deletionTimestamp !== undefined)
         throw new Error(`${kind} ${metadata.name} is deleted although ${reason}`);
     }
+  }
+
+  /** Checks that only the spec has the restore URL once the cluster has formed. */
+  mustHaveForgottenUrl(): void {
+    if (this.#cluster.status().hasFormed !== true) return;
+    const { store } = this.#world;
+    const secrets = store.list('Secret').flatMap(({ data }) => Object.values((data ?? {}) as Record<string, string>));
+    const text = JSON.stringify([store.list('Pod'), store.list('StatefulSet'), secrets.map(atob)]);
+    if (text.includes(URL_SIGNATURE)) throw new Error('the restore URL outlives the bootstrap');
   }
 
   /** From now on, fails if one of these objects is deleted. */

@@ -9,7 +9,6 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ApiBootstrap, ApiCluster, ApiMember } from '../../../client/api/membership.ts';
 import type { ApiStatus } from '../../../client/api/status.ts';
 import { QuorateError } from '../../../client/errors.ts';
-import { NEWEST_FORMAT } from '../../../node/formats/data-formats.ts';
 import type { Members } from '../../../operator/members/types.ts';
 import { copy } from './object-store.ts';
 
@@ -49,6 +48,8 @@ export class ModelMembers {
   dataBytes: number | null = null;
   /** The data format of the cluster. */
   dataFormat = 1;
+  /** The highest data format that members say they support. */
+  reportedFormat = 1;
   /** The names of the pods whose image supports only data format 1. */
   withOldImage: ReadonlySet<string> = new Set();
   /** The names of the pods that their peer certificates cut off from the others. */
@@ -172,7 +173,7 @@ export class ModelMembers {
       peer_address: addressOf(name),
       client_url: '',
       version: '1.0.0',
-      format: this.withOldImage.has(name) ? 1 : NEWEST_FORMAT,
+      format: this.withOldImage.has(name) ? 1 : this.reportedFormat,
       state: 'Parked',
       uptime_seconds: 1,
     };

@@ -43,7 +43,7 @@ import { EventAudit } from './event-audit.ts';
 import { drawFeatures } from './features.ts';
 import { BROKEN } from './images.ts';
 import { type Infrastructure, oneNodePerZone } from './infrastructure.ts';
-import { InvariantChecker } from './invariant-checker.ts';
+import { InvariantChecker, URL_SIGNATURE } from './invariant-checker.ts';
 import { withHandshakes } from './member-tls.ts';
 import { ModelMembers } from './model-members.ts';
 import { Nodes, nodeOf } from './nodes.ts';
@@ -273,7 +273,7 @@ class Run {
     this.#controllers = new Controllers(world, growth, nowIso);
     this.#store.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } });
     const replicas = this.#pick([1, 2, 3, 3, 5]);
-    const bootstrap = { restore: { url: 'https://backups/snapshot' } };
+    const bootstrap = { restore: { url: `https://backups/snapshot?${URL_SIGNATURE}` } };
     const spec: RaftClusterSpecInput = {
       replicas,
       image: 'a',
@@ -493,6 +493,7 @@ class Run {
     this.#trace.push('faults end, and nothing is refused');
     await this.#untilSteady();
     await mustReachSpec(this.stage());
+    this.#checker.mustHaveForgottenUrl();
     const end = this.#cluster.spec()['replicas'] === 0 ? 'hibernated' : 'converged';
     // Only some runs check this, because the extra reconciliations take as long as the run itself.
     if (end === 'converged' && this.#random() < 0.1) await this.#mustStayQuiet();

@@ -1,5 +1,6 @@
 /** Rolls back all disks and recreates the objects without UID, owners and status, as Velero does. */
 import assert from 'node:assert/strict';
+import { RAISE_REVISION_FORMAT } from '../../../../node/formats/data-formats.ts';
 import { annotations, volumeName } from '../../../../operator/api/names.ts';
 import { raftClusterKind } from '../../../../operator/observe/cluster-kind.ts';
 import { RESTORING } from '../kubelet.ts';
@@ -102,6 +103,7 @@ async function backUpAndLose(stage: AdminStage): Promise<Backup> {
   stage.editSpec({ readReplicas: stage.pick([0, 1]) });
   await stage.settle();
   await deleteNamespace(stage);
+  members.reportedFormat = RAISE_REVISION_FORMAT;
   members.lostRevisions.set(clusterId, members.rafts.get(clusterId)!.revision + 1);
   members.rafts.set(clusterId, backup.raft);
   return backup;
