@@ -10,6 +10,7 @@ import type { Decide } from '../../../operator/decide/testing/model-checker.ts';
 import { viewOf } from '../../../operator/decide/view/cluster-view.ts';
 import { drawFeatures } from './features.ts';
 import { type Options, SimulationFailure, simulate } from './run.ts';
+import { FORMER } from './stored-cluster.ts';
 
 /** The injected bugs that no safeguard between a decision and its effect can stop. */
 const seen: Readonly<Record<string, Options>> = {
@@ -70,6 +71,8 @@ test('detects an injected bug: leaves a quorum on one node', async () => {
 
 test('detects an injected bug: adopts volumes instead of restoring a snapshot', async () => {
   const forgetsSnapshot: Decide = ({ observed }) => {
+    // Without such volumes, the bug would only stall the bootstrap.
+    if (!observed.slots.some(({ volume }) => volume?.clusterId === FORMER)) return decide(viewOf(observed));
     const { bootstrap: _, ...spec } = observed.cluster.spec;
     return decide(viewOf({ ...observed, cluster: { ...observed.cluster, spec } }));
   };
