@@ -236,7 +236,14 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     ],
   },
   'standby/': {
-    allowed: ['client/', 'node/etcd/grpc/', 'node/etcd/proto/', 'node/migration/snapshot-file/', 'node/store/'],
+    allowed: [
+      'node/formats/',
+      'client/',
+      'node/etcd/grpc/',
+      'node/etcd/proto/',
+      'node/migration/snapshot-file/',
+      'node/store/',
+    ],
   },
   // This module runs in an application's test process.
   'cli/fixture/': {
