@@ -18,7 +18,7 @@ import { createHttpApi } from '../http-api/http-api.ts';
 import { type AdminAuth, adminCredentialsOf } from '../http-api/server/admin-auth.ts';
 import { restrictBrowserHosts } from '../http-api/server/browser-hosts.ts';
 import type { Drain } from '../http-api/server/drain.ts';
-import type { HttpServer } from '../http-api/server/http-server.ts';
+import type { HttpServer, ServerTls } from '../http-api/server/http-server.ts';
 import { type ApiLimits, fixedApiLimits } from '../http-api/server/limits.ts';
 import { assertSameOrigin } from '../http-api/server/same-origin.ts';
 import { statusOverHttp } from '../http-api/server/status-over-http.ts';
@@ -40,6 +40,7 @@ import type { ReloadingTls } from '../transport/tls.ts';
 import type { Addresses } from './addresses.ts';
 import { startListeners } from './listeners.ts';
 import type { StartMode } from './start-mode.ts';
+import type { MemberTls } from './tls-files.ts';
 
 /** JSON is larger than the bytes that it carries, because of base64 and escapes. */
 const JSON_OVERHEAD = 1.7;
@@ -87,11 +88,7 @@ export async function startClientPort({
   const move = () => findMove(faults(), mode.etcdFlags === null ? 'node' : 'etcd');
   const mover = new ClientMover({ move, clock: systemClock, log });
   const disk = () => diskSizeOf(resolve(config.dataDir));
-  const certificates = () =>
-    (['peer', 'client'] as const).flatMap((use) => {
-      const tls = use === 'peer' ? peerTls : clientTls;
-      return tls === null ? [] : [{ use, notAfterMs: tls.notAfterMs, problem: tls.problem }];
-    });
+  const certificates = () => certificatesOf({ peerTls, clientTls });
   const shownMetrics = httpMetrics(metrics, {
     status: () => member.status(),
     isReady: () => passesProbe(faults(), 'ready'),
@@ -166,8 +163,6 @@ export async function startClientPort({
     advertiseClientUrl: addresses.advertiseClientUrl,
     isOpen: () => clientTls === null && !member.auth().isEnabled,
   };
-  const caFlag = config.clientTls?.flags?.ca ?? '--client-tls-ca';
-  const optional = caFile === null ? 'None' : 'Request';
   const server = await startListeners(addresses.listeners, {
     http: rules?.forClients(serve) ?? restrictBrowserHosts(browserAccess, serve),
     metrics: rules?.forMetrics(serve) ?? null,
@@ -184,15 +179,28 @@ export async function startClientPort({
         mover,
         limits: { ...http2Limits, maxStreams: config.maxConcurrentStreams },
       }),
-    tls: clientTls && {
-      files: clientTls,
-      clientCertificates: config.clientTls?.requireClientCert === true ? 'Require' : optional,
-      commonName: etcdAccess === null ? undefined : etcdAccess.certificatesNameUsers ? 'Last' : 'None',
-      onRefused: (refusal) =>
-        log('warn', 'client_tls_refused', { ...refusal, reason: refusal.reason.replace('--client-tls-ca', caFlag) }),
-    },
+    tls: clientTls && serverTls(config, clientTls, log),
   });
   return { server, lockCalls, lists };
+}
+
+function serverTls({ clientTls, etcdAccess }: Config, files: ReloadingTls, log: Log): ServerTls {
+  const caFlag = clientTls?.flags?.ca ?? '--client-tls-ca';
+  const optional = clientTls?.caFile === null ? 'None' : 'Request';
+  return {
+    files,
+    clientCertificates: clientTls?.requireClientCert === true ? 'Require' : optional,
+    commonName: etcdAccess === null ? undefined : etcdAccess.certificatesNameUsers ? 'Last' : 'None',
+    onRefused: (refusal) =>
+      log('warn', 'client_tls_refused', { ...refusal, reason: refusal.reason.replace('--client-tls-ca', caFlag) }),
+  };
+}
+
+function certificatesOf({ peerTls, clientTls }: MemberTls) {
+  return (['peer', 'client'] as const).flatMap((use) => {
+    const tls = use === 'peer' ? peerTls : clientTls;
+    return tls === null ? [] : [{ use, notAfterMs: tls.notAfterMs, problem: tls.problem }];
+  });
 }
 
 function apiLimits(config: Config): ApiLimits {

@@ -70,9 +70,9 @@ for (const [command, settings] of Object.entries(commands)) {
   test(`quorate ${command} follows a CA rotation through a bundle`, async (t) => {
     const { paths, events, write, usesFiles } = await start(t, 'peer', {}, settings);
     for (const step of [
-      () => appendFileSync(paths.caPath, `\n${otherCa.pem}`),
+      async () => appendFileSync(paths.caPath, `\n${otherCa.pem}`),
       () => write({ issuer: otherCa }),
-      () => replaceFile(paths.caPath, otherCa.pem),
+      async () => replaceFile(paths.caPath, otherCa.pem),
     ]) {
       await step();
       assert.deepEqual([await usesFiles(), events.splice(0)], [true, ['tls_files_reloaded']]);
