@@ -37,7 +37,8 @@ const azure = archiveTo({ azure: { account: 'first', container: 'first' } });
 const volume = archiveTo({ volume: { claimName: 'first' } });
 
 export const fieldCases: Readonly<Record<string, FieldChange | 'Immutable'>> = {
-  replicas: {},
+  // Only the pods of the initial voters have the required spread.
+  replicas: { except: /^Pod\/.*\.topologySpreadConstraints\.1$/ },
   // The empty StatefulSet remains.
   readReplicas: { except: /^StatefulSet\/c-read$/ },
   image: { to: 'b' },
