@@ -36,6 +36,8 @@ export type ApiRevisionAt = {
    * revision at the first occurrence, and is absent otherwise.
    */
   first_revision?: number;
+  /** The highest revision that the cluster may have reached by the requested time. */
+  latest_revision: number;
 };
 
 /** Changes of a key, newest first. */
@@ -83,7 +85,7 @@ export type ApiCompare = ApiKeys & {
 export type ApiOperation =
   | { put: ApiKeys & { value?: string; value_base64?: string; lease?: string; prev?: boolean } }
   | { delete: ApiKeys & { prev?: boolean } }
-  | { get: ApiKeys & { limit?: number; keys_only?: boolean; count_only?: boolean } }
+  | { get: ApiKeys & { revision?: number; limit?: number; keys_only?: boolean; count_only?: boolean } }
   | { txn: ApiTxn };
 
 export type ApiTxn = { if?: ApiCompare[]; then?: ApiOperation[]; else?: ApiOperation[] };

@@ -74,8 +74,10 @@ export async function* history(
   options: HistoryOptions,
 ): AsyncGenerator<KeyChange, void, void> {
   const query = new URLSearchParams();
-  setParameter(query, 'key', key);
+  setParameter(query, options.prefix === true ? 'prefix' : 'key', key);
   if (options.limit !== undefined) query.set('limit', String(options.limit));
+  if (options.minRevision !== undefined) query.set('min_revision', String(options.minRevision));
+  if (options.maxRevision !== undefined) query.set('max_revision', String(options.maxRevision));
   for (;;) {
     const { changes, cursor } = await read<ApiHistory>(caller, '/v1/history', query, options, {
       takes: historyOptions,

@@ -1,4 +1,4 @@
-/** `GET /v1/history`: the changes to a key, with user and time. */
+/** `GET /v1/history`: the changes to a key or a prefix, with user and time. */
 import type { ApiHistory, ApiKeyChange } from '../../../client/api/keys.ts';
 import type { Position } from '../../store/layout/row-values.ts';
 import type { KeyChange } from '../../store/reads/key-history.ts';
@@ -6,9 +6,19 @@ import { keyValueToJson } from '../json/json.ts';
 import { ClientGone, invalid } from '../server/errors.ts';
 import type { Exchange } from '../server/exchange.ts';
 import { readOptions, readParameters } from '../server/request-options.ts';
-import { oneKey } from './requested-keys.ts';
+import { keysOfQuery } from './requested-keys.ts';
 
-const parameters: ReadonlySet<string> = new Set(['key', 'key_base64', 'limit', 'cursor', ...readParameters]);
+const parameters: ReadonlySet<string> = new Set([
+  'key',
+  'key_base64',
+  'prefix',
+  'prefix_base64',
+  'min_revision',
+  'max_revision',
+  'limit',
+  'cursor',
+  ...readParameters,
+]);
 const mostChanges = 1000;
 const defaultChanges = 100;
 /** Pages are limited by size because every change includes its value. */
@@ -17,11 +27,17 @@ const pageBytes = 1 << 20;
 export async function history(exchange: Exchange): Promise<void> {
   const { member, response } = exchange;
   const query = exchange.query(parameters);
-  const { key } = oneKey(query.bytes('key') ?? Buffer.alloc(0));
+  const keys = keysOfQuery(query);
+  if (keys === null) throw invalid("specify the keys: 'key', or 'prefix' (empty for all keys)");
+  const [minRevision, maxRevision] = [query.integer('min_revision', 1), query.integer('max_revision', 1)];
   const limit = query.integer('limit', 1) ?? defaultChanges;
   if (limit > mostChanges) throw invalid(`'limit' is ${limit}; a page has at most ${mostChanges} changes`);
   const page = { from: positionIn(query.text('cursor')), limit, maxBytes: pageBytes };
-  const { revision, changes, next } = await member.history(key, page, readOptions(query, exchange));
+  const options = readOptions(query, exchange);
+  const bounds = { minRevision: minRevision ?? 1, maxRevision: maxRevision ?? Number.POSITIVE_INFINITY };
+  const { revision, changes, next } = await (keys.rangeEnd === null && minRevision === null && maxRevision === null
+    ? member.history(keys.key, page, options)
+    : member.rangeHistory(keys, { ...page, ...bounds }, options));
   if (response.destroyed) throw new ClientGone();
   const reply: ApiHistory = { revision, changes: changes.map(changeToJson) };
   if (next !== null) reply.cursor = `${next.revision}.${next.sub}`;

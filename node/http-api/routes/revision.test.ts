@@ -4,13 +4,19 @@ import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 
 test('the revision at a time is returned with the time at which it was recorded', async (t) => {
   const { request, member } = await startTestApi(t);
-  const known = { isKnown: true, revision: 7, wallMs: Date.UTC(2026, 11, 18, 14, 4, 57), firstRevision: 7 } as const;
+  const known = {
+    isKnown: true,
+    revision: 7,
+    wallMs: Date.UTC(2026, 11, 18, 14, 4, 57),
+    firstRevision: 7,
+    latestRevision: 9,
+  } as const;
   member.revisionAt = async () => known;
   const time = '2026-12-18T14:04:57.000Z';
   const at = '/v1/revision?at=2026-12-18T15:05:00%2B01:00';
-  assert.deepEqual(await (await request(at)).json(), { revision: 7, time });
+  assert.deepEqual(await (await request(at)).json(), { revision: 7, latest_revision: 9, time });
   member.revisionAt = async () => ({ ...known, firstRevision: 3 });
-  assert.deepEqual(await (await request(at)).json(), { revision: 7, time, first_revision: 3 });
+  assert.deepEqual(await (await request(at)).json(), { revision: 7, latest_revision: 9, time, first_revision: 3 });
 });
 
 test('a time before the retained history is rejected with the oldest recorded time', async (t) => {

@@ -21,7 +21,11 @@ export async function revisionAt(exchange: Exchange): Promise<void> {
       compacted_revision,
     });
   }
-  const response: ApiRevisionAt = { revision: found.revision, time: isoTime(found.wallMs) };
+  const response: ApiRevisionAt = {
+    revision: found.revision,
+    time: isoTime(found.wallMs),
+    latest_revision: found.latestRevision,
+  };
   if (found.firstRevision !== found.revision) response.first_revision = found.firstRevision;
   exchange.json(200, response);
 }

@@ -143,9 +143,10 @@ class TxnDecoder {
           throw invalid(`${inner}: an empty prefix would delete every key; to do that, use DELETE /v1/kv?all=true`);
         return { kind: 'DeleteRange', ...this.#keys(body, inner), returnPrevious: body.boolean('prev', inner) };
       case 'get':
-        body.allow(inner, [...keysFields, 'limit', 'keys_only', 'count_only']);
+        body.allow(inner, [...keysFields, 'revision', 'limit', 'keys_only', 'count_only']);
         return {
           ...rangeOf(this.#keys(body, inner)),
+          revision: body.count('revision', inner) ?? 0,
           limit: body.count('limit', inner) || null,
           keysOnly: body.boolean('keys_only', inner),
           countOnly: body.boolean('count_only', inner),

@@ -11,6 +11,9 @@ import { revisionOfTime, timeKey, timesThrough } from './row-keys.ts';
 
 export type RecordedTime = { readonly revision: number; readonly timeMs: number; readonly wallMs: number };
 
+/** The precision of the mapping from times to revisions, as documented in docs/reference/http-api.md. */
+export const SAMPLING_INTERVAL_MS = 10_000;
+
 const PAGE_ROWS = 1000;
 
 /**

@@ -86,3 +86,34 @@ test('compaction deletes all earlier times except the newest', async () => {
     assert.deepEqual([await store.at(119), await store.at(120)], [{ oldest: 120 }, revisions[2]]);
   }
 });
+
+test('later revisions are candidates only within one sampling interval of leader time before the next sample', async () => {
+  const store = await timedStore();
+  const candidatesAt = async (wallTime: number) => {
+    const found = await store.inner.store.reads.revisionAt(wallTime * 1000);
+    return found.isKnown ? [found.revision, found.latestRevision] : null;
+  };
+  await store.note(0, 1000);
+  const afterPause = await store.write();
+  await store.note(100, 1100);
+  assert.deepEqual(
+    [await candidatesAt(1088), await candidatesAt(1091)],
+    [
+      [1, 1],
+      [1, afterPause],
+    ],
+  );
+  // The cluster has no leader for an hour, between this write and its sample.
+  const beforeOutage = await store.write();
+  await store.note(105, 4705);
+  assert.deepEqual(await candidatesAt(1110), [afterPause, beforeOutage]);
+  assert.deepEqual(await candidatesAt(4710), [beforeOutage, beforeOutage]);
+  await store.inner.apply(put('a', 'not sampled yet'), { timeMs: 200_000 });
+  assert.deepEqual(
+    [await candidatesAt(4710), await candidatesAt(4801)],
+    [
+      [beforeOutage, beforeOutage],
+      [beforeOutage, beforeOutage + 1],
+    ],
+  );
+});

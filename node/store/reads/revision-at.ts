@@ -1,5 +1,6 @@
 /** Finds the store's revision at a given time on the leader's wall clock. */
-import type { RecordedTime } from '../layout/revision-times.ts';
+import type { Applied } from '../layout/meta.ts';
+import { type RecordedTime, SAMPLING_INTERVAL_MS } from '../layout/revision-times.ts';
 
 export type RevisionAt =
   | {
@@ -10,6 +11,8 @@ export type RevisionAt =
       readonly wallMs: number;
       /** The revision when the clock first showed this time. It differs from `revision` if the clock was set back. */
       readonly firstRevision: number;
+      /** The highest revision that the store may have reached by that time. */
+      readonly latestRevision: number;
     }
   | {
       readonly isKnown: false;
@@ -24,36 +27,59 @@ export type RevisionAt =
  */
 const SMALLEST_STEP_MS = 1000;
 
+/** The time that the leader may need to append a sample that is due. */
+const SAMPLING_DELAY_MS = 1000;
+
+/** A recorded time, and the next one. The newest has none. */
+type Span = { readonly time: RecordedTime; readonly next: RecordedTime | null };
+
 /** @param times the recorded times, in log order */
 export async function findRevisionAt(
   times: AsyncIterable<RecordedTime>,
   wallMs: number,
-  compactedRevision: number,
+  applied: Pick<Applied, 'revision' | 'compactedRevision' | 'timeMs'>,
 ): Promise<RevisionAt> {
+  const { compactedRevision } = applied;
   let oldest: RecordedTime | null = null;
-  let first: RecordedTime | null = null;
-  let last: RecordedTime | null = null;
-  for await (const { time, untilMs } of spansOf(times)) {
+  let first: Span | null = null;
+  let last: Span | null = null;
+  for await (const span of spansOf(times)) {
+    const { time, next } = span;
     if (time.revision < compactedRevision) continue;
     oldest ??= time;
-    if (wallMs < time.wallMs || wallMs >= untilMs) continue;
-    first ??= time;
-    last = time;
+    if (wallMs < time.wallMs || (next !== null && wallMs >= shownUntilMs(time, next))) continue;
+    first ??= span;
+    last = span;
   }
   if (first === null || last === null) {
     return { isKnown: false, compactedRevision, oldestWallMs: oldest?.wallMs ?? null };
   }
-  return { isKnown: true, revision: last.revision, wallMs: last.wallMs, firstRevision: first.revision };
+  const { time } = last;
+  const end = last.next ?? applied;
+  return {
+    isKnown: true,
+    revision: time.revision,
+    wallMs: time.wallMs,
+    firstRevision: first.time.revision,
+    latestRevision: wallMs < earliestChangeMs(time, end.timeMs) ? time.revision : end.revision,
+  };
 }
 
-/** Pairs each recorded time with the wall-clock time until which it applies. */
-async function* spansOf(times: AsyncIterable<RecordedTime>): AsyncGenerator<{ time: RecordedTime; untilMs: number }> {
+async function* spansOf(times: AsyncIterable<RecordedTime>): AsyncGenerator<Span> {
   let previous: RecordedTime | null = null;
   for await (const time of times) {
-    if (previous !== null) yield { time: previous, untilMs: shownUntilMs(previous, time) };
+    if (previous !== null) yield { time: previous, next: time };
     previous = time;
   }
-  if (previous !== null) yield { time: previous, untilMs: Number.POSITIVE_INFINITY };
+  if (previous !== null) yield { time: previous, next: null };
+}
+
+/**
+ * The earliest wall-clock time of a change after `time`. A change is sampled within one interval of leader time. That
+ * clock stops while there is no leader, so the bound counts forward from `time`, not back from the next wall-clock time.
+ */
+function earliestChangeMs(time: RecordedTime, endTimeMs: number): number {
+  return time.wallMs + endTimeMs - time.timeMs - SAMPLING_INTERVAL_MS - SAMPLING_DELAY_MS;
 }
 
 /**
