@@ -1,5 +1,6 @@
 /** Parses options that name a point in the past. */
 import { InvalidArgumentError } from 'commander';
+import { parseDuration } from '../node/text/duration.ts';
 import { parseTimeMs } from '../node/text/time-of-day.ts';
 import { parsePositive } from './terminal/values.ts';
 
@@ -9,13 +10,20 @@ export type Moment = number | Date;
 const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d(:[0-5]\d)?$/;
 const DAY_MS = 86_400_000;
 
-/** A time without a date means today, in the local time zone. */
+/** A time without a date means today, in the local time zone. A duration means that long ago. */
 export function parseMoment(text: string): Moment {
   if (/^\d+$/.test(text)) return parsePositive(text);
   if (TIME_OF_DAY.test(text)) return onlyOccurrenceToday(text);
   const timeMs = parseTimeMs(text);
   if (timeMs !== null) return new Date(timeMs);
-  throw new InvalidArgumentError('It must be a revision, or a time such as 14:05 or 2026-12-18T14:05:00Z.');
+  const ago = new Date(Date.now() - (parseDuration(text) ?? Number.NaN));
+  if (ago.getTime() >= 0) return ago;
+  throw new InvalidArgumentError('It must be a revision, or a time such as 14:05, 2026-12-18T14:05:00Z or 10m (ago).');
+}
+
+/** Also accepts the latest state of the backups. */
+export function parseTarget(text: string): Moment | 'latest' {
+  return text === 'latest' ? text : parseMoment(text);
 }
 
 /** Parses a start time. A date alone means local midnight, and a repeated time of day its first occurrence. */

@@ -24,10 +24,13 @@ import { ReadableLog } from './readable-log.ts';
 import { committedEntriesAfter, replay } from './replay.ts';
 import { type ClosestState, LATEST, type Target, TargetMissed } from './target-missed.ts';
 
-export type RestoreOptions = BackupLoaderOptions & {
+export type StateOptions = BackupLoaderOptions & {
   readonly to: Target;
   /** The timeline's backups that `records` lacks. */
   readonly unreadable: readonly UnreadableBackup[];
+};
+
+export type RestoreOptions = StateOptions & {
   /** The snapshot file to create. It must not exist, and its content is valid only if the restore succeeds. */
   readonly file: string;
 };
@@ -42,6 +45,11 @@ export type Restored = {
   readonly warning: string | null;
 };
 
+/** Reads the restored state from a temporary store, which exists until the call returns. */
+type ReadState = (engine: Engine, restored: Restored) => Promise<void>;
+
+type Output = { readonly file: string } | { readonly read: ReadState };
+
 /** The state that a restore has reached. */
 type Reached = Omit<Restored, 'warning'> & {
   readonly lineage: Lineage;
@@ -55,7 +63,16 @@ type Reached = Omit<Restored, 'warning'> & {
  * Writes the state at a time or revision to a snapshot file.
  * @throws TargetMissed, BackupError, NewerFormat
  */
-export async function restore(options: RestoreOptions): Promise<Restored> {
+export function restore(options: RestoreOptions): Promise<Restored> {
+  return run(options);
+}
+
+/** Like `restore`, but writes no file. */
+export function readRestoredState(options: StateOptions, read: ReadState): Promise<Restored> {
+  return run({ ...options, read });
+}
+
+async function run(options: StateOptions & Output): Promise<Restored> {
   const { catalog } = options;
   const archive = new ArchivedLog(catalog);
   const timeline = (await timelineNumbers(catalog)).length > 1 ? catalog.timeline : null;
@@ -63,7 +80,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
 }
 
 class Restore {
-  readonly #options: RestoreOptions;
+  readonly #options: StateOptions & Output;
   readonly #log: ReadableLog;
   readonly #loader: BackupLoader;
   /** The timeline's highest archived index. */
@@ -74,7 +91,7 @@ class Restore {
   /** The highest revision of any backup, readable or not. */
   readonly #highestRevision: number;
 
-  constructor(options: RestoreOptions, log: ReadableLog, lastIndex: number, timeline: number | null) {
+  constructor(options: StateOptions & Output, log: ReadableLog, lastIndex: number, timeline: number | null) {
     this.#options = options;
     this.#log = log;
     this.#loader = new BackupLoader(options, log);
@@ -93,11 +110,13 @@ class Restore {
   }
 
   async #toRevision(to: number): Promise<Restored> {
-    const { records, file } = this.#options;
+    const options = this.#options;
+    const { records } = options;
     const newest = this.#newest;
     const record = records.findLast(({ revision }) => revision <= to);
     if (record === undefined) throw this.#beforeOldest();
-    if (to >= this.#highestRevision && this.#lastIndex <= newest.index && (await this.#loader.copy(newest, file))) {
+    const isNewest = to >= this.#highestRevision && this.#lastIndex <= newest.index;
+    if (isNewest && 'file' in options && (await this.#loader.copy(newest, options.file))) {
       const state = { record: newest, revision: newest.revision, lineage: lineageOf(newest), writtenAt: null };
       return this.#accept({ ...state, lacks: null, coversTime: false });
     }
@@ -129,10 +148,10 @@ class Restore {
     throw this.#beforeOldest();
   }
 
-  /** Writes the replayed state to the file, if it is the target. */
+  /** Passes the replayed state to the output, if it is the target. */
   async #finish(loaded: LoadedBackup, record: BackupRecord, coversTime: boolean): Promise<Restored> {
     const { engine, base, isComplete } = loaded;
-    const { to, file } = this.#options;
+    const options = this.#options;
     const { applied, replication } = await readMeta(engine);
     if (isIncomplete(replication))
       throw this.#missed('the cluster was a standby without a complete copy of its source', stateOf(base));
@@ -145,13 +164,17 @@ class Restore {
       lacks: isComplete ? null : record,
       coversTime,
     });
-    if (to !== LATEST) {
+    if ('read' in options) {
+      await options.read(engine, restored);
+      return restored;
+    }
+    if (options.to !== LATEST) {
       // Clients have seen revisions after the restored one. Bump the revision above them, so that none is reused. To
       // estimate the highest one, count one revision for each log entry after the newest backup.
       const highest = this.#highestRevision + Math.max(0, this.#lastIndex - this.#newest.index);
       await engine.write(await raisedRevision(engine, highest));
     }
-    await writeSnapshot(engine, applied.revision, file, record.size_bytes);
+    await writeSnapshot(engine, applied.revision, options.file, record.size_bytes);
     return restored;
   }
 

@@ -19,8 +19,11 @@ export async function catalogs(options: StoredOptions): Promise<readonly Catalog
 export async function onlyCatalog(options: StoredOptions): Promise<Catalog> {
   const [catalog, ...others] = await catalogs(options);
   if (catalog === undefined) {
-    const ofWhom = options.clusterId === undefined ? '' : ` of cluster ${options.clusterId}`;
-    throw new UserError(`no backups${ofWhom} found in ${options.from}`);
+    const { clusterId, ...anyCluster } = options;
+    if (clusterId === undefined) throw new UserError(`no backups found in ${options.from}`);
+    const found = await describe(await catalogs(anyCluster));
+    const advice = found === '' ? '' : `; select one of these with --cluster-id, or clusterId on Kubernetes: ${found}`;
+    throw new UserError(`no backups of cluster ${clusterId} found in ${options.from}${advice}`);
   }
   if (others.length === 0) return catalog;
   throw new UserError(

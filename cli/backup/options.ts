@@ -1,10 +1,10 @@
 /** Options shared by the subcommands of `quorate backup`. */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { ArchiveKeys } from '../../backup/archive/encryption.ts';
 import type { StoreOptions } from '../../backup/destination/open.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { readDocument } from '../terminal/input.ts';
-import { parseDataDirectory } from '../terminal/values.ts';
+import { parseDataDirectory, parsePositive } from '../terminal/values.ts';
 
 /** The object store options, which are passed to `openDestination`. */
 type DestinationOptions = Omit<StoreOptions, 'retryPolicy'>;
@@ -24,6 +24,12 @@ export const KEY_FILE = [
   'file with one key per line; the first key encrypts, and all keys decrypt',
 ] as const;
 
+export const TIMELINE = [
+  '--timeline <N>',
+  'timeline to read, as shown by quorate backup list (default: the live timeline)',
+  parsePositive,
+] as const;
+
 export function addBackupOptions(command: Command): void {
   command
     .requiredOption('--to <DESTINATION>', ADDRESS, parseAddress)
@@ -38,6 +44,18 @@ export function addStoredOptions(command: Command): void {
     .option(...S3_ENDPOINT)
     .option('--cluster-id <ID>', 'cluster to use if the location contains backups of several clusters')
     .option('--json', 'print JSON');
+}
+
+/** For a command that reads backups only on request, and also connects to a cluster. */
+export function addBackupSourceOptions(command: Command): void {
+  const options = [
+    new Option('--from <DESTINATION>', `read the state from this ${ADDRESS}`).argParser(parseAddress),
+    new Option(...S3_ENDPOINT),
+    new Option(...KEY_FILE),
+    new Option('--cluster-id <ID>', 'cluster whose backups to read (default: the live cluster)'),
+    new Option(TIMELINE[0], TIMELINE[1]).argParser(TIMELINE[2]),
+  ];
+  for (const option of options) command.addOption(option.helpGroup('Backups:'));
 }
 
 export async function readKeys({ encryptionKeyFile: file }: KeyOptions): Promise<ArchiveKeys> {

@@ -3,9 +3,7 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { type Restored, restore as restoreTo } from '../../backup/log/restore.ts';
-import { LATEST } from '../../backup/log/target-missed.ts';
 import { serveSnapshot } from '../../backup/snapshots/snapshot-server.ts';
-import { selectTimeline } from '../../backup/timelines/select.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { readToken } from '../connection.ts';
 import { interruption } from '../interruption.ts';
@@ -14,9 +12,8 @@ import { createOnce, type Report } from '../snapshot/source-record.ts';
 import { verifyNativeSnapshot } from '../snapshot/verify.ts';
 import { createAtomically } from '../terminal/atomic-files.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
-import { timelinesOf } from './catalogs.ts';
 import type { TimelineOptions } from './options.ts';
-import { inScratchDirectory } from './scratch-directory.ts';
+import { withRestoreOptions } from './restore-options.ts';
 
 export type RestoreOptions = TimelineOptions & {
   to: Moment | 'latest';
@@ -52,21 +49,11 @@ export async function restoreAndServe(options: RestoreOptions, port: number): Pr
 
 type RestoredFile = Restored & { readonly liveTimeline: number };
 
-async function restoreInto(file: string, options: RestoreOptions): Promise<RestoredFile> {
-  const timelines = await timelinesOf(options);
-  const { catalog, records, unreadable } = selectTimeline(timelines, options);
-  const restored = await inScratchDirectory((scratchDirectory) =>
-    restoreTo({
-      catalog,
-      records,
-      unreadable,
-      to: options.to === 'latest' ? LATEST : options.to,
-      scratchDirectory,
-      file,
-      onDamaged: ({ id }, { message }) => printWarning(`skipping the damaged backup ${id}: ${message}`),
-    }),
-  );
-  return { ...restored, liveTimeline: timelines.at(-1)!.catalog.timeline };
+function restoreInto(file: string, options: RestoreOptions): Promise<RestoredFile> {
+  return withRestoreOptions(options, async (restoreOptions, liveTimeline) => ({
+    ...(await restoreTo({ ...restoreOptions, file })),
+    liveTimeline,
+  }));
 }
 
 function print({ record, revision, writtenAt, warning, liveTimeline }: RestoredFile, options: RestoreOptions): void {

@@ -2,18 +2,12 @@
 import { type Command, Option } from 'commander';
 import type { BlameOptions } from '../backup/blame.ts';
 import type { FollowOptions } from '../backup/follow.ts';
-import { addBackupOptions, addStoredOptions, KEY_FILE, type StoredOptions } from '../backup/options.ts';
+import { addBackupOptions, addStoredOptions, KEY_FILE, type StoredOptions, TIMELINE } from '../backup/options.ts';
 import type { RestoreOptions } from '../backup/restore.ts';
 import type { RunOptions } from '../backup/run.ts';
 import type { VerifyOptions } from '../backup/verify.ts';
-import { type Moment, parseMoment, parseSince } from '../moment.ts';
+import { parseSince, parseTarget } from '../moment.ts';
 import { parsePositive } from '../terminal/values.ts';
-
-const TIMELINE = [
-  '--timeline <N>',
-  'timeline to read, as shown by quorate backup list (default: the live timeline)',
-  parsePositive,
-] as const;
 
 export function define(command: Command): void {
   command.addHelpText(
@@ -131,10 +125,6 @@ Prints one line per change, oldest first, with tab-separated revision, time, use
         await (options.serve === undefined ? restore(options) : restoreAndServe(options, options.serve));
       }),
   );
-}
-
-function parseTarget(text: string): Moment | 'latest' {
-  return text === 'latest' ? text : parseMoment(text);
 }
 
 /** The operator uses variables, because an image of any version accepts them. */

@@ -8,12 +8,13 @@ import { printable } from '../terminal/printable.ts';
 import { type Cell, renderTable } from '../terminal/table.ts';
 import { parsePositive } from '../terminal/values.ts';
 
-type Options = ConnectionOptions & { limit: number };
+type Options = ConnectionOptions & { limit: number; prefix?: true };
 
 export function define(command: Command): void {
   addConnectionOptions(
     command
       .argument('<KEY>')
+      .option('--prefix', 'show the changes of all keys that start with KEY')
       .option('--limit <N>', 'maximum number of changes to show', parsePositive, 100)
       .addHelpText(
         'after',
@@ -23,6 +24,7 @@ users; a dash means that the author is unknown. For older changes, use quorate b
 
 Examples:
   quorate blame config/color
+  quorate blame config/ --prefix
   quorate blame config/color --limit 1   show who wrote the current value
   quorate blame config/color --json      include the full values`,
       )
@@ -30,16 +32,20 @@ Examples:
   );
 }
 
-async function blame(key: string, { limit, ...options }: Options): Promise<void> {
+async function blame(key: string, { limit, prefix, ...options }: Options): Promise<void> {
   const client = await connect(options);
   const rows: Cell[][] = [];
   let count = 0;
-  for await (const change of client.history(key, { limit: Math.min(limit, 100) })) {
+  for await (const change of client.history(key, { limit: Math.min(limit, 100), prefix: prefix === true })) {
+    const { modRevision, keyBytes } = change.item;
     if (options.json) printJson(change);
-    else rows.push([change.item.modRevision, timeOf(change), authorOf(change), shownValue(change)]);
+    else rows.push([modRevision, timeOf(change), authorOf(change), ...(prefix ? [keyBytes] : []), shownValue(change)]);
     count += 1;
     if (count === limit) break;
   }
-  if (count === 0) throw new UserError(`no history found for key '${printable(key)}'`, 1, 'key_not_found');
-  if (!options.json) printLines(renderTable(['REVISION', 'TIME', 'USER', 'VALUE'], rows));
+  if (count === 0) {
+    const what = prefix ? `under '${printable(key)}' since the last compaction` : `for key '${printable(key)}'`;
+    throw new UserError(`no history found ${what}`, 1, 'key_not_found');
+  }
+  if (!options.json) printLines(renderTable(['REVISION', 'TIME', 'USER', ...(prefix ? ['KEY'] : []), 'VALUE'], rows));
 }

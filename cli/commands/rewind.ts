@@ -1,144 +1,119 @@
 /** `quorate rewind` */
 import type { Command } from 'commander';
-import { jsonField } from '../../client/bytes.ts';
 import type { Client } from '../../client/client.ts';
-import type { RangeOptions } from '../../client/options.ts';
+import { CompactedError } from '../../client/errors.ts';
 import { UserError } from '../../node/text/user-error.ts';
-import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
-import { isConsentTyped } from '../consent.ts';
-import { type Moment, parseMoment } from '../moment.ts';
-import { type Change, changesBetween, ofDeletedKeys, shrinkingFirst } from '../rewind/changes.ts';
-import { connectRunner } from '../rewind/connect-runner.ts';
-import { LeaseCache } from '../rewind/lease-cache.ts';
+import { addBackupSourceOptions, type TimelineOptions } from '../backup/options.ts';
+import { addConnectionOptions } from '../connection.ts';
+import { mergeStates, type Pair, type Wanted } from '../key-sync/changes.ts';
+import { connectRunner } from '../key-sync/connect-runner.ts';
+import { findIdleExclusion, rangeOf, type Scope } from '../key-sync/scope.ts';
+import { type Source, type Sync, syncKeys } from '../key-sync/sync-keys.ts';
+import { addSyncOptions, type SyncOptions, undoFlagsOf } from '../key-sync/sync-options.ts';
+import { type Moment, parseTarget } from '../moment.ts';
 import { revisionOf } from '../rewind/revision-of.ts';
-import type { StepRunner } from '../rewind/step-runner.ts';
-import { type Step, stepsOf } from '../rewind/steps.ts';
-import { Progress, printJson, printLines } from '../terminal/output.ts';
+import { printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 
-type Options = ConnectionOptions & { prefix?: true; to: Moment; onlyDeleted?: true; yes?: true };
+type Options = SyncOptions & Partial<TimelineOptions> & { prefix?: true; to: Moment | 'latest'; onlyDeleted?: true };
 
 export function define(command: Command): void {
-  addConnectionOptions(
-    command
-      .argument('[KEY]', 'the key, or the prefix if --prefix is set (default: all keys)')
-      .option('--prefix', 'rewind all keys that start with KEY')
-      .requiredOption(
-        '--to <REVISION|TIME>',
-        'revision or time to return to: 14:05 (today), or 2026-12-18T14:05:00Z',
-        parseMoment,
-      )
-      .option('--only-deleted', 'only recreate deleted keys, and leave all existing keys unchanged')
-      .option('--yes', 'skip the confirmation prompt')
-      .addHelpText(
-        'after',
-        `
-Lists the differences between that revision and the present, one key per line, and asks for confirmation:
+  command
+    .argument('[KEY]', 'the key, or the prefix if --prefix is set (default: all keys)')
+    .option('--prefix', 'rewind all keys that start with KEY')
+    .requiredOption(
+      '--to <REVISION|TIME>',
+      'revision or time to return to: 14:05 (today), 2026-12-18T14:05:00Z, or 10m (ago); with --from, also latest',
+      parseTarget,
+    )
+    .option('--only-deleted', 'only recreate deleted keys, and leave all existing keys unchanged');
+  addSyncOptions(command);
+  addBackupSourceOptions(command);
+  addConnectionOptions(command)
+    .addHelpText(
+      'after',
+      `
+Lists the differences between that state and the present, one key per line, and asks for confirmation:
 
   restore  the key was deleted and will be recreated
   revert   the key was modified and will get its old value
   delete   the key did not exist then and will be deleted
   expired  the key's lease has ended, so the key is left unchanged
+  skipped  the key belongs to a lock or an election, and is left unchanged
 
 Watchers see the changes as ordinary writes. The changes are split into several transactions if they are too large for
-one, or if a quota requires it. A transaction fails if one of its keys changed after the preview. You can go back as far
-as the last compaction. If --to is a time, the selected revision may be up to ten seconds older, but is never newer.
+one, or if a quota requires it. A transaction fails if one of its keys changed after the preview. Before the first write,
+the command prints its own undo. After an interruption, repeat the command with the revision that it printed.
+
+The history reaches back to the last compaction. For an older state, use --from, which unpacks the whole backup in TMPDIR.
+A write that was acknowledged before a time is never undone. If a change is too close to the time to tell, the command
+lists the candidate revisions instead.
 
 Examples:
-  quorate watch orders/ --prefix --start-revision 400   find the revision of the mistake
+  quorate blame orders/ --prefix   find the revision of the mistake
   quorate rewind orders/ --prefix --to 412
-  quorate rewind orders/ --prefix --to 14:05
+  quorate rewind orders/ --prefix --to 10m --diff
   quorate rewind orders/ --prefix --to 412 --only-deleted
-  quorate rewind greeting --to 41 --yes`,
-      )
-      .action(rewind),
-  );
+  quorate rewind greeting --to 2026-12-18T14:05:00Z --from s3://backups/quorate`,
+    )
+    .action((key: string | undefined, options: Options) => rewind(key, options, undoFlagsOf(command)));
 }
 
-type Preview = { readonly changeCount: number; readonly stepCount: number };
-
-async function rewind(key: string | undefined, options: Options): Promise<void> {
-  if (key === undefined && options.prefix === undefined)
-    throw new UserError('specify a key, or use --prefix for all keys', 2);
-  const { client, runner, writeRateOf } = await connectRunner(options);
-  const writeRate = writeRateOf([key ?? ''], options.prefix);
-  const range = options.prefix ? (key ? { prefix: key } : {}) : { from: key!, to: `${key}\0` };
-  const leases = new LeaseCache(client);
-  const revision = await revisionOf(client, options.to);
-  const shownRevision = await newestRevision(client, range);
-  // Do not hold the changes in memory. Both revisions stay readable, so the changes can be computed again when they are
-  // applied.
-  const allChanges = () =>
-    changesBetween(client.range({ ...range, revision }), client.range({ ...range, revision: shownRevision }), leases);
-  const changes = options.onlyDeleted ? () => ofDeletedKeys(allChanges()) : allChanges;
-  const preview = await show(stepsOf(printed(changes(), options.json), writeRate), revision, options);
-  if (preview.stepCount === 0) return;
-  if (!(await isWanted(options))) throw new UserError('nothing was changed');
-  await runSteps(runner, stepsOf(shrinkingFirst(changes), writeRate), preview, options);
+async function rewind(key: string | undefined, options: Options, undoFlags: readonly string[]): Promise<void> {
+  const scope = scopeOf(key, options);
+  const { from, to } = options;
+  const connect = async (): Promise<Sync> => ({ connection: await connectRunner(options), scope, options, undoFlags });
+  if (from !== undefined) return rewindFromBackups(await connect(), { ...options, from });
+  const { clusterId, timeline, encryptionKeyFile, s3Endpoint } = options;
+  if (to === 'latest' || (clusterId ?? timeline ?? encryptionKeyFile ?? s3Endpoint) !== undefined)
+    throw new UserError('--to latest and the options for backups require --from DESTINATION', 2);
+  return rewindFromHistory(await connect(), to, options);
 }
 
-async function newestRevision(client: Client, range: RangeOptions): Promise<number> {
-  const first = await client.pages({ ...range, limit: 1, keysOnly: true }).next();
-  return first.value!.revision;
+function scopeOf(key: string | undefined, { prefix, exclude = [] }: Options): Scope {
+  if (key === '') throw new UserError('the key is empty: to rewind all keys, omit it and use --prefix', 2);
+  if (key === undefined && prefix === undefined) throw new UserError('specify a key, or use --prefix for all keys', 2);
+  return { key: Buffer.from(key ?? ''), isPrefix: prefix === true, excluded: exclude };
 }
 
-async function show(steps: AsyncIterable<Step>, revision: number, { prefix }: Options): Promise<Preview> {
-  let changeCount = 0;
-  let stepCount = 0;
-  for await (const step of steps) {
-    changeCount += step.length;
-    stepCount++;
-  }
-  const how = stepCount === 1 ? 'one transaction' : `about ${stepCount} transactions`;
-  const summary = stepCount === 0 ? nothingToChange(revision, prefix) : `${changeCount} to change in ${how}`;
-  process.stderr.write(`rewind to revision ${revision}: ${summary}\n`);
-  return { changeCount, stepCount };
-}
-
-/** Adds hints about common mistakes, so that the user does not conclude that the data is lost. */
-function nothingToChange(revision: number, prefix: true | undefined): string {
-  const hints = [
-    ...(prefix ? [] : ['use --prefix to include all keys that start with this key']),
-    ...(revision === 1 ? [] : [`use --to ${revision - 1} to undo revision ${revision} itself`]),
-  ];
-  return ['nothing to change', ...hints].join('; ');
-}
-
-async function* printed(changes: AsyncIterable<Change>, json: true | undefined): AsyncGenerator<Change> {
-  for await (const change of changes) {
-    const { key, modRevision: mod_revision } = change;
-    const kind = change.kind.toLowerCase();
-    if (json) printJson({ change: kind, ...jsonField('key', key), mod_revision });
-    else printLines([`${kind}\t${printable(key)}`]);
-    yield change;
-  }
-}
-
-async function isWanted({ yes }: Options): Promise<boolean> {
-  if (yes) return true;
-  if (!process.stdin.isTTY)
-    throw new UserError('nothing was changed: no terminal is available for confirmation, so pass --yes');
-  return isConsentTyped('Apply these changes?');
-}
-
-async function runSteps(
-  runner: StepRunner,
-  steps: AsyncIterable<Step>,
-  { changeCount, stepCount }: Preview,
-  { json }: Options,
-): Promise<void> {
-  const progress = new Progress();
-  const summary = (): string => `applied ${runner.appliedCount} of ${changeCount} changes`;
+async function rewindFromHistory(sync: Sync, to: Moment, options: Options): Promise<void> {
+  const { client } = sync.connection;
   try {
-    for await (const step of steps) {
-      await runner.apply(step);
-      if (stepCount > 1) progress.show(summary());
-    }
-  } finally {
-    const isPartial = runner.appliedCount > 0 && runner.appliedCount < changeCount;
-    if (stepCount > 1 || isPartial) progress.done(summary());
+    const revision = typeof to === 'number' ? to : await revisionOf(client, to, sync.scope);
+    const read = () => client.range({ ...rangeOf(sync.scope), revision });
+    await syncKeys(sourceOf(client, sync.scope, { revision, target: `revision ${revision}`, read }, options), sync);
+  } catch (error) {
+    if (!(error instanceof CompactedError)) throw error;
+    throw new UserError(`${error.message}; to read an older state from backups, add --from DESTINATION`, 1, error.code);
   }
-  const { revision } = runner;
-  if (json) printJson({ revision, changed: changeCount });
-  else printLines([`changed ${changeCount} ${changeCount === 1 ? 'key' : 'keys'} at revision ${revision}`]);
+}
+
+async function rewindFromBackups(sync: Sync, options: Options & TimelineOptions): Promise<void> {
+  const { client } = sync.connection;
+  const { withBackupState } = await import('../rewind/backup-state.ts');
+  await withBackupState(client, sync.scope, options, ({ revision, flags, read }) => {
+    const target = `revision ${revision} of the backups (${flags})`;
+    return syncKeys(sourceOf(client, sync.scope, { revision, target, read }, options), sync);
+  });
+}
+
+type PastState = { readonly revision: number; readonly target: string; readonly read: () => AsyncIterable<Wanted> };
+
+function sourceOf(client: Client, scope: Scope, { revision, target, read }: PastState, options: Options): Source {
+  const idle = findIdleExclusion(scope);
+  if (idle !== undefined) printWarning(`--exclude ${printable(idle)} matches none of the selected keys`);
+  return {
+    target: `rewind to ${target}`,
+    async *pairsAt(shownRevision): AsyncGenerator<Pair> {
+      for await (const pair of mergeStates(read(), client.range({ ...rangeOf(scope), revision: shownRevision })))
+        if (!options.onlyDeleted || pair.present === null) yield pair;
+    },
+    deletesLeasedKeys: true,
+    verbs: { Create: 'restore', Update: 'revert' },
+    // These mistakes could make the user conclude that the data is lost.
+    hints: [
+      ...(scope.isPrefix ? [] : ['use --prefix to include all keys that start with this key']),
+      ...(revision === 1 ? [] : [`use --to ${revision - 1} to undo revision ${revision} itself`]),
+    ],
+  };
 }

@@ -1,12 +1,13 @@
 /** Groups entries into batches, and queries the cluster about a batch. */
 
 import type { ApiTxn } from '../../client/api/keys.ts';
+import { jsonField } from '../../client/bytes.ts';
 import { isTransientError } from '../../client/calls/retry.ts';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import type { KeyValue } from '../../client/keys/key-value.ts';
-import { operation, type TxnResult } from '../../client/keys/transaction.ts';
-import { MAX_BYTES, MAX_OPERATIONS } from '../rewind/steps.ts';
+import type { TxnResult } from '../../client/keys/transaction.ts';
+import { MAX_BYTES, MAX_OPERATIONS } from '../key-sync/steps.ts';
 import type { Entry } from './entry.ts';
 
 const ATTEMPTS = 3;
@@ -38,9 +39,14 @@ export class EntryFailure extends Error {
   }
 }
 
-/** @throws {EntryFailure} */
-export async function readExisting(client: Client, batch: readonly Entry[]): Promise<(KeyValue | null)[]> {
-  const results = await queryBatch(client, batch, (part) => ({ then: part.map(({ key }) => operation.get(key)) }));
+/** @param revision 0 for the newest @throws {EntryFailure} */
+export async function readExisting(
+  client: Client,
+  batch: readonly Entry[],
+  revision = 0,
+): Promise<(KeyValue | null)[]> {
+  const get = ({ key }: Entry) => ({ get: { ...jsonField('key', key), ...(revision > 0 && { revision }) } });
+  const results = await queryBatch(client, batch, (part) => ({ then: part.map(get) }));
   return results.map((result) => (result.kind === 'get' ? (result.get.items[0] ?? null) : null));
 }
 

@@ -67,7 +67,8 @@ class RecordConverter {
     this.#position = position;
     if (!isObject(fields)) this.#fail(`expected an object; ${FORMAT_ADVICE}`);
     if (place === 'Document' && isListing(fields)) {
-      if (fields['more'] === true) this.#warn('the listing is partial ("more": true): run etcdctl get without --limit');
+      if (fields['more'] === true)
+        this.#warn('the listing is partial ("more": true): run etcdctl get without --limit', 'Partial');
       this.#listingId++;
     } else if ('quorate_export' in fields) {
       if (fields['quorate_export'] !== EXPORT_BEGIN.quorate_export)

@@ -8,13 +8,14 @@ export type Entry = {
   readonly isLeased?: boolean;
   /** Whether the key has Consul flags, which Quorate cannot store. */
   readonly hasFlags?: boolean;
-  /** The prefix that was given to `quorate export`. */
+  /** The prefix that was given to `quorate export`, renamed like the key. */
   readonly exportPrefix?: Buffer;
   /** Identifies the listing that has the entry, if that kind of listing can omit values, as with `--keys-only`. */
   readonly listingId?: number;
 };
 
-export type Warn = (message: string) => void;
+/** `Partial`: the input lacks some keys of its source. */
+export type Warn = (message: string, cause?: 'Partial') => void;
 
 export const FORMAT_ADVICE =
   'import reads a JSON or YAML object, a .env or .properties file, {"key":"KEY","value":"VALUE"} lines, and the output of ' +

@@ -23,7 +23,13 @@ export function isWrite(outcome: Outcome): boolean {
 }
 
 /** `addedBytes` is the change in the size of the stored keys and values, if the entry is written. */
-export type Prediction = { readonly entry: Entry; readonly outcome: Outcome; readonly addedBytes: number };
+export type Prediction = {
+  readonly entry: Entry;
+  readonly outcome: Outcome;
+  readonly addedBytes: number;
+  /** The value before the import; null if the key does not exist. */
+  readonly existing: Uint8Array | null;
+};
 
 /** Decides as if the earlier entries had been written. */
 export class OutcomePredictor {
@@ -47,6 +53,6 @@ export class OutcomePredictor {
         : decide(entry, earlier.digest === digest ? 'Equal' : 'Different', this.#policy);
     if (digest !== null && isWrite(outcome)) this.#written.set(name, { digest, length: value.length });
     const replaced = earlier ?? existing;
-    return { entry, outcome, addedBytes: value.length + (replaced === null ? key.length : -replaced.length) };
+    return { entry, outcome, existing, addedBytes: value.length + (replaced === null ? key.length : -replaced.length) };
   }
 }

@@ -5,7 +5,7 @@ import type { Client } from '../../client/client.ts';
 import { QuorateError, ReadOnlyUserError } from '../../client/errors.ts';
 import { compare, operation } from '../../client/keys/transaction.ts';
 import { UserError } from '../../node/text/user-error.ts';
-import { countRequestBytes } from '../rewind/run-step.ts';
+import { countRequestBytes } from '../key-sync/run-step.ts';
 import { batchesOf, EntryFailure, queryBatch, readExisting } from './batches.ts';
 import type { Entry, Warn } from './entry.ts';
 import { isWrite, OutcomePredictor, type Policy, type Prediction } from './outcome.ts';
@@ -33,8 +33,8 @@ export class Preflight {
     this.#warn = warn;
   }
 
-  /** A dry run gets all predictions, even after failures. @throws {EntryFailure} if an entry cannot be read */
-  async *predict(entries: AsyncIterable<Entry>, survey: Survey): AsyncGenerator<Prediction> {
+  /** Yields one batch at a time. A dry run gets all predictions, even after failures. @throws {EntryFailure} if an entry cannot be read */
+  async *predict(entries: AsyncIterable<Entry>, survey: Survey): AsyncGenerator<readonly Prediction[]> {
     const predictor = new OutcomePredictor(this.#options, survey.mayRepeat);
     for await (const batch of batchesOf(entries)) {
       const existing = await readExisting(this.#client, batch);
@@ -47,7 +47,7 @@ export class Preflight {
       await this.#checkPermissions(writes);
       await this.#checkSizes(writes);
       if ((this.#isFull || this.#areAllWritesRefused) && !this.#options.dryRun) return;
-      yield* predictions;
+      yield predictions;
     }
   }
 

@@ -15,12 +15,13 @@ export async function* renameEntries(
   let hasWarned = false;
   for await (const entry of entries) {
     const mistake = (why: string) => new UserError(`${name}, ${entry.position}: ${why}`);
-    let { key } = entry;
+    let { key, exportPrefix } = entry;
     if (toPrefix !== undefined) {
       const from = Buffer.from(fromPrefix ?? entry.exportPrefix ?? '');
       if (!key.subarray(0, from.length).equals(from))
         throw mistake(`key '${printable(key)}' does not start with '${printable(from)}': correct --from-prefix`);
       key = Buffer.concat([Buffer.from(toPrefix), key.subarray(from.length)]);
+      exportPrefix &&= Buffer.concat([Buffer.from(toPrefix), exportPrefix.subarray(from.length)]);
       // Consul exports the directory itself as an empty key.
       if (key.length === 0 && entry.value.length === 0 && from.toString().endsWith('/')) continue;
       if (warn !== undefined && !hasWarned && misplacesSlash(from.toString(), toPrefix, entry.key.toString())) {
@@ -29,7 +30,7 @@ export async function* renameEntries(
       }
     }
     if (key.length === 0) throw mistake('the key is empty, or would be empty with this --to-prefix');
-    yield { ...entry, key };
+    yield { ...entry, key, ...(exportPrefix && { exportPrefix }) };
   }
 }
 

@@ -27,7 +27,18 @@ export async function openSource(file: string): Promise<Source> {
   return { handle: copy, isPipe: true };
 }
 
-export async function* chunksOf(source: FileHandle): AsyncGenerator<Buffer> {
+/** Returns a function that reads the input from its start, and fails if the file has changed, as it may during a review. */
+export async function unchangedChunks(source: FileHandle, name: string): Promise<() => AsyncGenerator<Buffer>> {
+  const first = await source.stat();
+  return async function* () {
+    const { size, mtimeMs } = await source.stat();
+    if (size !== first.size || mtimeMs !== first.mtimeMs)
+      throw new UserError(`${name} changed during the import: run the command again`);
+    yield* chunksOf(source);
+  };
+}
+
+async function* chunksOf(source: FileHandle): AsyncGenerator<Buffer> {
   for (let position = 0; ; ) {
     const { buffer, bytesRead } = await source.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, position);
     if (bytesRead === 0) return;

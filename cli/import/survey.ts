@@ -5,6 +5,8 @@ import type { Entry, Warn } from './entry.ts';
 
 export type Survey = {
   readonly total: number;
+  /** Whether the input is known to lack keys of its source. */
+  readonly isPartial: boolean;
   /** True for every key that the input has more than once, and for a few others. */
   readonly mayRepeat: (key: Buffer) => boolean;
   /** Whether the entry is from a listing without any value. */
@@ -16,7 +18,12 @@ export async function surveyEntries(read: (warn: Warn) => AsyncIterable<Entry>, 
   const [seen, repeated] = [new KeyFilter(), new KeyFilter()];
   const listingHasValues = new Map<number | undefined, boolean>();
   let [total, flaggedCount, emptyCount] = [0, 0, 0];
-  for await (const { key, value, hasFlags, listingId } of read((message) => warnings.add(message))) {
+  let isPartial = false;
+  const warn: Warn = (message, cause) => {
+    warnings.add(message);
+    isPartial ||= cause === 'Partial';
+  };
+  for await (const { key, value, hasFlags, listingId } of read(warn)) {
     if (hasFlags) flaggedCount++;
     if (value.length === 0) emptyCount++;
     (seen.mayHave(key) ? repeated : seen).add(key);
@@ -30,6 +37,7 @@ export async function surveyEntries(read: (warn: Warn) => AsyncIterable<Entry>, 
   for (const warning of warnings) progress.done(`warning: ${warning}`);
   return {
     total,
+    isPartial,
     mayRepeat: (key) => repeated.mayHave(key),
     looksKeysOnly: ({ listingId }) => listingHasValues.get(listingId) === false,
   };

@@ -3,9 +3,57 @@ import { test } from 'node:test';
 import type { Client } from '../../client/client.ts';
 import { revisionOf } from './revision-of.ts';
 
+const TIME = new Date('2026-12-18T14:05:00Z');
+const scope = { key: Buffer.from('a/'), isPrefix: true, excluded: ['a/noisy'] };
+
+/** Each change is its key and, if it has an exact time, its distance from the target in seconds. The first is revision 10. */
+function resolve(
+  changes: readonly (readonly [key: string, seconds?: number])[],
+  response: object = {},
+): Promise<number> {
+  const client = {
+    revisionAt: async () => ({ revision: 9, time: '', latest_revision: 9 + changes.length, ...response }),
+    history: () =>
+      changes
+        .map(([key, seconds]) => ({ key, seconds }))
+        .map(({ key, seconds }, index) => ({
+          type: 'put',
+          item: { keyBytes: Buffer.from(key), modRevision: 10 + index },
+          time: new Date(TIME.getTime() + 1000 * (seconds ?? 5)).toISOString(),
+          ...(seconds !== undefined && { user: 'ann' }),
+        }))
+        .reverse(),
+  } as unknown as Client;
+  return revisionOf(client, TIME, scope);
+}
+
 test('rejects an ambiguous time', async () => {
-  const response = { revision: 9, time: '2026-12-18T14:04:57Z', first_revision: 3 };
-  const client = { revisionAt: async () => response } as unknown as Client;
-  const time = new Date('2026-12-18T14:05:00Z');
-  await assert.rejects(revisionOf(client, time), /set back; .* first at revision 3 and last at 9/);
+  await assert.rejects(resolve([], { first_revision: 3 }), /set back; .* first at revision 3 and last at 9/);
+});
+
+test('exact times decide, also for the changes beyond them', async () => {
+  assert.equal(await resolve([]), 9);
+  assert.equal(
+    await resolve([
+      ['a/1', -2],
+      ['a/2', 0],
+      ['a/1', 2],
+    ]),
+    11,
+  );
+  assert.equal(await resolve([['a/1'], ['a/2', -1], ['a/1', 1], ['a/3']]), 11);
+  assert.equal(await resolve([['a/1', 1], ['a/3']]), 9);
+});
+
+test('changes without exact times are listed, unless they are excluded', async () => {
+  await assert.rejects(
+    resolve([['a/1', -1], ['a/2'], ['a/3'], ['a/4', 1]]),
+    /:\n {2}revision 12: put a\/3\n {2}revision 11: put a\/2\npass --to/,
+  );
+  assert.equal(await resolve([['a/noisy/1']]), 9);
+  await assert.rejects(resolve(Array.from({ length: 25 }, () => ['a/1'] as const)), /and 5 earlier changes/);
+});
+
+test('a member that does not name the latest candidate is not trusted', async () => {
+  await assert.rejects(resolve([], { latest_revision: undefined }), /specify a revision/);
 });

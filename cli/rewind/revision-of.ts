@@ -1,17 +1,59 @@
+/** Finds the revision at a time. The leader only samples its clock, so the changes between two samples need a closer look. */
 import type { Client } from '../../client/client.ts';
+import type { KeyChange } from '../../client/keys/history.ts';
 import { UserError } from '../../node/text/user-error.ts';
-import type { Moment } from '../moment.ts';
+import { isExcluded, type Scope } from '../key-sync/scope.ts';
+import { printable } from '../terminal/printable.ts';
 
-/** @throws UserError if the time occurred more than once because the cluster's clock was set back */
-export async function revisionOf(client: Client, moment: Moment): Promise<number> {
-  if (typeof moment === 'number') return moment;
-  const { revision, time, first_revision: first } = await client.revisionAt(moment);
+const MAX_LISTED = 20;
+
+/** @throws UserError if the state of the keys at that time is not known */
+export async function revisionOf(client: Client, time: Date, scope: Scope): Promise<number> {
+  const { revision, first_revision: first, latest_revision: latest } = await client.revisionAt(time);
   if (first !== undefined) {
     const why = "that time is ambiguous because the cluster's clock was set back";
     throw new UserError(
       `${why}; it occurred first at revision ${first} and last at ${revision}: specify a revision instead`,
     );
   }
-  process.stderr.write(`using revision ${revision}, recorded at ${time}\n`);
-  return revision;
+  if (latest === undefined)
+    throw new UserError('the member is too old to resolve a time exactly: upgrade it, or specify a revision');
+  if (latest === revision) return revision;
+  const changes = client.history(scope.key, { prefix: scope.isPrefix, minRevision: revision + 1, maxRevision: latest });
+  return (await lastChangeBefore(time, changes, scope)) ?? revision;
+}
+
+/** @param changes newest first */
+async function lastChangeBefore(time: Date, changes: AsyncIterable<KeyChange>, scope: Scope): Promise<number | null> {
+  let undated: KeyChange[] = [];
+  let omittedCount = 0;
+  let before: number | null = null;
+  for await (const change of changes) {
+    const writtenMs = exactTimeMs(change);
+    if (writtenMs === null) {
+      if (isExcluded(scope.excluded, change.item.keyBytes)) continue;
+      if (undated.length < MAX_LISTED) undated.push(change);
+      else omittedCount++;
+    } else if (writtenMs > time.getTime()) {
+      // All newer changes are later too.
+      [undated, omittedCount] = [[], 0];
+    } else {
+      before = change.item.modRevision;
+      break;
+    }
+  }
+  if (undated.length === 0) return before;
+  throw new UserError(
+    [
+      `cannot tell which of these changes preceded ${time.toISOString()}, because their exact times are not recorded:`,
+      ...undated.map(({ type, item }) => `  revision ${item.modRevision}: ${type} ${printable(item.keyBytes)}`),
+      ...(omittedCount === 0 ? [] : [`  and ${omittedCount} earlier changes: quorate blame lists them`]),
+      'pass --to with the revision before the first change to undo',
+    ].join('\n'),
+  );
+}
+
+/** A change has its own time only together with its author. Any other time is that of the next sample. */
+function exactTimeMs({ time, user, lease_ended }: KeyChange): number | null {
+  return time !== undefined && (user !== undefined || lease_ended === true) ? Date.parse(time) : null;
 }

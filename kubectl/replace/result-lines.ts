@@ -1,4 +1,5 @@
 /** Describes how a run has ended, and how to continue it or roll it back. Pure. */
+import { quoteForShell } from '../../cli/terminal/shell-words.ts';
 import { listed } from '../../operator/api/sentence.ts';
 import type { CommonOptions } from '../common-options.ts';
 import type { Plan } from './plan.ts';
@@ -41,8 +42,4 @@ function formatCommand({ cluster, options }: Invocation, members: readonly strin
     options[flag] === undefined ? [] : [`--${flag}`, options[flag]],
   );
   return `  kubectl quorate replace ${[cluster, ...members, ...flags].map(quoteForShell).join(' ')}`;
-}
-
-function quoteForShell(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

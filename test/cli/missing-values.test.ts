@@ -30,6 +30,11 @@ const REFUSED_COMMANDS = [
   "del a --if-revision ''",
   "get a --revision ''",
   'txn',
+  "rewind '' --to 1 --yes",
+  "rewind '' --prefix --to 1 --yes",
+  "rewind a --to '' --yes",
+  "rewind a --to 1 --exclude '' --yes",
+  'import - --prune --to-prefix a --yes',
 ];
 
 const REFUSED_CALLS: readonly ((client: Client) => Promise<unknown>)[] = [

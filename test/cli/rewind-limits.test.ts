@@ -1,8 +1,8 @@
 /** `quorate rewind` under quotas, and with members that accept only small transactions. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { changesBetween } from '../../cli/rewind/changes.ts';
-import { StepRunner } from '../../cli/rewind/step-runner.ts';
+import { changesOf, mergeStates } from '../../cli/key-sync/changes.ts';
+import { StepRunner } from '../../cli/key-sync/step-runner.ts';
 import type { ApiPrefixLimits } from '../../client/api/quotas.ts';
 import type { Client } from '../../client/client.ts';
 import { operation } from '../../client/keys/transaction.ts';
@@ -95,7 +95,11 @@ test('waits for a rate quota that the user cannot list', async () => {
   const overdrawn = await putMany('hidden/x', 50);
   const step = [];
   const [past, present] = [client.range({ prefix: 'hidden/', revision }), client.range({ prefix: 'none/' })];
-  for await (const change of changesBetween(past, present, { has: async () => true })) step.push(change);
+  for await (const change of changesOf(mergeStates(past, present), {
+    hasLease: async () => true,
+    deletesLeasedKeys: true,
+  }))
+    step.push(change);
   const runner = new StepRunner(
     client,
     () => null,

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
-import { runStep } from '../../cli/rewind/run-step.ts';
+import { runStep } from '../../cli/key-sync/run-step.ts';
+import { createClient } from '../../client/client.ts';
 import { operation } from '../../client/keys/transaction.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
@@ -123,32 +124,66 @@ describe('quorate rewind', () => {
     await client.deletePrefix('many/');
     const { code, stderr } = await cluster.run(['rewind', 'many/', '--prefix', `--to=${revision}`, '--yes']);
     assert.equal(code, 0, stderr);
-    assert.match(stderr, /301 to change in about \d transactions\napplied 301 of 301 changes\n$/);
+    assert.match(
+      stderr,
+      /301 to change in about \d transactions\nto undo: quorate rewind many\/ --prefix --to \d+\napplied 301 of 301 changes\n$/,
+    );
     assert.deepEqual(await contents('many/'), past);
   });
 
   test('a step with a concurrently changed key fails as a whole, and names the key', async () => {
     const { client } = cluster;
     const { revision } = await client.put('guarded/a', '1');
-    const past = await client.get('guarded/a');
+    const wanted = await client.get('guarded/a');
     await client.put('guarded/a', '2');
     const steps = [
-      { kind: 'Restore', key: Buffer.from('guarded/b'), modRevision: 0, past, grows: true },
-      { kind: 'Revert', key: Buffer.from('guarded/a'), modRevision: revision, past, grows: false },
+      { key: Buffer.from('guarded/b'), modRevision: 0, wanted },
+      { key: Buffer.from('guarded/a'), modRevision: revision, wanted },
     ] as const;
     await assert.rejects(runStep(client, steps), /^UserError: 'guarded\/a' changed in the meantime, /);
     assert.equal(await client.get('guarded/b'), null);
   });
 
-  test('rewinds to a time', async () => {
+  test('leaves the keys of locks alone, in both directions', async () => {
     const { client } = cluster;
+    const [released, held] = [await client.grantLease(600), await client.grantLease(600)];
+    const [releasedKey, heldKey] = [`shop/a/${BigInt(released.id).toString(16)}`, `shop/b/${held.id}`];
+    await client.put('shop/color', 'green');
+    const { revision } = await client.put(releasedKey, '', { lease: released.id });
+    await client.delete(releasedKey);
+    await client.put(heldKey, '', { lease: held.id });
+    await client.put('shop/color', 'wrong');
+    const shown = await rewind('shop/', '--prefix', `--to=${revision}`, '--yes');
+    assert.ok(shown.startsWith(`skipped\t${releasedKey}\nskipped\t${heldKey}\nrevert\tshop/color\nchanged 1 `), shown);
+    assert.deepEqual([await client.get(releasedKey), (await client.get(heldKey))?.lease], [null, held.id]);
+  });
+
+  test('prints values only with --diff, and an undo without the password', async () => {
+    const { client } = cluster;
+    await client.put('diff/kept', 'old');
+    const { revision } = await client.put('diff/a b', 'old\nline');
+    await client.put('diff/kept', 'new');
+    const last = await client.put('diff/a b', 'new');
+    const args = ['rewind', 'diff/', '--prefix', `--to=${revision}`, '--exclude=diff/kept', '--user=ann:secret'];
+    assert.equal((await cluster.run(args)).stdout, 'revert\tdiff/a b\n');
+    const { stdout, stderr } = await cluster.run([...args, '--diff', '--yes']);
+    assert.match(stdout, /^revert\tdiff\/a b\n\t- new\n\t\+ "old\\nline"\nchanged 1 /);
+    assert.ok(
+      stderr.endsWith(`to undo: quorate rewind 'diff/a b' --to ${last.revision} --exclude=diff/kept --user=ann\n`),
+      stderr,
+    );
+  });
+
+  test('never undoes a write from before the time', async () => {
+    const { client } = cluster;
+    await until('a time to be noted', () => client.revisionAt(new Date()).catch(() => null));
     const { revision } = await client.put('timed', '1');
-    const time = await until('the time of the revision to be noted', async () => {
-      const found = await client.revisionAt(new Date()).catch(() => null);
-      return found !== null && found.revision >= revision ? found.time : null;
-    });
+    const time = new Date().toISOString();
     await client.delete('timed');
-    assert.match(await rewind('timed', `--to=${time}`, '--yes'), /^restore\ttimed\n/);
+    const result = await cluster.run(['rewind', 'timed', `--to=${time}`, '--yes']);
+    assert.equal(result.code, 1);
+    assert.match(result.stderr, new RegExp(`cannot tell .*\n  revision ${revision + 1}: delete timed\n`));
+    assert.match((await cluster.run(['rewind', 'untouched', `--to=${time}`])).stderr, /nothing to change/);
     const { code, stderr } = await cluster.run(['rewind', 'timed', '--to=2001-02-03T04:05:06Z']);
     assert.equal(code, 1);
     assert.match(stderr, /no revision is recorded for 2001-02-03T04:05:06.000Z: the oldest recorded time is 20/);
@@ -161,7 +196,7 @@ describe('quorate rewind', () => {
     await client.compact(revision);
     const { code, stderr } = await cluster.run(['rewind', 'history', `--to=${revision - 1}`]);
     assert.equal(code, 1);
-    assert.match(stderr, new RegExp(`compacted: the oldest that can be read is ${revision}\n$`));
+    assert.match(stderr, new RegExp(`compacted: the oldest that can be read is ${revision}; .* --from DESTINATION\n$`));
   });
 
   // This test must be last, because it enables authentication.
@@ -196,5 +231,30 @@ describe('quorate rewind', () => {
       `--token-file=${directory.path}/token`,
     );
     assert.match(shown, /^restore\tmine\/a\nchanged 1 /);
+
+    // With an author, each change has its exact time.
+    const owner = createClient({ endpoints: cluster.endpoints, token: token! });
+    await until('a time to be noted since the compaction', () => owner.revisionAt(new Date()).catch(() => null));
+    await owner.put('mine/b', 'good');
+    const time = await until('the clock to pass the write', async () => {
+      const written = (await owner.history('mine/b').next()).value!.time!;
+      return Date.now() > Date.parse(written) + 100 ? new Date(Date.parse(written) + 50) : null;
+    });
+    await owner.put('mine/b', 'mistake');
+    await rewind('mine/', '--prefix', `--to=${time.toISOString()}`, '--yes', `--token-file=${directory.path}/token`);
+    assert.equal((await owner.get('mine/b'))?.value, 'good');
+    const blamed = await cluster.run([
+      'blame',
+      'mine/',
+      '--prefix',
+      '--limit=3',
+      `--token-file=${directory.path}/token`,
+    ]);
+    assert.match(
+      blamed.stdout,
+      /KEY +VALUE\n.* owner +mine\/b +good\n.* owner +mine\/b +mistake\n.* owner +mine\/b +good\n$/,
+    );
+    const denied = await cluster.run(['blame', 'foreign/', '--prefix', `--token-file=${directory.path}/token`]);
+    assert.deepEqual([denied.code, denied.stdout], [1, '']);
   });
 });

@@ -34,16 +34,14 @@ test('a backup is taken and restored as documented', async () => {
 test('individual keys are restored from a backup', async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start(1);
-  await using restored = await UpCluster.start(1);
-  await restored.client.put('config/colour', 'green');
-  await restored.client.put('other', 'old');
+  await cluster.client.put('other', 'old');
+  const { revision } = await cluster.client.put('config/colour', 'green');
   const shell = shellIn(directory.path);
+  await shell.run(`export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}; quorate backup run --to backups`);
+  await cluster.client.compact((await cluster.client.deleteAll()).revision);
   for (const line of linesOf('docs/guides/backup-restore.md', 'Restore individual keys')) {
-    const typed = line.text.replace(
-      /http:\/\/127\.0\.0\.1:(\d+)/,
-      (_, port) => (port === '2579' ? restored : cluster).endpoints[0]!,
-    );
-    assertPrints(line, await shell.run(`{ ${typed}\n} 2>&1`));
+    const typed = line.text.replace('/backups', 'backups').replace('4789', String(revision));
+    assertPrints(line, await shell.run(`{ ${typed} --yes\n} 2>&1`));
   }
   assert.equal((await cluster.client.get('config/colour'))?.value, 'green');
   assert.equal(await cluster.client.get('other'), null);

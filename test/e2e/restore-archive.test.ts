@@ -37,6 +37,7 @@ test('a cluster lost with its volumes is restored to a given second, and to its 
     backup: { destination, schedule: '* * * * *', continuous: true },
   });
   await untilCluster(cluster, 'the log to be archived', ({ status }) => status.backup?.log?.archived);
+  await kubectl.run(['exec', `${cluster.name}-0`, '--', 'quorate', 'put', 'config/color', 'green']);
   await startWriting(cluster);
   await eventually(
     'the first backup',
@@ -52,6 +53,17 @@ test('a cluster lost with its volumes is restored to a given second, and to its 
   await eventually(`entry ${applied} to be archived`, 120_000, async () =>
     (await backupFiles(cluster, 'log/*.entries')).some((file) => Number(/(\d+)\.entries$/.exec(file)![1]) >= applied!),
   );
+  await kubectl.run(['exec', `${cluster.name}-0`, '--', 'quorate', 'del', 'config/color']);
+  const rewind = ['rewind', 'config/', '--prefix', `--to=${new Date(wantedMs).toISOString()}`, '--from=/data/backups'];
+  const rewound = await kubectl.run([
+    'exec',
+    `deploy/${logArchiver(cluster.name)}`,
+    '--',
+    'quorate',
+    ...rewind,
+    '--yes',
+  ]);
+  assert.match(rewound, /^restore\tconfig\/color\nchanged 1 key/);
   const deletedMs = Date.now();
   await kubectl.run(['delete', 'raftcluster', cluster.name, '--timeout=60s']);
   await eventually('the volume to be gone', 60_000, async () => (await kubectl.list('pvc')).length === 1);

@@ -1,8 +1,8 @@
 /** Retries, conditions, watches and leases keep their promises on every API, and in the commands. */
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
-import { runStep } from '../../cli/rewind/run-step.ts';
-import { MAX_BYTES } from '../../cli/rewind/steps.ts';
+import { runStep } from '../../cli/key-sync/run-step.ts';
+import { MAX_BYTES } from '../../cli/key-sync/steps.ts';
 import type { ApiErrorBody } from '../../client/api/errors.ts';
 import type { ApiWatchEvents } from '../../client/api/watches.ts';
 import { createClient } from '../../client/client.ts';
@@ -120,9 +120,9 @@ test('a rewind or an import overwrites no key that has changed since it was read
   for (const value of ['read', 'changed']) await quorate(`put k ${value}`);
   // The largest value does not fit into a transaction.
   const states = [1, MAX_BYTES - 1].map((length) => ({ valueBytes: Buffer.alloc(length), lease: null }));
-  for (const past of [null, ...states]) {
+  for (const wanted of [null, ...states]) {
     for (const modRevision of [0, 2])
-      await assert.rejects(runStep(client, [{ key, modRevision, past }]), { apiCode: 'precondition_failed' });
+      await assert.rejects(runStep(client, [{ key, modRevision, wanted }]), { apiCode: 'precondition_failed' });
   }
   assert.equal(await quorate('get k'), 'changed');
 });

@@ -12,6 +12,6 @@ test('tries again after the client has given up on a rate quota', async (t) => {
     () => null,
     () => true,
   );
-  await runner.apply([{ kind: 'Delete', key: Buffer.from('a'), modRevision: 2, past: null }]);
+  await runner.apply([{ key: Buffer.from('a'), modRevision: 2, wanted: null }]);
   assert.deepEqual([txn.mock.callCount(), runner.appliedCount, runner.revision], [2, 1, 7]);
 });

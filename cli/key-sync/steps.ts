@@ -9,10 +9,9 @@ import type { KeyValue } from '../../client/keys/key-value.ts';
 import { compare, operation } from '../../client/keys/transaction.ts';
 import type { Change } from './changes.ts';
 
-/** The parts of a change that its transaction needs. `past` is the state to write. */
+/** The parts of a change that its transaction needs. `wanted` is the state to write. */
 export type Write = Pick<Change, 'key' | 'modRevision'> & {
-  readonly kind?: Change['kind'];
-  readonly past: Pick<KeyValue, 'valueBytes' | 'lease'> | null;
+  readonly wanted: Pick<KeyValue, 'valueBytes' | 'lease'> | null;
 };
 
 /** The changes of one step; never empty. */
@@ -23,7 +22,7 @@ export const MAX_OPERATIONS = 128;
 export const MAX_BYTES = 1.5 * 1024 * 1024;
 
 /**
- * Groups changes in order, skipping expired keys. A change that is too large for any transaction is a step of its own.
+ * Groups changes in order. A change that is too large for any transaction is a step of its own.
  * @param maxPuts the maximum number of puts per step; null for no limit
  */
 export async function* stepsOf(
@@ -33,10 +32,9 @@ export async function* stepsOf(
   let step: Write[] = [];
   let stepBytes = 0;
   for await (const change of changes) {
-    if (change.kind === 'Expired') continue;
     const bytes = transactionBytes([change]);
     const isFull =
-      step.length === MAX_OPERATIONS || (maxPuts !== null && change.past !== null && putsIn(step) === maxPuts);
+      step.length === MAX_OPERATIONS || (maxPuts !== null && change.wanted !== null && putsIn(step) === maxPuts);
     if (isFull || (step.length > 0 && stepBytes + bytes > MAX_BYTES)) {
       yield step;
       step = [];
@@ -49,7 +47,7 @@ export async function* stepsOf(
 }
 
 export function putsIn(step: Step): number {
-  return step.filter(({ past }) => past !== null).length;
+  return step.filter(({ wanted }) => wanted !== null).length;
 }
 
 /** Whether the step fits into a transaction. Only a step with a single change can be too large. */
@@ -61,10 +59,10 @@ export function fitsTransaction(step: Step): boolean {
 export function transactionOf(step: Step): ApiTxn {
   return {
     if: step.map(({ key, modRevision }) => compare.modRevision(key, '=', modRevision)),
-    then: step.map(({ key, past }) =>
-      past === null
+    then: step.map(({ key, wanted }) =>
+      wanted === null
         ? operation.delete(key)
-        : operation.put(key, past.valueBytes, past.lease === null ? {} : { lease: past.lease }),
+        : operation.put(key, wanted.valueBytes, wanted.lease === null ? {} : { lease: wanted.lease }),
     ),
     else: step.map(({ key }) => ({ get: { ...jsonField('key', key), keys_only: true } })),
   };

@@ -5,9 +5,9 @@ import { type ConnectionOptions, clientOptions } from '../connection.ts';
 import { StepRunner } from './step-runner.ts';
 import { readWriteRates, type WriteRateOf } from './write-rate.ts';
 
-export async function connectRunner(
-  options: ConnectionOptions,
-): Promise<{ client: Client; runner: StepRunner; writeRateOf: WriteRateOf }> {
+export type Connection = { readonly client: Client; readonly runner: StepRunner; readonly writeRateOf: WriteRateOf };
+
+export async function connectRunner(options: ConnectionOptions): Promise<Connection> {
   const { createClient } = await import('../../client/client.ts');
   const settings = await clientOptions(options);
   let isThrottled = false;

@@ -18,7 +18,7 @@ const MAX_URL_KEY_BYTES = 60 * 1024;
  */
 export async function runStep(client: Client, step: Step): Promise<number> {
   const change = step[0]!;
-  if (step.length > 1 || change.past === null || !fitsUrl(change.key)) return runTogether(client, step);
+  if (step.length > 1 || change.wanted === null || !fitsUrl(change.key)) return runTogether(client, step);
   if (!fitsTransaction(step)) return putAlone(client, change);
   return runTogether(client, step).catch((error: unknown) => {
     // The members' limit can be below the default.
@@ -53,12 +53,12 @@ async function runTogether(client: Client, step: Step): Promise<number> {
 
 /** A value of the maximum size does not fit into a JSON transaction, so it needs a plain put. */
 async function putAlone(client: Client, change: Write): Promise<number> {
-  const { key, modRevision, past } = change;
+  const { key, modRevision, wanted } = change;
   const condition = modRevision === 0 ? { ifAbsent: true } : { ifRevision: modRevision };
   try {
     return (
       await warnIfUnknown(MAY_HAVE_CHANGED, (call) =>
-        client.put(key, past!.valueBytes, { ...call, ...condition, lease: past!.lease ?? undefined }),
+        client.put(key, wanted!.valueBytes, { ...call, ...condition, lease: wanted!.lease ?? undefined }),
       )
     ).revision;
   } catch (error) {

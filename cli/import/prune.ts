@@ -1,0 +1,93 @@
+/** `quorate import --prune`: makes a prefix equal to a file. */
+import type { Client } from '../../client/client.ts';
+import { UserError } from '../../node/text/user-error.ts';
+import type { Pair } from '../key-sync/changes.ts';
+import { findIdleExclusion, isExcluded, type Scope } from '../key-sync/scope.ts';
+import type { Source } from '../key-sync/sync-keys.ts';
+import { printable } from '../terminal/printable.ts';
+import { batchesOf, readExisting } from './batches.ts';
+import type { Entry } from './entry.ts';
+import type { Policy } from './outcome.ts';
+import type { Survey } from './survey.ts';
+
+export type PruneInput = {
+  readonly name: string;
+  /** Reads the entries from the start, including the excluded ones. */
+  readonly read: () => AsyncIterable<Entry>;
+  readonly survey: Survey;
+};
+
+type Options = Policy & { readonly toPrefix?: string; readonly exclude?: readonly string[] };
+
+/** What a prune keeps in memory: the keys of the file, but not its values. */
+export type PrunePlan = {
+  readonly scope: Scope;
+  /** The position of each key's last entry, which wins. */
+  readonly lastEntries: ReadonlyMap<string, number>;
+};
+
+/** @throws UserError unless the file describes the whole of a prefix */
+export async function planPrune({ name, read, survey }: PruneInput, options: Options): Promise<PrunePlan> {
+  const refusal = (why: string) => new UserError(`cannot prune with ${name}, because ${why}`);
+  if (survey.total === 0) throw refusal('it has no keys: to delete all keys of a prefix, use quorate del --prefix');
+  if (survey.isPartial) throw refusal('it is a partial listing: list the keys without --limit');
+  const lastEntries = new Map<string, number>();
+  let prefix: Buffer | null = null;
+  let position = 0;
+  for await (const entry of read()) {
+    if (survey.looksKeysOnly(entry)) throw refusal('the listing has no values: list the keys without --keys-only');
+    // An export says nothing about the keys outside its own prefix, even if --to-prefix covers them.
+    const own = entry.exportPrefix ?? Buffer.from(options.toPrefix ?? '');
+    if (own.length === 0) throw new UserError('--prune needs a prefix that is not empty: specify --to-prefix', 2);
+    if (prefix !== null && !prefix.equals(own)) throw refusal('it has several prefixes: import each export separately');
+    prefix = own;
+    lastEntries.set(entry.key.toString('latin1'), position++);
+  }
+  const scope = { key: prefix!, isPrefix: true, excluded: options.exclude ?? [] };
+  const idle = findIdleExclusion(scope);
+  if (idle !== undefined)
+    throw new UserError(
+      `--exclude ${printable(idle)} is not under '${printable(scope.key)}': give the whole key, with that prefix`,
+      2,
+    );
+  return { scope, lastEntries };
+}
+
+export function fileSource(client: Client, input: PruneInput, plan: PrunePlan, policy: Policy): Source {
+  return {
+    target: `make '${printable(plan.scope.key)}' equal to ${input.name}`,
+    pairsAt: (revision) => pairsAt(client, revision, input, plan, policy),
+    deletesLeasedKeys: false,
+    verbs: { Create: 'create', Update: 'overwrite' },
+    hints: [],
+  };
+}
+
+async function* pairsAt(
+  client: Client,
+  revision: number,
+  { read }: PruneInput,
+  { scope, lastEntries }: PrunePlan,
+  { includeLeased }: Policy,
+): AsyncGenerator<Pair> {
+  const winning = async function* (): AsyncGenerator<Entry> {
+    let position = 0;
+    for await (const entry of read()) {
+      const isLast = lastEntries.get(entry.key.toString('latin1')) === position++;
+      if (isLast && (includeLeased || !entry.isLeased) && !isExcluded(scope.excluded, entry.key)) yield entry;
+    }
+  };
+  for await (const batch of batchesOf(winning())) {
+    const existing = await readExisting(client, batch, revision);
+    for (const [index, { key, value }] of batch.entries()) {
+      const present = existing[index] ?? null;
+      // A file cannot name a lease, so a key that has the right value keeps its own.
+      if (present === null || !value.equals(present.valueBytes))
+        yield { key, wanted: { keyBytes: key, valueBytes: value, lease: null }, present };
+    }
+  }
+  for await (const present of client.range({ prefix: scope.key, revision })) {
+    const key = Buffer.from(present.keyBytes);
+    if (!lastEntries.has(key.toString('latin1'))) yield { key, wanted: null, present };
+  }
+}

@@ -1,0 +1,34 @@
+/** Lists one change of a rewind or an import. */
+import { jsonField } from '../../client/bytes.ts';
+import { printJson, printLines } from '../terminal/output.ts';
+import { printable } from '../terminal/printable.ts';
+import type { SyncOptions } from './sync-options.ts';
+
+export type ListedChange = {
+  readonly label: string;
+  readonly key: Uint8Array;
+  /** The JSON fields that precede the values. */
+  readonly fields: object;
+  /** Null where the key does not exist. */
+  readonly oldValue: Uint8Array | null;
+  readonly newValue: Uint8Array | null;
+};
+
+/** Values may be secrets, so only `--diff` prints them. */
+export function printChange(change: ListedChange, { json, diff }: Pick<SyncOptions, 'json' | 'diff'>): void {
+  const { label, key, fields } = change;
+  const [oldValue, newValue] = diff ? [change.oldValue, change.newValue] : [null, null];
+  if (json) {
+    printJson({
+      ...fields,
+      ...(oldValue && jsonField('old_value', oldValue)),
+      ...(newValue && jsonField('new_value', newValue)),
+    });
+    return;
+  }
+  printLines([
+    `${label}\t${printable(key)}`,
+    ...(oldValue === null ? [] : [`\t- ${printable(oldValue)}`]),
+    ...(newValue === null ? [] : [`\t+ ${printable(newValue)}`]),
+  ]);
+}

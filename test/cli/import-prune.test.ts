@@ -1,0 +1,83 @@
+/** `quorate import --prune` */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { UpCluster } from './testing/cluster.ts';
+
+let cluster: UpCluster;
+before(async () => {
+  cluster = await UpCluster.start(1);
+});
+after(() => cluster[Symbol.asyncDispose]());
+
+const prune = (input: string, ...args: string[]) => cluster.run(['import', '-', '--prune', ...args], input);
+
+async function contents(prefix: string): Promise<Record<string, string>> {
+  const items = [];
+  for await (const item of cluster.client.range({ prefix })) items.push(item);
+  return Object.fromEntries(items.map(({ key, value }) => [key.slice(prefix.length), value]));
+}
+
+test('makes a prefix equal to a file after a confirmation, except for leased and excluded keys', async () => {
+  const { client } = cluster;
+  const { id: lease } = await client.grantLease(600);
+  for (const key of ['changed', 'same', 'removed', 'db/host']) await client.put(`prod/${key}`, 'old');
+  for (const key of ['session', 'same-leased']) await client.put(`prod/${key}`, 'old', { lease });
+  await client.put('prod-eu/a', 'old');
+  const file = 'changed: new\nsame: old\nsame-leased: old\nadded: new\ndb: {host: staging}\n';
+  const args = ['--to-prefix=prod/', '--exclude=prod/db/'];
+  const before = await contents('prod');
+  const asked = await prune(file, ...args);
+  const listed = 'overwrite\tprod/changed\ncreate\tprod/added\ndelete\tprod/removed\nskipped\tprod/session\n';
+  assert.deepEqual([asked.code, asked.stdout], [1, listed]);
+  const previewed = await prune(file, ...args, '--dry-run', '--diff', '--json');
+  assert.equal(previewed.code, 0);
+  assert.partialDeepStrictEqual(JSON.parse(previewed.stdout.split('\n')[0]!), { old_value: 'old', new_value: 'new' });
+  assert.deepEqual(await contents('prod'), before);
+
+  const { code, stderr } = await prune(file, ...args, '--yes');
+  assert.equal(code, 0, stderr);
+  assert.match(stderr, /\nto undo: quorate rewind prod\/ --prefix --to \d+ --exclude=prod\/db\/\n$/);
+  const { '/removed': _, ...kept } = before;
+  assert.deepEqual(await contents('prod'), { ...kept, '/changed': 'new', '/added': 'new' });
+  assert.equal((await client.get('prod/same-leased'))?.lease, lease);
+});
+
+test('an export prunes only below its own prefix', async () => {
+  for (const key of ['stage/db/host', 'live/db/port', 'live/color']) await cluster.client.put(key, '1');
+  const { stdout } = await cluster.run(['export', 'stage/db/']);
+  assert.equal((await prune(stdout, '--from-prefix=stage/', '--to-prefix=live/', '--yes')).code, 0);
+  assert.deepEqual(await contents('live/'), { color: '1', 'db/host': '1' });
+});
+
+test('refuses a file that does not describe a whole prefix', async () => {
+  await cluster.client.put('safe/a', '1');
+  const [begin, end] = ['{"quorate_export":1,"prefix":"safe/"}\n', '{"quorate_export_end":true}\n'];
+  const entry = '{"key":"safe/b","value":"1"}\n';
+  const listing = (kv: object, more: boolean) =>
+    JSON.stringify({ header: { revision: 1 }, kvs: [{ key: btoa('b'), ...kv }], more });
+  const cases: readonly (readonly [string, readonly string[], RegExp])[] = [
+    [entry, [], /needs a prefix/],
+    [begin + entry + end, ['--to-prefix='], /prefix/],
+    ['', ['--to-prefix=safe/'], /is empty/],
+    [begin + end, [], /has no keys/],
+    [begin + entry, [], /truncated/],
+    [begin + entry + end + (begin + entry + end).replaceAll('safe', 'other'), [], /several prefixes/],
+    [listing({ value: btoa('1') }, true), ['--to-prefix=safe/'], /partial listing/],
+    [listing({}, false), ['--to-prefix=safe/'], /has no values/],
+    [begin + entry + end, ['--exclude=a'], /--exclude a is not under 'safe\/'/],
+  ];
+  for (const [input, args, expected] of cases) {
+    const { code, stderr } = await prune(input, ...args, '--yes');
+    assert.notEqual(code, 0, input);
+    assert.match(stderr, expected);
+  }
+  assert.deepEqual(await contents('safe/'), { a: '1' });
+});
+
+test('a plain import also excludes keys, shows differences, and prints its undo', async () => {
+  const { revision } = await cluster.client.put('plain/a', 'old');
+  const args = ['import', '-', '--to-prefix=plain/', '--overwrite', '--exclude=plain/b', '--diff'];
+  const { stdout, stderr } = await cluster.run(args, 'a: new\nb: new\n');
+  assert.equal(stdout, 'overwritten\tplain/a\n\t- old\n\t+ new\n0 created, 1 overwritten, 0 unchanged\n');
+  assert.equal(stderr, `to undo: quorate rewind plain/a --to ${revision} --exclude=plain/b\n`);
+});
