@@ -79,4 +79,4 @@ spec:
   permissions:
     - prefix: orders/
       access: ReadWrite
-      limits: {keys: 100000, size: 256Mi, writesPerSecond: 200}
+      limits: { keys: 100000, size: 256Mi, writesPerSecond: 200 }

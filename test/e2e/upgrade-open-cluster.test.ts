@@ -73,7 +73,11 @@ async function createOpenCluster(cluster: RaftClusterUnderTest, spec: RaftCluste
 }
 
 async function untilAccess(cluster: RaftClusterUnderTest, reason: string): Promise<void> {
-  await untilCluster(cluster, `the access ${reason}`, (object) => conditionOf(object, 'AccessRestricted')?.reason === reason);
+  await untilCluster(
+    cluster,
+    `the access ${reason}`,
+    (object) => conditionOf(object, 'AccessRestricted')?.reason === reason,
+  );
 }
 
 /** Returns the HTTP status. */

@@ -10,7 +10,6 @@ import type { Decide } from '../../../operator/decide/testing/model-checker.ts';
 import { viewOf } from '../../../operator/decide/view/cluster-view.ts';
 import { drawFeatures } from './features.ts';
 import { type Options, SimulationFailure, simulate } from './run.ts';
-import { FORMER } from './stored-cluster.ts';
 
 /** The injected bugs that no safeguard between a decision and its effect can stop. */
 const seen: Readonly<Record<string, Options>> = {
@@ -71,14 +70,16 @@ test('detects an injected bug: leaves a quorum on one node', async () => {
 
 test('detects an injected bug: adopts volumes instead of restoring a snapshot', async () => {
   const forgetsSnapshot: Decide = ({ observed }) => {
-    // Without such volumes, the bug would only stall the bootstrap.
-    if (!observed.slots.some(({ volume }) => volume?.clusterId === FORMER)) return decide(viewOf(observed));
-    const { bootstrap: _, ...spec } = observed.cluster.spec;
+    const { bootstrap, ...spec } = observed.cluster.spec;
+    assert.ok(bootstrap !== undefined, 'this seed restores nothing');
     return decide(viewOf({ ...observed, cluster: { ...observed.cluster, spec } }));
   };
-  await assert.rejects(async () => {
-    for (let seed = 1; seed <= 200; seed++) await simulate(seed, { decide: forgetsSnapshot });
-  }, /data of a deleted RaftCluster instead of the snapshot/);
+  // In many seeds, the bug first breaks another invariant.
+  for (let seed = 1; seed <= 200; seed++) {
+    const end = await simulate(seed, { decide: forgetsSnapshot }).catch(String);
+    if (end.includes('data of a deleted RaftCluster instead of the snapshot')) return;
+  }
+  assert.fail('no seed has detected the bug');
 });
 
 test('detects an injected bug: does not expand volumes', async () => {
