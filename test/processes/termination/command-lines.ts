@@ -32,6 +32,7 @@ const byName: Readonly<Record<string, (place: Place) => string>> = {
   URL: ({ port }) => `http://127.0.0.1:${port}`,
   SOURCE: ({ port }) => `http://127.0.0.1:${port}`,
   FILE: ({ directory }) => `${directory}/file`,
+  DIR: ({ directory }) => `${directory}/pki`,
   '--data-dir': ({ directory }) => `${directory}/data`,
   '--from': ({ directory }) => `${directory}/backups`,
   '--to': ({ directory }) => `${directory}/backups`,
@@ -42,6 +43,8 @@ const byName: Readonly<Record<string, (place: Place) => string>> = {
 const byCommand: Readonly<Record<string, (place: Place) => readonly string[]>> = {
   'quorate txn': ({ transaction }) => [transaction],
   'quorate import': ({ keys }) => [keys],
+  'quorate cert init': ({ directory }) => [`${directory}/pki`, 'm1=127.0.0.1'],
+  'quorate cert member': ({ directory }) => [`${directory}/pki`, 'm2=127.0.0.2'],
   'quorate completion': () => ['bash'],
   'quorate limit set': () => ['1', '--keys=1'],
   'quorate drill': ({ directory }) => ['--for=100ms', `--report-file=${directory}/report`],
