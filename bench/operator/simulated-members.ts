@@ -75,7 +75,7 @@ export class SimulatedMembers {
       case 'POST /v3/auth/status':
       case 'POST /v3/auth/user/list':
       case 'POST /v3/auth/role/list':
-        return {};
+        return { header: {} };
       case 'GET /v1/limits':
         return { limits: [] };
       default:
