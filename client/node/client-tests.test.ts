@@ -12,7 +12,7 @@ const FILES = [
   'calls/caller.test.ts',
   'calls/login.test.ts',
   'calls/progress.test.ts',
-  'calls/web-page.test.ts',
+  'calls/member-result.test.ts',
   'client.test.ts',
   'locks/election.test.ts',
   'locks/lock-ownership.test.ts',

@@ -26,6 +26,7 @@ describe('on a slow link', { concurrency: true }, () => {
 
     test(`${name} completes a download`, async (t) => {
       const url = await listen(t, async (response) => {
+        response.setHeader('content-type', 'application/octet-stream');
         for (let count = 0; count < TRANSFER_SECONDS; count++) await setTimeout(1000, response.write('x'));
         response.end();
       });
