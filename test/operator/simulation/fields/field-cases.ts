@@ -100,7 +100,8 @@ export const fieldCases: Readonly<Record<string, FieldChange | 'Immutable'>> = {
   podSecurityContext: { to: { supplementalGroups: [7] } },
   securityContext: { to: { runAsUser: 7 } },
   omitUserIDs: {},
-  'services.client.type': {},
+  // Authentication stays on after the revert, so the default policy does not return.
+  'services.client.type': { except: /^NetworkPolicy\/c-default-access$/ },
   'services.client.annotations': { to: team },
   'services.client.nodePort': { to: 30_000, given: loadBalancer },
   'services.client.loadBalancerClass': { to: 'example.com/balancer', given: loadBalancer },
