@@ -20,7 +20,7 @@ import type { Member } from './types.ts';
 export async function openBackupSnapshot(member: Pick<Member, 'openSnapshot'>): Promise<SnapshotSource> {
   const source = await member.openSnapshot();
   try {
-    if (!isIncomplete(await readReplication(source.rows))) return redacted(source);
+    if (!isIncomplete(await readReplication(source.rows))) return source;
     throw new RequestError(
       'follower',
       `cannot take a snapshot: ${REFUSAL_PHRASES.IncompleteCopy} of its source. Wait until quorate status reports that it is in sync, or back up the source`,
@@ -31,7 +31,8 @@ export async function openBackupSnapshot(member: Pick<Member, 'openSnapshot'>): 
   }
 }
 
-function redacted(source: SnapshotSource): SnapshotSource {
+/** Replaces the signing key in the snapshot's chunks. Its `rows` are exported only to etcd's format, which has no key. */
+export function redactSnapshot(source: SnapshotSource): SnapshotSource {
   const { id, header, rows } = source;
   const chunks = new RowChunks(header, (first) => redactRows(allRows(rows, first)));
   return { id, header, rows, chunks: (from) => chunks.chunks(from), close: () => source.close() };
