@@ -9,6 +9,7 @@ import {
 import { MalformedMessage } from '../../etcd/proto/reader.ts';
 import { type ReflectedCodec, reflected } from '../../etcd/proto/reflected.ts';
 import { ProtoWriter } from '../../etcd/proto/writer.ts';
+import { hashForEtcd } from '../../store/auth/password-hash.ts';
 import { type AuthState, byName, type Role, type User } from '../../store/auth/state.ts';
 import { tokenKeyFrom } from '../../store/auth/token-key.ts';
 import type { Entry } from './bolt-pages.ts';
@@ -89,15 +90,6 @@ export function roleEntries({ roles }: AuthState): Entry[] {
       .map(permissionMessage)
       .sort((a, b) => Buffer.compare(a.key, b.key) || Buffer.compare(a.range_end, b.range_end)),
   }));
-}
-
-/**
- * Returns the bcrypt hash, which follows the scrypt hash (../../etcd/services/auth/password.ts). An older password with only an
- * scrypt hash is exported unchanged: etcd cannot verify it, but it works again after a migration back to Quorate.
- */
-function hashForEtcd(passwordHash: string): string {
-  const at = passwordHash.indexOf('$$');
-  return at === -1 ? passwordHash : passwordHash.slice(at + 1);
 }
 
 function entriesByName<T extends { readonly name: string }, M extends object>(

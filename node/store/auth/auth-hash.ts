@@ -1,15 +1,17 @@
 import { hash } from 'node:crypto';
+import { hashForEtcd } from './password-hash.ts';
 import type { AuthState } from './state.ts';
 
 /**
  * Hashes the users and roles, without the fields that differ between a source cluster and its standby. Clusters of
- * different releases compare the result, so it must not change.
+ * different releases compare the result, so it must not change for a standby's users. A standby has only the bcrypt part
+ * of each password hash.
  */
 export function hashAuth({ isEnabled, revision, users, roles }: AuthState): string {
   const content = [
     isEnabled,
     revision,
-    sorted(users.map((user) => [user.name, user.passwordHash ?? '', sorted(user.roles)])),
+    sorted(users.map((user) => [user.name, hashForEtcd(user.passwordHash ?? ''), sorted(user.roles)])),
     sorted(
       roles.map(({ name, permissions }) => [
         name,
