@@ -6,11 +6,10 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { open, readFile, stat, writeFile } from 'node:fs/promises';
 import * as z from 'zod';
-import { SnapshotDamaged } from '../../node/data-directory/errors.ts';
 import { syncFile } from '../../node/process/sync-file.ts';
-import { verifySnapshot } from '../../node/restore/restore-snapshot.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { createAtomically } from '../terminal/atomic-files.ts';
+import { verifyNativeSnapshot } from './verify.ts';
 
 const MAX_RECORD_BYTES = 64 << 10;
 
@@ -72,9 +71,9 @@ async function readRecord(file: string): Promise<SourceRecord | null> {
 /** Null if the file is not an intact snapshot. */
 async function hashOf(file: string): Promise<string | null> {
   try {
-    return (await verifySnapshot(file)).hash;
+    return (await verifyNativeSnapshot(file)).hash;
   } catch (error) {
-    if (error instanceof SnapshotDamaged) return null;
+    if (error instanceof UserError) return null;
     throw error;
   }
 }

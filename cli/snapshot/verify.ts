@@ -1,5 +1,4 @@
 /** Verifies a snapshot file in Quorate's format. */
-import type { SnapshotHeader } from '../../node/data-directory/types.ts';
 import type { SnapshotSummary } from '../../node/restore/restore-snapshot.ts';
 import { UserError } from '../../node/text/user-error.ts';
 
@@ -14,6 +13,6 @@ export async function verifyNativeSnapshot(file: string): Promise<SnapshotSummar
 }
 
 /** The revision whose data a snapshot holds, which is the only one that a user should see. */
-export function dataRevisionOf({ revision, dataRevision = revision }: SnapshotHeader): number {
+export function dataRevisionOf({ revision, dataRevision = revision }: SnapshotSummary['header']): number {
   return dataRevision;
 }

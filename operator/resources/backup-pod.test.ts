@@ -42,7 +42,10 @@ test('a backup pod leaves a dead node quickly, regardless of its other toleratio
 
 test('a Job that cannot be told all pinned backups prunes nothing', () => {
   const cluster = clusterOf({ backup }, { hasFormed: true });
-  for (const [count, prunes] of [[2000, true], [2001, false]] as const) {
+  for (const [count, prunes] of [
+    [2000, true],
+    [2001, false],
+  ] as const) {
     const ids = Array.from({ length: count }, (_, at) => `${10 ** 15 + at}-20261223T170500Z`);
     const known = { pinned: ids, expected: [...ids, ...ids].map((id) => `${'f'.repeat(16)}/${id}`) };
     const job = backupJob(cluster, cluster.spec.backup!, 'image', { name: 'b', uid: 'u' }, known);
