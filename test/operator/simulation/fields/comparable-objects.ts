@@ -27,8 +27,16 @@ export function comparableObjects(stage: AdminStage): Fields {
   return Object.fromEntries(
     namespaceObjects(stage)
       .filter(({ kind, metadata }) => kind !== raftClusterKind.kind && !metadata.name.startsWith(USER_SECRET))
-      .map((object) => [`${object.kind}/${object.metadata.name}`, withoutRandomData(object)]),
+      .map((object) => [`${object.kind}/${object.metadata.name}`, withoutRandomData(withoutInitialSpread(object))]),
   );
+}
+
+/** Only the first pod of an initial voter has this constraint. The StatefulSet must have lost it. */
+function withoutInitialSpread(object: Live): Live {
+  if (object.kind !== 'Pod') return object;
+  const spec = object['spec'] as { topologySpreadConstraints?: Fields[] };
+  const lasting = spec.topologySpreadConstraints?.filter((rule) => rule['nodeTaintsPolicy'] === undefined);
+  return { ...object, spec: { ...spec, topologySpreadConstraints: lasting } };
 }
 
 /** Reduces a Secret's random data to its key names and its certificate's host names. */

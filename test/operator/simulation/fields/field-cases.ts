@@ -37,8 +37,7 @@ const azure = archiveTo({ azure: { account: 'first', container: 'first' } });
 const volume = archiveTo({ volume: { claimName: 'first' } });
 
 export const fieldCases: Readonly<Record<string, FieldChange | 'Immutable'>> = {
-  // Only the pods of the initial voters have the required spread.
-  replicas: { except: /^Pod\/.*\.topologySpreadConstraints\.1$/ },
+  replicas: {},
   // The empty StatefulSet remains.
   readReplicas: { except: /^StatefulSet\/c-read$/ },
   image: { to: 'b' },
