@@ -66,6 +66,8 @@ function inReleasedShape(config: Config): object {
   return {
     ...config,
     formation: config.bootstrapMode,
+    // The default was `auto`, which now means `root`.
+    adminCertificates: config.adminCertificates === 'root' ? 'auto' : config.adminCertificates,
     listenClient: listeners.client[0]?.at,
     listenPeer: listeners.peer[0]?.at,
     historyRetentionMs: autoCompaction.kind === 'Periodic' ? autoCompaction.retentionMs : 0,

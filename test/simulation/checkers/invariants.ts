@@ -9,7 +9,7 @@ import type { PeerFrame } from '../../../node/transport/types.ts';
 import type { World } from '../world.ts';
 import { type LogMirror, type MirroredEntry, termAt } from './log-mirror.ts';
 
-type Committed = { readonly term: number; readonly digest: string };
+type Committed = Pick<MirroredEntry, 'term' | 'digest' | 'archivedDigest'>;
 
 export class Invariants {
   readonly #world: World;
@@ -144,7 +144,7 @@ export class Invariants {
   /** Checks that an entry served to an archiver matches the entry that all members apply at this index. */
   read(name: string, { index, term, digest }: MirroredEntry): void {
     const committed = this.#committed.get(index);
-    if (committed?.digest === digest) return;
+    if (committed?.archivedDigest === digest) return;
     this.#fail(
       `${name} serves entry ${index} of term ${term} to an archiver, but the committed entry has term ${committed?.term}`,
     );
@@ -200,7 +200,11 @@ export class Invariants {
   #commit(member: number, entry: MirroredEntry): void {
     const known = this.#committed.get(entry.index);
     if (known === undefined) {
-      this.#committed.set(entry.index, { term: entry.term, digest: entry.digest });
+      this.#committed.set(entry.index, {
+        term: entry.term,
+        digest: entry.digest,
+        archivedDigest: entry.archivedDigest,
+      });
       if (entry.index !== this.#lastCommitted + 1) {
         this.#fail(
           `member ${member} applied ${entry.index} first, but the previous committed entry is ${this.#lastCommitted}`,

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { DurableConfiguration, LogBatch, LogPosition, RestoredLog } from '../../../node/data-directory/types.ts';
 import type { Entry, HardState } from '../../../node/raft/types.ts';
+import { redactEntry } from '../../../node/store/backup-redaction.ts';
 import type { Membership } from '../../../node/store/types.ts';
 
 /** An entry's position and digest. `entry` is kept for entries that the oracle has yet to read. */
@@ -12,6 +13,8 @@ export type MirroredEntry = {
   readonly index: number;
   readonly term: number;
   readonly digest: string;
+  /** The digest of the entry as an archiver must receive it, without the signing key. */
+  readonly archivedDigest: string;
   readonly entry: Entry;
 };
 
@@ -148,6 +151,9 @@ export function termAt(state: LogState, index: number): number | undefined {
 export function mirrored(entry: Entry): MirroredEntry {
   // Copy the data. The driver writes timestamps in place before it appends, never afterward.
   const data = Buffer.from(entry.data);
-  const digest = createHash('sha1').update(`${entry.term}:${entry.kind}:`).update(data).digest('base64');
-  return { index: entry.index, term: entry.term, digest, entry: { ...entry, data } };
+  const digestOf = (content: Uint8Array): string =>
+    createHash('sha1').update(`${entry.term}:${entry.kind}:`).update(content).digest('base64');
+  const digest = digestOf(data);
+  const archivedDigest = data.includes('"tokenKey"') ? digestOf(redactEntry(data)) : digest;
+  return { index: entry.index, term: entry.term, digest, archivedDigest, entry: { ...entry, data } };
 }
