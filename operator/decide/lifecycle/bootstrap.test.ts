@@ -1,8 +1,10 @@
 /** Tests bootstrap from a snapshot. decide.test.ts covers bootstrap without one. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiBootstrap } from '../../../client/api/membership.ts';
 import type { ApiStatus } from '../../../client/api/status.ts';
+import { urlDigest } from '../../api/restore.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
 import type { Observed, Slot } from '../../observe/types.ts';
 import {
@@ -23,8 +25,9 @@ import { decide } from '../decide.ts';
 import { viewOf } from '../view/cluster-view.ts';
 import { digest } from '../view/digest.ts';
 
-const source = 'https://backups/1';
-const restore = { bootstrap: { restore: { url: source } } };
+const url = 'https://backups/1';
+const source = urlDigest(url);
+const restore = { bootstrap: { restore: { url } } };
 const founding = {
   cluster_id: clusterId,
   founders: [0, 1, 2].map((ordinal) => {
@@ -118,7 +121,7 @@ test('the bootstrap record is saved only when every pod has the snapshot and no 
     [0, 1, 2].map((ordinal) => ({
       ...emptySlot(ordinal),
       ...unreachable,
-      pod: podOf(ordinal, { isReady: false, snapshot: 'https://typo/1' }),
+      pod: podOf(ordinal, { isReady: false, snapshot: urlDigest('https://typo/1') }),
     })),
   );
   assert.ok(corrected?.kind === 'DeletePod', 'a pod that can never fetch its snapshot begins anew with the right one');
