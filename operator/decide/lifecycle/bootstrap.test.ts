@@ -106,7 +106,7 @@ test('an initial member that restarted without the snapshot before accepting the
 });
 
 test('the bootstrap record is saved only when every pod has the snapshot and no volume is terminating', () => {
-  const unwritten = { ...before, founding: undefined, restored: { from: source } };
+  const unwritten = { ...before, founding: undefined, restored: { from: url } };
   const withSnapshot = (ordinal: number): Slot => ({
     ...emptySlot(ordinal),
     pod: podOf(ordinal, { isReady: false, snapshot: source }),
@@ -166,7 +166,7 @@ test('all initial members receive the time of the restore, unless an image is to
       const pod = podOf(ordinal, { isReady: false, snapshot: source });
       return { ...slot, pod, report: { kind: 'Answered', status: { ...slot.report.status, version } } };
     });
-    return decide(viewOf(forming(slots, { ...before, founding: undefined, restored: { from: source }, ...status })));
+    return decide(viewOf(forming(slots, { ...before, founding: undefined, restored: { from: url }, ...status })));
   };
   const current = ['0.4.0', '0.10.1', '1.0.0'];
   const createdMs = Date.parse(clusterOf().metadata.creationTimestamp);
