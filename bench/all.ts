@@ -25,6 +25,7 @@ export const PUBLISHED: Measurements = {
   faults: bench('faults', '--rounds', '3', '--only', 'slow-disk,stutter,packet-loss,one-link,crash-loop'),
   switchover: bench('switchover'),
   backups: bench('backup'),
+  rewind: bench('rewind'),
   operator: bench('operator'),
   // These files run one at a time. Another file that shares the cluster would run beside the first.
   kubernetes: [

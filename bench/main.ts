@@ -25,6 +25,7 @@ import { titleOf } from './large/run.ts';
 import { measureLinks, parseCases } from './links/measure.ts';
 import { measureLoads, parseSelection } from './loads.ts';
 import { measureOperator } from './operator/measure.ts';
+import { measureRewind } from './rewind.ts';
 import { measureSwitchovers } from './switchover.ts';
 
 const program = new Command('bench')
@@ -150,6 +151,12 @@ program
   .description('measure the cost of backup and restore')
   .option('--gigabytes <n>', 'size of the store', parsePositive, 1)
   .action(({ gigabytes }: { gigabytes: number }) => measureBackup(gigabytes));
+
+program
+  .command('rewind')
+  .description('measure the time and peak memory of rewind --from, for 1 and 100,000 keys of 100 MB and 1 GB stores')
+  .option('--scale <factor>', 'multiplier for the sizes of the stores and for the 100,000 keys', parseScale, 1)
+  .action(({ scale }: { scale: number }) => measureRewind(scale));
 
 program
   .command('follow')
