@@ -67,27 +67,20 @@ async function prepareDirectory(directory: string): Promise<void> {
 }
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/**
- * The cleanup functions of all temporary paths. The first signal handler to run exits the process, so it must call all
- * of them.
- */
-const removals = new Set<() => void>();
 
 /** Calls `use` with a temporary path, and always removes that path afterwards. */
 export async function withTemporary<T>(prefix: string, use: (path: string) => Promise<T>): Promise<T> {
   const path = `${prefix}-${randomBytes(4).toString('hex')}`;
   const remove = (): void => rmSync(path, { recursive: true, force: true, maxRetries: 3 });
-  const end = (signal: NodeJS.Signals): never => {
-    for (const removeOne of removals) removeOne();
-    process.exit(128 + constants.signals[signal]);
-  };
-  removals.add(remove);
+  const end = (signal: NodeJS.Signals): never => process.exit(128 + constants.signals[signal]);
+  // `process.exit` skips `finally`. A closed standard output also calls it.
+  process.on('exit', remove);
   for (const signal of SIGNALS) process.on(signal, end);
   try {
     return await use(path);
   } finally {
     remove();
-    removals.delete(remove);
+    process.off('exit', remove);
     for (const signal of SIGNALS) process.off(signal, end);
   }
 }
