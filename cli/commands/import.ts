@@ -12,7 +12,7 @@ import { type Renaming, renameEntries } from '../import/renaming.ts';
 import { openSource, unchangedChunks } from '../import/source.ts';
 import { surveyEntries } from '../import/survey.ts';
 import { connectRunner } from '../key-sync/connect-runner.ts';
-import { isExcluded } from '../key-sync/scope.ts';
+import { assertExclusionsApply, isExcluded } from '../key-sync/scope.ts';
 import { syncKeys } from '../key-sync/sync-keys.ts';
 import { addSyncOptions, type SyncOptions, undoFlagsOf } from '../key-sync/sync-options.ts';
 import { Progress } from '../terminal/output.ts';
@@ -71,6 +71,7 @@ async function importKeys(file: string, options: Options, undoFlags: readonly st
     throw new UserError('--from-prefix requires --to-prefix', 2);
   if (file === '-' && (options.passwordFile === '-' || options.tokenFile === '-'))
     throw new UserError('standard input cannot hold both the keys and the credentials: pass one of them as a file', 2);
+  assertExclusionsApply({ key: Buffer.from(options.toPrefix ?? ''), isPrefix: true, excluded: options.exclude ?? [] });
   const { handle, isPipe } = await openSource(file);
   await using source = handle;
   const name = file === '-' ? 'standard input' : file;

@@ -160,7 +160,7 @@ class RecordConverter {
     }
     const entry = { key: this.#readField(fields, 'key', 'Text'), value: this.#readField(fields, 'value', 'Text') };
     if (exportPrefix !== null) return { ...entry, exportPrefix };
-    if ('mod_revision' in fields) return { ...entry, listingId: this.#listingId };
+    if ('mod_revision' in fields) return { ...entry, listingId: this.#listingId, mayBePartial: true };
     if (Object.keys(fields).some((name) => !ENTRY_FIELD.test(name) && name !== 'value_base64'))
       this.#warn(`unknown fields beside 'key' and 'value' are ignored; ${OBJECT_ADVICE}`);
     return entry;

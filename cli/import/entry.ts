@@ -12,6 +12,8 @@ export type Entry = {
   readonly exportPrefix?: Buffer;
   /** Identifies the listing that has the entry, if that kind of listing can omit values, as with `--keys-only`. */
   readonly listingId?: number;
+  /** Whether the entry is from `quorate get --json`, whose output does not show that it is complete. */
+  readonly mayBePartial?: boolean;
 };
 
 /** `Partial`: the input lacks some keys of its source. */

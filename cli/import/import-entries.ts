@@ -1,6 +1,7 @@
 /** Checks and writes the entries of an import. It looks up each key, so its cost does not depend on the other keys. */
 import { jsonField } from '../../client/bytes.ts';
 import { UserError } from '../../node/text/user-error.ts';
+import { failOnClosedOutput } from '../key-sync/closed-output.ts';
 import type { Connection } from '../key-sync/connect-runner.ts';
 import { printChange } from '../key-sync/print-change.ts';
 import { stepsOf, type Write } from '../key-sync/steps.ts';
@@ -44,7 +45,9 @@ export async function importEntries(job: Import): Promise<void> {
     }
     progress.show(`${options.dryRun ? 'compared' : 'imported'} ${++doneCount} of ${survey.total} keys`);
   };
-  await checked(job, (preflight) => (options.dryRun ? preview(job, preflight, report) : write(job, preflight, report)));
+  await checked(job, (preflight) =>
+    options.dryRun ? preview(job, preflight, report) : failOnClosedOutput(() => write(job, preflight, report)),
+  );
   progress.clear();
   printOutcome(options, { ...counts, dry_run: options.dryRun === true }, summaryOf(counts, options));
   if (counts.kept > 0) process.exitCode = 1;

@@ -2,7 +2,7 @@
 import type { Client } from '../../client/client.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import type { Pair } from '../key-sync/changes.ts';
-import { findIdleExclusion, isExcluded, type Scope } from '../key-sync/scope.ts';
+import { assertExclusionsApply, isExcluded, type Scope } from '../key-sync/scope.ts';
 import type { Source } from '../key-sync/sync-keys.ts';
 import { printable } from '../terminal/printable.ts';
 import { batchesOf, readExisting } from './batches.ts';
@@ -36,6 +36,7 @@ export async function planPrune({ name, read, survey }: PruneInput, options: Opt
   let position = 0;
   for await (const entry of read()) {
     if (survey.looksKeysOnly(entry)) throw refusal('the listing has no values: list the keys without --keys-only');
+    if (entry.mayBePartial) throw refusal('quorate get may have listed only some of the keys: use quorate export');
     // An export says nothing about the keys outside its own prefix, even if --to-prefix covers them.
     const own = entry.exportPrefix ?? Buffer.from(options.toPrefix ?? '');
     if (own.length === 0) throw new UserError('--prune needs a prefix that is not empty: specify --to-prefix', 2);
@@ -44,12 +45,7 @@ export async function planPrune({ name, read, survey }: PruneInput, options: Opt
     lastEntries.set(entry.key.toString('latin1'), position++);
   }
   const scope = { key: prefix!, isPrefix: true, excluded: options.exclude ?? [] };
-  const idle = findIdleExclusion(scope);
-  if (idle !== undefined)
-    throw new UserError(
-      `--exclude ${printable(idle)} is not under '${printable(scope.key)}': give the whole key, with that prefix`,
-      2,
-    );
+  assertExclusionsApply(scope);
   return { scope, lastEntries };
 }
 

@@ -2,6 +2,8 @@
 import { InvalidArgumentError } from 'commander';
 import { rangeOfKey } from '../../client/keys/reads.ts';
 import type { RangeOptions } from '../../client/options.ts';
+import { UserError } from '../../node/text/user-error.ts';
+import { printable } from '../terminal/printable.ts';
 
 export type Scope = {
   readonly key: Buffer;
@@ -21,6 +23,15 @@ export function isExcluded(excluded: Scope['excluded'], key: Uint8Array): boolea
 /** An exclusion that matches no possible key, for example because it lacks the scope's prefix. */
 export function findIdleExclusion({ key, isPrefix, excluded }: Scope): string | undefined {
   return excluded.find((text) => !isExcluded([text], key) && !(isPrefix && startsWith(Buffer.from(text), key)));
+}
+
+export function assertExclusionsApply(scope: Scope): void {
+  const idle = findIdleExclusion(scope);
+  if (idle === undefined) return;
+  throw new UserError(
+    `--exclude ${printable(idle)} is not under '${printable(scope.key)}': give the whole key, with that prefix`,
+    2,
+  );
 }
 
 export function startsWith(key: Uint8Array, prefix: Buffer): boolean {

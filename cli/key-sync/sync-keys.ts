@@ -5,6 +5,7 @@ import { UserError } from '../../node/text/user-error.ts';
 import { isConsentTyped } from '../consent.ts';
 import { Progress, printJson, printLines } from '../terminal/output.ts';
 import { type Change, changesOf, isWrite, type Pair, shrinkingFirst } from './changes.ts';
+import { failOnClosedOutput } from './closed-output.ts';
 import type { Connection } from './connect-runner.ts';
 import { LeaseCache } from './lease-cache.ts';
 import { printChange } from './print-change.ts';
@@ -34,7 +35,12 @@ export type Sync = {
 
 type Preview = { readonly changeCount: number; readonly stepCount: number; readonly keys: ChangedKeys };
 
-export async function syncKeys(source: Source, sync: Sync): Promise<void> {
+export function syncKeys(source: Source, sync: Sync): Promise<void> {
+  const run = () => previewAndWrite(source, sync);
+  return sync.options.dryRun ? run() : failOnClosedOutput(run);
+}
+
+async function previewAndWrite(source: Source, sync: Sync): Promise<void> {
   const { connection, scope, options, undoFlags } = sync;
   const { client } = connection;
   const leases = new LeaseCache(client);

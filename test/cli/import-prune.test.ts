@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { UpCluster } from './testing/cluster.ts';
+import { start } from './testing/program.ts';
 
 let cluster: UpCluster;
 before(async () => {
@@ -64,6 +65,7 @@ test('refuses a file that does not describe a whole prefix', async () => {
     [begin + entry + end + (begin + entry + end).replaceAll('safe', 'other'), [], /several prefixes/],
     [listing({ value: btoa('1') }, true), ['--to-prefix=safe/'], /partial listing/],
     [listing({}, false), ['--to-prefix=safe/'], /has no values/],
+    ['{"key":"b","value":"1","mod_revision":2}', ['--to-prefix=safe/'], /quorate get may have listed only some/],
     [begin + entry + end, ['--exclude=a'], /--exclude a is not under 'safe\/'/],
   ];
   for (const [input, args, expected] of cases) {
@@ -80,4 +82,25 @@ test('a plain import also excludes keys, shows differences, and prints its undo'
   const { stdout, stderr } = await cluster.run(args, 'a: new\nb: new\n');
   assert.equal(stdout, 'overwritten\tplain/a\n\t- old\n\t+ new\n0 created, 1 overwritten, 0 unchanged\n');
   assert.equal(stderr, `to undo: quorate rewind plain/a --to ${revision} --exclude=plain/b\n`);
+});
+
+test('a plain import refuses an exclusion that lacks the target prefix', async () => {
+  const { code, stderr } = await cluster.run(['import', '-', '--to-prefix=idle/', '--exclude=host'], 'host: new\n');
+  assert.equal(code, 2);
+  assert.match(stderr, /--exclude host is not under 'idle\/'/);
+  assert.deepEqual(await contents('idle/'), {});
+});
+
+test('an import that a closed pipe stops is a failure, unless it is a dry run', async () => {
+  const cases = [
+    [['--prune', '--yes'], 1],
+    [['--diff'], 1],
+    [['--prune', '--dry-run'], 0],
+  ] as const;
+  for (const [args, expected] of cases) {
+    await using program = start(['import', '-', '--to-prefix=piped/', ...args], { env: cluster.env, input: 'a: 1\n' });
+    program.child.stdout!.destroy();
+    assert.equal((await program.ended).code, expected, args.join(' '));
+    await cluster.client.deletePrefix('piped/');
+  }
 });

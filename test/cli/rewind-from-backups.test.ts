@@ -1,7 +1,7 @@
 /** `quorate rewind --from` */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { writeFile } from 'node:fs/promises';
+import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { withLock } from '../../client/locks/lock.ts';
@@ -39,6 +39,17 @@ test('recovers a compacted prefix from an encrypted archive, while a lock under 
     assert.deepEqual([missed.code, missed.stdout], [1, '']);
     assert.match(missed.stderr, new RegExp(`closest state is revision ${last.revision}`));
     assert.match((await rewind(`--to=${revision}`, ...from, '--cluster-id=ab')).stderr, /select one of these/);
+
+    // A reader such as `head` closes the pipe, which ends the process at once.
+    await using scratch = await temporaryDirectory();
+    await using piped = start(['rewind', 'shop/', '--prefix', `--to=${revision}`, ...from, '--yes'], {
+      env: { ...cluster.env, TMPDIR: scratch.path },
+    });
+    piped.child.stdout!.destroy();
+    const stopped = await piped.ended;
+    const leftovers = (await readdir(scratch.path)).filter((name) => name.startsWith('quorate-backup'));
+    assert.deepEqual([stopped.code, leftovers], [1, []]);
+    assert.match(stopped.stderr, /standard output was closed/);
 
     const { code, stdout, stderr } = await rewind(`--to=${revision}`, ...from, '--yes');
     assert.equal(code, 0, stderr);
