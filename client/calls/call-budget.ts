@@ -122,6 +122,7 @@ export class CallBudget {
   #unseenUploadCount = 0;
   /** How many attempts in a row have reached a replaced cluster. */
   #replacedCount = 0;
+  #hasMetReplaced = false;
 
   constructor(client: TimeoutOptions, call: Call, startedAtMs: number) {
     this.timeouts = resolveTimeouts(client, call);
@@ -136,6 +137,11 @@ export class CallBudget {
 
   get hasResponse(): boolean {
     return this.#hasResponse;
+  }
+
+  /** Whether an attempt has reached a replaced cluster, so that later ones may reach its successor. */
+  get hasMetReplaced(): boolean {
+    return this.#hasMetReplaced;
   }
 
   /** Whether a failed attempt may have applied the write. */
@@ -177,6 +183,7 @@ export class CallBudget {
     else if (certainty === 'Unknown' && isWrite) this.#inDoubtSince ??= report.startedAt;
 
     this.#replacedCount = error.code === 'replaced' ? this.#replacedCount + 1 : 0;
+    this.#hasMetReplaced ||= error.code === 'replaced';
     // Another endpoint may belong to the successor.
     const isFinal = error.code === 'replaced' ? this.#replacedCount >= endpointCount : certainty === 'Final';
     if (isFinal || (certainty === 'Unknown' && !isRepeatable)) return { kind: 'NotRetryable' };

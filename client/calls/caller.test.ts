@@ -35,6 +35,23 @@ test('a read leaves a replaced cluster for the next endpoint, and fails once all
   assert.equal(await createClient({ endpoints: [old.url, successor.url, alsoOld.url] }).count(), 3);
 });
 
+test('a user logs in again at the successor, which does not accept the tokens of a replaced cluster', async () => {
+  const refuse = (status: number, code: string) => Response.json({ error: { code, message: code } }, { status });
+  const fetch: typeof globalThis.fetch = async (url, init) => {
+    const { hostname: cluster, pathname } = new URL(new Request(url).url);
+    if (cluster === 'down') throw new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
+    if (pathname === '/v3/auth/authenticate') return Response.json({ token: cluster });
+    if (cluster === 'strict' || new Headers(init?.headers).get('authorization') !== `Bearer ${cluster}`)
+      return refuse(401, 'unauthenticated');
+    return cluster === 'old' ? refuse(409, 'replaced') : Response.json({ revision: 7, count: 3 });
+  };
+  const count = (...hosts: string[]) =>
+    createClient({ endpoints: hosts.map((host) => `http://${host}`), user: 'ann', password: 'p', fetch }).count();
+  assert.equal(await count('old', 'new'), 3);
+  assert.equal(await count('old:1', 'down', 'old:2', 'new'), 3);
+  await assert.rejects(count('old', 'strict'), { code: 'unauthenticated' });
+});
+
 test('a read that runs out of time names the replacement only if no other cluster has responded', async (t) => {
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);

@@ -133,6 +133,8 @@ export class Caller {
       const certainty = isEstablished && isProxyError(result.error) ? 'Unknown' : result.certainty;
       // The member may be hung. Start the next call at another member, so that it does not fail in the same way.
       if (certainty === 'Unknown') this.leave(endpoint);
+      // A login must also skip a replaced cluster, whose tokens the successor rejects.
+      if (result.error.code === 'replaced') this.#preferred = (at + 1) % this.endpoints.length;
       if (result.error instanceof ForeignResponseError && request.expects === 'Bytes') foreignEndpoints.add(at);
       // A login page does not go away, so a download does not wait for the timeout.
       if (foreignEndpoints.size === this.endpoints.length) throw result.error;

@@ -51,7 +51,9 @@ export class Credentials {
       } catch (error) {
         if (!(error instanceof QuorateError)) throw error;
         const hasNewTokens = this.#login !== null || shown !== rejected;
-        const mayRetry = retries === 0 ? isTokenRefused(error) : error.code === 'auth_outdated' && hasNewTokens;
+        // A replaced cluster and its successor each need their own login.
+        const mayLogIn = retries < (running.budget.hasMetReplaced ? 2 : 1);
+        const mayRetry = mayLogIn ? isTokenRefused(error) : error.code === 'auth_outdated' && hasNewTokens;
         if (!mayRetry) throw error;
         rejected = shown;
         this.#forget(token);
