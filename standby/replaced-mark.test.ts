@@ -128,6 +128,16 @@ test('an open watch of a client that knows both clusters resumes on the successo
   await batches.return?.();
 });
 
+test('a read-only transaction of a client that knows both clusters moves to the successor', async (t) => {
+  const { etcd, mark } = await startFenced(t);
+  const successor = await startTestEtcd(t);
+  await createClient({ endpoints: [successor.url] }).put('k', 'new');
+  await mark();
+  const client = createClient({ endpoints: [etcd.url, successor.url] });
+  const { succeeded } = await client.txn({ if: [{ key: 'k', value: 'new' }], then: [{ get: { key: 'k' } }] });
+  assert.equal(succeeded, true);
+});
+
 test('a lagging member refuses a read that arrived before the mark did, and ends its watches', async (t) => {
   const { leader, follower, network } = await startWithFollower(t);
   const change = (change: ReplicationChange) =>
