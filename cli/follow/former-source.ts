@@ -16,6 +16,9 @@ export function formerSource(kind: FormerSource, source: readonly string[], clus
     case 'Quorate':
       return `the former source accepts no more writes or lease renewals, and refuses linearizable reads, watches and backups. To make it a standby, run: quorate follow ${cluster.join()} --endpoints ${source.join()}`;
     case 'LeftAlone':
-      return "the source was not fenced, and any further write to it is lost: stop it, and point its clients at this cluster's endpoints";
+      return (
+        "the source was not fenced, so it serves outdated data, and any further write to it is lost: stop it, and point its clients at this cluster's endpoints. " +
+        `To fence it now, run: quorate follow ${source.join()} --endpoints ${cluster.join()} --failover`
+      );
   }
 }
