@@ -3,7 +3,6 @@ import { checkArgument, textOrBytes } from '../arguments.ts';
 import { type Bytes, toText } from '../bytes.ts';
 import type { CallOptions } from '../calls/caller.ts';
 import type { Deadline } from '../calls/deadline.ts';
-import { isTransientError } from '../calls/retry.ts';
 import { QuorateError } from '../errors.ts';
 import type { PutOptions, RangeOptions } from '../options.ts';
 import { waitFor } from '../wait.ts';
@@ -44,16 +43,8 @@ const OVERTAKEN: ReadonlySet<string> = new Set(['precondition_failed', 'lease_no
 export async function readPresent({ store, key, deadline }: UpdateCall): Promise<KeyValue | null> {
   const found = await store.get(key, deadline.limits);
   if (found === null || (found.version > 0 && !Number.isNaN(found.modRevision))) return found;
-  try {
-    for await (const item of store.range({ ...deadline.limits, ...rangeOfKey(key) })) return item;
-    return null;
-  } catch (error) {
-    deadline.limits.signal?.throwIfAborted();
-    const mayPass = error instanceof QuorateError && (isTransientError(error) || error.status >= 500);
-    if (mayPass || Number.isNaN(found.modRevision)) throw error;
-    // A proxy or a mock may serve only the paths of single keys. The revision is enough for a conditional write.
-    return found;
-  }
+  for await (const item of store.range({ ...deadline.limits, ...rangeOfKey(key) })) return item;
+  return null;
 }
 
 export async function computeValue(call: UpdateCall, present: KeyValue | null): Promise<Bytes | undefined> {

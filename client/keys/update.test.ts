@@ -49,7 +49,7 @@ for (const removed of ['etag', 'x-quorate-']) {
   });
 }
 
-test('an ETag is enough where ranges are not served, but an outage does not cost a key its lease', async () => {
+test('an ETag is not enough, because a write without the lease would detach the key', async () => {
   const updateWith = (rangeStatus: number, headers: Record<string, string>) => {
     const proxy: typeof fetch = async (url, init) => {
       if (!(url as string).includes('/v1/kv/a')) return new Response('1', { status: rangeStatus });
@@ -57,8 +57,8 @@ test('an ETag is enough where ranges are not served, but an outage does not cost
     };
     return createClient({ endpoints: ['http://127.0.0.1:1'], fetch: proxy, timeoutMs: 100 }).update('a', () => '2');
   };
-  for (const status of [403, 404]) assert.equal((await updateWith(status, { etag: '"5"' }))?.modRevision, 6);
-  for (const status of [200, 429, 500, 503]) await assert.rejects(updateWith(status, { etag: '"5"' }), { status });
+  for (const status of [200, 403, 404, 429, 500, 503])
+    await assert.rejects(updateWith(status, { etag: '"5"' }), { status });
   await assert.rejects(updateWith(403, { 'content-type': 'application/octet-stream' }), { status: 403 });
 });
 
