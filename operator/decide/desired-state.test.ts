@@ -99,6 +99,8 @@ test('voters are placed as initial members only before the bootstrap, and only o
   assert.equal(places({}, { ownerUid: null }), false, 'restored from a volume snapshot');
   assert.equal(places({}, { clusterId: 'a1' }), false);
   assert.equal(places({}, null, { bootstrap: { etcd: {} } }), false);
+  const restore = { volume: { claimName: 'snapshots', path: 'db.snap' } };
+  assert.equal(places({}, null, { bootstrap: { restore } }), false, 'the shared claim may be tied to one node');
   assert.equal(places({ founding: { cluster_id: 'a1', founders: [] } }, {}), false);
   assert.equal(places({ hasFormed: true }, {}), false);
 });

@@ -3,7 +3,6 @@
  * leader, and who can connect.
  */
 import { isLeaving } from '../api/deletion.ts';
-import { isImportPending } from '../api/etcd-import.ts';
 import type { SetName } from '../api/names.ts';
 import { chooseNext } from './rollout/rolling-update.ts';
 import type { DesiredState } from './types.ts';
@@ -13,7 +12,6 @@ import {
   endOfData,
   endOfMembers,
   hasQuorumAfterPromotion,
-  instancesOf,
   pendingVoters,
   quorumOf,
   reportOfLeader,
@@ -21,6 +19,7 @@ import {
 } from './view/cluster-view.ts';
 import { hasCertificateError, presumeVoters } from './view/connectivity.ts';
 import { chooseTemplate } from './view/held-template.ts';
+import { placesInitialVoters } from './view/initial-spread.ts';
 import { endangeredData } from './view/last-copy.ts';
 import { borrowsTemplate, findProvenTemplate } from './view/proven-template.ts';
 import { computeRevision, readRollout } from './view/rollout-state.ts';
@@ -53,18 +52,6 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
       status.image !== undefined &&
       status.target !== undefined,
   };
-}
-
-/** A volume that existed before the RaftCluster may be tied to a node. So is every volume once its pod has run. */
-function placesInitialVoters(view: ClusterView): boolean {
-  const { cluster, status } = view;
-  if (status.hasFormed === true || status.founding !== undefined || isImportPending(cluster)) return false;
-  return instancesOf(view, 'Voters').every(
-    ({ volume }) =>
-      volume === null ||
-      volume.isBlank === true ||
-      (volume.ownerUid === cluster.metadata.uid && volume.clusterId === null),
-  );
 }
 
 /** Without a raised request, the voter needs no new node, and the Job may use any that has capacity. */

@@ -1,7 +1,7 @@
 /** Where the scheduler may place the pods of a StatefulSet. */
 import { isDeepStrictEqual } from 'node:util';
 import { labels, type SetName, setLabel } from '../api/names.ts';
-import { spreadsMembers } from '../api/spec/pod.ts';
+import { spreadsInitialVoters } from '../api/spec/pod.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { PodSpec } from '../kube/kinds.ts';
 
@@ -28,9 +28,7 @@ export function scheduling(cluster: RaftCluster, set: SetName): Partial<PodSpec>
  * requirement must not last: after a node is added, it could keep a restarted pod off the node of its disk.
  */
 export function withInitialSpread(cluster: RaftCluster, pod: PodSpec): PodSpec {
-  const given = cluster.spec.scheduling;
-  if (given.defaults !== 'Preferred' || given.topologySpreadConstraints !== undefined || !spreadsMembers(given))
-    return pod;
+  if (!spreadsInitialVoters(cluster.spec.scheduling)) return pod;
   const overNodes = {
     maxSkew: 1,
     topologyKey: 'kubernetes.io/hostname',

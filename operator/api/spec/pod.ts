@@ -166,3 +166,8 @@ export const podTemplate = z
 export function spreadsMembers({ defaults, affinity }: z.output<typeof scheduling>): boolean {
   return defaults !== 'None' && affinity?.podAffinity === undefined && affinity?.podAntiAffinity === undefined;
 }
+
+/** Whether the operator requires a new cluster's voters to spread over the nodes. */
+export function spreadsInitialVoters(given: z.output<typeof scheduling>): boolean {
+  return given.defaults === 'Preferred' && given.topologySpreadConstraints === undefined && spreadsMembers(given);
+}

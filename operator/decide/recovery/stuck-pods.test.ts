@@ -43,6 +43,30 @@ test('a pod that is new, has its claim or is running is left alone', () => {
   assert.equal(actionFor({ createdMs: startMs - 10_000, node }), null);
 });
 
+test('the initial spread keeps no pod off the node of its disk', () => {
+  const unschedulable = classifyUnschedulable("1 node(s) didn't match pod topology spread constraints");
+  const decideWith = (nodes: readonly (string | null)[], spec: RaftClusterSpecInput = {}, ageMs = 60_000) => {
+    const slots = ledSlots().map((slot, ordinal): Slot => {
+      const node = nodes[ordinal]!;
+      const disk =
+        node === null ? ({ kind: 'NotKnown' } as const) : ({ kind: 'InNode', node, isNodeGone: false } as const);
+      const pod = podOf(ordinal, ordinal === 2 ? { ...unscheduled, unschedulable, createdMs: startMs - ageMs } : {});
+      return { ...slot, pod, report: null, volume: volumeOf(ordinal, { clusterId: null, memberId: null, disk }) };
+    });
+    const sets = { Voters: votersSet, Readers: null };
+    const view = viewOf(
+      settledOf(spec, { hasFormed: false, clusterID: undefined }, { slots, sets, configuration: null }),
+    );
+    const { action, desired } = decide(view);
+    return [desired.placesInitialVoters, action?.kind === 'DeletePod' && action.pod.name];
+  };
+  assert.deepEqual(decideWith(['a', 'b', 'a']), [false, 'db-2']);
+  assert.deepEqual(decideWith(['a', 'b', 'a'], {}, 1000), [false, false]);
+  assert.deepEqual(decideWith(['a', 'b', null]), [true, false], 'the pod waits for a node of its own');
+  const ownSpread = { scheduling: { topologySpreadConstraints: [{ whenUnsatisfiable: 'DoNotSchedule' }] } };
+  assert.deepEqual(decideWith(['a', 'b', 'a'], ownSpread), [false, false]);
+});
+
 type Situation = {
   readonly pod?: Partial<PodView>;
   readonly slot?: Partial<Slot>;

@@ -11,6 +11,7 @@ import { action, firstOf, note, type Outcome, type Rule, skip } from '../rule.ts
 import { type ClusterView, type Instance, ref } from '../view/cluster-view.ts';
 import { diagnose, isKnownToRun } from '../view/diagnosis.ts';
 import { isSetInSync } from '../view/held-template.ts';
+import { isHeldByInitialSpread } from '../view/initial-spread.ts';
 import { fileRestoreBlocker, nodeFencingAdvice } from '../view/pod-diagnosis.ts';
 import { runsProvenTemplate } from '../view/proven-template.ts';
 import { isAttempting, readRollout } from '../view/rollout-state.ts';
@@ -20,7 +21,7 @@ import { isAttempting, readRollout } from '../view/rollout-state.ts';
  * claims may be older than the list of pods.
  */
 const CLAIM_SEEN_MS = 5_000;
-/** Limits the rate of deletions if a scheduler keeps ignoring the disk's node. */
+/** Limits the rate of deletions if new pods are kept from the disk's node too. */
 const MISPLACED_POD_AGE_MS = 60_000;
 
 export const stuckPods: Rule = (view) => firstOf(view.instances.map((instance) => freePod(view, instance)));
@@ -40,6 +41,9 @@ function freePod(view: ClusterView, instance: Instance): Outcome {
   }
   if (diagnose(view, instance).cause === 'PodMisplaced' && nowMs - pod.createdMs >= MISPLACED_POD_AGE_MS)
     return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'its disk is local to another node');
+  const isHeld = isHeldByInitialSpread(view, instance) && fileRestoreBlocker(view, instance) === null;
+  if (isHeld && nowMs - pod.createdMs >= MISPLACED_POD_AGE_MS)
+    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'the initial spread keeps it away from its volume');
   if (hasStaleRuntimeError(view, instance) && mayRecreateUnchanged(view, instance))
     return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'Node.js cannot start in it, and may in a new pod');
   if (fetchesInVain(view, instance))
