@@ -42,6 +42,7 @@ function apply(now: Observed, { desired }: Decision): Observed {
       const { requiresAuth: _, ...lenient } = live;
       return {
         ...(now.cluster.spec.authentication === 'Enabled' ? live : lenient),
+        ...certificateCheckOf(now.cluster),
         templateHash,
         ...(choice && { proven: choice.proven }),
         snapshot,
@@ -56,6 +57,7 @@ function apply(now: Observed, { desired }: Decision): Observed {
       resourceVersion: '',
       replicas,
       start: 0,
+      ...certificateCheckOf(now.cluster),
       templateHash,
       restartedAt: null,
       snapshot,
@@ -136,6 +138,10 @@ function snapshotIn(cluster: Observed['cluster']): string | null {
   return cluster.status.hasFormed === true ? null : snapshotSource(cluster, RESTORED);
 }
 
+function certificateCheckOf({ spec }: Observed['cluster']): Pick<PodView, 'requiresCertificates'> {
+  return spec.tls.client.clientCertificates === 'Required' ? { requiresCertificates: true } : {};
+}
+
 function newPod({ sets, cluster, nowMs }: Observed, set: SetName, name: string): PodView {
   const { failedTemplate } = cluster.status;
   const starts = failedTemplate === undefined || failedTemplate.hash !== sets.Voters?.templateHash;
@@ -144,6 +150,7 @@ function newPod({ sets, cluster, nowMs }: Observed, set: SetName, name: string):
     uid: `new ${name}`,
     resourceVersion: '',
     setUid: sets[set]?.uid ?? null,
+    ...certificateCheckOf(cluster),
     templateHash: sets[set]?.templateHash ?? null,
     restartedAt: sets[set]?.restartedAt ?? null,
     image: cluster.status.image ?? null,

@@ -1,5 +1,6 @@
 /** A KubeApi for caching large objects. It drops unused fields on arrival. */
 
+import { isCertificateArgument } from '../api/client-certificates.ts';
 import { clientTlsVolume, labels, provisionedByAnnotation } from '../api/names.ts';
 import { isReloaderVariable } from '../api/restart-request.ts';
 import type { NetworkPolicy, Node, PersistentVolume, Pod } from '../kube/kinds.ts';
@@ -102,9 +103,14 @@ export const trimPod: Trim<Pod> = ({ apiVersion, kind, metadata, spec, status })
         ...definedOf({ restartPolicy }),
       })),
     }),
-    containers: (spec?.containers ?? []).map(({ name, image, env, resources }) => ({
+    containers: (spec?.containers ?? []).map(({ name, image, args, env, resources }) => ({
       name,
-      ...definedOf({ image, resources, env: env?.filter(isReloaderVariable) }),
+      ...definedOf({
+        image,
+        resources,
+        args: args?.filter(isCertificateArgument),
+        env: env?.filter(isReloaderVariable),
+      }),
     })),
   },
   status: definedOf({

@@ -1,5 +1,6 @@
 /** Extracts the pod and node fields that decisions depend on. */
 
+import { hasCertificateArgument } from '../api/client-certificates.ts';
 import { annotations, labels, memberContainer } from '../api/names.ts';
 import { readRestartRequest } from '../api/restart-request.ts';
 import { fetchContainer } from '../api/restore.ts';
@@ -55,6 +56,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject, restoreUrl?: string)
     setUid: controllerOf(metadata)?.uid ?? null,
     ...(madeForUid === undefined ? {} : { madeForUid }),
     ...(metadata.annotations?.[annotations.requiresAuth] === 'true' ? { requiresAuth: true } : {}),
+    ...(hasCertificateArgument(pod) && { requiresCertificates: true }),
     ...(foreignInitContainer === undefined ? {} : { foreignInitContainer }),
     advancedMs: advancedMsOf(pod),
     templateHash: metadata.annotations?.[annotations.templateHash] ?? null,

@@ -217,6 +217,8 @@ export type SetView = {
   readonly ownerUid: string | null;
   /** Set if new pods reject clients while authentication is disabled. */
   readonly requiresAuth?: true;
+  /** Set if new pods reject clients without a trusted certificate, also after a return to the saved template. */
+  readonly requiresCertificates?: true;
   /** The UID of the RaftCluster that its pod template was made for. */
   readonly madeForUid: string | null;
   /** The UID of the RaftCluster that its claim template was made for. */
@@ -326,6 +328,8 @@ export type PodView = {
   readonly madeForUid?: string;
   /** Set if the member rejects clients while authentication is disabled. */
   readonly requiresAuth?: true;
+  /** Set if the member rejects clients without a trusted certificate. */
+  readonly requiresCertificates?: true;
   /** The name of an unfinished init container that another program has added to the pod. */
   readonly foreignInitContainer?: string;
   /** When the pod was last scheduled or initialized, or a container started. A crash loop of the member is ignored. */

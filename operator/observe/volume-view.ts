@@ -1,5 +1,6 @@
 /** Extracts the claim and StatefulSet fields that decisions depend on. */
 
+import { hasCertificateArgument } from '../api/client-certificates.ts';
 import { annotations, argoCdProtection, labels, operatorName } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
 import { readRestartRequest } from '../api/restart-request.ts';
@@ -82,6 +83,7 @@ export function setView(set: Stored<StatefulSet>): SetView {
   const claimOwnerUid = claim?.metadata?.annotations?.[annotations.ownerUid];
   const claimClass = claim?.spec?.storageClassName;
   const saved = readSavedTemplate(set.metadata.annotations);
+  const templates = [set.spec?.template ?? {}, ...(saved === null ? [] : [saved.template])];
   return {
     uid: set.metadata.uid,
     resourceVersion: set.metadata.resourceVersion,
@@ -94,6 +96,7 @@ export function setView(set: Stored<StatefulSet>): SetView {
     isObserved: (set.status?.observedGeneration ?? 0) >= (set.metadata.generation ?? 0),
     ownerUid: controllerOf(set.metadata)?.uid ?? null,
     ...(template[annotations.requiresAuth] === 'true' ? { requiresAuth: true } : {}),
+    ...(templates.every(hasCertificateArgument) && { requiresCertificates: true }),
     madeForUid: template[annotations.ownerUid] ?? claimOwnerUid ?? null,
     claimOwnerUid,
     ...(claimClass !== undefined && { claimClass }),

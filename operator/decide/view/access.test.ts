@@ -2,18 +2,23 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../../client/api/status.ts';
 import type { RaftClusterSpecInput } from '../../api/spec.ts';
-import type { AccessView, PoliciesView } from '../../observe/types.ts';
+import type { AccessView, PodView, PoliciesView } from '../../observe/types.ts';
 import { accessRestricted } from '../../status/conditions/access.ts';
 import { statusOf } from '../../status/status-of.ts';
-import { ledSlots, settledOf } from '../../status/testing/healthy.ts';
+import { ledSlots, settledOf, votersSet } from '../../status/testing/healthy.ts';
 import { decide } from '../decide.ts';
 import { type ClusterView, viewOf } from './cluster-view.ts';
+
+type Checks = Pick<PodView, 'requiresAuth' | 'requiresCertificates'>;
 
 type Scene = Partial<Omit<AccessView, 'policies'> & PoliciesView> & {
   readonly spec?: RaftClusterSpecInput;
   /** What the members report; null if none responds. */
   readonly reports?: Partial<ApiStatus> | null;
   readonly hasFormed?: boolean;
+  /** The checks with which the pods, and the StatefulSet's future pods, start. */
+  readonly pods?: Checks;
+  readonly set?: Checks;
 };
 
 const ON = { auth_enabled: true };
@@ -21,16 +26,20 @@ const STANDBY = { auth_enabled: false, following: 'aa' };
 const BOTH = ['Voters', 'Readers'];
 const balancer = { services: { client: { type: 'LoadBalancer' } } } as const;
 const certificates = { tls: { client: { mode: 'OperatorManaged', clientCertificates: 'Required' } } } as const;
+const certified = { pods: { requiresCertificates: true }, set: { requiresCertificates: true } } as const;
+const strict = { pods: { requiresAuth: true }, set: { requiresAuth: true } } as const;
 const declared = { networkPolicy: { clientsFrom: [] } };
 
 function viewIn({ spec = {}, reports = { auth_enabled: false }, hasFormed = true, ...access }: Scene): ClusterView {
-  const { raftUser = null, isExposed = false, ...given } = access;
+  const { raftUser = null, isExposed = false, pods, set, ...given } = access;
   const policies = { hasDefault: false, hasDeclared: false, others: { Voters: null, Readers: null }, ...given };
   const slots = ledSlots().map(({ report, ...slot }) => ({
     ...slot,
+    pod: { ...slot.pod!, ...pods },
     report: reports && report?.kind === 'Answered' ? { ...report, status: { ...report.status, ...reports } } : null,
   }));
-  return viewOf(settledOf(spec, { hasFormed }, { slots, access: { raftUser, isExposed, policies } }));
+  const sets = { Voters: { ...votersSet, ...set }, Readers: null };
+  return viewOf(settledOf(spec, { hasFormed }, { slots, sets, access: { raftUser, isExposed, policies } }));
 }
 
 function check<T>(read: (view: ClusterView) => T, cases: readonly (readonly [Scene, T])[]): void {
@@ -68,7 +77,13 @@ test('a new external Service waits for authentication, and an existing one is ne
       [{ spec: balancer, isExposed: true }, false],
       [{ spec: balancer, reports: STANDBY }, false],
       [{ spec: { ...balancer, ...follow }, reports: null, hasFormed: false }, false],
-      [{ spec: { ...balancer, ...certificates } }, false],
+      [{ spec: { ...balancer, ...certificates }, ...certified }, false],
+      [{ spec: { ...balancer, ...certificates }, set: certified.set }, true],
+      // A failed trial would return to a template without the check.
+      [{ spec: { ...balancer, ...certificates }, pods: certified.pods }, true],
+      [{ spec: { ...balancer, authentication: 'Enabled' }, set: strict.set }, true],
+      [{ spec: { ...balancer, authentication: 'Enabled' }, reports: ON }, false],
+      [{ spec: { ...balancer, authentication: 'Enabled' }, reports: null, ...strict }, false],
       [{ spec: { ...balancer, authentication: 'Disabled' } }, false],
     ],
   );
@@ -82,7 +97,8 @@ test('the default policy exists while anonymous clients can read, and nothing el
       [{ reports: STANDBY }, BOTH],
       [{ reports: null, hasFormed: false }, BOTH],
       [{ reports: ON, hasDefault: true }, []],
-      [{ spec: certificates }, []],
+      [{ spec: certificates, ...certified }, []],
+      [{ spec: certificates, hasDefault: true }, BOTH],
       // Without a leader, only the spec changes anything.
       [{ reports: null }, []],
       [{ reports: null, hasDefault: true }, BOTH],
@@ -109,7 +125,8 @@ test('the status says who can connect', () => {
   };
   check(read, [
     [{ reports: ON }, 'True Authentication'],
-    [{ spec: certificates }, 'True ClientCertificates'],
+    [{ spec: certificates, ...certified }, 'True ClientCertificates'],
+    [{ spec: { ...certificates, authentication: 'Disabled' } }, 'False Open'],
     [{ hasDefault: true }, 'True SameNamespace'],
     [{ hasDeclared: true }, 'True NetworkPolicy'],
     [{ others: { Voters: 'deny', Readers: 'deny' } }, 'True OtherNetworkPolicy'],

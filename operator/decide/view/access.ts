@@ -20,17 +20,20 @@ export function wantedAuthentication(view: ClusterView): WantedAuthentication | 
   return { isEnabled: true, cause: `spec.services.client.type is ${spec.services.client.type}` };
 }
 
-/** Whether the client Service must stay a ClusterIP, because authentication is not on yet. */
+/** Whether the client Service must stay a ClusterIP, because a member still serves anonymous clients. */
 export function withholdsExternalService(view: ClusterView): boolean {
-  if (view.spec.authentication !== undefined || !invitesExternalClients(view)) return false;
-  return !view.observed.access.isExposed && !awaitsSwitchover(view) && isAuthenticationOn(view) !== true;
+  const { spec, observed } = view;
+  if (spec.authentication === 'Disabled' || spec.services.client.type === 'ClusterIP') return false;
+  if (observed.access.isExposed || awaitsSwitchover(view) || enforcesCertificates(view)) return false;
+  if (spec.authentication === 'Enabled' && everyPod(view, 'requiresAuth')) return false;
+  return isAuthenticationOn(view) !== true;
 }
 
 /** The StatefulSets whose pods the policy NAME-default-access selects. If there are none, it must not exist. */
 export function chooseDefaultAccess(view: ClusterView): readonly SetName[] {
   const { spec, observed } = view;
   const { policies } = observed.access;
-  if (policies === null || spec.authentication === 'Disabled' || requiresCertificates(view)) return [];
+  if (policies === null || spec.authentication === 'Disabled' || enforcesCertificates(view)) return [];
   if (spec.networkPolicy !== undefined && policies.hasDeclared) return [];
   const isOn = isAuthenticationOn(view);
   const isUnset = spec.authentication === undefined && spec.networkPolicy === undefined;
@@ -51,8 +54,14 @@ export function isAuthenticationOn({ leader }: ClusterView): boolean | null {
   return reportOfLeader(leader)?.auth_enabled ?? null;
 }
 
-export function requiresCertificates({ spec }: ClusterView): boolean {
-  return spec.tls.client.clientCertificates === 'Required';
+/** An edit of the spec reaches the members only through a rollout, which can wait or fail. */
+export function enforcesCertificates(view: ClusterView): boolean {
+  return view.spec.tls.client.clientCertificates === 'Required' && everyPod(view, 'requiresCertificates');
+}
+
+/** Whether all pods start with this check, including those that the StatefulSets have yet to create. */
+function everyPod({ instances, sets }: ClusterView, check: 'requiresAuth' | 'requiresCertificates'): boolean {
+  return [...instances.map(({ pod }) => pod), ...Object.values(sets)].every((one) => one === null || one[check]);
 }
 
 /** A standby replicates its users and its authentication setting from its source. */
@@ -60,8 +69,8 @@ export function isStandby({ following, replication }: ApiStatus): boolean {
   return following !== undefined || replication?.state === 'AwaitingSource';
 }
 
-function invitesExternalClients(view: ClusterView): boolean {
-  return view.spec.services.client.type !== 'ClusterIP' && !requiresCertificates(view);
+function invitesExternalClients({ spec }: ClusterView): boolean {
+  return spec.services.client.type !== 'ClusterIP' && spec.tls.client.clientCertificates !== 'Required';
 }
 
 function awaitsSwitchover({ spec, status, leader }: ClusterView): boolean {

@@ -1,6 +1,6 @@
 /** AccessRestricted: who can connect to the members now. It describes the objects that exist, not the spec. */
 import { defaultAccessPolicy } from '../../api/names.ts';
-import { isAuthenticationOn, isCoveredByOthers, requiresCertificates } from '../../decide/view/access.ts';
+import { enforcesCertificates, isAuthenticationOn, isCoveredByOthers } from '../../decide/view/access.ts';
 import type { ClusterView } from '../../decide/view/cluster-view.ts';
 import { type Finding, no, unknown, yes } from './finding.ts';
 
@@ -9,7 +9,7 @@ export function accessRestricted({ view }: { readonly view: ClusterView }): Find
   const { policies } = view.observed.access;
   const isOn = isAuthenticationOn(view);
   if (isOn === true) return yes('Authentication', 'Authentication is on: clients must log in.');
-  if (requiresCertificates(view))
+  if (enforcesCertificates(view))
     return yes('ClientCertificates', 'Only clients with a trusted certificate can connect.');
   const restrictedBy = (policy: string, clients: string): string =>
     `Only ${clients} can connect, if the network plugin enforces NetworkPolicy ${policy}.`;

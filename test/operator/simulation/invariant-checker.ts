@@ -218,7 +218,9 @@ export class InvariantChecker {
 
   #wrongDefaultAccess(clusterId: string): string | null {
     const { authentication, networkPolicy } = this.#cluster.spec();
-    const isAnonymous = this.#world.members.rafts.get(clusterId)?.isAuthEnabled !== true;
+    const isAnonymous =
+      this.#world.members.rafts.get(clusterId)?.isAuthEnabled !== true &&
+      !this.#world.store.list('Pod').some((pod) => JSON.stringify(pod).includes('--client-tls-require-client-cert'));
     const isThere = this.#world.store.get('NetworkPolicy', NAMESPACE, `${NAME}-default-access`) !== null;
     if (isThere === (isAnonymous && authentication === undefined && networkPolicy === undefined)) return null;
     return `the steady state ${isThere ? 'has an unwanted' : 'lacks the'} default NetworkPolicy`;
