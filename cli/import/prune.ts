@@ -44,6 +44,12 @@ export async function planPrune({ name, read, survey }: PruneInput, options: Opt
     prefix = own;
     lastEntries.set(entry.key.toString('latin1'), position++);
   }
+  const { toPrefix = '' } = options;
+  if (prefix!.equals(Buffer.from(toPrefix)) && /[\p{L}\p{N}]$/u.test(toPrefix))
+    throw new UserError(
+      `--to-prefix ${printable(toPrefix)} would also prune keys such as '${printable(`${toPrefix}2/a`)}': end it with a separator, such as /`,
+      2,
+    );
   const scope = { key: prefix!, isPrefix: true, excluded: options.exclude ?? [] };
   assertExclusionsApply(scope);
   return { scope, lastEntries };

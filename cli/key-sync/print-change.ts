@@ -26,9 +26,10 @@ export function printChange(change: ListedChange, { json, diff }: Pick<SyncOptio
     });
     return;
   }
+  // People also review a diff in a log, so values always appear as on a terminal, where a trailing space is visible.
   printLines([
     `${label}\t${printable(key)}`,
-    ...(oldValue === null ? [] : [`\t- ${printable(oldValue)}`]),
-    ...(newValue === null ? [] : [`\t+ ${printable(newValue)}`]),
+    ...(oldValue === null ? [] : [`\t- ${printable(oldValue, true)}`]),
+    ...(newValue === null ? [] : [`\t+ ${printable(newValue, true)}`]),
   ]);
 }

@@ -41,5 +41,7 @@ export function startsWith(key: Uint8Array, prefix: Buffer): boolean {
 /** Parses one occurrence of `--exclude`. */
 export function addExclusion(text: string, earlier: readonly string[] = []): readonly string[] {
   if (text === '') throw new InvalidArgumentError('It is empty, and would exclude every key.');
+  if (text.includes('*'))
+    throw new InvalidArgumentError('Wildcards are not supported. Give a key, or the prefix that precedes the *.');
   return [...earlier, text];
 }

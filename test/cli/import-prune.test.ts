@@ -104,3 +104,35 @@ test('an import that a closed pipe stops is a failure, unless it is a dry run', 
     await cluster.client.deletePrefix('piped/');
   }
 });
+
+test('refuses a target prefix that ends inside a name, and would prune its siblings', async () => {
+  for (const key of ['env/qa/a', 'env/qa2/a', 'env/dev/a', 'env/QA_OLD']) await cluster.client.put(key, '1');
+  const before = await contents('env/');
+  const exported = async (prefix: string) => (await cluster.run(['export', prefix])).stdout;
+  const withSlash = await exported('env/dev/');
+  for (const input of ['a: 2\n', '/a: 2\n', withSlash, await exported('env/dev')]) {
+    const { code, stderr } = await prune(input, '--to-prefix=env/qa', '--yes');
+    assert.equal(code, 2, input);
+    assert.match(stderr, /--to-prefix env\/qa .* end it with a separator/);
+  }
+  assert.deepEqual(await contents('env/'), before);
+
+  // Another separator is fine, and so is an export that supplies the slash.
+  assert.equal((await prune('NEW: 1\n', '--to-prefix=env/QA_', '--yes')).code, 0);
+  assert.equal((await prune(withSlash, '--from-prefix=env/dev', '--to-prefix=env/qa', '--yes')).code, 0);
+  assert.deepEqual(Object.keys(await contents('env/')), ['QA_NEW', 'dev/a', 'qa/a', 'qa2/a']);
+});
+
+test('refuses a wildcard in an exclusion, which would protect no key', async () => {
+  await cluster.client.put('glob/keep/a', '1');
+  const { code, stderr } = await prune('b: 1\n', '--to-prefix=glob/', '--exclude=glob/keep/*', '--yes');
+  assert.equal(code, 2);
+  assert.match(stderr, /Wildcards are not supported/);
+  assert.deepEqual(await contents('glob/'), { 'keep/a': '1' });
+});
+
+test('a diff shows invisible differences in a pipe, such as the log of a CI job', async () => {
+  await cluster.client.put('blank/a', 'x ');
+  const { stdout } = await prune('{"a":"x\\u200b"}', '--to-prefix=blank/', '--diff', '--dry-run');
+  assert.equal(stdout, 'overwrite\tblank/a\n\t- "x "\n\t+ "x\\u200b"\n');
+});
