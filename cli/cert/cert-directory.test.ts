@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, promises, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { parse } from 'yaml';
@@ -55,6 +56,37 @@ test('a CA is never replaced', async (t) => {
   const key = read('ca/peer-ca.key');
   await assert.rejects(CertDirectory.init(root, parseMembers(['m1=db']), NOW_MS), /a CA is never replaced/);
   assert.equal(read('ca/peer-ca.key'), key);
+});
+
+test('an init that fails halfway leaves nothing that blocks the next one', async (t) => {
+  await using temporary = await temporaryDirectory();
+  const members = parseMembers(['m1=db']);
+  const rename = t.mock.method(promises, 'rename');
+  syncBuiltinESMExports();
+  t.after(() => {
+    rename.mock.restore();
+    syncBuiltinESMExports();
+  });
+  await CertDirectory.init(join(temporary.path, 'counted'), members, NOW_MS);
+  const count = rename.mock.callCount();
+  rename.mock.mockImplementationOnce(() => Promise.reject(new Error('disk full')), Math.round(count * 1.6));
+  const root = join(temporary.path, 'pki');
+  await assert.rejects(CertDirectory.init(root, members, NOW_MS), /disk full/);
+  assert.deepEqual(readdirSync(root), []);
+});
+
+test('of concurrent inits, one succeeds, and the other leaves no files', async () => {
+  await using temporary = await temporaryDirectory();
+  const root = temporary.path;
+  const results = await Promise.allSettled(
+    ['a=db', 'b=db'].map((member) => CertDirectory.init(root, parseMembers([member]), NOW_MS)),
+  );
+  const errors = results.flatMap((result) => (result.status === 'rejected' ? [String(result.reason)] : []));
+  assert.equal(errors.length, 1);
+  assert.match(errors[0]!, /a CA is never replaced/);
+  assert.deepEqual(readdirSync(root).sort(), ['ca', 'members', 'users']);
+  const { ledger } = await CertDirectory.read(root, NOW_MS);
+  assert.deepEqual(readdirSync(join(root, 'members')), [ledger[0]!.holder.name]);
 });
 
 test('a renewal keeps subjects and addresses, and rewrites no configuration', async (t) => {

@@ -3,16 +3,16 @@
  * certificate that exists can be revoked.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, renameSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { lockDataDirectory } from '../../node/data-directory/directory-lock.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { issueRevocationList } from '../../operator/certificates/issue.ts';
-import { createAtomically } from '../terminal/atomic-files.ts';
+import { createAtomically, withTemporary } from '../terminal/atomic-files.ts';
 import { type Authority, createAuthority, issueTo, readAuthority } from './authority.ts';
 import { clientUrlOf, type Holder, type Member, type User } from './holders.ts';
-import { CA_DIRECTORY, connectionFileOf, directoryOf, LEDGER_FILE } from './layout.ts';
+import { CA_DIRECTORY, connectionFileOf, directoryOf, HOLDER_DIRECTORIES, LEDGER_FILE } from './layout.ts';
 import {
   activeHolders,
   activeMembers,
@@ -50,25 +50,26 @@ export class CertDirectory {
         `${FIRST_ADMIN.name} is the name of the administrator: choose another name for the member`,
         2,
       );
-    const existing = [CA_DIRECTORY, 'members', 'users'].map((name) => join(root, name)).find(existsSync);
-    if (existing !== undefined)
-      throw new UserError(
-        `${existing} already exists, and a CA is never replaced: use quorate cert member or quorate cert renew, or choose another directory`,
-      );
+    assertHasNoCa(root);
     const authorities = await Promise.all(CA_NAMES.map((name) => createAuthority(name, nowMs)));
-    // The rename fails if another command has created the CAs in the meantime.
-    await createAtomically(join(root, CA_DIRECTORY), async (unfinished) => {
-      for (const { name, certificatePem, keyPem } of authorities) {
-        await write(join(unfinished, `${name}-ca.key`), keyPem);
-        await write(join(unfinished, `${name}-ca.crt`), certificatePem);
-      }
-      await write(join(unfinished, LEDGER_FILE), formatLedger([]));
-    });
-    return CertDirectory.change(root, nowMs, async (directory) => {
-      await directory.#issue([...members, FIRST_ADMIN]);
-      await directory.#writeConfigs(members, members);
-      return directory;
-    });
+    // Only this command writes `initial-cluster`, and it refuses to run twice. So it must leave all files or none.
+    const ledger = await createAtomically(join(root, CA_DIRECTORY), (unfinishedCa) =>
+      withTemporary(join(root, 'unfinished'), async (staging) => {
+        for (const { name, certificatePem, keyPem } of authorities) {
+          await write(join(staging, CA_DIRECTORY, `${name}-ca.key`), keyPem);
+          await write(join(staging, CA_DIRECTORY, `${name}-ca.crt`), certificatePem);
+        }
+        const staged = new CertDirectory(staging, authorities, [], nowMs);
+        await staged.#issue([...members, FIRST_ADMIN]);
+        await staged.#writeConfigs(members, members);
+        // Another command may have finished in the meantime. If it does so after this check, the first rename fails.
+        assertHasNoCa(root);
+        for (const name of HOLDER_DIRECTORIES) renameSync(join(staging, name), join(root, name));
+        renameSync(join(staging, CA_DIRECTORY), unfinishedCa);
+        return staged.ledger;
+      }),
+    );
+    return new CertDirectory(root, authorities, ledger, nowMs);
   }
 
   static async read(root: string, nowMs: number): Promise<CertDirectory> {
@@ -187,6 +188,14 @@ export class CertDirectory {
     const connection = { endpoints, ca: 'client-ca.crt', cert: 'client.crt', key: 'client.key' };
     await write(connectionFileOf(this.root, holder), `${JSON.stringify(connection, null, 2)}\n`);
   }
+}
+
+function assertHasNoCa(root: string): void {
+  const existing = [CA_DIRECTORY, ...HOLDER_DIRECTORIES].map((name) => join(root, name)).find(existsSync);
+  if (existing !== undefined)
+    throw new UserError(
+      `${existing} already exists, and a CA is never replaced: use quorate cert member or quorate cert renew, or choose another directory`,
+    );
 }
 
 function caDirectoryIn(root: string): string {

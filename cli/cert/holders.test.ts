@@ -26,6 +26,8 @@ for (const [words, message] of [
   ['a=', /IP address or a host name/],
   ['a=https://10.0.0.1:2379', /IP address or a host name/],
   ['a=10.0.0.256', /IP address or a host name/],
+  ['a=-db', /IP address or a host name/],
+  ['a=*.example.com', /IP address or a host name/],
   ['a=10.0.1', /IP address or a host name/],
   ['a=10.0.0.1/24', /IP address or a host name/],
   ['a=fe80::1%eth0', /IP address or a host name/],
@@ -42,4 +44,9 @@ test("a user's name cannot leave its directory, or be taken for a flag", () => {
   assert.equal(parseUser('ann@example.com', 'user').name, 'ann@example.com');
   for (const name of ['', '..', 'a/b', '-a', 'a b', 'a'.repeat(65)])
     assert.throws(() => parseUser(name, 'user'), /not a valid name/);
+});
+
+test("root cannot be an application's name, because no role would restrict it", () => {
+  assert.throws(() => parseUser('root', 'user'), { message: /pass --admin/, exitCode: 2 });
+  assert.equal(parseUser('root', 'admin').name, 'root');
 });

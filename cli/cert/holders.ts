@@ -22,6 +22,8 @@ const DEFAULT_PORT = 2379;
 const HIGHEST_PORT = 65_535 - 2;
 
 export function parseUser(name: string, kind: User['kind']): User {
+  if (name === 'root' && kind === 'user')
+    throw new UserError('the user root can read and write all keys: choose another name, or pass --admin', 2);
   if (NAME.test(name)) return { kind, name };
   throw new UserError(`'${name}' is not a valid name: use up to 64 letters, digits, "_", ".", "@" and "-"`, 2);
 }
@@ -80,7 +82,7 @@ function normalizeHost(host: string): string | null {
   if (isIP(host) === 4) return host;
   if (isIP(host) === 6) return URL.parse(`https://[${host}]`)?.hostname.slice(1, -1) ?? null;
   const name = host.toLowerCase();
-  const isName = /^[\w-]{1,63}(?:\.[\w-]{1,63})*$/.test(name) && URL.parse(`https://${name}`)?.hostname === name;
+  const isName = /^\w[\w-]{0,62}(?:\.\w[\w-]{0,62})*$/.test(name) && URL.parse(`https://${name}`)?.hostname === name;
   return isName ? name : null;
 }
 
