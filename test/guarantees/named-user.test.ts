@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test, { type TestContext } from 'node:test';
 import { PLACEHOLDER_TOKEN } from '../../client/api/placeholder-token.ts';
+import { tlsFetch } from '../../client/tls.ts';
 import { SimpleTokens } from '../../node/server/auth/user-tokens.ts';
 import { startTestCluster } from '../../node/server/testing/test-cluster.ts';
 import { changeAuth, ENABLE, rootUser } from '../../node/server/testing/test-users.ts';
@@ -54,6 +55,20 @@ for (const mode of ['node', 'etcd'] as const) {
     await expect(PLACEHOLDER_TOKEN, 'Served', ['GET /v1/status']);
     await expect(tokenOf('app'), 'Denied', ADMIN_CALLS);
     await expect(tokenOf('root'), 'Served', ADMIN_CALLS);
+  });
+
+  test(`quorate ${mode}: a token without its scheme, or an empty one, does not fall back to the certificate`, async (t) => {
+    const { member, url, tokenOf } = await start(t, mode);
+    const { tls } = await issueFor(t, 'admin');
+    await changeAuth(member, ENABLE);
+    const statusWith = async (authorization: string): Promise<number> => {
+      const response = await tlsFetch(tls)(`${url}/v1/limits`, { headers: { authorization } });
+      await response.arrayBuffer();
+      return response.status;
+    };
+    // A proxy may forward its own Basic credentials.
+    const headers = [tokenOf('app'), tokenOf('root'), 'Bearer ', 'Basic eDp5'];
+    assert.deepEqual(await Promise.all(headers.map(statusWith)), [403, 200, 401, 200]);
   });
 
   test(`quorate ${mode}: a certificate manages users, roles and alarms if it has the root role`, async (t) => {

@@ -102,8 +102,12 @@ export async function hasAdminToken(
   return token !== null && tokenFile !== null && (await isToken(token, tokenFile, log));
 }
 
+/**
+ * The scheme is optional, as in etcd's gateway. Otherwise a token without it, or `Bearer` with an empty token, would let
+ * the client certificate make the call.
+ */
 export function bearerToken(header: string | undefined): string | null {
-  return /^Bearer +(\S+) *$/i.exec(header ?? '')?.[1] ?? null;
+  return /^(?:Bearer +)?(\S+) *$/i.exec(header ?? '')?.[1] ?? null;
 }
 
 const readsInProgress = new Map<string, Promise<Buffer>>();
