@@ -3,14 +3,17 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
+import { tlsFetch } from '../../client/tls.ts';
 import { parseConfig } from '../config/parse-config.ts';
 import { startHttpServer } from '../http-api/server/http-server.ts';
+import { statusOverHttp } from '../http-api/server/status-over-http.ts';
 import { issueChain, validChains } from '../transport/testing/certificate-cases.ts';
 import { issue, makeCa, makeTlsPaths, writeCrl } from '../transport/testing/certificates.ts';
-import { loadTls } from './tls-files.ts';
+import { clientCredentials, loadTls } from './tls-files.ts';
 
 const ca = await makeCa('root');
 
@@ -138,6 +141,29 @@ for (const side of ['listener', 'caller'] as const) {
     assert.deepEqual([await ask(socket), await ask(await call())], ['closed', 'closed']);
   });
 }
+
+test('a member does not call the client port of a member with a revoked certificate', async (t) => {
+  const [caller, callee] = [await member(t, 'client'), await member(t, 'client')];
+  let requestCount = 0;
+  const server = createServer(callee.tls.material, (_request, response) => {
+    requestCount += 1;
+    response.setHeader('connection', 'close').end('{}');
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => void server.close());
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const fetch = tlsFetch(() => clientCredentials(caller.tls));
+  const statusOf = statusOverHttp(() => caller.tls.requestOptions());
+  await (await fetch(url)).text();
+  await statusOf(url, 60_000);
+  const misnamed = tlsFetch(() => ({ ...clientCredentials(caller.tls), servername: 'other' }));
+  await assert.rejects(misnamed(url), ({ cause }: Error) => /does not match/.test(String(cause)));
+  await writeCrl(caller.crl, ca, [callee.serial]);
+  await caller.tls.poll();
+  await assert.rejects(fetch(url), ({ cause }: Error) => /is revoked/.test(String(cause)));
+  await assert.rejects(statusOf(url, 60_000), /is revoked/);
+  assert.equal(requestCount, 2);
+});
 
 test('a list without a CA, or a missing list, is a configuration error', async (t) => {
   const { certPath, keyPath, caPath } = (await credentials(t)).paths;

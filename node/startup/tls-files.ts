@@ -166,9 +166,9 @@ function naming<T>(flags: { readonly [File in TlsFileError['file']]?: string | u
   }
 }
 
-/** The certificate and trusted CAs that this member uses to call a client port, its own or another member's. */
+/** The TLS options with which this member calls a client port, its own or another member's. */
 export function clientCredentials(clientTls: ReloadingTls): { ca?: string; cert: string; key: string } {
   const { cert, key, ca } = clientTls.material;
-  const own = { cert: cert.toString(), key: key.toString() };
+  const own = { cert: cert.toString(), key: key.toString(), ...clientTls.revocationCheck };
   return ca === undefined ? own : { ...own, ca: ca.toString() };
 }

@@ -14,6 +14,7 @@ import {
   checkServerIdentity,
   connect,
   createServer,
+  type DetailedPeerCertificate,
   type PeerCertificate,
   type SecureContextOptions,
   type Server,
@@ -116,7 +117,20 @@ export class ReloadingTls {
     return {
       ...outgoingTlsOptions(this.#outgoing.#loaded.material),
       ...this.#options,
+      ...this.revocationCheck,
       ...(this.#policy?.verifyServer === false && { rejectUnauthorized: false }),
+    };
+  }
+
+  /** Options that make a new HTTPS connection reject a revoked server. Node skips the check for a resumed session. */
+  get revocationCheck(): Pick<ConnectionOptions, 'checkServerIdentity'> {
+    const revoked = this.#revoked;
+    if (revoked === null) return {};
+    return {
+      checkServerIdentity(host, certificate) {
+        const problem = revoked.problem ?? revoked.findRevoked(chainBelowRoot(certificate));
+        return problem === null ? checkServerIdentity(host, certificate) : new Error(problem);
+      },
     };
   }
 
@@ -260,6 +274,13 @@ export class ReloadingTls {
       `the certificate is for ${names.join(', ') || 'no name'}, but the allowed names are ${allowed.join(', ')}`,
     );
   }
+}
+
+/** No list revokes a root, whose serial number may equal that of a certificate it has issued. */
+function chainBelowRoot(leaf: PeerCertificate): PeerCertificate[] {
+  const issuer = (leaf as Partial<DetailedPeerCertificate>).issuerCertificate;
+  if (issuer === leaf) return [];
+  return issuer === undefined ? [leaf] : [leaf, ...chainBelowRoot(issuer)];
 }
 
 function namesIn(certificate: PeerCertificate): string[] {

@@ -17,7 +17,8 @@ export function statusOverHttp(
   tls: () => Promise<ConnectionOptions> | null,
 ): (clientUrl: string, timeoutMs: number) => Promise<ApiStatus> {
   const httpAgent = new HttpAgent({ keepAlive: true, maxSockets: 1, timeout: 10_000 });
-  const httpsAgent = new HttpsAgent({ keepAlive: true, maxSockets: 1, timeout: 10_000 });
+  // A resumed session would skip the revocation check.
+  const httpsAgent = new HttpsAgent({ keepAlive: true, maxSockets: 1, timeout: 10_000, maxCachedSessions: 0 });
   return async (clientUrl, timeoutMs) => {
     const url = new URL('/v1/status', clientUrl);
     const tlsOptions = await tls();
