@@ -150,14 +150,6 @@ export async function connect(options: ConnectionOptions): Promise<Client> {
   return createClient(await clientOptions(options));
 }
 
-/** Like `connect`, but starts faster. For commands that read no stream, such as a watch or a snapshot. */
-export async function connectBriefly(options: ConnectionOptions): Promise<Client> {
-  const { createClient } = await import('../client/client.ts');
-  const settings = await clientOptions(options);
-  const fetch = settings.fetch ?? (await import('./light-fetch/light-fetch.ts')).lightFetch;
-  return createClient({ ...settings, fetch });
-}
-
 export async function clientOptions(options: ConnectionOptions): Promise<ClientOptions> {
   const { endpoints, timeout: timeoutMs } = options;
   const readCertificates = await certificatesOf(options);

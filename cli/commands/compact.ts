@@ -1,6 +1,6 @@
 /** `quorate compact` */
 import type { Command } from 'commander';
-import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { parsePositive } from '../terminal/values.ts';
 import { warnIfUnknown } from '../unknown-outcome.ts';
@@ -24,7 +24,7 @@ Examples:
 }
 
 async function compact(revision: number, options: ConnectionOptions): Promise<void> {
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const response = await warnIfUnknown(
     'the history may have been compacted: check compacted_revision in quorate status --json',
     (call) => client.compact(revision, call),

@@ -1,7 +1,7 @@
 /** `quorate del` */
 import type { Command } from 'commander';
 import { UserError } from '../../node/text/user-error.ts';
-import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { parseWhole } from '../terminal/values.ts';
@@ -36,7 +36,7 @@ async function del(key: string | undefined, options: Options): Promise<void> {
   if (options.ifRevision !== undefined && (options.prefix || options.all))
     throw new UserError('--if-revision cannot be used with --prefix or --all', 2);
   const { ifRevision, prev } = options;
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const response = await warnIfUnknown('the delete may have been applied: check with quorate get', (call) => {
     if (options.all) return client.deleteAll({ ...call, prev });
     return options.prefix

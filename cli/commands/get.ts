@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
 import { UserError } from '../../node/text/user-error.ts';
-import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines, printValue } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { parsePositive } from '../terminal/values.ts';
@@ -51,7 +51,7 @@ async function get(key: string | undefined, options: Options): Promise<void> {
   if (key === undefined && options.prefix === undefined)
     throw new UserError('specify a key, or use --prefix for all keys', 2);
   if (options.prefix && options.default !== undefined) throw new UserError('--default cannot be used with --prefix', 2);
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   if (options.prefix) return getMany(client, key ?? '', options);
   for (const other of ['keysOnly', 'count', 'limit'] as const) {
     if (options[other] !== undefined) throw new UserError('--keys-only, --count and --limit require --prefix', 2);

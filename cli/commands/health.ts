@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { addConnectionOptions, type ConnectionOptions, connectBriefly, defaultEndpoints } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect, defaultEndpoints } from '../connection.ts';
 import { roleOf } from '../members-view.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 
@@ -25,7 +25,7 @@ Examples:
 
 async function health(options: ConnectionOptions, command: Command): Promise<void> {
   const isChosen = command.getOptionValueSource('endpoints') !== 'default';
-  const client = await connectBriefly(isChosen ? options : { ...options, endpoints: defaultEndpoints.slice(0, 1) });
+  const client = await connect(isChosen ? options : { ...options, endpoints: defaultEndpoints.slice(0, 1) });
   const responses = await Promise.allSettled(client.endpoints.map((endpoint) => probe(client, endpoint)));
   const statuses = responses.flatMap((response) => (response.status === 'fulfilled' ? [response.value] : []));
   const failures = responses.flatMap((response) => (response.status === 'rejected' ? [response.reason as Error] : []));

@@ -1,7 +1,7 @@
 /** `quorate lease` */
 import type { Command } from 'commander';
 import { UserError } from '../../node/text/user-error.ts';
-import { addConnectionOptions, type ConnectionOptions, connect, connectBriefly } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { interruption } from '../interruption.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
@@ -53,7 +53,7 @@ Examples:
 }
 
 async function grant(seconds: number, options: ConnectionOptions & { id?: string }): Promise<void> {
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const { id, ttlSeconds } = await client.grantLease(seconds, { id: options.id });
   if (options.json) return printJson({ id, ttl_seconds: ttlSeconds });
   if (ttlSeconds !== seconds) process.stderr.write(`quorate: the TTL was raised to the minimum of ${ttlSeconds} s\n`);
@@ -91,7 +91,7 @@ async function keepAlive(id: string, options: ConnectionOptions & { once?: true 
 }
 
 async function revoke(id: string, options: ConnectionOptions): Promise<void> {
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const response = await warnIfUnknown('the lease may have been revoked: check with quorate lease status', (call) =>
     client.revokeLease(id, call),
   );
@@ -100,7 +100,7 @@ async function revoke(id: string, options: ConnectionOptions): Promise<void> {
 }
 
 async function status(id: string, options: ConnectionOptions): Promise<void> {
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const lease = await client.lease(id, { keys: true });
   if (options.json) return printJson(lease);
   const keys = [...(lease.keys ?? []), ...(lease.keys_base64 ?? []).map((key) => Buffer.from(key, 'base64'))];
@@ -108,7 +108,7 @@ async function status(id: string, options: ConnectionOptions): Promise<void> {
 }
 
 async function list(options: ConnectionOptions): Promise<void> {
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const leases = await client.leases();
   if (options.json) return printJson(leases);
   printLines(

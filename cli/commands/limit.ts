@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { ApiLimitedPrefix } from '../../client/api/quotas.ts';
 import { UserError } from '../../node/text/user-error.ts';
-import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines, printOutcome } from '../terminal/output.ts';
 import { formatBytes, renderTable } from '../terminal/table.ts';
 import { parsePositive, parseSizeBytes } from '../terminal/values.ts';
@@ -45,18 +45,18 @@ async function set(prefix: string, options: LimitOptions): Promise<void> {
     ...(bytes === undefined ? {} : { bytes }),
     ...(writesPerSecond === undefined ? {} : { writes_per_second: writesPerSecond }),
   };
-  await (await connectBriefly(options)).setLimit(prefix, limits);
+  await (await connect(options)).setLimit(prefix, limits);
   printOutcome(options, { prefix, ...limits }, `set the quota of '${prefix}'`);
 }
 
 async function list(options: ConnectionOptions): Promise<void> {
-  const limits = await (await connectBriefly(options)).limits();
+  const limits = await (await connect(options)).limits();
   if (options.json) printJson(limits);
   else printLines(renderTable(['PREFIX', 'KEYS', 'BYTES', 'WRITES/S'], limits.map(rowOf)));
 }
 
 async function remove(prefix: string, options: ConnectionOptions): Promise<void> {
-  if (!(await (await connectBriefly(options)).removeLimit(prefix))) throw new UserError(`'${prefix}' has no quota`);
+  if (!(await (await connect(options)).removeLimit(prefix))) throw new UserError(`'${prefix}' has no quota`);
   printOutcome(options, { prefix }, `removed the quota of '${prefix}'`);
 }
 

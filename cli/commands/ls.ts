@@ -1,7 +1,7 @@
 /** `quorate ls` */
 import type { Command } from 'commander';
 import { jsonField } from '../../client/bytes.ts';
-import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printOutcome } from '../terminal/output.ts';
 
 /** A directory that fills the rest of a page is skipped, so larger pages would mostly be discarded. */
@@ -25,7 +25,7 @@ Examples:
 }
 
 async function list(prefix: string, options: ConnectionOptions): Promise<void> {
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   let from: Buffer | undefined;
   let revision: number | undefined;
   for (let hasMore = true; hasMore; ) {

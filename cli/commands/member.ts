@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import type { JoinProgress } from '../../client/cluster/join.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { UserError } from '../../node/text/user-error.ts';
-import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { memberId, nameOf } from '../terminal/members.ts';
 import { Progress, printJson, printLines, printWarning } from '../terminal/output.ts';
 import { renderTable } from '../terminal/table.ts';
@@ -60,7 +60,7 @@ Examples:
 }
 
 async function list(options: ConnectionOptions): Promise<void> {
-  const cluster = await (await connectBriefly(options)).cluster();
+  const cluster = await (await connect(options)).cluster();
   if (options.json) return printJson(cluster);
   const rows = cluster.members.map(({ id, name, role, peer_address, client_url }) => [
     id,
@@ -74,7 +74,7 @@ async function list(options: ConnectionOptions): Promise<void> {
 
 async function add(url: string, options: AddOptions): Promise<void> {
   const { joinCluster } = await import('../../client/cluster/join.ts');
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const newMember = client.at(url);
   const { name } = await newMember.status().catch((error: unknown) => {
     if (!(error instanceof QuorateError) || error.code !== 'unreachable') throw error;
@@ -111,7 +111,7 @@ function describe(name: string, progress: JoinProgress): string {
 }
 
 async function promote(member: string, options: ConnectionOptions): Promise<void> {
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const cluster = await client.cluster();
   const id = memberId(cluster, member);
   const response = await warnIfUnknown(MAY_HAVE_CHANGED, (call) =>
@@ -122,7 +122,7 @@ async function promote(member: string, options: ConnectionOptions): Promise<void
 }
 
 async function remove(member: string, options: ConnectionOptions): Promise<void> {
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const cluster = await client.cluster();
   const id = memberId(cluster, member);
   const response = await warnIfUnknown(MAY_HAVE_CHANGED, (call) =>
@@ -133,7 +133,7 @@ async function remove(member: string, options: ConnectionOptions): Promise<void>
 }
 
 async function replaceVoters(members: readonly string[], options: ConnectionOptions): Promise<void> {
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const cluster = await client.cluster();
   const voters = members.map((member) => memberId(cluster, member));
   const response = await warnIfUnknown(MAY_HAVE_CHANGED, (call) =>

@@ -2,7 +2,7 @@
 import { existsSync, fstatSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { UserError } from '../../node/text/user-error.ts';
-import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { readInput } from '../terminal/input.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
@@ -46,7 +46,7 @@ async function put(key: string, value: string | undefined, options: Options): Pr
   const bytes = value === undefined || value === '-' ? await readValue() : value;
   if (value?.startsWith('@') && existsSync(value.slice(1)))
     printWarning(`the value is the text '${value}'; to store the file, use quorate put KEY < ${value.slice(1)}`);
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const { lease, ttl: ttlSeconds, ifRevision, ifAbsent, prev } = options;
   const { revision, previous } = await warnIfUnknown('the key may have been written: check with quorate get', (call) =>
     client.put(key, bytes, {

@@ -1,7 +1,7 @@
 /** `quorate status` */
 import type { Command } from 'commander';
 import { certificateWarnings } from '../certificate-warnings.ts';
-import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import {
   type MemberView,
   statusHeaders,
@@ -39,7 +39,7 @@ Examples:
 
 async function status(options: StatusOptions, command: Command): Promise<void> {
   const areEndpointsGuessed = command.getOptionValueSource('endpoints') === 'default';
-  const views = await viewMembers(await connectBriefly(options), areEndpointsGuessed);
+  const views = await viewMembers(await connect(options), areEndpointsGuessed);
   // Scripts rely on `endpoint` being a string.
   if (options.json) printJson(views.map((view) => ({ ...view, endpoint: view.endpoint ?? '' })));
   else printTable(views, options);

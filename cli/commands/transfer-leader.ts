@@ -1,6 +1,6 @@
 /** `quorate transfer-leader` */
 import type { Command } from 'commander';
-import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { memberId, nameOf } from '../terminal/members.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 
@@ -20,7 +20,7 @@ Examples:
 }
 
 async function transferLeader(to: string | undefined, options: ConnectionOptions): Promise<void> {
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const cluster = await client.cluster();
   const response = await client.transferLeader(to === undefined ? {} : { to: memberId(cluster, to) });
   if (options.json) printJson(response);

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import type { ApiTxn } from '../../client/api/keys.ts';
 import type { TxnResponse, TxnResult } from '../../client/keys/transaction.ts';
 import { UserError } from '../../node/text/user-error.ts';
-import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { readDocument } from '../terminal/input.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
@@ -51,7 +51,7 @@ async function txn(file: string | undefined, options: ConnectionOptions): Promis
       `the transaction is not JSON: ${(error as Error).message.replaceAll('\n', ' ')}; see quorate txn --help`,
     );
   }
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const response = await warnIfUnknown(
     'the transaction may have been applied: check its keys with quorate get',
     (call) => client.txn(transaction, call),

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { QuorateError } from '../../client/errors.ts';
 import { VERSION } from '../../node/process/version.ts';
-import { addConnectionOptions, type ConnectionOptions, connectBriefly } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 
 /** The timeout for the cluster's version. It is short because there may be no cluster. */
@@ -23,7 +23,7 @@ Examples:
 }
 
 async function version(options: ConnectionOptions): Promise<void> {
-  const client = await connectBriefly(options);
+  const client = await connect(options);
   const member = await client.version().then(
     ({ quorate }) => ({ quorate }),
     (error: unknown) => {

@@ -1,23 +1,19 @@
-/** Whether a command loads `fetch` can be seen only in a new process. */
+/** A command uses the global `fetch`, which only a new process can configure. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { run } from './testing/program.ts';
 
-const LIST_MODULES = "process.on('exit', () => console.error(process.moduleLoadList.join()))";
 const closedUrl = `http://127.0.0.1:${await freePorts(1)}`;
 
 async function runAt(endpoints: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
-  const { code, stdout, stderr } = await run([...args, `--endpoints=${endpoints}`, '--timeout=30s'], {
-    env: { ...env, NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(LIST_MODULES)}` },
-  });
+  const { code, stdout, stderr } = await run([...args, `--endpoints=${endpoints}`, '--timeout=30s'], { env });
   assert.equal(code, 0, stderr);
-  return { output: stdout.trim(), isFetchLoaded: stderr.includes('deps/undici') };
+  return stdout.trim();
 }
 
 async function listen(t: TestContext, handle: RequestListener) {
@@ -27,24 +23,12 @@ async function listen(t: TestContext, handle: RequestListener) {
   return { server, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
 }
 
-test('put and get do not load fetch, even to fail over', async (t) => {
-  const { url } = await startTestApi(t);
-  assert.equal((await runAt(url, ['put', 'a', 'one'])).isFetchLoaded, false);
-  assert.deepEqual(await runAt(`${closedUrl},${url}`, ['get', 'a']), { output: 'one', isFetchLoaded: false });
-});
-
-test('a large upload and an HTTPS endpoint use fetch', async (t) => {
-  const { url } = await startTestApi(t);
-  assert.equal((await runAt(url, ['put', 'a', 'x'.repeat(4096)])).isFetchLoaded, true);
-  assert.equal((await runAt(`${closedUrl.replace('http', 'https')},${url}`, ['get', 'a'])).isFetchLoaded, true);
-});
-
 test('a write with a compressed response is sent once', async (t) => {
   let revision = 0;
   const { url } = await listen(t, (_, response) => {
     response.writeHead(200, { 'content-encoding': 'gzip' }).end(gzipSync(JSON.stringify({ revision: ++revision })));
   });
-  assert.deepEqual(await runAt(url, ['put', 'a', 'one']), { output: 'revision 1', isFetchLoaded: true });
+  assert.equal(await runAt(url, ['put', 'a', 'one']), 'revision 1');
 });
 
 test('a command uses the proxy that Node.js is configured with', async (t) => {
@@ -54,7 +38,7 @@ test('a command uses the proxy that Node.js is configured with', async (t) => {
     server.emit('connection', socket);
   });
   const env = { NODE_USE_ENV_PROXY: '1', http_proxy: url, no_proxy: '', NO_PROXY: '' };
-  assert.equal((await runAt(closedUrl, ['put', 'a', 'one'], env)).output, 'revision 7');
+  assert.equal(await runAt(closedUrl, ['put', 'a', 'one'], env), 'revision 7');
 });
 
 test('a command uses the fetch of a preloaded module, such as a tracer or a request signer', async (t) => {
