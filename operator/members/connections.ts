@@ -5,9 +5,8 @@
 import { lookup as lookupByDns } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
-import { Agent } from 'undici';
+import { Agent, type RequestInit, fetch as undiciFetch } from 'undici';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
-import { type BasicFetch, basicFetch } from './basic-fetch.ts';
 
 export type Fetch = typeof globalThis.fetch;
 
@@ -26,8 +25,8 @@ export class MemberConnections {
   readonly #lookup: LookupFunction;
   readonly #plain: Agent;
   /** Connections with TLS, by the key of the RaftCluster and the name of the pod. */
-  readonly #secured = new Map<string, { readonly tls: MemberTls; readonly agent: Agent; readonly fetch: BasicFetch }>();
-  readonly #plainFetch: BasicFetch;
+  readonly #secured = new Map<string, { readonly tls: MemberTls; readonly agent: Agent; readonly fetch: Fetch }>();
+  readonly #plainFetch: Fetch;
 
   constructor(addressOf: (host: string) => string | null) {
     this.#lookup = (host, options, callback) => {
@@ -37,14 +36,14 @@ export class MemberConnections {
       else callback(null, address, familyOf(address));
     };
     this.#plain = this.#agent({});
-    this.#plainFetch = basicFetch(this.#plain);
+    this.#plainFetch = fetchThrough(this.#plain);
   }
 
   /**
    * @param cluster the key of the RaftCluster, as passed to `forget`
    * @param tls the TLS credentials; null for plain HTTP
    */
-  fetchFor(cluster: string, pod: string, tls: MemberTls | null): BasicFetch {
+  fetchFor(cluster: string, pod: string, tls: MemberTls | null): Fetch {
     if (tls === null) return this.#plainFetch;
     const key = `${cluster}/${pod}`;
     const known = this.#secured.get(key);
@@ -52,7 +51,7 @@ export class MemberConnections {
     // The certificates were rotated. close() lets requests over the old connections finish.
     void known?.agent.close();
     const agent = this.#agent(tls);
-    const fetch = basicFetch(agent);
+    const fetch = fetchThrough(agent);
     this.#secured.set(key, { tls, agent, fetch });
     return fetch;
   }
@@ -76,6 +75,11 @@ export class MemberConnections {
       keepAliveMaxTimeout: KEEP_ALIVE_MS,
     });
   }
+}
+
+function fetchThrough(dispatcher: Agent): Fetch {
+  // Node's types and undici's both declare fetch, and TypeScript treats the declarations as incompatible.
+  return ((url: string, init: RequestInit) => undiciFetch(url, { ...init, dispatcher })) as unknown as Fetch;
 }
 
 function familyOf(address: string): 4 | 6 {

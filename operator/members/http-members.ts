@@ -4,9 +4,8 @@ import type { ApiTransfer } from '../../client/api/membership.ts';
 import { Client } from '../../client/client.ts';
 import type { QuorateError } from '../../client/errors.ts';
 import { podHost, ports } from '../api/names.ts';
-import type { BasicFetch } from './basic-fetch.ts';
 import { httpUsers } from './http-users.ts';
-import { podFetch } from './pod-fetch.ts';
+import { podFetch, type Send } from './pod-fetch.ts';
 import type { Members } from './types.ts';
 
 export type HttpMembersOptions = {
@@ -17,7 +16,7 @@ export type HttpMembersOptions = {
   readonly token: string | null;
   /** The key of the members' preStop hook. */
   readonly prestopKey: string;
-  readonly fetch: BasicFetch;
+  readonly fetch: Send;
   /** Extra time added to each deadline for a caller that is far from the members; defaults to 0. */
   readonly distanceMs?: number;
 };

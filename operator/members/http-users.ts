@@ -5,9 +5,8 @@ import { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { AuthApi } from '../../client/gateway/auth-api.ts';
 import type { ClientOptions } from '../../client/options.ts';
-import type { BasicFetch } from './basic-fetch.ts';
 import type { Fetch } from './connections.ts';
-import { CALL_LIMITS, type PodLimits, podFetch, USER_LIST_LIMITS } from './pod-fetch.ts';
+import { CALL_LIMITS, type PodLimits, podFetch, type Send, USER_LIST_LIMITS } from './pod-fetch.ts';
 import { type Permission, type PrefixLimit, ROOT, type StoredUsers, type UserChange, type Users } from './users.ts';
 
 /** The number of users or roles that are read concurrently. */
@@ -19,7 +18,7 @@ const permTypes = { Read: 'READ', Write: 'WRITE', ReadWrite: 'READWRITE' } as co
 type PermissionMessage = { readonly permType?: string; readonly key: string; readonly range_end?: string };
 
 /** Run one operation at a time. Each gets new limits, but they share the clients, which remember a working member. */
-export function httpUsers(options: Omit<ClientOptions, 'fetch'> & { readonly fetch?: BasicFetch | undefined }): Users {
+export function httpUsers(options: Omit<ClientOptions, 'fetch'> & { readonly fetch?: Send | undefined }): Users {
   let limitedFetch: Fetch;
   const users = connect({ ...options, fetch: (url, init) => limitedFetch(url, init) });
   const within = (limits: PodLimits): Users => {

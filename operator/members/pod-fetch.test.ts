@@ -4,12 +4,10 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, describe, type TestContext, test } from 'node:test';
 import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
-import { Agent } from 'undici';
 import { describeConnectionFailure } from '../../client/calls/connection-errors.ts';
 import { causedBy } from '../../test/harness/caused-by.ts';
 import { archiverHealth } from '../backups/controller/archiver-health.ts';
-import { type BasicFetch, basicFetch } from './basic-fetch.ts';
-import type { Fetch } from './connections.ts';
+import { type Fetch, MemberConnections } from './connections.ts';
 import { httpMembers } from './http-members.ts';
 import { CALL_LIMITS, podFetch } from './pod-fetch.ts';
 
@@ -20,7 +18,7 @@ async function serve(t: TestContext, listener: RequestListener): Promise<string>
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-const membersWith = (fetch: BasicFetch) =>
+const membersWith = (fetch: Fetch) =>
   httpMembers({ peerServiceName: 'db-peers', namespace: 'ns', scheme: 'http', token: null, prestopKey: '', fetch });
 const read = async (send: Fetch, url: string): Promise<string> => (await send(url)).text();
 
@@ -32,14 +30,15 @@ const COMPRESSORS = {
   'gzip, br': (text: string) => brotliCompressSync(gzipSync(text)),
 };
 
-const agent = new Agent();
-after(() => agent.destroy());
+const connections = new MemberConnections(() => null);
+const pooledFetch = connections.fetchFor('ns/db', 'db-0', null);
+after(() => connections.close());
 
 // The operator calls members with the first. The plugin and the archiver's probe use the second.
-describe('with basicFetch', () => testRequests(basicFetch(agent)));
-describe('with a full fetch', () => testRequests(fetch));
+describe('with the pool of connections', () => testRequests(pooledFetch));
+describe('with the global fetch', () => testRequests(fetch));
 
-function testRequests(fetch: BasicFetch): void {
+function testRequests(fetch: Fetch): void {
   test('a redirect is not followed', async (t) => {
     const url = await serve(t, (request, response) =>
       request.url === '/' ? response.writeHead(307, { location: '/elsewhere' }).end() : response.end(),
@@ -137,13 +136,22 @@ function testRequests(fetch: BasicFetch): void {
 
 test('a request asks for an uncompressed response', async (t) => {
   const url = await serve(t, (request, response) => response.end(request.headers['accept-encoding']));
-  assert.equal(await read(podFetch(basicFetch(agent)), url), 'identity');
+  assert.equal(await read(podFetch(pooledFetch), url), 'identity');
 });
 
-test('an abort does not wait for the connection', async () => {
-  const caller = new AbortController();
-  const neverConnects = new Agent({ connect: () => caller.abort(new Error('canceled')) });
-  await assert.rejects(podFetch(basicFetch(neverConnects))('http://127.0.0.1', { signal: caller.signal }), /canceled/);
+test('an abort while connecting fails only its own request', async (t) => {
+  const url = (await serve(t, (_, response) => response.end('ok'))).replace('127.0.0.1', 'db-0.test');
+  for (const schedule of [(abort: () => void) => abort(), queueMicrotask, process.nextTick, setImmediate]) {
+    const caller = new AbortController();
+    const pool = new MemberConnections(() => {
+      schedule(() => caller.abort(new Error('canceled')));
+      return '127.0.0.1';
+    });
+    t.after(() => pool.close());
+    const send = podFetch(pool.fetchFor('ns/db', 'db-0', null));
+    await assert.rejects(send(url, { signal: caller.signal }), /canceled/);
+    assert.equal(await read(send, url), 'ok');
+  }
 });
 
 test('requests to every port of a member, and to the archiver, are limited', async () => {
@@ -169,9 +177,4 @@ test('more permissions than a cluster can store are read, and again by later ope
     ),
   ).users(['db-0']);
   for (let reads = 0; reads < 3; reads++) assert.equal((await users.read('')).roles.get('a')?.length, perm.length);
-});
-
-test('a request has the default headers of fetch', async (t) => {
-  const url = await serve(t, ({ headers }, response) => response.end(`${headers['user-agent']} ${headers.accept}`));
-  assert.equal(await read(podFetch(basicFetch(agent)), url), 'undici */*');
 });

@@ -4,8 +4,10 @@
  */
 import { json, text } from 'node:stream/consumers';
 import { ACCEPTS_CACHE_OPTION } from '../../client/calls/caching.ts';
-import type { BasicFetch, BasicResponse } from './basic-fetch.ts';
 import type { Fetch } from './connections.ts';
+
+/** The part of `fetch` that reaches a pod. */
+export type Send = (url: string, init: RequestInit) => Promise<Response>;
 
 export type PodLimits = {
   /** The size of the responses after decompression, plus an estimate of the memory that parsing them takes. */
@@ -24,7 +26,7 @@ export const USER_LIST_LIMITS: PodLimits = { maxDecodedBytes: 48 * MIB, deadline
  * Returns a fetch for one operation. All of its requests share the limits, because a pod can also multiply requests, for
  * example by listing more users.
  */
-export function podFetch(fetch: BasicFetch, { maxDecodedBytes, deadlineMs }: PodLimits = CALL_LIMITS): Fetch {
+export function podFetch(fetch: Send, { maxDecodedBytes, deadlineMs }: PodLimits = CALL_LIMITS): Fetch {
   const endMs = performance.now() + deadlineMs;
   let decodedBytes = 0;
   const checkLimits = (): void => {
@@ -40,7 +42,9 @@ export function podFetch(fetch: BasicFetch, { maxDecodedBytes, deadlineMs }: Pod
     checkLimits();
     const deadline = startDeadline(endMs, init?.signal);
     try {
-      const options: RequestInit = { ...init, signal: deadline.signal, redirect: 'error' };
+      const headers = new Headers(init?.headers);
+      headers.set('accept-encoding', 'identity'); // a service mesh may still compress
+      const options = { ...init, headers, signal: deadline.signal, redirect: 'error', cache: 'no-store' } as const;
       const response = await fetch(url instanceof Request ? url.url : url.toString(), options);
       return toResponse(response, readChunks(response, count, deadline), deadline);
     } catch (error) {
@@ -63,7 +67,8 @@ function startDeadline(endMs: number, callerSignal: RequestInit['signal']): Dead
   };
   const abort = (reason?: unknown): void => {
     clear();
-    controller.abort(reason);
+    // undici throws an uncaught assertion error if a signal aborts during the call of `fetch`, as in a host lookup.
+    queueMicrotask(() => controller.abort(reason));
   };
   const forwardAbort = (): void => abort(callerSignal?.reason);
   const timer = setTimeout(() => abort(timedOut()), Math.max(0, Math.ceil(endMs - performance.now()))).unref();
@@ -76,7 +81,7 @@ function timedOut(): Error {
 }
 
 async function* readChunks(
-  { body }: BasicResponse,
+  { body }: Response,
   count: (chunk: Uint8Array, offsetBytes: number) => void,
   deadline: Deadline,
 ): AsyncGenerator<Uint8Array> {
@@ -92,12 +97,8 @@ async function* readChunks(
   }
 }
 
-/** The part of a `Response` that the probes and the client's unary calls use. A real one needs a web stream. */
-function toResponse(
-  { status, headers }: BasicResponse,
-  chunks: AsyncGenerator<Uint8Array>,
-  deadline: Deadline,
-): Response {
+/** The part of a `Response` that the probes and the client's unary calls use. */
+function toResponse({ status, headers }: Response, chunks: AsyncGenerator<Uint8Array>, deadline: Deadline): Response {
   return {
     status,
     ok: status >= 200 && status < 300,
