@@ -8,8 +8,8 @@ import { once } from 'node:events';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { pipeline } from 'node:stream/promises';
+import { isExemptFromProxy } from '../../node/runtime/proxy/choose-proxy.ts';
 import { directFetch } from '../../node/runtime/proxy/direct-fetch.ts';
-import { isExemptFromProxy } from '../../node/runtime/proxy/no-proxy.ts';
 import {
   explainFileError,
   explainRequestError,

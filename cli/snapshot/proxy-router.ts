@@ -1,8 +1,8 @@
 /** Applies the proxy variables to one download. Each redirect may take another route. */
 import http from 'node:http';
 import { Agent, type Dispatcher, fetch, getGlobalDispatcher, type RequestInit } from 'undici';
-import { isExemptFromProxy } from '../../node/runtime/proxy/no-proxy.ts';
-import { PROXY_URL_ADVICE, readFirstVariable } from '../../node/runtime/proxy/variables.ts';
+import { chooseProxy } from '../../node/runtime/proxy/choose-proxy.ts';
+import { PROXY_URL_ADVICE } from '../../node/runtime/proxy/variables.ts';
 import { RequestError } from '../../node/runtime/request-error.ts';
 
 export class ProxyRouter {
@@ -29,17 +29,12 @@ export class ProxyRouter {
   }
 
   #route(url: URL): Dispatcher {
-    const proxy = chooseProxy(url);
+    const preferred = url.protocol === 'https:' ? ['https_proxy', 'HTTPS_PROXY'] : [];
+    const proxy = chooseProxy(url, [...preferred, 'http_proxy', 'HTTP_PROXY']);
     if (proxy !== null) this.#proxied ??= createProxyDispatcher();
     this.#lastProxy = proxy;
     return proxy === null ? this.#direct : this.#proxied!;
   }
-}
-
-function chooseProxy(url: URL): string | null {
-  if (isExemptFromProxy(url)) return null;
-  const preferred = url.protocol === 'https:' ? ['https_proxy', 'HTTPS_PROXY'] : [];
-  return readFirstVariable(...preferred, 'http_proxy', 'HTTP_PROXY');
 }
 
 /**

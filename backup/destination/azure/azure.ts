@@ -18,7 +18,7 @@ import {
   StoreUnavailable,
 } from '../types.ts';
 import { IdleTimeout } from './idle-timeout.ts';
-import { chooseProxy, readProxy } from './proxy.ts';
+import { proxyFor, readProxy } from './proxy.ts';
 
 export type AzureOptions = {
   readonly container: ContainerClient;
@@ -193,7 +193,7 @@ function toBackupError(error: unknown, address: string): BackupError {
   if (code === 'BlobArchived' || code === 'BlobBeingRehydrated') return new ObjectOffline(address, options);
   const [what] = error.message.split('\n');
   const detail = findAdvice(error) ?? code;
-  const proxy = request === undefined ? null : chooseProxy(request.url);
+  const proxy = request === undefined ? null : proxyFor(request.url);
   const message = describeFailedRequest(`${address}: ${what} (${detail})`, proxy, status);
   // No status means a network error.
   const isRetryable = status === undefined || status === 408 || status === 429 || status >= 500;

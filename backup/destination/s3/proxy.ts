@@ -1,6 +1,6 @@
 /** Sends each request of the SDK directly or through the proxy. Credential providers use the same handler. */
 import { S3Client } from '@aws-sdk/client-s3';
-import { isExemptFromProxy } from '../../../node/runtime/proxy/no-proxy.ts';
+import { chooseProxy, isExemptFromProxy } from '../../../node/runtime/proxy/choose-proxy.ts';
 import { hasProxyVariable, PROXY_URL_ADVICE, readFirstVariable } from '../../../node/runtime/proxy/variables.ts';
 
 type Handler = S3Client['config']['requestHandler'];
@@ -24,7 +24,9 @@ export function createProxyHandler(timeouts: Timeouts): Pick<Handler, 'handle'> 
   const handlers = new Map<string | null, Handler>();
   return {
     async handle(request: Target, options) {
-      const proxy = chooseProxy(request);
+      const chosen = chooseProxy(urlOf(request), variablesFor(request.protocol));
+      // Node's agents ignore any other kind of proxy.
+      const proxy = /^https?:\/\//.test(chosen ?? '') ? chosen : null;
       const handler = handlers.get(proxy) ?? createHandler(proxy, timeouts);
       handlers.set(proxy, handler);
       try {
@@ -48,7 +50,7 @@ export function proxyOf(error: Error & { readonly $response?: object }): string 
 /** For the network error of a direct request: the proxy variable that was ignored, and what to do. */
 export function ignoredProxyOf(error: Error): string | null {
   const target = directTargets.get(error);
-  if (target === undefined || isExempt(target)) return null;
+  if (target === undefined || isExemptFromProxy(urlOf(target))) return null;
   const isSet = (name: string): boolean => Boolean(process.env[name]);
   const own = variablesFor(target.protocol);
   const unusable = own.find(isSet);
@@ -59,19 +61,12 @@ export function ignoredProxyOf(error: Error): string | null {
   return other === undefined ? null : `${other} was ignored: set ${own[1]} for an ${target.protocol} endpoint`;
 }
 
-function chooseProxy(target: Target): string | null {
-  const proxy = readFirstVariable(...variablesFor(target.protocol));
-  // Node's agents ignore any other kind of proxy.
-  if (proxy === null || !/^https?:\/\//.test(proxy)) return null;
-  return isExempt(target) ? null : proxy;
-}
-
 function variablesFor(protocol: string): readonly [string, string] {
   return protocol === 'https:' ? ['https_proxy', 'HTTPS_PROXY'] : ['http_proxy', 'HTTP_PROXY'];
 }
 
-function isExempt({ protocol, hostname, port }: Target): boolean {
-  return isExemptFromProxy(new URL(`${protocol}//${hostname}:${port ?? ''}`));
+function urlOf({ protocol, hostname, port }: Target): URL {
+  return new URL(`${protocol}//${hostname}:${port ?? ''}`);
 }
 
 function createHandler(proxy: string | null, timeouts: Timeouts): Handler {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isExemptFromProxy } from './no-proxy.ts';
+import { chooseProxy } from './choose-proxy.ts';
 
 const CASES: readonly (readonly [noProxy: string, exempt: readonly string[], proxied: readonly string[]])[] = [
   ['*', ['corp.example', '10.0.0.9', '[fd00::9]'], []],
@@ -19,8 +19,19 @@ const CASES: readonly (readonly [noProxy: string, exempt: readonly string[], pro
 ];
 
 for (const [noProxy, exempt, proxied] of CASES) {
-  test(`NO_PROXY=${noProxy}`, () => {
-    const found = [...exempt, ...proxied].filter((host) => isExemptFromProxy(new URL(`https://${host}`), noProxy));
+  test(`NO_PROXY=${noProxy}`, (t) => {
+    t.mock.property(process, 'env', { NO_PROXY: noProxy, HTTPS_PROXY: 'http://proxy' });
+    const found = [...exempt, ...proxied].filter(
+      (host) => chooseProxy(new URL(`https://${host}`), ['HTTPS_PROXY']) === null,
+    );
     assert.deepEqual(found, exempt);
   });
 }
+
+test("only the caller's variables count, in the caller's order", (t) => {
+  t.mock.property(process, 'env', { A: '', B: 'http://b', C: 'http://c', no_proxy: 'other', NO_PROXY: 'host' });
+  const url = new URL('https://host');
+  assert.equal(chooseProxy(url, ['A', 'C', 'B']), 'http://c');
+  assert.equal(chooseProxy(url, ['A']), null);
+  assert.equal(chooseProxy(url, ['B'], ['NO_PROXY', 'no_proxy']), null);
+});

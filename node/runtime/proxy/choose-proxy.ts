@@ -1,18 +1,30 @@
-/** Evaluates `NO_PROXY`. Node.js and the SDKs each support only some of the forms that curl and Go accept. */
+/** Chooses the route of a request. Node.js and the SDKs each support only some of curl's and Go's forms of `NO_PROXY`. */
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { readFirstVariable } from './variables.ts';
 
 /**
- * Whether the list exempts a URL. Its entries are `*`, domains with their subdomains, IP addresses, CIDR ranges and
+ * The proxy for a URL, or null for a direct connection. In each list of variables, the first that is set counts.
+ * The lists differ by caller, because each follows the tool that users compare it with.
+ */
+export function chooseProxy(
+  url: URL,
+  variables: readonly string[],
+  noProxyVariables?: readonly string[],
+): string | null {
+  return isExemptFromProxy(url, noProxyVariables) ? null : readFirstVariable(...variables);
+}
+
+/**
+ * Whether `NO_PROXY` exempts a URL. Its entries are `*`, domains with their subdomains, IP addresses, CIDR ranges and
  * ranges such as `10.0.0.1-10.0.0.9`, each with an optional port. Host names are not resolved.
  */
-export function isExemptFromProxy(
-  url: URL,
-  noProxy: string | null = readFirstVariable('no_proxy', 'NO_PROXY'),
-): boolean {
+export function isExemptFromProxy(url: URL, variables: readonly string[] = ['no_proxy', 'NO_PROXY']): boolean {
   const host = bareHost(url.hostname);
   const port = url.port || (url.protocol === 'https:' ? '443' : '80');
-  const entries = noProxy?.toLowerCase().match(/[^\s,]+/g) ?? [];
+  const entries =
+    readFirstVariable(...variables)
+      ?.toLowerCase()
+      .match(/[^\s,]+/g) ?? [];
   return entries.some((entry) => {
     const pattern = bareHost(isIPv6(entry) ? entry : entry.replace(new RegExp(`:${port}$`), ''));
     return pattern === '*' || matchesDomain(host, pattern) || (isIP(host) !== 0 && matchesAddress(host, pattern));
