@@ -141,7 +141,9 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   // The rest of node/ assembles the parts.
   'node/': { allowed: ['node/', 'client/'] },
   'operator/api/': { allowed: [] },
-  'operator/kube/': { allowed: ['node/runtime/', 'client/tls-options.ts'] },
+  'operator/kube/': {
+    allowed: ['node/runtime/', 'node/process/atomic-files.ts', 'node/text/utf8.ts', 'client/tls-options.ts'],
+  },
   'operator/certificates/': { allowed: [] },
   'operator/resources/': {
     allowed: [

@@ -4,12 +4,12 @@
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync, renameSync } from 'node:fs';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { lockDataDirectory } from '../../node/data-directory/directory-lock.ts';
+import { createAtomically, withTemporary, writeAtomically } from '../../node/process/atomic-files.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { issueRevocationList } from '../../operator/certificates/issue.ts';
-import { createAtomically, withTemporary } from '../terminal/atomic-files.ts';
 import { type Authority, createAuthority, issueTo, readAuthority } from './authority.ts';
 import { clientUrlOf, type Holder, type Member, type User } from './holders.ts';
 import { CA_DIRECTORY, connectionFileOf, directoryOf, HOLDER_DIRECTORIES, LEDGER_FILE } from './layout.ts';
@@ -208,5 +208,5 @@ function caDirectoryIn(root: string): string {
 /** Only the owner can read the file and its directory. */
 async function write(file: string, content: string): Promise<void> {
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-  await createAtomically(file, (unfinished) => writeFile(unfinished, content, { mode: 0o600, flush: true }));
+  await writeAtomically(file, content, 0o600);
 }

@@ -4,11 +4,11 @@
  */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { open, readFile, stat, writeFile } from 'node:fs/promises';
+import { open, readFile, stat } from 'node:fs/promises';
 import * as z from 'zod';
+import { createAtomically, writeAtomically } from '../../node/process/atomic-files.ts';
 import { syncFile } from '../../node/process/sync-file.ts';
 import { UserError } from '../../node/text/user-error.ts';
-import { createAtomically } from '../terminal/atomic-files.ts';
 import { verifyNativeSnapshot } from './verify.ts';
 
 const MAX_RECORD_BYTES = 64 << 10;
@@ -49,7 +49,7 @@ export async function createOnce(
     // The file gets its name last, so that no crash leaves it incomplete or without its record.
     await sync(unfinished);
     const text = JSON.stringify({ request_sha256, snapshot_hash, report } satisfies SourceRecord);
-    await createAtomically(recordFile, (path) => writeFile(path, text, { mode: 0o600, flush: true }));
+    await writeAtomically(recordFile, text, 0o600);
     return { isNew: true, report };
   });
 }

@@ -1,8 +1,9 @@
 /** Runs a whole cluster on this machine until Ctrl-C. */
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { etcdDataProblem } from '../../node/config/etcd/data-layout.ts';
 import type { DirectoryLock } from '../../node/data-directory/directory-lock.ts';
+import { writeAtomically } from '../../node/process/atomic-files.ts';
 import { chooseDirectoryRemedy } from '../../node/text/directory-remedy.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { findPortProblem, reserveFreePorts } from './free-ports.ts';
@@ -44,7 +45,7 @@ export async function up(options: UpOptions): Promise<number> {
   try {
     if (needsGitignore) writeFileSync(join(dataDir, '.gitignore'), '*\n');
     await assertPortsFree(members, recorded === null);
-    writeAtomically(recordFile, recordOf(plan));
+    await writeAtomically(recordFile, recordOf(plan));
     const npmScript = process.env['npm_lifecycle_event'] ?? '';
     const cluster = new LocalCluster(dataDir, members, {
       browserHosts: options.browserHosts,
@@ -63,15 +64,6 @@ async function choosePlan(options: UpOptions, recorded: string | null): Promise<
   const { port, ...withoutPort } = options;
   const plan = decidePlan(port === 0 ? withoutPort : options, recorded, options.dataDir);
   return port === 0 && recorded === null ? { ...plan, firstPort: await reserveFreePorts(2 * plan.memberCount) } : plan;
-}
-
-/**
- * Writes a file atomically. A partially written `cluster.json`, after a crash or on a full disk, would prevent every
- * later start.
- */
-function writeAtomically(file: string, text: string): void {
-  writeFileSync(`${file}.new`, text, { flush: true });
-  renameSync(`${file}.new`, file);
 }
 
 async function lockDirectory(dataDir: string, hasData: boolean): Promise<DirectoryLock> {

@@ -1,10 +1,9 @@
 /** `kubectl quorate report` */
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import type { Command } from 'commander';
-import { createAtomically } from '../../cli/terminal/atomic-files.ts';
 import { printJson, printLines } from '../../cli/terminal/output.ts';
 import { parsePositive } from '../../cli/terminal/values.ts';
+import { writeAtomically } from '../../node/process/atomic-files.ts';
 import { VERSION } from '../../node/process/version.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { openKubernetes } from '../access/kubernetes.ts';
@@ -50,7 +49,7 @@ async function report(name: string | undefined, options: Options): Promise<void>
         const collected = await collect({ kubernetes, cluster, access, tailLines, signal });
         const about = { path: 'about.txt', content: aboutText(cluster.metadata, time, collected) };
         const content = await archive(directory, [...collected.files, about], time);
-        await createAtomically(file, (unfinished) => writeFile(unfinished, content, { mode: 0o600 }));
+        await writeAtomically(file, content, 0o600);
         warn(collected.missing.map((one) => `not included: ${one}`));
         if (options.output === 'json') printJson({ file, missing: collected.missing });
         else printLines([`${file}: ${collected.files.length + 1} files`]);

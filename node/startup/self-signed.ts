@@ -1,6 +1,6 @@
 /** Creates the self-signed certificate of etcd's `--auto-tls` and `--peer-auto-tls`. */
 import 'reflect-metadata'; // @peculiar/x509 throws unless this is imported first
-import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { dirname } from 'node:path';
 import {
@@ -11,6 +11,7 @@ import {
   X509CertificateGenerator,
 } from '@peculiar/x509';
 import type { TlsSettings } from '../config/listeners.ts';
+import { writeAtomically } from '../process/atomic-files.ts';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 const YEAR_MS = 365 * 24 * 60 * 60_000;
@@ -37,12 +38,11 @@ export async function createSelfSigned(
   const key = PemConverter.encode(await crypto.subtle.exportKey('pkcs8', keys.privateKey), PemConverter.PrivateKeyTag);
   // Write the certificate last, so that a crash never leaves a certificate and a key that do not match.
   await rm(certFile, { force: true });
-  await writeAtomically(keyFile, key, 0o600);
-  await writeAtomically(certFile, certificate.toString('pem'), 0o644);
+  await writePem(keyFile, key, 0o600);
+  await writePem(certFile, certificate.toString('pem'), 0o644);
 }
 
-async function writeAtomically(path: string, pem: string, mode: number): Promise<void> {
+async function writePem(path: string, pem: string, mode: number): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  await writeFile(`${path}.tmp`, `${pem}\n`, { mode, flush: true });
-  await rename(`${path}.tmp`, path);
+  await writeAtomically(path, `${pem}\n`, mode);
 }

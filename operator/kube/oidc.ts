@@ -3,12 +3,13 @@
  * string instead of a URL), omits the client secret, and does not save the new tokens.
  */
 import { constants } from 'node:fs';
-import { access, readFile, realpath, rename, stat, writeFile } from 'node:fs/promises';
+import { access, readFile, realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
 import * as openid from 'openid-client';
 import { Agent, fetch } from 'undici';
 import { parseDocument } from 'yaml';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
+import { writeAtomically } from '../../node/process/atomic-files.ts';
 
 type OidcConfig = Readonly<Record<string, string | undefined>>;
 type Tokens = { readonly 'id-token': string; readonly 'refresh-token': string };
@@ -90,10 +91,7 @@ async function save({ file, name }: KubeconfigUser, tokens: Tokens): Promise<voi
   const place = ['users', index, 'user', 'auth-provider', 'config'];
   if (!document.hasIn(place)) return;
   for (const [key, token] of Object.entries(tokens)) document.setIn([...place, key], token);
-  const temporary = `${target}.${process.pid}.tmp`;
-  const { mode } = await stat(target);
-  await writeFile(temporary, document.toString({ lineWidth: 0 }), { mode, flush: true });
-  await rename(temporary, target);
+  await writeAtomically(target, document.toString({ lineWidth: 0 }), (await stat(target)).mode);
 }
 
 /** Adds the OAuth error code, such as `invalid_grant`, or the network error behind "fetch failed". */

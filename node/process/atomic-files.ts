@@ -4,14 +4,19 @@
  */
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import { access, mkdir, constants as mode, open, rename } from 'node:fs/promises';
+import { access, mkdir, constants as mode, open, rename, writeFile } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { dirname, resolve } from 'node:path';
-import { syncFile } from '../../node/process/sync-file.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../text/user-error.ts';
+import { syncFile } from './sync-file.ts';
+
+/** Creates or replaces a file. After a crash, it has either the old or the new content. */
+export function writeAtomically(path: string, content: string | Uint8Array, permissions = 0o666): Promise<void> {
+  return createAtomically(path, (unfinished) => writeFile(unfinished, content, { mode: permissions, flush: true }));
+}
 
 /**
- * @param path the path to create, which must not exist; the result is durable once the call succeeds
+ * @param path the path to create; the result is durable once the call succeeds
  * @param make a function that creates the file or directory at the temporary path
  */
 export async function createAtomically<T>(path: string, make: (unfinished: string) => Promise<T>): Promise<T> {
