@@ -1,8 +1,7 @@
 /** A CA, and the certificates that it issues to members and users. */
 import { X509Certificate } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { UserError } from '../../node/text/user-error.ts';
-import { checked, privateKeyIn } from '../../node/transport/pem-files.ts';
+import { checked, privateKeyIn, readPem } from '../../node/transport/pem-files.ts';
 import {
   issueAdminCertificate,
   issueCa,
@@ -27,9 +26,9 @@ export async function createAuthority(name: CaName, nowMs: number): Promise<Auth
 }
 
 /** @throws TlsFileError */
-export async function readAuthority(name: CaName, certificateFile: string, keyFile: string): Promise<Authority> {
-  const certificatePem = await readFile(certificateFile, 'utf8');
-  const keyPem = await readFile(keyFile, 'utf8');
+export function readAuthority(name: CaName, certificateFile: string, keyFile: string): Authority {
+  const certificatePem = readPem('ca', certificateFile);
+  const keyPem = readPem('key', keyFile);
   const certificate = checked('ca', certificateFile, () => new X509Certificate(certificatePem));
   checked('key', keyFile, () => {
     if (!certificate.checkPrivateKey(privateKeyIn(Buffer.from(keyPem))))

@@ -4,12 +4,13 @@
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync, renameSync } from 'node:fs';
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { lockDataDirectory } from '../../node/data-directory/directory-lock.ts';
 import { createAtomically, withTemporary, writeAtomically } from '../../node/process/atomic-files.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { issueRevocationList } from '../../operator/certificates/issue.ts';
+import { readDocument } from '../terminal/input.ts';
 import { type Authority, createAuthority, issueTo, readAuthority } from './authority.ts';
 import { clientUrlOf, type Holder, type Member, type User } from './holders.ts';
 import { CA_DIRECTORY, connectionFileOf, directoryOf, HOLDER_DIRECTORIES, LEDGER_FILE } from './layout.ts';
@@ -74,10 +75,8 @@ export class CertDirectory {
 
   static async read(root: string, nowMs: number): Promise<CertDirectory> {
     const inCa = (name: string): string => join(caDirectoryIn(root), name);
-    const ledger = parseLedger(await readFile(inCa(LEDGER_FILE), 'utf8'), inCa(LEDGER_FILE));
-    const authorities = await Promise.all(
-      CA_NAMES.map((name) => readAuthority(name, inCa(`${name}-ca.crt`), inCa(`${name}-ca.key`))),
-    );
+    const ledger = parseLedger(await readDocument(inCa(LEDGER_FILE)), inCa(LEDGER_FILE));
+    const authorities = CA_NAMES.map((name) => readAuthority(name, inCa(`${name}-ca.crt`), inCa(`${name}-ca.key`)));
     return new CertDirectory(root, authorities, ledger, nowMs);
   }
 

@@ -53,7 +53,7 @@ test('a mistake is reported with its position', async () => {
     ['[{"key":"YQ==","value":"YQ=="}]', /entry 1: 'flags' is missing.* add "flags": 0/],
     ['[{"Key":"a","Flags":0,"Value":"YQ=="}]', /entry 1: .*Consul's HTTP API.*key: \.Key/],
     [`${ITEMS}"text"`, /expected an object/],
-    [Buffer.from('\n\n{"key":"a","value":"grüße"}', 'latin1'), /f, line 3: the text is not valid UTF-8/],
+    [Buffer.from('\n\n{"key":"a","value":"grüße"}', 'latin1'), /f, line 3: the input is not UTF-8/],
     [EXPORT.replace(':1,', ':2,'), /newer version/],
     [`${EXPORT.split('\n')[0]}\n${EXPORT}`, /line 2: .* the previous one is truncated/],
   ];

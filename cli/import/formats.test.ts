@@ -149,7 +149,9 @@ test('ambiguous and unsupported input is rejected with its cause', async () => {
     ['key,value\na,1\n', /unknown format.*put KEY < FILE/],
     ['app/color\ngreen\n', /etcdctl get -w json/],
     ['[section]\na=1', /import reads/],
-    [gzipSync('{}'), /gzip: decompress/],
+    [gzipSync('{}'), /not UTF-8.*decompress/],
+    [Buffer.from('A=1', 'utf16le'), /line 1: the input is not UTF-8/],
+    ['A=1\nB=\0', /line 2: the input is not UTF-8/],
     [Buffer.alloc(32), /snapshot restore/],
   ];
   for (const [input, message] of mistakes) await assert.rejects(read(input), message, String(input));

@@ -43,7 +43,7 @@ export async function openEntries(
   };
   const readText = () => decodeText(readChunks(), name);
   // The comments of a .properties file can have any encoding.
-  const readLossyText = () => decodeText(readChunks(), name, 'Replace');
+  const readLossyText = () => decodeText(readChunks(), name, { isLossy: true });
   const format =
     chosen ?? (await detectFormat(PROPERTIES_FILE_NAME.test(name) ? readLossyText : readText, input, collect));
   if (format === 'entries') return (warn = () => {}) => readEntries(readRecords(readText(), name), name, warn);

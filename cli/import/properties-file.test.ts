@@ -61,8 +61,8 @@ test('only comments can have another encoding', async () => {
   for (const options of [named, { format: 'properties' }] as const)
     assert.deepEqual(await read(commented, options), ['a=ü', 'b=\ufffd']);
   for (const pair of ['a=caf\xe9', 'caf\xe9=1', 'a=1\\\n# caf\xe9\n'])
-    await assert.rejects(read(bytes(`# \xe9\n${pair}`), named), /line 2: the text is not valid UTF-8/);
-  await assert.rejects(read(bytes('{"a":"\xe9"}'), named), /not valid UTF-8/);
+    await assert.rejects(read(bytes(`# \xe9\n${pair}`), named), /line 2: the input is not UTF-8/);
+  await assert.rejects(read(bytes('{"a":"\xe9"}'), named), /not UTF-8/);
   assert.deepEqual(await read('a=\ufffd', named), ['a=\ufffd']);
 });
 

@@ -4,7 +4,7 @@ import { UserError } from '../../node/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Entry, Warn } from './entry.ts';
 import { Problems } from './problems.ts';
-import { countNewlines } from './text.ts';
+import { countNewlines, encodingError } from './text.ts';
 
 /** Spring Boot separates the settings of its profiles with this comment. */
 const DOCUMENT_SEPARATOR = /^[#!]---\s*$/;
@@ -38,8 +38,7 @@ export function parsePropertiesFile(text: string, name: string, warn: Warn, hasI
       problems.abort(new UserError(`${name}, ${position}: a second document begins: import each one separately`));
     // The value may be a secret, so the messages omit it.
     const subject = `${name}, ${position}: '${printable(pair.key)}'`;
-    if (hasInvalidBytes && typedText.includes('\ufffd'))
-      problems.abort(new UserError(`${name}, ${position}: the text is not valid UTF-8: save it as UTF-8`));
+    if (hasInvalidBytes && typedText.includes('\ufffd')) problems.abort(encodingError(name, position));
     const bareText = joinedText.replace(VALID_ESCAPE, '_');
     const mistake = findMistake(pair, bareText, entries.get(pair.key));
     if (mistake !== null) problems.add(`${subject} ${mistake}`);

@@ -1,65 +1,59 @@
-/** Decodes the input as editors and shells save it: UTF-8 or UTF-16, with any line endings. */
+/** Decodes the input as a stream, and names the line of an encoding error. */
 import { UserError } from '../../node/text/user-error.ts';
-
-type InvalidUtf8 = 'Reject' | 'Replace';
-
-const COMPRESSION_MAGIC = { gzip: '1f8b', zip: '504b0304', zstd: '28b52ffd', xz: 'fd377a58' };
+import {
+  type DocumentDecoder,
+  type DocumentOptions,
+  documentDecoder,
+  encodingOf,
+  NotUtf8,
+} from '../../node/text/utf8.ts';
 
 /**
  * Yields text whose lines end with `\n`.
  * @param name the name of the input, for error messages
- * @param invalidUtf8 `Replace` yields U+FFFD for invalid bytes
  */
 export async function* decodeText(
   chunks: AsyncIterable<Buffer>,
   name: string,
-  invalidUtf8: InvalidUtf8 = 'Reject',
+  options?: DocumentOptions,
 ): AsyncGenerator<string> {
-  let decoder: TextDecoder | undefined;
+  let document: { readonly encoding: string; readonly decode: DocumentDecoder } | undefined;
   let line = 1;
   let followsReturn = false;
-  for await (const chunk of chunks) {
-    decoder ??= chooseDecoder(chunk, name, invalidUtf8);
+  const next = (chunk: Buffer, isLast: boolean): string => {
+    document ??= { encoding: encodingOf(chunk), decode: documentDecoder(chunk, name, options) };
     let raw: string;
     try {
-      raw = decoder.decode(chunk, { stream: true });
-    } catch {
+      raw = document.decode(chunk, isLast);
+    } catch (error) {
+      if (!(error instanceof NotUtf8)) throw error;
+      if (isLast)
+        throw new UserError(
+          `${name}, line ${line}: the last character is incomplete; the file is truncated or not UTF-8`,
+        );
       // The chunk may begin within a character, so its first bytes do not count as the error.
-      line += countNewlines(/^\ufffd*([^\ufffd]*)/.exec(new TextDecoder(decoder.encoding).decode(chunk))![1]!);
-      throw new UserError(
-        `${name}, line ${line}: the text is not valid ${decoder.encoding.toUpperCase()}: save it as UTF-8`,
-      );
+      const [valid] = new TextDecoder(document.encoding)
+        .decode(chunk)
+        .replace(/^\ufffd+/, '')
+        .split(/[\0\ufffd]/, 1);
+      throw encodingError(name, `line ${line + countNewlines(valid!)}`);
     }
-    if (raw === '') continue;
     const text = (followsReturn ? raw.replace(/^\n/, '') : raw).replace(/\r\n?/g, '\n');
-    followsReturn = raw.endsWith('\r');
+    if (raw !== '') followsReturn = raw.endsWith('\r');
     line += countNewlines(text);
-    yield text;
-  }
-  try {
-    const rest = decoder?.decode();
-    if (rest) yield rest;
-  } catch {
-    throw new UserError(`${name}, line ${line}: the last character is incomplete; the file is truncated or not UTF-8`);
-  }
+    return text;
+  };
+  for await (const chunk of chunks) yield next(chunk, false);
+  yield next(Buffer.alloc(0), true);
+}
+
+export function encodingError(name: string, position: string): UserError {
+  return new UserError(
+    `${name}, ${position}: the input is not UTF-8: convert it to UTF-8, or decompress it. ` +
+      'For a snapshot, use quorate snapshot restore. To store a file as one value, use quorate put KEY < FILE',
+  );
 }
 
 export function countNewlines(text: string): number {
   return text.split('\n').length - 1;
-}
-
-function chooseDecoder(head: Buffer, name: string, invalidUtf8: InvalidUtf8): TextDecoder {
-  const magic = head.toString('hex', 0, 4);
-  const restoreAdvice = 'For a snapshot, use quorate snapshot restore';
-  const [compression] = Object.entries(COMPRESSION_MAGIC).find(([, start]) => magic.startsWith(start)) ?? [];
-  if (compression !== undefined)
-    throw new UserError(`${name} is compressed with ${compression}: decompress it first. ${restoreAdvice}`);
-  // The formats begin with an ASCII character, so UTF-16 is recognizable even without a byte order mark.
-  const encoding = /^(?:ff|..00)/.test(magic) ? 'utf-16le' : /^(?:fe|00)/.test(magic) ? 'utf-16be' : 'utf-8';
-  if (new TextDecoder(encoding).decode(head).includes('\0')) {
-    throw new UserError(
-      `${name} is not UTF-8 or UTF-16 text. ${restoreAdvice}. To store a file as one value, use quorate put KEY < FILE`,
-    );
-  }
-  return new TextDecoder(encoding, { fatal: encoding !== 'utf-8' || invalidUtf8 === 'Reject' });
 }

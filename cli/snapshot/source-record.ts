@@ -4,11 +4,12 @@
  */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { open, readFile, stat } from 'node:fs/promises';
+import { open, stat } from 'node:fs/promises';
 import * as z from 'zod';
 import { createAtomically, writeAtomically } from '../../node/process/atomic-files.ts';
 import { syncFile } from '../../node/process/sync-file.ts';
 import { UserError } from '../../node/text/user-error.ts';
+import { readDocument } from '../terminal/input.ts';
 import { verifyNativeSnapshot } from './verify.ts';
 
 const MAX_RECORD_BYTES = 64 << 10;
@@ -62,7 +63,7 @@ function inTheWay(file: string, why: string): UserError {
 async function readRecord(file: string): Promise<SourceRecord | null> {
   try {
     if ((await stat(file)).size > MAX_RECORD_BYTES) return null;
-    return schema.parse(JSON.parse(await readFile(file, 'utf8')));
+    return schema.parse(JSON.parse(await readDocument(file)));
   } catch {
     return null;
   }

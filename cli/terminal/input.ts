@@ -19,7 +19,7 @@ export async function readDocument(file: string): Promise<string> {
   try {
     return documentText(await readInput(file), file === '-' ? 'standard input' : file);
   } catch (error) {
-    throw error instanceof NotUtf8 ? new UserError(`${error.message}: save it as UTF-8`) : error;
+    throw error instanceof NotUtf8 ? new UserError(error.message) : error;
   }
 }
 

@@ -1,11 +1,12 @@
 /** Runs a whole cluster on this machine until Ctrl-C. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { etcdDataProblem } from '../../node/config/etcd/data-layout.ts';
 import type { DirectoryLock } from '../../node/data-directory/directory-lock.ts';
 import { writeAtomically } from '../../node/process/atomic-files.ts';
 import { chooseDirectoryRemedy } from '../../node/text/directory-remedy.ts';
 import { UserError } from '../../node/text/user-error.ts';
+import { readDocument } from '../terminal/input.ts';
 import { findPortProblem, reserveFreePorts } from './free-ports.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { decidePlan, OTHER_PORTS_REMEDY, type Plan, type PlannedMember, plannedMembers, recordOf } from './plan.ts';
@@ -26,7 +27,7 @@ export type UpOptions = {
 export async function up(options: UpOptions): Promise<number> {
   const { dataDir } = options;
   const recordFile = join(dataDir, 'cluster.json');
-  const recorded = existsSync(recordFile) ? readFileSync(recordFile, 'utf8') : null;
+  const recorded = existsSync(recordFile) ? await readDocument(recordFile) : null;
   const etcdProblem = recorded === null ? etcdDataProblem(dataDir) : null;
   if (etcdProblem !== null) throw new UserError(etcdProblem);
   const plan = await choosePlan(options, recorded);

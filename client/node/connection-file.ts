@@ -1,6 +1,6 @@
 /** Reads a connection file: JSON that names a cluster's endpoints, its CA and a client's credentials. */
-import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { readText } from './read-text.ts';
 
 /** All paths are absolute. */
 export type ConnectionFile = {
@@ -67,8 +67,7 @@ export function readConnectionFile(file: string): ConnectionFile {
 function readFields(file: string): Readonly<Record<string, unknown>> {
   let fields: unknown;
   try {
-    // Unlike `toString`, the decoder removes a byte order mark.
-    fields = JSON.parse(new TextDecoder().decode(readFileSync(file)));
+    fields = JSON.parse(readText(file));
   } catch (error) {
     if (!(error instanceof SyntaxError)) {
       const { code = '', message } = error as NodeJS.ErrnoException;

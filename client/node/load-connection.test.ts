@@ -57,6 +57,14 @@ test('a password or a token is read for each login', () => {
   assert.deepEqual([user, (password as () => string)(), (token as () => string)()], ['app', 'new', 'new']);
 });
 
+test('a password file can be UTF-16, and invalid bytes are never replaced', () => {
+  const file = write('user.json', { endpoints, user: 'app', 'password-file': 'secret' });
+  writeFileSync(join(directory, 'secret'), '\ufeffgr\xfcn\r\n', 'utf16le');
+  assert.equal((loadConnection(file).password as () => string)(), 'gr\xfcn');
+  writeFileSync(join(directory, 'secret'), 'gr\xfcn', 'latin1');
+  assert.throws(() => loadConnection(file), /secret is not UTF-8/);
+});
+
 for (const [content, message] of [
   ['a-password', /bad\.json: it is not JSON: use UTF-8, [a-z ]*$/],
   ['{\n"endpoints": [],\n}', /not JSON \(line 3 column 1\)/],

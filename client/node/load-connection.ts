@@ -1,10 +1,10 @@
 /** Turns a connection file into the options of a client. */
-import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import type { ClientOptions } from '../options.ts';
 import type { ClientTls } from '../tls.ts';
 import { ConnectionFileError, readConnectionFile } from './connection-file.ts';
 import { nodeFetch } from './node-fetch.ts';
+import { NotUtf8, readText } from './read-text.ts';
 
 export type Connection = Pick<ClientOptions, 'endpoints' | 'fetch' | 'user' | 'password' | 'token'>;
 
@@ -18,10 +18,10 @@ export type Connection = Pick<ClientOptions, 'endpoints' | 'fetch' | 'user' | 'p
  */
 export function loadConnection(file: string): Connection {
   const { endpoints, ca, cert, key, user, passwordFile, tokenFile } = readConnectionFile(file);
-  const readTls = (): ClientTls => ({ ca: ca && read(ca), cert: cert && read(cert), key: key && read(key) });
-  const password = passwordFile === undefined ? undefined : () => read(passwordFile).replace(/\r?\n$/, '');
+  const readTls = (): ClientTls => ({ ca: readPem(ca), cert: readPem(cert), key: readPem(key) });
+  const password = passwordFile === undefined ? undefined : () => readText(passwordFile).replace(/\r?\n$/, '');
   // A member's token file can hold several tokens, with the newest first.
-  const token = tokenFile === undefined ? undefined : () => read(tokenFile).split('\n')[0]!.trim();
+  const token = tokenFile === undefined ? undefined : () => readText(tokenFile).split('\n')[0]!.trim();
   try {
     // A bad file would later look like an unreachable member.
     createSecureContext(readTls());
@@ -30,12 +30,14 @@ export function loadConnection(file: string): Connection {
   } catch (error) {
     const { message, syscall } = error as NodeJS.ErrnoException;
     const why =
-      syscall === undefined ? `"cert" and "key" must be a certificate and its key, in PEM (${message})` : message;
+      syscall === undefined && !(error instanceof NotUtf8)
+        ? `"cert" and "key" must be a certificate and its key, in PEM (${message})`
+        : message;
     throw new ConnectionFileError(file, why, error);
   }
   return { endpoints, fetch: nodeFetch(readTls), user, password, token };
 }
 
-function read(file: string): string {
-  return new TextDecoder().decode(readFileSync(file));
+function readPem(file: string | undefined): string | undefined {
+  return file && readText(file, false);
 }

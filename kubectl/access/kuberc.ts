@@ -2,6 +2,7 @@
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseAllDocuments } from 'yaml';
+import { documentText } from '../../node/text/utf8.ts';
 import type { PluginPolicy } from '../../operator/kube/exec-credential.ts';
 
 type Preference = {
@@ -32,7 +33,7 @@ export function kubercPolicy(env: NodeJS.ProcessEnv): PluginPolicy {
 
 function readPreference(file: string): Preference {
   try {
-    const documents = parseAllDocuments(readFileSync(file, 'utf8')).map((document) => {
+    const documents = parseAllDocuments(documentText(readFileSync(file), 'it')).map((document) => {
       const [error] = document.errors;
       if (error !== undefined) throw error;
       return document.toJS() as Preference | null;

@@ -4,7 +4,7 @@
  */
 
 import { parseAllDocuments } from 'yaml';
-import { readInput } from '../../cli/terminal/input.ts';
+import { readDocument } from '../../cli/terminal/input.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import { mergePatch } from '../../operator/actions/merge-patch.ts';
 import { apiVersion, kind } from '../../operator/api/types.ts';
@@ -30,7 +30,7 @@ export type Manifest = {
 
 /** Reads the single RaftCluster in a file, which may also contain other objects. @throws UserError */
 export async function readManifest(file: string): Promise<Manifest> {
-  const documents = parseAllDocuments(decodeManifest(await readInput(file)));
+  const documents = parseAllDocuments(await readDocument(file));
   const problem = documents.flatMap(({ errors }) => errors)[0];
   if (problem !== undefined) throw new UserError(`${file}: ${problem.message}`);
   const objects = documents.flatMap((document) => itemsOf(document.toJS() as Fields | null));
@@ -50,13 +50,6 @@ export async function readManifest(file: string): Promise<Manifest> {
   };
   if (!metadata?.name) throw new UserError(`${file}: the RaftCluster has no metadata.name`);
   return { name: metadata.name, namespace: metadata.namespace ?? null, spec: spec ?? {}, rest };
-}
-
-/** Decodes text like kubectl: PowerShell writes UTF-16 with a byte order mark. */
-function decodeManifest(bytes: Buffer): string {
-  const mark = bytes.subarray(0, 2).toString('hex');
-  const encoding = mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8';
-  return new TextDecoder(encoding).decode(bytes);
 }
 
 function itemsOf(object: Fields | null): readonly (Fields | null)[] {

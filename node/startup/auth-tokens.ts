@@ -10,6 +10,7 @@ import { RekeyingTokens } from '../server/auth/rekeying-tokens.ts';
 import { SimpleTokens, type Tokens } from '../server/auth/user-tokens.ts';
 import type { LocalMember } from '../server/member.ts';
 import { reasonOf } from '../text/file-error-reason.ts';
+import { pemText } from '../transport/pem-certificates.ts';
 import { privateKeyIn } from '../transport/pem-files.ts';
 
 type JwtSetting = Extract<AuthTokenSetting, { kind: 'Jwt' }>;
@@ -44,7 +45,8 @@ function secretOf({ privateKeyFile, signMethod }: JwtSetting): KeyObject {
 }
 
 /** Reads a public key, or extracts it from a certificate. */
-function readPublicKey(content: Buffer): KeyObject {
+function readPublicKey(file: Buffer): KeyObject {
+  const content = pemText(file);
   // Node would derive the public key from a private one, but a verify-only member must not hold the private key.
   if (content.includes('PRIVATE KEY-----')) throw new Error('it contains a private key');
   try {

@@ -19,7 +19,7 @@ test('a document decodes to the same text regardless of encoding and line ending
 });
 
 test('invalid text is rejected', () => {
-  const refused = { message: 'the file is not UTF-8' };
+  const refused = { message: 'the file is not UTF-8: convert it to UTF-8' };
   assert.throws(() => decodeUtf8(Buffer.from('Gr\u00fc\u00dfe', 'latin1'), 'the file'), refused);
   for (const bytes of [
     Buffer.from('Gr\u00fc\u00dfe', 'latin1'),

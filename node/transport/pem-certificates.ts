@@ -3,14 +3,24 @@
  * as where two files were concatenated without a newline, and silently ignores the rest.
  */
 import { X509Certificate } from 'node:crypto';
+import { decodeDocument } from '../text/utf8.ts';
 
 type PemCertificate = { readonly pem: string; readonly certificate: X509Certificate };
 
 const BEGIN = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----/g;
 
+/** Text outside the blocks, such as the attributes that OpenSSL exports from PKCS #12, can have any encoding. */
+export function pemText(file: Buffer): string {
+  try {
+    return decodeDocument(file, 'it', { isLossy: true });
+  } catch (cause) {
+    throw new Error('it is not UTF-8: convert it to PEM in UTF-8', { cause });
+  }
+}
+
 /** @throws Error with a sentence that explains why the file's certificates are unusable */
 export function certificatesIn(file: Buffer): readonly [PemCertificate, ...PemCertificate[]] {
-  const text = file.toString('latin1');
+  const text = pemText(file);
   const [first, ...others] = [...text.matchAll(BEGIN)].map(({ index, 1: label }) => {
     const end = `-----END ${label}-----`;
     const pem = text.slice(index, text.indexOf(end, index) + end.length);

@@ -8,7 +8,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { createSecureContext, getCACertificates, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
 import { reasonOf } from '../text/file-error-reason.ts';
-import { certificatesIn, joined, trusted } from './pem-certificates.ts';
+import { certificatesIn, joined, pemText, trusted } from './pem-certificates.ts';
 import { TrustedCas } from './x509/verify-chain.ts';
 
 export type TlsPaths = {
@@ -97,7 +97,7 @@ function parseMaterial(paths: TlsPaths, contents: readonly Buffer[], options: Se
     if (!chain[0].certificate.checkPrivateKey(privateKeyIn(key)))
       throw new Error(`it is not the private key of ${certPath}`);
   });
-  const own = { cert: joined(chain), key };
+  const own = { cert: joined(chain), key: Buffer.from(pemText(key)) };
   const material = ca === undefined ? own : { ...own, ca: checked('ca', caPath!, () => caCertificatesIn(ca)) };
   let cas: TrustedCas | undefined;
   // Any remaining error is a problem with the certificates, such as a key that is too short.
@@ -128,7 +128,8 @@ function caCertificatesIn(file: Buffer): Buffer {
 }
 
 /** @throws Error with a sentence that explains why the file has no usable key */
-export function privateKeyIn(pem: Buffer): KeyObject {
+export function privateKeyIn(file: Buffer): KeyObject {
+  const pem = pemText(file);
   try {
     return createPrivateKey(pem);
   } catch {
@@ -161,6 +162,11 @@ async function readEach<T>(paths: TlsPaths, read: (path: string) => Promise<T>):
     }
   }
   return results;
+}
+
+/** @throws TlsFileError */
+export function readPem(file: TlsFile, path: string): string {
+  return checked(file, path, () => pemText(readFileSync(path)));
 }
 
 /** @throws TlsFileError if `check` throws */

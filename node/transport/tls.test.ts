@@ -10,6 +10,7 @@ import { type TestContext, test } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { until } from '../../test/harness/until.ts';
 import { parseAddress } from './address.ts';
+import { readMaterial } from './pem-files.ts';
 import { type Ca, issue, knowsRejectedAddress, makeCa, makeTlsPaths, replaceFile } from './testing/certificates.ts';
 import { call, callsFrom, ended, linkAll, startMember, startRelay, type TestMember } from './testing/members.ts';
 import { ReloadingTls, type TlsFiles } from './tls.ts';
@@ -257,6 +258,19 @@ test('an unusable file at startup fails with an error that names the file and th
   writeFileSync(keyPath, key);
   rmSync(caPath);
   assert.throws(() => new ReloadingTls(files, SILENT), { file: 'ca', message: /ca\.crt: no such file/ });
+});
+
+test('PEM files can be UTF-16 with a byte order mark, and their comments can have any encoding', async (t) => {
+  const files = makeTlsPaths(t);
+  await issue(await makeCa('quorate test'), files, ['127.0.0.1']);
+  const pems = [files.certPath, files.keyPath, files.caPath].map((path) => [path, readFileSync(path, 'utf8')] as const);
+  const load = (prefix: string, encoding: BufferEncoding) => {
+    for (const [path, pem] of pems) writeFileSync(path, prefix + pem, encoding);
+    return readMaterial(files).material.cert;
+  };
+  assert.deepEqual(load('\ufeff', 'utf16le'), load('', 'utf8'));
+  assert.deepEqual(load('friendlyName: M\xfcller\n', 'latin1'), load('', 'utf8'));
+  assert.throws(() => load('', 'utf16le'), /tls\.crt: it is not UTF-8/);
 });
 
 test('all certificates in a file are loaded, even if concatenated without a newline', async (t) => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
@@ -49,6 +49,15 @@ test('certificates can be inline or in separate files', async () => {
   assert.deepEqual([ca, cert, key].map(String), ['the CA', 'the certificate', 'the key']);
   assert.deepEqual(rest, { servername: 'kubernetes', allowPartialTrustChain: true });
   assert.deepEqual(await server.credentials(false), {});
+});
+
+test('a kubeconfig can be UTF-16, but only with a byte order mark', async () => {
+  const file = await fileWith({});
+  const text = await readFile(file, 'utf8');
+  await writeFile(file, `\ufeff${text}`, 'utf16le');
+  assert.equal((await kubeconfigApiServer({ files: [file] })).namespace, 'team');
+  await writeFile(file, text, 'utf16le');
+  await assert.rejects(kubeconfigApiServer({ files: [file] }), /kubeconfig .*: it is not UTF-8/);
 });
 
 test('tokens, impersonation and insecure-skip-tls-verify are supported', async () => {

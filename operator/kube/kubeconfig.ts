@@ -7,6 +7,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node';
 import { parse } from 'yaml';
+import { documentText } from '../../node/text/utf8.ts';
 import { type ApiServer, apiServerOf } from './api-server.ts';
 import { type ExecPlugin, execCredentials, type PluginPolicy } from './exec-credential.ts';
 import { impersonationHeaders } from './impersonation.ts';
@@ -73,7 +74,7 @@ export async function kubeconfigApiServer(choice: KubeconfigChoice): Promise<Api
 /** Returns null if the file is missing. */
 async function read(file: string): Promise<Source | null> {
   try {
-    return { file, fields: (parse(await readFile(file, 'utf8')) as Fields | null) ?? {} };
+    return { file, fields: (parse(documentText(await readFile(file), 'it')) as Fields | null) ?? {} };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw new Error(`kubeconfig ${file}: ${(error as Error).message}`, { cause: error });
@@ -125,7 +126,9 @@ function loginOf(
   const fromProvider = authProvider && !exec ? oidcToken({ name, file }, authProvider.config ?? {}) : null;
   return async (refresh) => {
     const { token, clientCertificateData: cert, clientKeyData: key = '' } = (await fromPlugin?.(refresh)) ?? {};
-    const storedToken = tokenFile ? (await readFile(path.resolve(directory, tokenFile), 'utf8')).trim() : stored.token;
+    const storedToken = tokenFile
+      ? documentText(await readFile(path.resolve(directory, tokenFile)), tokenFile).trim()
+      : stored.token;
     return {
       ...(cert
         ? { name, certData: Buffer.from(cert).toString('base64'), keyData: Buffer.from(key).toString('base64') }

@@ -10,6 +10,7 @@ import { Agent, fetch } from 'undici';
 import { parseDocument } from 'yaml';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
 import { writeAtomically } from '../../node/process/atomic-files.ts';
+import { documentText } from '../../node/text/utf8.ts';
 
 type OidcConfig = Readonly<Record<string, string | undefined>>;
 type Tokens = { readonly 'id-token': string; readonly 'refresh-token': string };
@@ -85,7 +86,7 @@ async function save({ file, name }: KubeconfigUser, tokens: Tokens): Promise<voi
   } catch {
     return;
   }
-  const document = parseDocument(await readFile(target, 'utf8'));
+  const document = parseDocument(documentText(await readFile(target), target));
   const { users } = (document.toJS() ?? {}) as { readonly users?: readonly ({ readonly name?: string } | null)[] };
   const index = users?.findIndex((user) => user?.name === name) ?? -1;
   const place = ['users', index, 'user', 'auth-provider', 'config'];

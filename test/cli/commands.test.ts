@@ -248,7 +248,7 @@ test('rejects a transaction that is not UTF-8, and ignores an empty variable', a
   const env = { QUORATE_TOKEN_FILE: '', QUORATE_ENDPOINTS: `http://127.0.0.1:${await freePorts(1)}` };
   const latin1 = Buffer.from('{"then":[{"put":{"key":"m\u00fcnchen","value":"1"}}]}', 'latin1');
   const mangled = await run(['txn'], { env, input: latin1 });
-  assert.deepEqual([mangled.code, mangled.stderr], [1, 'quorate: standard input is not UTF-8: save it as UTF-8\n']);
+  assert.deepEqual([mangled.code, mangled.stderr], [1, 'quorate: standard input is not UTF-8: convert it to UTF-8\n']);
   const { stderr } = await run(['txn', '--timeout=1s'], { env, input: '\ufeff{"then":[]}' });
   assert.match(stderr, /^quorate: no member answered/);
 });

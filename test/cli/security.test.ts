@@ -66,7 +66,7 @@ test('an unusable certificate file is reported as such, not as an unreachable me
   writeFileSync(binary, new X509Certificate(readFileSync(caPath)).raw);
   const cases: readonly [args: readonly string[], why: string][] = [
     [[`--ca=${keyPath}`], `${keyPath}: it contains no PEM certificate`],
-    [[`--ca=${binary}`], `${binary}: it contains no PEM certificate`],
+    [[`--ca=${binary}`], `${binary}: it is not UTF-8: convert it to PEM in UTF-8`],
     [[`--cert=${certPath}`, `--key=${caPath}`], `${caPath}: it contains no PEM private key`],
     [[`--cert=${caPath}`, `--key=${keyPath}`, `--ca=${caPath}`], `${keyPath}: it is not the private key of ${caPath}`],
   ];

@@ -37,6 +37,6 @@ export const savings: Readonly<Record<string, (text: string) => Buffer>> = {
   'a byte order mark and CRLF': (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`),
   'CR line endings': (text) => Buffer.from(text.replaceAll('\n', '\r')),
   'UTF-16, as PowerShell redirects it': (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le'),
-  'big-endian UTF-16 without a mark': (text) => Buffer.from(text, 'utf16le').swap16(),
+  'big-endian UTF-16': (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
   'blank lines and no final newline': (text) => Buffer.from(`\n${text.replaceAll('\n', ' \n\n').trimEnd()}`),
 };

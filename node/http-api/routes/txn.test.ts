@@ -150,7 +150,7 @@ test('a byte order mark is ignored, and a body that is not UTF-8 is rejected', a
   const text = '{"then":[{"put":{"key":"k","value":"\u00fc"}}]}';
   assert.equal((await send(Buffer.from(`\ufeff${text}`))).status, 200);
   const { status, message } = await errorOf(await send(Buffer.from(text, 'latin1')));
-  assert.deepEqual([status, message], [400, 'the request body is not UTF-8']);
+  assert.deepEqual([status, message], [400, 'the request body is not UTF-8: convert it to UTF-8']);
 });
 
 test('a transaction that writes a key twice takes no space in the log, and the limit on operations is configurable', async (t) => {
