@@ -18,11 +18,11 @@ export function decodeBase64(text: string): Buffer | null {
 export function judgeAppearance(fields: JsonFields): Appearance {
   const { key, value = '' } = fields;
   if (typeof key !== 'string' || typeof value !== 'string' || !isBase64(value)) return 'Text';
-  if ('mod_revision' in fields) {
-    // quorate get --json and etcdctl print the same fields, but in a different order.
-    const order = Object.keys(fields).join();
-    if (order.startsWith('key,value,create_revision') || 'value_base64' in fields) return 'Text';
-    if (order.startsWith('key,create_revision') ? isBase64(key) : encodesText(key)) return 'EtcdEntry';
+  if ('value_base64' in fields) return 'Text';
+  // quorate get --json and etcdctl print the same fields, so only the content can tell them apart.
+  if ('mod_revision' in fields && isBase64(key)) {
+    if (encodesText(key)) return 'EtcdEntry';
+    if (value !== '') return 'Base64Value';
   }
   if (value === '') return 'EmptyValue';
   return encodesText(value) ? 'Base64Value' : 'Text';

@@ -93,9 +93,22 @@ for (const [input, message] of [
   test(`ambiguous input is rejected: ${input}`, () => assert.rejects(read(input), message));
 }
 
+test('the order of the fields of a listed key does not matter', async () => {
+  for (const listed of [
+    (key: string, value: string) => JSON.stringify({ key, value, create_revision: 2, mod_revision: 2 }),
+    (key: string, value: string) => JSON.stringify({ key, create_revision: 2, mod_revision: 2, value }),
+    (key: string, value: string) => JSON.stringify({ create_revision: 2, key, mod_revision: 2, value }),
+  ]) {
+    await assert.rejects(read(listed('YS8x', 'NQ==')), /jq -s/);
+    assert.deepEqual(await read(listed('port', '8080')), ['port=8080']);
+    assert.match(await readWarnings(listed('port', '8080')), /look like base64/);
+    assert.equal(await readWarnings(listed('port', '8080') + listed('host', 'db.local')), '');
+  }
+});
+
 test('text that only resembles base64 stays text', async () => {
-  const listed = '{"key":"YS8x","value":"NQ==","create_revision":2,"mod_revision":2,"version":1}';
-  assert.deepEqual(await read(listed), ['YS8x=NQ==']);
+  const listed = '{"key":"a/1","value":"Rome","create_revision":2,"mod_revision":2,"version":1}';
+  assert.deepEqual(await read(listed), ['a/1=Rome']);
   for (const text of [listed, '{"key":"city","value":"Rome"}', EXPORT, ETCD, CONSUL])
     assert.equal(await readWarnings(text, { toPrefix: 'b/' }), '');
 });
