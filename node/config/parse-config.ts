@@ -8,8 +8,8 @@ import { reasonOf } from '../text/file-error-reason.ts';
 import { unexpandedPathProblem } from '../text/unexpanded-path.ts';
 import { type Config, configSchema } from './config.ts';
 import { etcdSettingAdvice } from './etcd/node-advice.ts';
-import { loadYaml } from './load-yaml.ts';
 import { aboutSetting, configFile, type SettingName, settingNames, settingVariables, variableOf } from './settings.ts';
+import { InvalidYaml, parseSettingsYaml } from './settings-yaml.ts';
 import { suggestName } from './suggest-name.ts';
 
 /** A setting's raw text, and its source for error messages. */
@@ -143,15 +143,11 @@ function isListOfTexts(value: object): boolean {
 const QUOTES = "a value with braces, brackets or ': ' needs quotes, as in listen-client: '{{private}}:2379'";
 
 function parseFile(file: string, readFile: (file: string) => string): object {
-  const { parse: parseYaml, YAMLParseError } = loadYaml();
   let content: unknown;
   try {
-    // Read all values as strings, so that 007, 1.10 or yes mean the same as in a flag. Text copied from a web page may
-    // have a Unicode space after a key, which would stop YAML from recognizing the key.
-    const text = readFile(file).replace(/^([\w-]+:)[^\S\n]/gm, '$1 ');
-    content = parseYaml(text, { schema: 'failsafe', customTags: ['null'], logLevel: 'error' });
+    content = parseSettingsYaml(readFile(file), 'Quorate');
   } catch (error) {
-    const why = error instanceof YAMLParseError ? `${error.message.split('\n')[0]} (${QUOTES})` : reasonOf(error);
+    const why = error instanceof InvalidYaml ? `${error.message} (${QUOTES})` : reasonOf(error);
     throw new ConfigError([`cannot read the settings in ${file}: ${why}`]);
   }
   if (content === null || content === undefined) return {};

@@ -2,7 +2,7 @@
 
 import { reasonOf } from '../../text/file-error-reason.ts';
 import { UserError } from '../../text/user-error.ts';
-import { loadYaml } from '../load-yaml.ts';
+import { parseSettingsYaml } from '../settings-yaml.ts';
 import { suggestName } from '../suggest-name.ts';
 import { etcdFlags, type FlagName, spellings } from './flag-table.ts';
 import { bool, duration } from './flag-types.ts';
@@ -80,13 +80,10 @@ export function readConfigFile(file: string, readFile: (file: string) => string)
 }
 
 function parseFile(file: string, readFile: (file: string) => string): unknown {
-  const { parse: parseYaml } = loadYaml();
   try {
-    // Read all values as strings, because the flag's type decides what 1.10 or `off` means.
-    const options = { schema: 'failsafe', merge: true, uniqueKeys: false, logLevel: 'error' } as const;
-    return parseYaml(readFile(file).replace(/^( *[\w-]+:)[^\S\n]/gm, '$1 '), { ...options, customTags: ['null'] });
+    return parseSettingsYaml(readFile(file), 'Etcd');
   } catch (error) {
-    throw new UserError(`cannot read the configuration file ${file}: ${reasonOf(error).split('\n')[0]}`);
+    throw new UserError(`cannot read the configuration file ${file}: ${reasonOf(error)}`);
   }
 }
 
