@@ -29,13 +29,14 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: ['node/runtime/'],
     packages: [],
   },
-  'node/store/': { allowed: ['node/formats/', 'node/admission/'], packages: pureNode },
+  'node/store/': { allowed: ['node/formats/', 'node/admission/', 'node/runtime/mutex.ts'], packages: pureNode },
   'node/data-directory/': {
     allowed: [
       'node/formats/',
       'node/process/disk-size.ts',
       'node/process/out-of-files.ts',
       'node/process/sync-file.ts',
+      'node/runtime/mutex.ts',
       'node/store/',
       'node/raft/types.ts',
     ],

@@ -14,9 +14,9 @@
 
 import { dirname, join } from 'node:path';
 import type { Entry, HardState } from '../raft/types.ts';
+import { Mutex } from '../runtime/mutex.ts';
 import type { Engine, EngineReader, EngineSnapshot } from '../store/engine.ts';
 import { DamagedRecord } from '../store/errors.ts';
-import { Mutex } from '../store/mutex.ts';
 import { allRows } from './all-rows.ts';
 import { checkApplied, planStart } from './crash-recovery.ts';
 import { reportingDamage } from './damage-reporting.ts';

@@ -19,10 +19,10 @@ import type {
 import { EntriesLost, HistoryDiverged } from '../raft/invariant.ts';
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
 import type { Clock } from '../runtime/clock.ts';
+import { Mutex } from '../runtime/mutex.ts';
 import { RequestError } from '../runtime/request-error.ts';
 import { withoutSecrets } from '../runtime/url-secrets.ts';
 import { UnknownEntry } from '../store/errors.ts';
-import { Mutex } from '../store/mutex.ts';
 import type { Network } from '../transport/types.ts';
 import { ancestryOf } from './forks/ancestry.ts';
 import { Superseded } from './forks/fork-guard.ts';

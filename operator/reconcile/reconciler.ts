@@ -4,6 +4,7 @@
  * again.
  */
 import { randomUUID } from 'node:crypto';
+import { Mutex } from '../../node/runtime/mutex.ts';
 import { doneEvent } from '../actions/action-events.ts';
 import { type Fence, fenceOf } from '../actions/fence.ts';
 import { findTakenSecrets } from '../actions/secrets.ts';
@@ -71,7 +72,7 @@ export class Reconciler {
    * Serializes upgrades to the operator's image, so that checking other clusters and recording the image form one
    * atomic step.
    */
-  #imageTurn: Promise<unknown> = Promise.resolve();
+  readonly #imageTurn = new Mutex();
 
   constructor(parts: ReconcilerParts) {
     this.#parts = parts;
@@ -194,7 +195,7 @@ export class Reconciler {
   async #inImageTurn(context: ReconcileContext): Promise<Evaluation | null> {
     const { api, watchedNamespace } = this.#parts;
     const { reporter } = context;
-    const turn = this.#imageTurn.then(async () => {
+    return this.#imageTurn.run(async () => {
       const seen = await this.#reevaluate(context, {
         ...this.#fresh,
         clusters: () => clustersOf(api, watchedNamespace),
@@ -206,8 +207,6 @@ export class Reconciler {
         reporter.emit(view.cluster, decision.action.kind, doneEvent(decision.action, decision.plan));
       return this.#reevaluate(context, this.#fresh);
     });
-    this.#imageTurn = turn.catch(() => undefined);
-    return turn;
   }
 
   #requeue({ memory }: ReconcileContext, decision: Decision): Work {

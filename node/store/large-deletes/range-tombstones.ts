@@ -22,6 +22,7 @@
  * docs/internals/large-deletes.md describes the other ways to delete many keys.
  */
 
+import { Mutex } from '../../runtime/mutex.ts';
 import type { AppliedBatch } from '../applied-batch.ts';
 import type { KeyBlocks } from '../counts/key-blocks.ts';
 import type { EngineOperation } from '../engine.ts';
@@ -38,7 +39,6 @@ import {
   tombstoneCountsKey,
 } from '../layout/row-keys.ts';
 import { decodeCurrent, deleteEvent, encodeEvent, encodeIndex, type Version } from '../layout/row-values.ts';
-import { Mutex } from '../mutex.ts';
 import { CurrentSource, firstPage, type RowSource } from '../sources/row-source.ts';
 import type { StoreView } from '../store-view.ts';
 import type { WriteBuffer } from '../write-buffer.ts';
