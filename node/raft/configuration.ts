@@ -2,7 +2,7 @@
  * Voters and learners (thesis chapter 4). The state machine computes each new configuration
  * (node/store/membership.ts); the core only checks that it is valid.
  */
-import { assert } from './invariant.ts';
+import { invariant } from './invariant.ts';
 import type { Configuration, MemberId } from './types.ts';
 
 /** Whether the member counts toward quorum, in either the incoming or the outgoing voter set. */
@@ -27,15 +27,15 @@ export function assertValidConfiguration(configuration: Configuration): void {
   const { voters, leaving, learners } = configuration;
   const describe = (what: string) => () => `${what} in configuration ${JSON.stringify(configuration)}`;
   for (const list of [voters, leaving ?? [], learners]) {
-    assert(isStrictlyAscending(list), describe('a member list is unsorted or has duplicates'));
-    assert(
+    invariant(isStrictlyAscending(list), describe('a member list is unsorted or has duplicates'));
+    invariant(
       list.every((id) => Number.isSafeInteger(id) && id > 0),
       describe('a member id is not a positive integer'),
     );
   }
-  assert(voters.length > 0 || (leaving === null && learners.length === 0), describe('no voters'));
-  assert(leaving === null || leaving.length > 0, describe('the outgoing voter set is empty'));
-  for (const id of learners) assert(!isVoter(configuration, id), describe(`${id} is both a voter and a learner`));
+  invariant(voters.length > 0 || (leaving === null && learners.length === 0), describe('no voters'));
+  invariant(leaving === null || leaving.length > 0, describe('the outgoing voter set is empty'));
+  for (const id of learners) invariant(!isVoter(configuration, id), describe(`${id} is both a voter and a learner`));
 }
 
 function union(some: readonly MemberId[], others: readonly MemberId[]): readonly MemberId[] {

@@ -4,7 +4,7 @@
  */
 import { assertValidConfiguration, isVoter } from './configuration.ts';
 import { ForwardedReads } from './forwarded-reads.ts';
-import { assert } from './invariant.ts';
+import { invariant } from './invariant.ts';
 import { Log } from './log.ts';
 import { Outbox } from './outbox.ts';
 import type { Progress } from './progress.ts';
@@ -119,11 +119,11 @@ export class Core {
     this.id = options.id;
     this.options = options;
     this.log = new Log(base, entries, committed, applied, options.maxCommittedBytesPerOutput);
-    assert(
+    invariant(
       hardState.term >= this.log.lastTerm,
       `hard state of term ${hardState.term}, but an entry of term ${this.log.lastTerm}`,
     );
-    assert(
+    invariant(
       restored.mustReapplyThrough <= committed,
       `must re-apply through ${restored.mustReapplyThrough}, but only ${committed} is known to be committed`,
     );
@@ -209,8 +209,8 @@ function assertValidOptions(options: RaftOptions): void {
     'maxUnappliedBytes',
     'maxCommittedBytesPerOutput',
   ] as const;
-  for (const name of positive) assert(options[name] > 0, `option ${name} is ${options[name]}, must be above 0`);
-  assert(
+  for (const name of positive) invariant(options[name] > 0, `option ${name} is ${options[name]}, must be above 0`);
+  invariant(
     options.electionTicks > options.heartbeatTicks,
     `electionTicks ${options.electionTicks} must be above heartbeatTicks ${options.heartbeatTicks}`,
   );

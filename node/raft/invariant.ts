@@ -17,6 +17,6 @@ export class EntriesLost extends InvariantBroken {}
 export class HistoryDiverged extends InvariantBroken {}
 
 /** @param describe the error message, or a function that builds it only on failure, for checks on a hot path */
-export function assert(condition: boolean, describe: string | (() => string)): asserts condition {
+export function invariant(condition: boolean, describe: string | (() => string)): asserts condition {
   if (!condition) throw new InvariantBroken(typeof describe === 'string' ? describe : describe());
 }

@@ -1,7 +1,7 @@
 /** The leader's duties: track follower progress, commit entries, and run CheckQuorum (paper sections 5.3 and 5.4). */
 import { acknowledgeNotice } from './commit-notice.ts';
 import type { Core, LeaderState } from './core.ts';
-import { assert } from './invariant.ts';
+import { invariant } from './invariant.ts';
 import { finishTransferIfCaughtUp, nominateSuccessor, tickTransfer } from './leadership-transfer.ts';
 import type { Progress } from './progress.ts';
 import { committedIndex, hasQuorum } from './quorum.ts';
@@ -74,7 +74,7 @@ export function commitIfQuorum(core: Core, leader: LeaderState): void {
   // Entries from earlier terms commit only through an entry of the current term (section 5.4.2, figure 8).
   if (index <= log.committed || log.termAt(index) !== core.term) return;
   // Cross-check with an independent count, because a bug here loses data (openraft#1802).
-  assert(
+  invariant(
     configuration.voters.length > 0 && hasQuorum(configuration, (voter) => acknowledged(voter) >= index),
     () => `commit ${index} is not backed by a quorum of ${JSON.stringify(configuration)}`,
   );
@@ -89,7 +89,7 @@ function acknowledgedIndex({ log }: Core, { index, hintIndex, hintTerm }: Append
 }
 
 function handleAcknowledgement(core: Core, leader: LeaderState, peer: Progress, index: number): void {
-  assert(
+  invariant(
     index <= core.log.lastIndex,
     () => `member ${peer.id} acknowledges ${index}, but our log ends at ${core.log.lastIndex}`,
   );

@@ -7,7 +7,7 @@
  * An accepted snapshot immediately resets the log to its index. Nothing is applied until the snapshot is installed.
  */
 import { entrySizeBytes, totalSizeBytes } from './entry-size.ts';
-import { assert, EntriesLost } from './invariant.ts';
+import { EntriesLost, invariant } from './invariant.ts';
 import { LogEntries } from './log-entries.ts';
 import {
   type AppendToken,
@@ -58,12 +58,12 @@ export class Log {
     this.#maxApplyingBytes = maxApplyingBytes;
     this.append(entries);
     const last = this.lastIndex;
-    assert(
+    invariant(
       committed >= base.index && committed <= last,
       `commit index ${committed} is outside the log (${base.index}, ${last}]`,
     );
-    assert(applied >= base.index, `applied index ${applied} is before the log's base ${base.index}`);
-    assert(applied <= committed, `applied index ${applied} is above commit index ${committed}`);
+    invariant(applied >= base.index, `applied index ${applied} is before the log's base ${base.index}`);
+    invariant(applied <= committed, `applied index ${applied} is above commit index ${committed}`);
     this.#handedOut = last;
     this.#durable = last;
     this.#committed = committed;
@@ -129,7 +129,10 @@ export class Log {
 
   entryAt(index: number): Entry {
     const entry = this.#entries.at(index);
-    assert(entry !== undefined, () => `there is no entry ${index} in the log (${this.#base.index}, ${this.lastIndex}]`);
+    invariant(
+      entry !== undefined,
+      () => `there is no entry ${index} in the log (${this.#base.index}, ${this.lastIndex}]`,
+    );
     return entry as Entry;
   }
 
@@ -148,8 +151,8 @@ export class Log {
     let term = this.lastTerm;
     for (const entry of entries) {
       index++;
-      assert(entry.index === index, () => `expected entry ${index}, got entry ${entry.index}`);
-      assert(entry.term >= term, () => `term decreases from ${term} to ${entry.term} at entry ${index}`);
+      invariant(entry.index === index, () => `expected entry ${index}, got entry ${entry.index}`);
+      invariant(entry.term >= term, () => `term decreases from ${term} to ${entry.term} at entry ${index}`);
       term = entry.term;
       this.#entries.push(entry);
     }
@@ -168,7 +171,7 @@ export class Log {
     }
     if (known === entries.length) return;
     const conflict = (entries[known] as Entry).index;
-    assert(
+    invariant(
       conflict > this.#committed,
       () => `entry ${conflict} conflicts with the log at or below commit index ${this.#committed}`,
     );
@@ -181,7 +184,7 @@ export class Log {
    * shared, not copied.
    */
   slice(index: number, maxBytes: number, through: number = this.lastIndex): readonly Entry[] {
-    assert(index > this.#base.index, () => `entry ${index} has been truncated (base ${this.#base.index})`);
+    invariant(index > this.#base.index, () => `entry ${index} has been truncated (base ${this.#base.index})`);
     return this.#entries.slice(index, maxBytes, through);
   }
 
@@ -226,7 +229,7 @@ export class Log {
 
   /** Resets the log to the snapshot. Entries that conflict with it must not survive (hashicorp/raft#697). */
   restore(snapshot: SnapshotMetadata): void {
-    assert(
+    invariant(
       snapshot.index > this.#committed,
       () => `snapshot index ${snapshot.index} is not above commit index ${this.#committed}`,
     );
@@ -264,7 +267,7 @@ export class Log {
 
   /** Marks this batch and all earlier ones as durable. Returns the latest hard state among them. */
   finishWrite(token: AppendToken): HardState | null {
-    assert(token.sequence <= this.#sequence, () => `batch ${token.sequence} was never issued`);
+    invariant(token.sequence <= this.#sequence, () => `batch ${token.sequence} was never issued`);
     let hardState: HardState | null = null;
     while (this.#writes.length > 0) {
       const write = this.#writes[0] as Write;
@@ -298,7 +301,7 @@ export class Log {
    * Records that all entries through `index` are applied. Ignores late reports from before a snapshot was installed.
    */
   appliedTo(index: number): void {
-    assert(
+    invariant(
       index <= this.#applying,
       () => `applied index ${index} is above ${this.#applying}, the last index issued for applying`,
     );
@@ -311,7 +314,7 @@ export class Log {
 
   /** Drops the entries through `index`. */
   compact(index: number): void {
-    assert(index <= this.#applied, () => `truncation index ${index} is above applied index ${this.#applied}`);
+    invariant(index <= this.#applied, () => `truncation index ${index} is above applied index ${this.#applied}`);
     if (index <= this.#base.index) return;
     const term = this.termAt(index) as number;
     this.#entries.dropThrough(index);
@@ -340,7 +343,7 @@ export class Log {
     const { token, through } = write;
     // The entry reported durable must be the one that was submitted with this token.
     if (through === token.lastIndex && through >= this.#base.index) {
-      assert(
+      invariant(
         this.matches(through, token.lastTerm),
         () => `durable entry ${through} does not have term ${token.lastTerm}`,
       );

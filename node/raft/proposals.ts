@@ -2,7 +2,7 @@
 import { isBacklogged } from './apply-backlog.ts';
 import type { Core, LeaderState } from './core.ts';
 import { entrySizeBytes } from './entry-size.ts';
-import { assert } from './invariant.ts';
+import { invariant } from './invariant.ts';
 import { type Entry, EntryKind, type Proposed, type Refusal } from './types.ts';
 
 /** Appends all of the proposals or none. */
@@ -11,12 +11,12 @@ export function propose(core: Core, data: readonly Uint8Array[]): Proposed {
   if (leader.role !== 'Leader') return refused('NotLeader');
   if (leader.transfer !== null) return refused('LeadershipTransfer');
   if (isBacklogged(core)) return refused('UnappliedLimit');
-  assert(data.length > 0, 'a proposal has no entries');
+  invariant(data.length > 0, 'a proposal has no entries');
   const entries: Entry[] = [];
   let index = core.log.lastIndex;
   let sizeBytes = 0;
   for (const bytes of data) {
-    assert(bytes.length > 0, 'an empty proposal would look like the no-op entry of a new leader');
+    invariant(bytes.length > 0, 'an empty proposal would look like the no-op entry of a new leader');
     index++;
     const entry = { term: core.term, index, kind: EntryKind.Normal, data: bytes };
     entries.push(entry);
@@ -37,7 +37,10 @@ export function proposeConfiguration(core: Core, data: Uint8Array): Proposed {
   const { state: leader } = core;
   if (leader.role !== 'Leader') return refused('NotLeader');
   if (leader.transfer !== null) return refused('LeadershipTransfer');
-  assert(data.length > 0, 'an empty Configuration entry leaves a joint configuration: the core proposes that itself');
+  invariant(
+    data.length > 0,
+    'an empty Configuration entry leaves a joint configuration: the core proposes that itself',
+  );
   if (!hasCommittedInTerm(core, leader)) return refused('NotCommittedInTerm');
   if (isConfigurationPending(core, leader)) return refused('ConfigurationPending');
   if (core.configuration.leaving !== null) return refused('JointConfiguration');

@@ -25,7 +25,7 @@ import {
   notifyStaleLeader,
   sendDeferredAcknowledgement,
 } from './follower.ts';
-import { assert } from './invariant.ts';
+import { invariant } from './invariant.ts';
 import { commitIfQuorum, handleAppendResponse, handleHeartbeatResponse, tickLeader } from './leader.ts';
 import { startTransfer } from './leadership-transfer.ts';
 import { hasCommittedInTerm, leaveJointIfDue, propose, proposeConfiguration } from './proposals.ts';
@@ -72,7 +72,7 @@ export class Raft implements RaftCore {
 
   step(message: Message): void {
     const core = this.#core;
-    assert(message.to === core.id, () => `${message.kind} for member ${message.to} reached member ${core.id}`);
+    invariant(message.to === core.id, () => `${message.kind} for member ${message.to} reached member ${core.id}`);
     if (message.term < core.term) stepOldTerm(core, message);
     else {
       if (message.term > core.term && !stepNewTerm(core, message)) return;

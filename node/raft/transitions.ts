@@ -3,7 +3,7 @@ import { withheldAfter } from './commit-notice.ts';
 import { membersOf } from './configuration.ts';
 import type { CandidateState, Core, LeaderState } from './core.ts';
 import { ForwardedReads } from './forwarded-reads.ts';
-import { assert } from './invariant.ts';
+import { invariant } from './invariant.ts';
 import { Progress } from './progress.ts';
 import { ReadRounds } from './read-index.ts';
 import { type ElectionReason, EntryKind, type MemberId, NO_MEMBER, type RaftEvent } from './types.ts';
@@ -13,7 +13,7 @@ type StepDownReason = Extract<RaftEvent, { kind: 'SteppedDown' }>['why'];
 
 /** Adopts a higher term from a message, in any role (paper figure 2, rules for all servers). */
 export function adoptTerm(core: Core, term: number, leader: MemberId, from: MemberId): void {
-  assert(term > core.term, () => `term would decrease from ${core.term} to ${term}`);
+  invariant(term > core.term, () => `term would decrease from ${core.term} to ${term}`);
   const { state } = core;
   if (state.role === 'Leader') endLeadership(core, state, state.transfer?.to === from ? 'Transferred' : 'HigherTerm');
   else if (state.role === 'Follower') dropForwardedReads(core);
@@ -26,7 +26,7 @@ export function adoptTerm(core: Core, term: number, leader: MemberId, from: Memb
 /** Follows the current term's leader after receiving a message from it. */
 export function followLeader(core: Core, leader: MemberId): void {
   const { state } = core;
-  assert(state.role !== 'Leader', () => `two leaders in term ${core.term}: ${core.id} and ${leader}`);
+  invariant(state.role !== 'Leader', () => `two leaders in term ${core.term}: ${core.id} and ${leader}`);
   if (state.role !== 'Follower') {
     announceLoss(core, 'OtherLeader');
     becomeFollower(core, leader);
@@ -34,7 +34,7 @@ export function followLeader(core: Core, leader: MemberId): void {
     state.leader = leader;
     core.announceRole();
   } else {
-    assert(state.leader === leader, () => `two leaders in term ${core.term}: ${state.leader} and ${leader}`);
+    invariant(state.leader === leader, () => `two leaders in term ${core.term}: ${state.leader} and ${leader}`);
   }
   core.electionElapsed = 0;
 }
@@ -70,7 +70,7 @@ export function becomeCandidate(core: Core, reason: ElectionReason): CandidateSt
 }
 
 export function becomeLeader(core: Core): void {
-  assert(core.state.role === 'Candidate', () => `a ${core.state.role} cannot become leader`);
+  invariant(core.state.role === 'Candidate', () => `a ${core.state.role} cannot become leader`);
   const { log } = core;
   const leader: LeaderState = {
     role: 'Leader',
@@ -129,7 +129,7 @@ function becomeFollower(core: Core, leader: MemberId): void {
 }
 
 function becomeCandidateOf(core: Core, role: CandidateState['role'], reason: ElectionReason): CandidateState {
-  assert(core.state.role !== 'Leader', 'a leader cannot campaign');
+  invariant(core.state.role !== 'Leader', 'a leader cannot campaign');
   dropForwardedReads(core);
   const state: CandidateState = { role, reason, votes: new Map() };
   core.state = state;

@@ -2,7 +2,7 @@
  * Checks the indexes in the core's output before the Raft loop acts on it, so that a bug stops the member instead of
  * reaching its disk or its peers.
  */
-import { assert } from '../raft/invariant.ts';
+import { invariant } from '../raft/invariant.ts';
 import type { Output } from '../raft/types.ts';
 
 /** @param before the index of the last committed entry or snapshot in earlier outputs */
@@ -11,10 +11,10 @@ export function deliveredIndexAfter(
   { append, committed }: Pick<Output, 'append' | 'committed'>,
 ): number {
   const base = append?.snapshot?.index ?? before;
-  assert(base >= before, () => `snapshot ${base} is older than committed entry ${before}`);
+  invariant(base >= before, () => `snapshot ${base} is older than committed entry ${before}`);
   const written = append?.entries[0]?.index ?? base + 1;
-  assert(written > base, () => `entry ${written} overwrites the log, which is committed through ${base}`);
+  invariant(written > base, () => `entry ${written} overwrites the log, which is committed through ${base}`);
   const first = committed[0]?.index ?? base + 1;
-  assert(first === base + 1, () => `entry ${first} is committed directly after entry ${base}`);
+  invariant(first === base + 1, () => `entry ${first} is committed directly after entry ${base}`);
   return committed.at(-1)?.index ?? base;
 }

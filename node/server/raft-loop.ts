@@ -4,7 +4,7 @@
  * the write path never waits for a timer.
  */
 
-import { assert } from '../raft/invariant.ts';
+import { invariant } from '../raft/invariant.ts';
 import type {
   AppendToken,
   Entry,
@@ -273,7 +273,7 @@ export class RaftLoop implements ComponentEvents {
   entriesApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[], bytes: number): void {
     const { raft, writes, reads, leadership, truncator } = this.components;
     const { index } = entries.at(-1) as CommittedEntry;
-    assert(index <= this.#deliveredIndex, () => `entry ${index} was applied before it was committed`);
+    invariant(index <= this.#deliveredIndex, () => `entry ${index} was applied before it was committed`);
     writes.completeApplied(entries, results);
     raft.appliedTo(index);
     reads.completeThrough(index);

@@ -1,6 +1,6 @@
 /** Computes configuration changes as a state machine would, for tests of the core (thesis chapter 4). */
 import { assertValidConfiguration } from '../configuration.ts';
-import { assert } from '../invariant.ts';
+import { invariant } from '../invariant.ts';
 import type { Configuration, MemberId } from '../types.ts';
 
 export type Target = { readonly voters: readonly MemberId[]; readonly learners: readonly MemberId[] };
@@ -13,7 +13,7 @@ export type Target = { readonly voters: readonly MemberId[]; readonly learners: 
  * until then.
  */
 export function enterConfiguration(current: Configuration, target: Target): Configuration {
-  assert(current.leaving === null, 'a joint configuration must be left before the next change');
+  invariant(current.leaving === null, 'a joint configuration must be left before the next change');
   const voters = sorted(target.voters);
   const isSimple = countDifferent(current.voters, voters) <= 1;
   const leaving = isSimple ? null : current.voters;
@@ -25,7 +25,7 @@ export function enterConfiguration(current: Configuration, target: Target): Conf
 
 /** Drops the outgoing voter set, which is the effect of an empty Configuration entry. */
 export function leaveJoint(joint: Configuration): Configuration {
-  assert(joint.leaving !== null, 'only a joint configuration can be left');
+  invariant(joint.leaving !== null, 'only a joint configuration can be left');
   return { voters: joint.voters, leaving: null, learners: joint.learners };
 }
 

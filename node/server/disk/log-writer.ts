@@ -4,7 +4,7 @@
  */
 
 import type { DurableConfiguration, LogPosition, RaftLog } from '../../data-directory/types.ts';
-import { assert } from '../../raft/invariant.ts';
+import { invariant } from '../../raft/invariant.ts';
 import type { AppendToken, AppendToLog, Entry, HardState, Message, SnapshotMetadata } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Observer } from '../observer.ts';
@@ -173,7 +173,7 @@ function assertConsecutive({ snapshot, entries }: AppendToLog): void {
     const previous = at === 0 ? snapshot : entries[at - 1]!;
     return previous !== null && (index !== previous.index + 1 || term < previous.term);
   });
-  assert(gap === undefined, () => `entry ${gap?.index} of term ${gap?.term} is out of order in a log write`);
+  invariant(gap === undefined, () => `entry ${gap?.index} of term ${gap?.term} is out of order in a log write`);
 }
 
 /** Takes all jobs from the head of the queue that can share one write. */
@@ -194,7 +194,7 @@ function overwrite(earlier: Entry[], later: readonly Entry[]): Entry[] {
   const start = earlier[0];
   if (start === undefined || first.index <= start.index) return [...later];
   const kept = first.index - start.index;
-  assert(kept <= earlier.length, () => `log write would leave a hole before index ${first.index}`);
+  invariant(kept <= earlier.length, () => `log write would leave a hole before index ${first.index}`);
   if (kept < earlier.length) earlier.length = kept;
   for (const entry of later) earlier.push(entry);
   return earlier;

@@ -3,7 +3,7 @@
  * it must be durable before it is used or acknowledged.
  */
 
-import { assert } from '../../raft/invariant.ts';
+import { invariant } from '../../raft/invariant.ts';
 import { type Entry, EntryKind, type Position } from '../../raft/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { decodeProposal } from '../../store/codec/codec.ts';
@@ -107,7 +107,7 @@ export class Applier {
   /** Switches to the store of an installed snapshot, and drops the entries that it covers. Call within `between`. */
   replaceStore(store: Store): void {
     const { appliedIndex, format } = this.#store;
-    assert(store.appliedIndex >= appliedIndex, `snapshot ${store.appliedIndex} is older than entry ${appliedIndex}`);
+    invariant(store.appliedIndex >= appliedIndex, `snapshot ${store.appliedIndex} is older than entry ${appliedIndex}`);
     this.#store = store;
     this.#logFormatChange(format, 'snapshot');
     this.#queue = this.#queue.filter((entry) => entry.index > store.appliedIndex);
@@ -161,7 +161,10 @@ export class Applier {
     this.#observer.batchApplied((this.#clock.nowMs() - startedMs) / 1000, entries, results);
     const last = entries.at(-1);
     const { appliedIndex } = this.#store;
-    assert(last?.index === appliedIndex, () => `the store is at entry ${appliedIndex} after applying ${last?.index}`);
+    invariant(
+      last?.index === appliedIndex,
+      () => `the store is at entry ${appliedIndex} after applying ${last?.index}`,
+    );
     if (last.isConfiguration) await this.#events.configurationApplied(last.index, this.#store.membership);
     let bytes = 0;
     for (let n = 0; n < entries.length; n += 1) bytes += batch[n]!.data.length;
