@@ -277,24 +277,6 @@ test('--resume does not trust a file that passed after an edit during the run', 
   assert.deepEqual(listFilesRun(resume().lines), ['a']);
 });
 
-test('after a commit that changes only Markdown, --resume repeats only the tests that read it', () => {
-  using cache = makeTree({});
-  using tree = makeTree({
-    'README.md': 'before',
-    'node/direct.test.ts': `test('reads', () => 'docs/*.{md,ts}');`,
-    'node/indirect.test.ts': `import './testing/page.ts'; test('reads', () => {});`,
-    'node/testing/page.ts': `export const PAGE = 'README.md';`,
-    'node/unrelated.test.ts': `test('mentions', () => 'see README.md');`,
-  });
-  const commitAndResume = () => {
-    commitAll(tree.path);
-    return listFilesRun(runIn(tree.path, { XDG_CACHE_HOME: cache.path }, ['node', '--resume']).lines);
-  };
-  assert.deepEqual(commitAndResume(), ['direct', 'indirect', 'unrelated']);
-  writeFileSync(path.join(tree.path, 'README.md'), 'after');
-  assert.deepEqual(commitAndResume(), ['direct', 'indirect']);
-});
-
 test('--record replaces only the durations of passed files, and drops deleted files', () => {
   const old = { seconds: 600, cpuSeconds: 600 };
   const [passed, failed, deleted] = ['node/a.test.ts', 'node/b.test.ts', 'node/c.test.ts'] as const;

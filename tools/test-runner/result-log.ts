@@ -4,22 +4,17 @@ import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { cacheDirectory } from './cache-directory.ts';
-import { readsMarkdown } from './markdown-readers.ts';
 import type { FileResult } from './run-files.ts';
 import { listTestVariables } from './test-variables.ts';
 
 export class ResultLog {
   readonly #commit: string;
-  readonly #treeHash: string;
-  readonly #treeHashWithoutMarkdown: string;
+  readonly #directory: string;
 
-  /** @param entries the mode, hash and path of each committed file */
-  private constructor(commit: string, entries: readonly string[]) {
+  private constructor(commit: string, tree: string) {
     this.#commit = commit;
-    const digest = (included: readonly string[]): string =>
-      hash('sha256', JSON.stringify([included, listTestVariables(process.env)]));
-    this.#treeHash = digest(entries);
-    this.#treeHashWithoutMarkdown = digest(entries.filter((entry) => !entry.endsWith('.md')));
+    const key = hash('sha256', JSON.stringify([tree, listTestVariables(process.env)]));
+    this.#directory = path.join(cacheDirectory, 'results', key);
   }
 
   /** @returns null unless the tree is exactly a commit */
@@ -27,9 +22,9 @@ export class ResultLog {
     if (!existsSync('.git')) return null;
     const commit = git('rev-parse', 'HEAD');
     if (commit === null) return null;
-    const entries = git('ls-tree', '-r', '-z', commit);
-    if (entries === null || git('status', '--porcelain', '--untracked-files=normal') !== '') return null;
-    return new ResultLog(commit, entries.split('\0'));
+    const tree = git('rev-parse', `${commit}^{tree}`);
+    if (tree === null || git('status', '--porcelain', '--untracked-files=normal') !== '') return null;
+    return new ResultLog(commit, tree);
   }
 
   /** The file's latest result. */
@@ -44,10 +39,9 @@ export class ResultLog {
 
   write(result: FileResult): void {
     try {
-      if (this.#hasChangedFor(result.file)) return;
-      const location = this.#locate(result.file);
-      mkdirSync(path.dirname(location), { recursive: true });
-      writeFileSync(location, JSON.stringify(result));
+      if (this.#hasChanged()) return;
+      mkdirSync(this.#directory, { recursive: true });
+      writeFileSync(this.#locate(result.file), JSON.stringify(result));
     } catch (error) {
       // A container's user may have no home directory. That must not fail the tests.
       console.error(`cannot record the result for --resume; set XDG_CACHE_HOME: ${(error as Error).message}`);
@@ -55,13 +49,12 @@ export class ResultLog {
   }
 
   /** After an edit or a checkout during the run, a result says nothing about the commit. */
-  #hasChangedFor(file: string): boolean {
-    return git('diff', '--quiet', this.#commit, '--', readsMarkdown(file) ? '.' : ':!*.md') === null;
+  #hasChanged(): boolean {
+    return git('diff', '--quiet', this.#commit) === null;
   }
 
   #locate(file: string): string {
-    const key = readsMarkdown(file) ? this.#treeHash : this.#treeHashWithoutMarkdown;
-    return path.join(cacheDirectory, 'results', key, `${encodeURIComponent(file)}.json`);
+    return path.join(this.#directory, `${encodeURIComponent(file)}.json`);
   }
 }
 
