@@ -123,7 +123,7 @@ export const prerequisites = {
   machines: {
     description: 'a script that boots machines with systemd (QUORATE_MACHINES), and root',
     isMet: () => existsSync(process.env['QUORATE_MACHINES'] ?? '') && process.getuid?.() === 0,
-    remedy: { advice: 'see "Machine tests" in docs/internals/testing.md, or pass --no-machines' },
+    remedy: { advice: 'as root, run: export QUORATE_MACHINES=$PWD/.ci/machines, or pass --no-machines' },
   },
   kubernetes: variables('a disposable Kubernetes cluster', 'QUORATE_E2E_CONTEXT', 'QUORATE_E2E_IMAGE'),
   'upgrade-image': variables('a second tag of the image', 'QUORATE_E2E_UPGRADE_IMAGE'),
