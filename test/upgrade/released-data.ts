@@ -1,83 +1,131 @@
-/** The sample data as a release stores it. A release never changes, so the files are cached between runs. */
+/**
+ * The sample data as a release stores it. Each data directory belongs to a cluster's only member, which was killed, so
+ * its unflushed state is only in the log.
+ */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { hash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
-import { cp, mkdir, mkdtempDisposable, readFile, rename, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
-import { deserialize, serialize } from 'node:v8';
+import { cp } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Client } from '../../client/index.ts';
 import type { Release } from '../../tools/release/releases.ts';
-import { cacheDirectory } from '../../tools/test-runner/cache-directory.ts';
 import { Program } from '../cli/testing/program.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
+import { until } from '../harness/until.ts';
 import { buildOfFormat } from '../processes/build-of-format.ts';
-import { releasedTree } from './released-tree.ts';
+import { copyCachedFiles } from './cached-files.ts';
+import { programOf, releasedTree } from './released-tree.ts';
 import { type KeptData, writeData } from './sample-data.ts';
+import { addUsers, enableAuthentication } from './sample-users.ts';
 
-export type ReleasedData = {
-  /** The data directory of a cluster's only member, which was killed. Its unflushed state is only in the log. */
-  readonly dataDirectory: string;
-  readonly snapshotFile: string;
-  readonly kept: KeptData;
-};
+export const QUOTA_PREFIX = 'limited/';
 
-type Description = { readonly kept: KeptData; readonly killedAtMs: number };
+/** Log archiving appeared together with format 4. */
+export const hasArchives = (release: Release): boolean => release.newestFormat >= 4;
+export const hasQuotas = (release: Release): boolean => release.newestFormat >= 5;
+export const hasStandbys = hasQuotas;
 
-/** An edit of the files that decide what is stored makes the cached data obsolete. */
-const RECIPE_HASH = hash(
-  'sha256',
-  ['released-data.ts', 'sample-data.ts', '../processes/build-of-format.ts']
-    .map((file) => readFileSync(join(import.meta.dirname, file), 'utf8'))
-    .join(),
-).slice(0, 12);
-
-/** @param target an existing directory for the copy, which the caller may change */
-export async function copyReleasedData(release: Release, format: number, target: string): Promise<ReleasedData> {
-  const archive = join(cacheDirectory, 'released-data', `${release.commit}-format-${format}-${RECIPE_HASH}.tar.gz`);
-  if (!existsSync(archive)) await createArchive(archive, (directory) => storeData(release, format, directory));
-  await promisify(execFile)('tar', ['-xzf', archive, '-C', target]);
-  const { dataDirectory, snapshotFile, descriptionFile } = pathsIn(target);
-  const { kept, killedAtMs } = deserialize(await readFile(descriptionFile)) as Description;
-  // Leases do not age while no member runs.
-  const grantedAtMs = kept.grantedAtMs + (Date.now() - killedAtMs);
-  return { dataDirectory, snapshotFile, kept: { ...kept, grantedAtMs } };
-}
-
-async function storeData(release: Release, format: number, directory: string): Promise<void> {
-  const { dataDirectory, snapshotFile, descriptionFile } = pathsIn(directory);
-  await using build = await buildOfFormat(await releasedTree(release), format);
-  const cluster = await LocalCluster.form(1, [], build.program);
-  try {
-    const [member] = cluster.members as [Member];
+/** Creates `data`, a data directory in the given format, and `snapshot`. */
+export function copyKeys(release: Release, format: number, target: string): Promise<KeptData> {
+  return copyCachedFiles(`${release.commit}-format-${format}`, target, async (directory) => {
+    await using build = await buildOfFormat(await releasedTree(release), format);
+    await using cleanup = new AsyncDisposableStack();
+    const { cluster, member } = await startCluster(build.program, cleanup);
     assert.equal((await cluster.reportedStatusOf(member)).cluster_format, format);
     const kept = await writeData(cluster.client());
-    const saved = await new Program(build.program, ['snapshot', 'save', snapshotFile, `--endpoints=${member.url}`])
-      .ended;
-    assert.equal(saved.code, 0, saved.stderr);
-    await cluster.kill(member);
-    await writeFile(descriptionFile, serialize({ kept, killedAtMs: Date.now() } satisfies Description));
-    await cp(member.directory, dataDirectory, { recursive: true });
-  } finally {
-    await cluster.remove();
-  }
+    await succeed(build.program, ['snapshot', 'save', join(directory, 'snapshot'), `--endpoints=${member.url}`]);
+    await killAndCopy(cluster, join(directory, 'data'));
+    return kept;
+  });
 }
 
-function pathsIn(directory: string): Record<'dataDirectory' | 'snapshotFile' | 'descriptionFile', string> {
-  return {
-    dataDirectory: join(directory, 'data'),
-    snapshotFile: join(directory, 'snapshot'),
-    descriptionFile: join(directory, 'description'),
-  };
+/**
+ * Creates `data`, a data directory with authentication and a full quota, and `archive`. The archive's only backup is
+ * empty, so a restore must replay the keys, the users and the quota from the log.
+ */
+export function copyUsersAndArchive(release: Release, target: string): Promise<KeptData> {
+  return copyCachedFiles(`${release.commit}-users`, target, async (directory) => {
+    const program = programOf(await releasedTree(release));
+    await using cleanup = new AsyncDisposableStack();
+    const { cluster, member } = await startCluster(program, cleanup);
+    const write = async (): Promise<KeptData> => {
+      await addUsers(member.url);
+      if (hasQuotas(release)) await fillQuota(cluster.client());
+      return writeData(cluster.client());
+    };
+    const kept = await (hasArchives(release) ? archiving(program, member, join(directory, 'archive'), write) : write());
+    await enableAuthentication(member.url);
+    await killAndCopy(cluster, join(directory, 'data'));
+    return kept;
+  });
 }
 
-/** Compressed, because a member preallocates its log. An interrupted run leaves nothing under the final name. */
-async function createArchive(archive: string, fill: (directory: string) => Promise<void>): Promise<void> {
-  await mkdir(dirname(archive), { recursive: true });
-  await using making = await mkdtempDisposable(`${archive}.making-`);
-  const [content, unfinished] = [join(making.path, 'content'), join(making.path, 'archive')];
-  await mkdir(content);
-  await fill(content);
-  await promisify(execFile)('tar', ['-czf', unfinished, '-C', content, '.']);
-  await rename(unfinished, archive);
+/** Creates the data directories `source` and `standby`, and after their switchover, `fenced` and `promoted`. */
+export function copyStandbys(release: Release, target: string): Promise<KeptData> {
+  return copyCachedFiles(`${release.commit}-standbys`, target, async (directory) => {
+    const program = programOf(await releasedTree(release));
+    await using cleanup = new AsyncDisposableStack();
+    const [source, standby] = [await startCluster(program, cleanup), await startCluster(program, cleanup)];
+    const follow = ['follow', source.member.url, `--endpoints=${standby.member.url}`];
+    const kept = await writeData(source.cluster.client());
+    {
+      await using _follower = new Program(program, follow);
+      // The second key can only arrive after the first copy is complete.
+      for (const key of ['copied', 'replicated']) {
+        await source.cluster.client().put(key, 'x');
+        await until(`${key} to arrive`, () => standby.cluster.client().get(key), { retryOnError: true });
+      }
+    }
+    for (const [name, { cluster, member }] of Object.entries({ source, standby })) {
+      await killAndCopy(cluster, join(directory, name));
+      cluster.restart(member, program);
+      await cluster.leader();
+    }
+    await succeed(program, [...follow, '--switch']);
+    await killAndCopy(source.cluster, join(directory, 'fenced'));
+    await killAndCopy(standby.cluster, join(directory, 'promoted'));
+    return kept;
+  });
+}
+
+async function fillQuota(client: Client): Promise<void> {
+  await client.setLimit(QUOTA_PREFIX, { keys: 1 });
+  await client.put(`${QUOTA_PREFIX}first`, 'x');
+}
+
+/** Takes a backup, and then archives the log until it contains everything that `write` has written. */
+async function archiving(
+  program: string,
+  member: Member,
+  archive: string,
+  write: () => Promise<KeptData>,
+): Promise<KeptData> {
+  const options = [`--to=${archive}`, `--endpoints=${member.url}`];
+  await succeed(program, ['backup', 'run', ...options]);
+  await using archiver = new Program(program, ['backup', 'follow', ...options]);
+  await archiver.printed('archiving the log');
+  const kept = await write();
+  await using scratch = await temporaryDirectory();
+  const restore = ['backup', 'restore', `--from=${archive}`, `--to=${kept.last}`, `--out=${scratch.path}/snapshot`];
+  await until('the archived log', () => succeed(program, restore).then(() => true), { retryOnError: true });
+  return kept;
+}
+
+async function startCluster(
+  program: string,
+  cleanup: AsyncDisposableStack,
+): Promise<{ readonly cluster: LocalCluster; readonly member: Member }> {
+  const cluster = await LocalCluster.form(1, [], program);
+  cleanup.defer(() => cluster.remove());
+  return { cluster, member: cluster.members[0]! };
+}
+
+async function killAndCopy(cluster: LocalCluster, target: string): Promise<void> {
+  const [member] = cluster.members as [Member];
+  await cluster.kill(member);
+  await cp(member.directory, target, { recursive: true });
+}
+
+async function succeed(program: string, args: readonly string[]): Promise<void> {
+  const { code, stderr } = await new Program(program, args).ended;
+  if (code !== 0) throw new Error(`quorate ${args.join(' ')}: ${stderr}`);
 }

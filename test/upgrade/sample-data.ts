@@ -68,7 +68,7 @@ export async function assertDataIsThere(client: Client, kept: KeptData): Promise
 
 /** Checks only the latest data, because a restored backup has no history. */
 export async function assertNewestDataIsThere(client: Client, kept: KeptData): Promise<void> {
-  assert.deepEqual(await stateAt(client), kept.states.get(kept.last));
+  await assertKeysAreThere(client, kept);
   const passedSeconds = Math.ceil((Date.now() - kept.grantedAtMs) / 1000);
   for (const { id, ttlSeconds } of LEASES) {
     const lease = await client.lease(id, { keys: true });
@@ -80,6 +80,11 @@ export async function assertNewestDataIsThere(client: Client, kept: KeptData): P
   const repeated = await client.put(...REPEATED);
   assert.equal(repeated.revision, kept.repeatedAt, 'a repeated request gets the answer of the first');
   await assert.rejects(client.put(REPEATED[0], 'another', REPEATED[2]), { code: 'idempotency_key_reused' });
+}
+
+/** Checks only the latest keys, because a standby does not copy the results of idempotent requests. */
+export async function assertKeysAreThere(client: Client, kept: KeptData): Promise<void> {
+  assert.deepEqual(await stateAt(client), kept.states.get(kept.last));
 }
 
 async function stateAt(client: Client, revision?: number): Promise<unknown> {

@@ -12,6 +12,11 @@ const READABLE = 'public/';
  * @param send a `fetch` that adds the admin credentials
  */
 export async function enableUsers(endpoint: string, send: typeof fetch = fetch): Promise<void> {
+  await addUsers(endpoint, send);
+  await enableAuthentication(endpoint, send);
+}
+
+export async function addUsers(endpoint: string, send: typeof fetch = fetch): Promise<void> {
   const call = (path: string, body: object): Promise<unknown> => authCall(endpoint, path, body, send);
   await createClient({ endpoints: [endpoint], fetch: send }).put(`${READABLE}notice`, 'for everybody');
   for (const user of [ROOT, READER]) {
@@ -21,7 +26,10 @@ export async function enableUsers(endpoint: string, send: typeof fetch = fetch):
   }
   const perm = { permType: 'READ', key: base64(READABLE), range_end: base64('public0') };
   await call('role/grant', { name: READER.name, perm });
-  await call('enable', {});
+}
+
+export async function enableAuthentication(endpoint: string, send: typeof fetch = fetch): Promise<void> {
+  await authCall(endpoint, 'enable', {}, send);
 }
 
 /** The client logs in again when the upgraded cluster replaces its signing key. */
