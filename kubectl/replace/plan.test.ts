@@ -177,12 +177,10 @@ test('a failed voter precedes a serving member with a deleted claim, which could
   assert.equal(order(changes, named('db-2')), 'db-2 db-1');
 });
 
-test('at the replacement limit, a serving member is replaced only if the operator is known to exempt it', () => {
+test('at the replacement limit, a member can still be replaced on request', () => {
   const counted = ['db-0', 'db-2'].map((name) => ({ name, at: since }));
-  assert.throws(() => order({ status: { replacements: counted } }, named('db-1')), /raise that limit/);
+  assert.equal(order({ status: { replacements: counted } }, named('db-1')), 'db-1');
   assert.equal(order({ status: { replacements: counted }, slots: { 1: down(1) } }, named('db-1')), 'db-1');
-  const withExempt = [...counted, { name: 'db-2', at: since, isExempt: true }];
-  assert.equal(order({ status: { replacements: withExempt } }, named('db-1')), 'db-1');
 });
 
 test('a run that would stop halfway does not start', () => {

@@ -115,9 +115,7 @@ function isRollingOut({ cluster, spec, status, instances }: ClusterView): boolea
 /** Whether the operator may leave the cluster one member short, once the member has an empty volume. */
 function limitRefusal(view: ClusterView, target: Instance): string | null {
   if (target.member === null || target.volume?.isBlank === true) return null;
-  // Operators before 0.10.0 exempt nothing, so a serving member relies on an exemption only if the status shows one.
-  const isExempted = !mayBeHealthy(target) || view.status.replacements?.some(({ isExempt }) => isExempt) === true;
-  const admission = admitReplacement(view, isExempted ? { ...target, incarnation: 'new' } : target);
+  const admission = admitReplacement(view, { ...target, incarnation: 'new' });
   return admission.kind === 'Limited'
     ? `the operator may not replace ${target.name} yet (${admission.why}): wait, or raise that limit`
     : null;

@@ -37,8 +37,7 @@ import { trimmingApi, trimNetworkPolicy, trimNode, trimPersistentVolume, trimPod
 
 export type OperatorCaches = Caches & {
   readonly endpointSlices: Cache<EndpointSlice>;
-  /** Null if the operator lacks permission for this kind, because its RBAC role comes from an older release. */
-  readonly deployments: Cache<Deployment> | null;
+  readonly deployments: Cache<Deployment>;
   /** The kinds of the Prometheus Operator and the Grafana Operator, whose CRDs may be installed at any time. */
   readonly monitoring: readonly Cache<KubeObject>[];
   /** Null if the RaftBackup CRD is not installed or the operator lacks permission for it. */
@@ -67,27 +66,16 @@ export async function startCaches({ api, clock, random, namespace, observer }: C
     all.push(cache as unknown as Cache<KubeObject>);
     return cache;
   };
-  const [
-    mayReadNodes,
-    mayReadDisks,
-    mayReadClasses,
-    mayReadNamespaces,
-    mayReadDeployments,
-    mayReadNetworkPolicies,
-    hasBackups,
-    mayReadJobs,
-    hasUsers,
-  ] = await Promise.all([
-    mayList(api, nodeKind),
-    mayList(api, persistentVolumeKind),
-    mayList(api, storageClassKind),
-    mayList(api, namespaceKind),
-    mayList(api, deploymentKind, scope),
-    mayList(api, networkPolicyKind, scope),
-    mayList(api, raftBackupKind, scope),
-    mayList(api, jobKind, scope),
-    mayList(api, raftUserKind, scope),
-  ]);
+  const [mayReadNodes, mayReadDisks, mayReadClasses, mayReadNamespaces, mayReadNetworkPolicies, hasBackups, hasUsers] =
+    await Promise.all([
+      mayList(api, nodeKind),
+      mayList(api, persistentVolumeKind),
+      mayList(api, storageClassKind),
+      mayList(api, namespaceKind),
+      mayList(api, networkPolicyKind, scope),
+      mayList(api, raftBackupKind, scope),
+      mayList(api, raftUserKind, scope),
+    ]);
   return {
     clusters: start(raftClusterKind, scope),
     statefulSets: start(statefulSetKind, ours),
@@ -97,14 +85,14 @@ export async function startCaches({ api, clock, random, namespace, observer }: C
     secrets: start(secretKind, ours),
     services: start(serviceKind, ours),
     endpointSlices: start(endpointSliceKind, ours),
-    deployments: mayReadDeployments ? start(deploymentKind, ours) : null,
+    deployments: start(deploymentKind, ours),
     networkPolicies: mayReadNetworkPolicies
       ? start(networkPolicyKind, scope, { api: trimmingApi(api, trimNetworkPolicy) })
       : null,
     monitoring: [podMonitorKind, prometheusRuleKind, grafanaDashboardKind].map((kind: Kind<KubeObject>) =>
       start(kind, ours, { isOptional: true }),
     ),
-    backups: hasBackups && mayReadJobs ? { runs: start(raftBackupKind, scope), jobs: start(jobKind, ours) } : null,
+    backups: hasBackups ? { runs: start(raftBackupKind, scope), jobs: start(jobKind, ours) } : null,
     users: hasUsers ? start(raftUserKind, scope) : null,
     nodes: mayReadNodes ? start(nodeKind, {}, { api: trimmingApi(api, trimNode) }) : null,
     persistentVolumes: mayReadDisks
@@ -138,7 +126,7 @@ export function onClusterChange(caches: OperatorCaches, changed: (key: string) =
     caches.secrets,
     caches.services,
     caches.endpointSlices,
-    ...(caches.deployments === null ? [] : [caches.deployments]),
+    caches.deployments,
     ...caches.monitoring,
   ] as unknown as readonly Cache<KubeObject>[];
   for (const cache of owned) {
@@ -176,7 +164,7 @@ export function onBackupChange(
     const name = (after ?? before)?.spec?.clusterName;
     if (name !== undefined) changed(`${namespace}/${name}`);
   });
-  const owned = [backups?.jobs, deployments] as unknown as readonly (Cache<KubeObject> | null | undefined)[];
+  const owned = [backups?.jobs, deployments] as unknown as readonly (Cache<KubeObject> | undefined)[];
   for (const cache of owned) {
     cache?.onChange(({ namespace, before, after }) => {
       changed(`${namespace}/${(after ?? before)?.metadata.labels?.[labels.cluster]}`);
@@ -204,12 +192,21 @@ export function onUserChange({ clusters, users, secrets }: OperatorCaches, chang
  * step of a rollout.
  */
 function factsForUsers(cluster: Stored<RaftClusterObject> | null): string {
-  const { clusterID, conditions, plan, follow, members } = cluster?.status ?? {};
+  const { clusterID, conditions, plan, follow, members, currentVersion } = cluster?.status ?? {};
   const isAvailable = conditions?.find(({ type }) => type === 'Available')?.status === 'True';
   const hasReadyVoter = members?.some(({ ready, role }) => ready && (role === 'Leader' || role === 'Follower'));
   const { uid, generation } = cluster?.metadata ?? {};
   const isAuthChanged = plan?.action === 'SetAuthentication';
-  return JSON.stringify([uid, generation, clusterID, isAvailable, hasReadyVoter, isAuthChanged, follow?.state]);
+  return JSON.stringify([
+    uid,
+    generation,
+    clusterID,
+    isAvailable,
+    hasReadyVoter,
+    isAuthChanged,
+    follow?.state,
+    currentVersion,
+  ]);
 }
 
 /**

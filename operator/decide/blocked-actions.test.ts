@@ -161,13 +161,6 @@ test('a pod that a LimitRange refuses is named in Degraded, and does not delay a
   assert.equal(nextKind(observed), 'SetAuthentication');
 });
 
-test('authentication that waits for a member with an unknown image is named in Degraded', () => {
-  const silent = { pod: podOf(2, { image: 'other:1', isReady: false }), report: null };
-  const observed = running({ authentication: 'Enabled' }, [2, silent]);
-  assert.equal(nextKind(observed), undefined);
-  assert.equal(conditionFor(observed, 'Degraded').reason, 'AuthenticationPending');
-});
-
 test('a missing StatefulSet of read replicas does not stop authentication', () => {
   const observed = running({ readReplicas: 1, authentication: 'Enabled' });
   const status = { ...observed.cluster.status, target: { replicas: 3, readReplicas: 1, generation: 1 } };

@@ -16,6 +16,7 @@ import { awaitEtcdVolumes } from './lifecycle/import-etcd.ts';
 import { initialize } from './lifecycle/initialize.ts';
 import { orphanedStatefulSets } from './lifecycle/orphaned-statefulsets.ts';
 import { paused } from './lifecycle/paused.ts';
+import { refuseOldMembers } from './lifecycle/refuse-old-members.ts';
 import { addMembers } from './membership/add-members.ts';
 import { finishJoins } from './membership/finish-joins.ts';
 import { jointConsensus } from './membership/joint-consensus.ts';
@@ -67,6 +68,7 @@ export const rules: readonly Rule[] = [
   foreignVolumes,
   awaitEtcdVolumes,
   awaitRestoredData,
+  refuseOldMembers,
   skippable(deleteUnboundVolumes),
   skippable(beginUpgrade),
   skippable(markVolumes),

@@ -62,15 +62,6 @@ test('the admin token suffices to toggle authentication and to manage users, pas
   assert.equal(await get(), 404);
 });
 
-test('users can be read from a member whose version has no quotas', async () => {
-  const older: typeof fetch = async (input) =>
-    new Request(input).url.includes('/v1/limits')
-      ? Response.json({ error: { code: 'not_found', message: 'there is no such call' } }, { status: 404 })
-      : Response.json({ header: {} });
-  const users = httpUsers({ endpoints: ['http://127.0.0.1:1'], fetch: older });
-  assert.deepEqual(await users.read(''), { isAuthEnabled: false, users: new Map(), roles: new Map(), limits: null });
-});
-
 test('a change with an unknown outcome is reported and not retried', async () => {
   let attempts = 0;
   const timingOut: typeof fetch = async () =>

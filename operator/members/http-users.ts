@@ -79,16 +79,11 @@ function connect(options: ClientOptions): Users {
   };
 }
 
-async function readLimits(client: Client): Promise<readonly PrefixLimit[] | null> {
-  try {
-    return (await client.limits()).flatMap(
-      ({ prefix, keys = null, bytes = null, writes_per_second: writesPerSecond = null }) =>
-        prefix === undefined ? [] : { prefix, keys, bytes, writesPerSecond },
-    );
-  } catch (error) {
-    if (error instanceof QuorateError && error.code === 'not_found') return null;
-    throw error;
-  }
+async function readLimits(client: Client): Promise<readonly PrefixLimit[]> {
+  return (await client.limits()).flatMap(
+    ({ prefix, keys = null, bytes = null, writes_per_second: writesPerSecond = null }) =>
+      prefix === undefined ? [] : { prefix, keys, bytes, writesPerSecond },
+  );
 }
 
 async function mapOf<T>(names: readonly string[], read: (name: string) => Promise<T>): Promise<Map<string, T>> {

@@ -46,7 +46,7 @@ export interface Members {
   leaveServices(name: string): Promise<void>;
   /**
    * Reports that a quorum serves without this member. For the next ten seconds, the member moves its clients if it is
-   * cut off, stalled or parked. Versions before 0.6.0 reject the call.
+   * cut off, stalled or parked.
    */
   quorumElsewhere(name: string): Promise<void>;
   transferLeader(names: readonly string[], to: number): Promise<void>;

@@ -24,8 +24,8 @@ export type StoredUsers = {
   readonly users: ReadonlyMap<string, readonly string[]>;
   /** The permissions of each role. */
   readonly roles: ReadonlyMap<string, readonly Permission[]>;
-  /** The quotas of all UTF-8 prefixes; null if the member's version has no quotas. */
-  readonly limits: readonly PrefixLimit[] | null;
+  /** The quotas of all UTF-8 prefixes. */
+  readonly limits: readonly PrefixLimit[];
 };
 
 export type UserChange =

@@ -23,8 +23,6 @@ export function limitsOf(permissions: readonly UserPermission[]): readonly Prefi
 /** Why some of the quotas cannot be set, or null. Overlapping quotas conflict, because a key can have only one. */
 export function limitProblem(id: string, wanted: readonly PrefixLimit[], stored: StoredUsers): string | null {
   if (wanted.length === 0) return null;
-  if (stored.limits === null)
-    return 'The members run a version without quota support. Upgrade the RaftCluster, or remove the limits from spec.permissions.';
   const foreign = foreignLimits(id, stored).find((limit) => wanted.some((one) => overlap(one, limit)));
   if (foreign === undefined) return null;
   return `The prefix ${foreign.prefix} has a quota that this RaftUser did not set. Remove it with quorate limit remove, or remove the limits from spec.permissions.`;
@@ -34,7 +32,7 @@ export function limitProblem(id: string, wanted: readonly PrefixLimit[], stored:
 export function limitChanges(id: string, wanted: readonly PrefixLimit[], stored: StoredUsers): readonly UserChange[] {
   const { limits, roles } = stored;
   const foreign = foreignLimits(id, stored);
-  const own = (limits ?? []).filter((limit) => !foreign.includes(limit));
+  const own = limits.filter((limit) => !foreign.includes(limit));
   const present = new Set(own.map((limit) => limitMarkerOf(id, limit)));
   const wantedMarkers = new Set(wanted.map((limit) => limitMarkerOf(id, limit)));
   const missing = wanted.filter(
@@ -45,7 +43,7 @@ export function limitChanges(id: string, wanted: readonly PrefixLimit[], stored:
     ...own
       .filter(({ prefix }) => !wanted.some((limit) => limit.prefix === prefix))
       .map(({ prefix }): UserChange => ({ kind: 'RemoveLimit', prefix })),
-    ...(limits === null ? [] : missing).flatMap((limit): readonly UserChange[] => {
+    ...missing.flatMap((limit): readonly UserChange[] => {
       const role = limitMarkerOf(id, limit);
       return [...(roles.has(role) ? [] : [{ kind: 'AddRole', role } as const]), { kind: 'SetLimit', limit }];
     }),
@@ -56,7 +54,7 @@ export function limitChanges(id: string, wanted: readonly PrefixLimit[], stored:
 }
 
 function foreignLimits(id: string, { limits, roles }: StoredUsers): readonly PrefixLimit[] {
-  return (limits ?? []).filter((limit) => !roles.has(limitMarkerOf(id, limit)));
+  return limits.filter((limit) => !roles.has(limitMarkerOf(id, limit)));
 }
 
 function overlap({ prefix: a }: PrefixLimit, { prefix: b }: PrefixLimit): boolean {

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BackupController } from '../../operator/backups/controller/backup-controller.ts';
-import { type Job, jobKind, podKind } from '../../operator/kube/kinds.ts';
+import { deploymentKind, type Job, jobKind, podKind } from '../../operator/kube/kinds.ts';
 import { type RaftBackupObject, raftBackupKind } from '../../operator/observe/backup-runs.ts';
 import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
 import { createOperatorMetrics } from '../../operator/telemetry/metrics.ts';
@@ -86,7 +86,7 @@ class World {
       api: auditWrites(api, this.#unsafeWrites),
       clusters,
       backups: { runs, jobs },
-      deployments: null,
+      deployments: new StaleCache(deploymentKind, this.store, null),
       leadership: this.leadership,
       clock: {
         nowMs: () => this.nowMs,

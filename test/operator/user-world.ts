@@ -38,7 +38,6 @@ export class UserWorld {
   /** The client CA; null without TLS. */
   ca: KeyPair | null = null;
   readonly leadership = { isLeader: true, validUntilMs: Number.POSITIVE_INFINITY };
-  isOfOldVersion = false;
   nowMs = 0;
   readonly #unsafeWrites: string[] = [];
   #gate: FaultInjector;
@@ -188,11 +187,7 @@ export class UserWorld {
       },
       log: { write: () => undefined, child: () => assert.fail(), flush: () => undefined },
       events: { record: (_, { reason, message }) => void this.events.push(`${reason}: ${message}`) },
-      membersOf: async () =>
-        ({
-          users: () => this.members,
-          status: async () => (this.isOfOldVersion ? {} : { auth_enabled: false }),
-        }) as unknown as Members,
+      membersOf: async () => ({ users: () => this.members }) as unknown as Members,
       caOf: async () => this.ca?.certificatePem ?? null,
       newPassword: () => `password-${++this.#passwords}`,
     });

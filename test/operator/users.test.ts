@@ -121,20 +121,16 @@ test('a manually set quota is kept, and the RaftUser reports the conflict', asyn
   assert.deepEqual(world.members.limits, [limitOfOrders]);
 });
 
-test('unsupported or rejected quotas are reported, and the login still works', async () => {
+test('rejected quotas are reported, and the login still works', async () => {
   const world = new UserWorld();
-  world.members.limits = null;
+  world.members.limitRefusal = 'too many quotas';
   world.createUser('orders', limited);
   world.createUser('bills');
   await world.settle();
   assert.ok(world.admits('orders'));
   assert.equal(world.readiness('bills')?.reason, 'Ready');
-  assert.match(world.readiness('orders')!.message, /a version without quota support/);
-  world.members.limits = [];
-  world.members.limitRefusal = 'bring all members to this version first';
-  await world.settle();
   assert.equal(world.readiness('orders')?.reason, 'LimitNotSet');
-  assert.match(world.readiness('orders')!.message, /rejected the limits: bring all members to this version first/);
+  assert.match(world.readiness('orders')!.message, /rejected the limits: too many quotas/);
   world.members.limitRefusal = null;
   await world.settle();
   assert.equal(world.readiness('orders')?.reason, 'Ready');
@@ -150,19 +146,20 @@ async function worldWithCertificates(): Promise<UserWorld & { readonly ca: KeyPa
   return Object.assign(world, { ca });
 }
 
-test('a certificate is issued only when all members support user certificates, and is renewed before it expires', async () => {
+test('a certificate is issued only for a supported version, and is renewed for any before it expires', async () => {
   const world = await worldWithCertificates();
-  world.isOfOldVersion = true;
+  world.patch('RaftCluster', NAME, { status: { currentVersion: '0.1.0' } });
   world.createUser('orders', { authentication: 'Certificate' });
   await world.settle();
   assert.equal(world.readiness('orders')?.reason, 'CertificateNotTaken');
   assert.deepEqual(world.secret('orders-quorate'), {});
-  world.isOfOldVersion = false;
+  world.patch('RaftCluster', NAME, { status: { currentVersion: '0.11.0' } });
   await world.settle();
   assert.equal(world.readiness('orders')?.reason, 'Ready');
   const first = new X509Certificate(world.secret('orders-quorate')['tls.crt']!);
   assert.ok(first.verify(new X509Certificate(world.ca.certificatePem).publicKey));
   assert.ok(world.admitsCertificate(first));
+  world.patch('RaftCluster', NAME, { status: { currentVersion: '0.10.0' } });
   world.nowMs = 59 * DAY_MS;
   await world.settle();
   assert.equal(world.secret('orders-quorate')['tls.crt'], first.toString());

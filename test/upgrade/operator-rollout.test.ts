@@ -7,9 +7,9 @@ import type { RaftCluster, RaftClusterStatus } from '../../operator/api/types.ts
 import { KubeError } from '../../operator/kube/errors.ts';
 import { Reconciler, type ReconcilerParts } from '../../operator/reconcile/reconciler.ts';
 import { lastRelease } from '../../tools/release/releases.ts';
-import { type AdminStage, LONG_MS, readyReason } from '../operator/simulation/administrator/stage.ts';
-import { BROKEN, CRASHING } from '../operator/simulation/images.ts';
-import type { Fields } from '../operator/simulation/object-store.ts';
+import { type AdminStage, deleteCluster, LONG_MS, readyReason } from '../operator/simulation/administrator/stage.ts';
+import { BROKEN, CRASHING, OLD_RELEASE } from '../operator/simulation/images.ts';
+import type { Fields, Live } from '../operator/simulation/object-store.ts';
 import { findClaim, memberPods, podImage } from '../operator/simulation/pods.ts';
 import { createStage } from '../operator/simulation/run.ts';
 import { NAME, NAMESPACE } from '../operator/simulation/stored-cluster.ts';
@@ -228,4 +228,90 @@ test('the upgrade adds the default policy, and a rollback deletes it', async () 
     await stage.settle();
     assert.deepEqual([stage.store.list('NetworkPolicy').length, seen.podUids.size], [isUpgraded ? 1 : 0, 3]);
   }
+});
+
+const podsOf = ({ store }: AdminStage) => memberPods(store).map((pod) => [pod.metadata.uid, podImage(pod)]);
+
+/** The release bootstraps a cluster whose members run 0.10.0, and applies `lastEdit` before it is upgraded. */
+async function upgradeBesideOldMembers(lastEdit: Fields = {}): Promise<AdminStage> {
+  const { stage, seen } = await startCluster({ image: OLD_RELEASE }, () => false);
+  stage.editSpec(lastEdit);
+  await stage.settle();
+  seen.isUpgraded = true;
+  return stage;
+}
+
+test('members of 0.10.0 keep their pods whatever the spec asks for, and the cluster can be deleted', async () => {
+  const stage = await upgradeBesideOldMembers();
+  const before = podsOf(stage);
+  for (const edit of [{}, { image: 'b' }, { replicas: 5 }, { replicas: 1 }]) {
+    stage.editSpec(edit);
+    await stage.settle(LONG_MS);
+    assert.deepEqual([readyReason(stage), podsOf(stage)], ['UnsupportedVersion', before]);
+  }
+  const stalled = stage.cluster.status().conditions!.find(({ type }) => type === 'Stalled')!;
+  assert.match(stalled.message, /run version 0\.10\.0, but .* operator 0\.11\.0 first, or set spec\.replicas to 0/);
+
+  const [{ metadata }] = memberPods(stage.store) as [Live];
+  stage.store.delete('Pod', NAMESPACE, metadata.name);
+  stage.store.delete('Service', NAMESPACE, NAME);
+  await stage.settle();
+  assert.deepEqual(memberPods(stage.store).map(podImage), Array(3).fill(OLD_RELEASE));
+  assert.ok(stage.store.get('Service', NAMESPACE, NAME));
+
+  deleteCluster(stage, null);
+  await stage.settle();
+  assert.deepEqual([stage.store.list('RaftCluster'), podsOf(stage)], [[], []]);
+});
+
+for (const [what, edit, image] of [
+  ['spec.image', { image: 'b' }, 'b'],
+  ['a spec.version that skips releases', { image: 'b', version: '1.0.0' }, 'b'],
+  ["the operator's image", { image: null }, undefined],
+] as const) {
+  for (const hibernatesFirst of [true, false]) {
+    test(`members of 0.10.0 that hibernate ${hibernatesFirst ? 'before' : 'after'} the upgrade wake with ${what}`, async () => {
+      const stage = await upgradeBesideOldMembers(hibernatesFirst ? { replicas: 0 } : {});
+      if (!hibernatesFirst) {
+        stage.editSpec({ replicas: 0 });
+        await stage.settle();
+      }
+      assert.deepEqual([podsOf(stage), stage.cluster.status().currentVersion], [[], '0.10.0']);
+      stage.editSpec({ ...edit, replicas: 3 });
+      await stage.settle();
+      const status = stage.cluster.status();
+      assert.deepEqual(
+        [readyReason(stage), status.currentVersion, memberPods(stage.store).map(podImage)],
+        ['Healthy', '1.0.0', Array(3).fill(image ?? status.image)],
+      );
+    });
+  }
+}
+
+for (const replicas of [1, 3]) {
+  test(`a cluster of ${replicas} that gets the image of 0.10.0 by mistake returns to its former one`, async () => {
+    const { stage, seen } = await startCluster({ replicas }, () => false);
+    seen.isUpgraded = true;
+    stage.editSpec({ image: OLD_RELEASE });
+    await stage.settle();
+    assert.equal(readyReason(stage), 'OtherVersion');
+    assert.equal(memberPods(stage.store).filter((pod) => podImage(pod) === OLD_RELEASE).length, 1);
+    stage.editSpec({ image: 'a' });
+    await stage.settle();
+    assert.deepEqual(
+      [readyReason(stage), memberPods(stage.store).map(podImage)],
+      ['Healthy', Array(replicas).fill('a')],
+    );
+  });
+}
+
+test('a new cluster with the image of 0.10.0 is bootstrapped once it has a newer one', async () => {
+  const stage = createStage((parts) => new Reconciler(parts));
+  stage.editSpec({ image: OLD_RELEASE });
+  await stage.settle();
+  assert.equal(stage.cluster.status().founding, undefined);
+  assert.match(stage.cluster.status().plan!.reason, /set spec\.image to a newer image/);
+  stage.editSpec({ image: 'b' });
+  await stage.settle();
+  assert.equal(readyReason(stage), 'Healthy');
 });

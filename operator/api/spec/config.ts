@@ -87,7 +87,7 @@ export const config = z
       .max(1_000_000_000)
       .optional()
       .describe(
-        "Number of revisions that auto-compaction retains, like etcd's revision mode. It overrides autoCompactionRetentionMinutes, except in images before 0.3.0.",
+        "Number of revisions that auto-compaction retains, like etcd's revision mode. It overrides autoCompactionRetentionMinutes.",
       ),
     logLevel: z
       .enum(['debug', 'info', 'warn', 'error'])

@@ -48,7 +48,7 @@ export type BackupControllerParts = {
   readonly clusters: Cache<RaftClusterObject>;
   /** Null if the CRD is not installed or the operator lacks permission for it. */
   readonly backups: BackupCaches | null;
-  readonly deployments: Cache<Deployment> | null;
+  readonly deployments: Cache<Deployment>;
   readonly leadership: Leadership;
   readonly clock: Clock;
   readonly log: Log;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftCluster } from '../../api/types.ts';
-import type { Pod } from '../../kube/kinds.ts';
-import type { KubeApi } from '../../kube/types.ts';
+import type { Deployment, Pod } from '../../kube/kinds.ts';
+import type { Cache, KubeApi } from '../../kube/types.ts';
 import { createEvent } from '../../observe/testing/warnings.ts';
 import type { Warned } from '../../observe/warning-events.ts';
 import { clusterOf } from '../../status/testing/healthy.ts';
@@ -29,7 +29,7 @@ async function reported({ pods, warnings = [], readiness }: Responses) {
       : Response.json(readiness, { status: 503 });
   const state = await logArchiveStatus(
     cluster,
-    { api: { list } as unknown as KubeApi, deployments: null, fetch },
+    { api: { list } as unknown as KubeApi, deployments: { get: () => null } as unknown as Cache<Deployment>, fetch },
     async ({ by }) => {
       asked.push(by);
       return warnings.map((note) => createEvent('Failed', note));

@@ -14,7 +14,7 @@ import { type ArchiverHealth, archiverHealth } from './archiver-health.ts';
 
 export type LogArchiveStatusParts = {
   readonly api: KubeApi;
-  readonly deployments: Cache<Deployment> | null;
+  readonly deployments: Cache<Deployment>;
   /** Sends HTTP requests to pods. */
   readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
 };
@@ -35,7 +35,7 @@ export async function logArchiveStatus(
   // Skip terminating pods: a pod on a dead node stays terminating long after it was replaced.
   const pod = pods.find(({ metadata: { deletionTimestamp } }) => deletionTimestamp === undefined);
   const health = pod === undefined ? null : await healthOf(pod, fetch);
-  if ((deployments?.get(namespace, name)?.status?.availableReplicas ?? 0) > 0) return stateWhileReady(health?.timeline);
+  if ((deployments.get(namespace, name)?.status?.availableReplicas ?? 0) > 0) return stateWhileReady(health?.timeline);
   if (pod === undefined) {
     const warnings = await warningsOf({ namespace, by: 'ReplicaSets' });
     const refusal = findDeploymentRefusal(warnings, name)?.message;

@@ -4,7 +4,7 @@ import { ledSlots, peerOf, reportedStatusOf, settledOf } from '../../status/test
 import { decide } from '../decide.ts';
 import { viewOf } from '../view/cluster-view.ts';
 
-/** Decides for a cluster whose members report these authentication states; undefined stands for an older version. */
+/** Decides for a cluster whose members report these authentication states; undefined stands for no report. */
 function deciding(authentication: 'Enabled' | 'Disabled' | undefined, reported: readonly (boolean | undefined)[]) {
   const slots = ledSlots().map((slot, ordinal) => {
     const leads = ordinal === 0 ? { peers: [peerOf(2), peerOf(3)], last_index: 9 } : {};
@@ -33,13 +33,7 @@ test('authentication is set to match the spec, and the plan warns who will be lo
   assert.equal(reason, 'spec.authentication is Enabled, so unauthenticated clients will be rejected');
 });
 
-test('authentication waits for members of an older version without marking the cluster as stuck', () => {
-  const { action, plan, withoutDeadline } = deciding('Enabled', [false, false, undefined]);
-  assert.equal(action, null);
-  assert.match(plan.reason, /waiting for db-2 to report/);
-  assert.deepEqual(withoutDeadline, plan.blockers);
-});
-
-test('authentication is disabled without waiting for every member', () => {
+test('authentication changes without waiting for every member', () => {
+  assert.equal(deciding('Enabled', [false, false, undefined]).action?.kind, 'SetAuthentication');
   assert.equal(deciding('Disabled', [true, true, undefined]).action?.kind, 'SetAuthentication');
 });

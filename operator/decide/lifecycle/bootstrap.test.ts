@@ -139,45 +139,32 @@ test('a recreated RaftCluster sends the bootstrap record to an initial member th
   assert.deepEqual(action, { kind: 'Bootstrap', record, slots: ['db-2'] });
 });
 
-test('a cluster that will follow another is bootstrapped as a standby if its image supports that', () => {
-  const actionWith = (format: number, status: RaftClusterStatus) => {
-    const slots = [0, 1, 2].map((ordinal): Slot => {
-      const slot = emptySlot(ordinal);
-      assert.ok(slot.report?.kind === 'Answered');
-      return { ...slot, report: { kind: 'Answered', status: { ...slot.report.status, format } } };
-    });
-    const observed = forming(slots, { ...before, founding: undefined, ...status });
+test('a cluster that will follow another is bootstrapped as a standby', () => {
+  const actionWith = (status: RaftClusterStatus) => {
+    const observed = forming(
+      [0, 1, 2].map((ordinal) => emptySlot(ordinal)),
+      { ...before, founding: undefined, ...status },
+    );
     const { spec } = clusterOf({ bootstrap: { follow: { endpoints: ['http://10.0.1.1:2379'] } } });
     const sets = { Voters: votersSet, Readers: null };
     return decide(viewOf({ ...observed, sets, cluster: { ...observed.cluster, spec } })).action;
   };
-  const [current, older] = [actionWith(6, {}), actionWith(5, {})];
-  assert.ok(current?.kind === 'Record' && older?.kind === 'Record');
-  assert.deepEqual([current.status.founding?.standby, older.status.founding?.standby], [true, undefined]);
-  const sent = actionWith(6, { founding: current.status.founding });
+  const saved = actionWith({});
+  assert.ok(saved?.kind === 'Record');
+  const sent = actionWith({ founding: saved.status.founding });
   assert.equal(sent?.kind === 'Bootstrap' && sent.record.standby, true);
 });
 
-test('all initial members receive the time of the restore, unless an image is too old for it', () => {
-  const decideWith = (versions: readonly string[], status: RaftClusterStatus) => {
-    const slots = versions.map((version, ordinal): Slot => {
-      const slot = emptySlot(ordinal);
-      assert.ok(slot.report?.kind === 'Answered');
-      const pod = podOf(ordinal, { isReady: false, snapshot: source });
-      return { ...slot, pod, report: { kind: 'Answered', status: { ...slot.report.status, version } } };
-    });
-    return decide(viewOf(forming(slots, { ...before, founding: undefined, restored: { from: url }, ...status })));
-  };
-  const current = ['0.4.0', '0.10.1', '1.0.0'];
-  const createdMs = Date.parse(clusterOf().metadata.creationTimestamp);
-  for (const [versions, expected] of [
-    [current, createdMs],
-    [['0.4.0', '0.3.0', '0.4.0'], undefined],
-  ] as const) {
-    const saved = decideWith(versions, {}).action;
-    assert.ok(saved?.kind === 'Record');
-    const sent = decideWith(versions, { founding: saved.status.founding }).action;
-    assert.ok(sent?.kind === 'Bootstrap');
-    assert.equal(sent.record.restored_at_ms, expected);
-  }
+test('all initial members receive the time of the restore', () => {
+  const slots = [0, 1, 2].map((ordinal) => ({
+    ...emptySlot(ordinal),
+    pod: podOf(ordinal, { isReady: false, snapshot: source }),
+  }));
+  const actionWith = (status: RaftClusterStatus) =>
+    decide(viewOf(forming(slots, { ...before, founding: undefined, restored: { from: url }, ...status }))).action;
+  const saved = actionWith({});
+  assert.ok(saved?.kind === 'Record');
+  const sent = actionWith({ founding: saved.status.founding });
+  assert.ok(sent?.kind === 'Bootstrap');
+  assert.equal(sent.record.restored_at_ms, Date.parse(clusterOf().metadata.creationTimestamp));
 });

@@ -86,16 +86,16 @@ test('the switchover starts only after the source is recorded in the status', ()
   const args = (status: Partial<RaftClusterStatus>) =>
     look({ revision: 1 }, status, { mode: 'Switch' }).pods[0]?.containers[0]?.args;
   assert.deepEqual(args({}), ['follow', endpoints.join(',')]);
-  assert.deepEqual(args({ follow: following }), ['follow', endpoints.join(','), '--switch']);
+  assert.deepEqual(args({ follow: following }), ['follow', endpoints.join(','), '--switchover']);
 });
 
 test('the mode and the Secret determine the arguments of the follower', () => {
   const args = (follow: Partial<Follow>) =>
     look({ revision: 9, following: SOURCE }, { follow: following }, follow).pods[0]?.containers[0]?.args?.slice(2);
-  assert.deepEqual(args({ mode: 'Switch' }), ['--switch']);
+  assert.deepEqual(args({ mode: 'Switch' }), ['--switchover']);
   assert.deepEqual(args({ mode: 'SwitchFrozen', secretName: 'etcd' }), [
-    '--switch',
-    '--frozen',
+    '--switchover',
+    '--writers-stopped',
     '--source-credentials=/etc/quorate/source',
   ]);
 });

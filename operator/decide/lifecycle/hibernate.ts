@@ -6,13 +6,11 @@
 import type { SetName } from '../../api/names.ts';
 import { scaleSet } from '../membership/scale-statefulset.ts';
 import { action, note, type Outcome, type Rule, record, SOON_MS, skip, wait } from '../rule.ts';
-import { type ClusterView, endOfData } from '../view/cluster-view.ts';
+import { type ClusterView, endOfData, hasMembers } from '../view/cluster-view.ts';
 
 export const hibernate: Rule = (view) => {
-  const { spec, status } = view;
-  const hasMembers = status.hasFormed === true || status.founding !== undefined;
-  if (!hasMembers) return skip;
-  return spec.replicas === 0 ? stopAllPods(view) : wake(view);
+  if (!hasMembers(view)) return skip;
+  return view.spec.replicas === 0 ? stopAllPods(view) : wake(view);
 };
 
 function stopAllPods(view: ClusterView): Outcome {

@@ -59,7 +59,7 @@ export function awaitImport(view: ClusterView): Outcome {
 export function importState(instance: Instance): string {
   const { name, pod, isOpening } = instance;
   if (isEmpty(instance)) {
-    return `${name} found no etcd data: check spec.bootstrap.etcd.dataDirectory, and that the image is 0.3.0 or later`;
+    return `${name} found no etcd data: check spec.bootstrap.etcd.dataDirectory`;
   }
   if (isOpening) return `${name} is importing or waiting for other members: see its log`;
   if (pod?.exitMessage === undefined) return whyUnresponsive(instance);

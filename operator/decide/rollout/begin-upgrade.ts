@@ -12,7 +12,7 @@
 import { consequence, externalBlocker, type Outcome, type Rule, record, skip } from '../rule.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { isServing } from '../view/proven-template.ts';
-import { refusedVersion, wantedImage } from '../view/upgrade-path.ts';
+import { hibernatesWithOldRelease, refusedVersion, wantedImage } from '../view/upgrade-path.ts';
 import { maintenanceWindow } from './maintenance-window.ts';
 
 export const beginUpgrade: Rule = (view) => {
@@ -65,6 +65,8 @@ export function closedWindow(view: ClusterView): ClosedWindow | null {
 function whyAtOnce(view: ClusterView): string | null {
   const { spec, status } = view;
   if (spec.image !== undefined) return 'spec.image has changed';
+  if (hibernatesWithOldRelease(view))
+    return "it is the operator's image, and the operator does not support the previous one";
   if (status.hasFormed !== true && needsAnotherImage(view))
     return "it is the operator's image, and the previous image does not start";
   if (view.instances.some((instance) => instance.reported?.reason === 'NewerFormat' && !runsOtherImage(view, instance)))

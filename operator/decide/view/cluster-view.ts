@@ -138,6 +138,11 @@ export function isConfigured(view: ClusterView): view is ConfiguredView {
   return view.configuration !== null;
 }
 
+/** Whether the cluster is bootstrapped, or its initial members are chosen. */
+export function hasMembers({ status }: ClusterView): boolean {
+  return status.hasFormed === true || status.founding !== undefined;
+}
+
 export function quorumOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }

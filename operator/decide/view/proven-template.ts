@@ -7,7 +7,7 @@ import type { SetName } from '../../api/names.ts';
 import type { ProvenTemplate } from '../../observe/types.ts';
 import { type ClusterView, type Instance, instancesOf, quorumOf } from './cluster-view.ts';
 import { findInvalidSettings } from './invalid-settings.ts';
-import { dataFormatOf, otherVersion } from './upgrade-path.ts';
+import { dataFormatOf, hibernatesWithOldRelease, otherVersion } from './upgrade-path.ts';
 
 /** Null if no template is known to run with the cluster's data. */
 export function findProvenTemplate(view: ClusterView, set: SetName): ProvenTemplate | null {
@@ -21,7 +21,7 @@ export function borrowsTemplate(view: ClusterView, set: SetName): boolean {
 
 function findOwnTemplate(view: ClusterView, set: SetName): ProvenTemplate | null {
   const live = view.sets[set];
-  if (live === null) return null;
+  if (live === null || hibernatesWithOldRelease(view)) return null;
   // Without read replicas, no member could prove a new template for their StatefulSet.
   if (set === 'Readers' && live.replicas === 0 && view.target.Readers === 0) return null;
   const members = instancesOf(view, set).filter(({ member }) => member !== null);

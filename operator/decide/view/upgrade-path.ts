@@ -1,4 +1,5 @@
 /** Validates image changes against the required version (`spec.version`). */
+import { isReleaseTooOld, OLDEST_PEER_RELEASE } from '../../../node/formats/peer-releases.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
 
 /**
@@ -25,10 +26,15 @@ export function dataFormatOf({ instances, status }: ClusterView): number | undef
   return reported.length === 0 ? status.dataFormat : Math.max(...reported);
 }
 
+/** Whether the members last ran a release that is too old for a rolling upgrade, so they must wake with the new image. */
+export function hibernatesWithOldRelease({ status }: ClusterView): boolean {
+  return status.hibernation !== undefined && isReleaseTooOld(status.currentVersion ?? '');
+}
+
 /** Why `spec.version` blocks the desired image; null if it does not or the image is already selected. */
 export function refusedVersion(view: ClusterView): string | null {
   const { spec, status, instances } = view;
-  if (spec.version === undefined || status.image === wantedImage(view)) return null;
+  if (spec.version === undefined || status.image === wantedImage(view) || hibernatesWithOldRelease(view)) return null;
   const running = instances.flatMap(({ reported: response }) => (response === null ? [] : [response.version]));
   for (const version of new Set([
     ...running,
@@ -40,13 +46,14 @@ export function refusedVersion(view: ClusterView): string | null {
   return null;
 }
 
-/**
- * Describes the mismatch if this member runs the desired image but not the version in `spec.version`; otherwise null.
- */
+/** Describes the mismatch if this member runs the desired image, but a version that is not allowed; otherwise null. */
 export function otherVersion(view: ClusterView, { name, reported: response, isOutdated }: Instance): string | null {
   const { spec, status } = view;
-  if (spec.version === undefined || status.image !== wantedImage(view)) return null;
-  if (response === null || isOutdated || response.version === spec.version) return null;
+  if (response === null || isOutdated) return null;
+  if (isReleaseTooOld(response.version))
+    return `the image of ${name} is version ${response.version}, but this operator requires ${OLDEST_PEER_RELEASE} or later`;
+  if (spec.version === undefined || status.image !== wantedImage(view) || response.version === spec.version)
+    return null;
   return `the image of ${name} is version ${response.version}, but spec.version is ${spec.version}`;
 }
 

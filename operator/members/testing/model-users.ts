@@ -8,8 +8,7 @@ export class ModelUsers implements Users {
   isAuthEnabled = false;
   users = new Map<string, ModelUser>();
   roles = new Map<string, readonly Permission[]>();
-  /** Null for a member version without quotas. */
-  limits: readonly PrefixLimit[] | null = [];
+  limits: readonly PrefixLimit[] = [];
   /** Why quotas are rejected; null if they are accepted. */
   limitRefusal: string | null = null;
   readonly #write: (write: () => void) => Promise<void>;
@@ -110,7 +109,6 @@ export class ModelUsers implements Users {
   }
 
   #limitsBut(prefix: string): readonly PrefixLimit[] {
-    if (this.limits === null) throw new QuorateError('not_found', 'there is no such call');
     return this.limits.filter((one) => one.prefix !== prefix);
   }
 

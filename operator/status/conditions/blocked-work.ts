@@ -2,8 +2,6 @@
 import { refusalWithAdvice } from '../../api/refused-write.ts';
 import { sentence, wholeSentence } from '../../api/sentence.ts';
 import { blockerText } from '../../decide/blocked-actions.ts';
-import { authenticationDelay } from '../../decide/lifecycle/authentication.ts';
-import { wantedAuthentication } from '../../decide/view/access.ts';
 import { findInvalidSettings, findSuspectSettings, invalidSettingsAdvice } from '../../decide/view/invalid-settings.ts';
 import type { BlockedAction } from '../../observe/types.ts';
 import type { Facts } from '../facts.ts';
@@ -28,7 +26,6 @@ export function blockedWork(facts: Facts): readonly Finding[] {
     ...refusedPods(facts),
     ...refusedTemplate(facts),
     ...failing.map((action) => yes('ActionFailed', withAdvice(action))),
-    ...pendingAuthentication(facts),
     ...invalidSettings(facts),
   ];
 }
@@ -62,17 +59,6 @@ function refusedTemplate({ view, rollout, failedTemplate }: Facts): readonly Fin
     .map((refusal) =>
       yes('PodRefused', `The last attempt with the new pod template failed (${refusal}). ${REFUSED_POD_ADVICE}`),
     );
-}
-
-function pendingAuthentication({ view }: Facts): readonly Finding[] {
-  const leader = view.leader?.status ?? null;
-  const wanted = wantedAuthentication(view);
-  if (wanted?.isEnabled !== true || leader === null) return [];
-  if (leader.auth_enabled === true || leader.following !== undefined) return [];
-  const delay = authenticationDelay(view);
-  return delay === null
-    ? []
-    : [yes('AuthenticationPending', `${sentence(`${wanted.cause}: ${delay}`)} Anonymous clients still have access.`)];
 }
 
 function invalidSettings({ view, observed }: Facts): readonly Finding[] {

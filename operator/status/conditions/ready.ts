@@ -25,6 +25,7 @@ export const ready: Finder = (facts) =>
   deleting(facts) ??
   hibernating(facts) ??
   falseOf(clusterIdConsistent(facts)) ??
+  unsupported(facts) ??
   forming(facts) ??
   recovering(facts) ??
   unavailable(facts) ??
@@ -55,6 +56,11 @@ function hibernating(facts: Facts): Finding | null {
   if (pods.length > 0)
     return no('Stopping', `spec.replicas is 0: ${listed(pods)} ${verb(pods, 'is', 'are')} stopping.`);
   return falseOf(available(facts));
+}
+
+function unsupported(facts: Facts): Finding | null {
+  const finding = membersUpToDate(facts);
+  return finding.reason === 'UnsupportedVersion' ? finding : null;
 }
 
 function forming(facts: Facts): Finding | null {

@@ -2,12 +2,13 @@
 
 import { capitalized, listed, verb } from '../../api/sentence.ts';
 import { failedTemplateAdvice } from '../../decide/view/failed-template.ts';
+import { describeOldMembers } from '../../decide/view/old-members.ts';
 import { isAttempting } from '../../decide/view/rollout-state.ts';
 import { isOperatorTooOld, otherVersion, refusedVersion, wantedImage } from '../../decide/view/upgrade-path.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
 /** The reasons that block the rollout until the user changes `spec.version` or `spec.image`. */
-export const versionReasons: readonly string[] = ['VersionRefused', 'OtherVersion'];
+export const versionReasons: readonly string[] = ['UnsupportedVersion', 'VersionRefused', 'OtherVersion'];
 
 export const membersUpToDate: Finder = (facts) => {
   const {
@@ -22,6 +23,8 @@ export const membersUpToDate: Finder = (facts) => {
     failedTemplate: failed,
   } = facts;
   const { spec } = cluster;
+  const unsupported = describeOldMembers(view);
+  if (unsupported !== null) return no('UnsupportedVersion', `${unsupported}.`);
   const refusal = refusedVersion(view);
   if (refusal !== null) {
     return no('VersionRefused', `${capitalized(refusal)}. The members keep running ${previous.image}.`);

@@ -1,7 +1,5 @@
-/** Issues the client certificate of a RaftUser, and checks that all members support such certificates. */
-import type { RaftCluster } from '../../api/types.ts';
+/** Issues the client certificate of a RaftUser. */
 import { type CaSecret, freshClientCertificate } from '../../certificates/rotation.ts';
-import type { Members } from '../../members/types.ts';
 import type { ClientCertificate, SecretTexts } from '../secret-data.ts';
 
 /**
@@ -20,17 +18,4 @@ export async function userCertificate(
   const current = certificatePem === undefined || keyPem === undefined ? null : { certificatePem, keyPem };
   const fresh = await freshClientCertificate(login, ca as CaSecret, trusted, current, nowMs);
   return { certificate: fresh.certificatePem, key: fresh.keyPem };
-}
-
-/**
- * The name of a member that may treat every certificate as an administrator certificate; null if there is none. A
- * member supports user certificates if its status has the `auth_enabled` field, because the same version introduced
- * both.
- */
-export async function memberWithoutUserAuth({ status }: RaftCluster, members: Members): Promise<string | null> {
-  for (const { name } of status.members ?? []) {
-    const reported = await members.status(name).catch(() => null);
-    if (reported?.auth_enabled === undefined) return name;
-  }
-  return null;
 }

@@ -2,7 +2,9 @@
  * Reconciles one RaftUser: observes its state, and executes the steps that `users/next-steps.ts` plans. A login is a
  * user in the Quorate cluster that was issued to the RaftUser.
  */
+
 import { QuorateError } from '../../../client/errors.ts';
+import { isReleaseTooOld, OLDEST_PEER_RELEASE } from '../../../node/formats/peer-releases.ts';
 import type { Clock } from '../../../node/runtime/clock.ts';
 import type { Fence } from '../../actions/fence.ts';
 import { isOurs } from '../../actions/ownership-proof.ts';
@@ -35,7 +37,7 @@ import { allowedPermissions, type RaftUser, readUser } from '../raft-user.ts';
 import { authenticationBlocker, deniedPermission, provisioned, type Readiness } from '../readiness.ts';
 import { type Connection, hasCredentialsOf, type SecretTexts, type UserSecret } from '../secret-data.ts';
 import type { ClusterUsers } from './cluster-users.ts';
-import { memberWithoutUserAuth, userCertificate } from './user-certificate.ts';
+import { userCertificate } from './user-certificate.ts';
 import { decodeSecretData, encodeSecretData, userSecretMeta } from './user-secret.ts';
 
 /** Shared by all RaftUsers of a cluster during one reconciliation. */
@@ -96,7 +98,7 @@ export class UserReconciler {
   /** Creates the role, the Secret, the login and the quotas. Call it after `revoke` and `syncPassword`. */
   async provision(connection: Connection): Promise<Readiness> {
     const { cluster, clusterUsers } = this.#context;
-    const blocker = await this.#blocker();
+    const blocker = this.#blocker();
     if (blocker !== null) return blocker;
     await this.#converge(async () =>
       this.#secretConflict() === null
@@ -184,19 +186,18 @@ export class UserReconciler {
     return { reason: 'SecretTaken', message };
   }
 
-  async #blocker(): Promise<Readiness | null> {
-    const { cluster, members, clusterUsers } = this.#context;
+  #blocker(): Readiness | null {
+    const { cluster, clusterUsers } = this.#context;
     const { id, uid, spec } = this.#user;
     const unsupported = authenticationBlocker(cluster, this.#user);
     if (unsupported !== null) return unsupported;
     if (spec.passwordSecretRef !== undefined && this.#suppliedPassword === null)
       return { reason: 'PasswordMissing', message: missingPassword('spec.passwordSecretRef', spec.passwordSecretRef) };
-    // Check that all members support user certificates only before the first certificate, so that an unavailable member
-    // cannot block renewals.
-    if (spec.authentication === 'Password' || clusterUsers.stored.users.has(firstLogin(id, uid))) return null;
-    const member = await memberWithoutUserAuth(cluster, members);
-    if (member === null) return null;
-    const message = `Member ${member} is unreachable, or runs an older version that treats every certificate as an administrator's. The operator issues the certificate when all members support user certificates.`;
+    // An old member may treat every certificate as an administrator's. Existing certificates are still renewed.
+    const version = cluster.status.currentVersion ?? '';
+    const isFirst = spec.authentication === 'Certificate' && !clusterUsers.stored.users.has(firstLogin(id, uid));
+    if (!isFirst || !isReleaseTooOld(version)) return null;
+    const message = `RaftCluster ${cluster.metadata.name} runs version ${version}. Upgrade it to ${OLDEST_PEER_RELEASE} or later.`;
     return { reason: 'CertificateNotTaken', message };
   }
 

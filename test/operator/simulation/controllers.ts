@@ -8,7 +8,7 @@ import type { Eviction } from '../../../operator/kube/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
 import { isolatedPods } from './certificates.ts';
 import { bytesOf, classOf, type DiskGrowth, requestedSize, storageClass } from './disk-growth.ts';
-import { OLD_IMAGE } from './images.ts';
+import { OLD_IMAGE, OLD_RELEASE } from './images.ts';
 import { Kubelet } from './kubelet.ts';
 import type { ModelMembers } from './model-members.ts';
 import { type Nodes, nodeOf, wantsLatePool } from './nodes.ts';
@@ -88,8 +88,10 @@ export class Controllers {
       pods.filter(({ metadata }) => running.has(metadata.name)),
       voters,
     );
-    const old = pods.filter((pod) => podImage(pod).endsWith(OLD_IMAGE));
-    this.#members.withOldImage = new Set(old.map(({ metadata }) => metadata.name));
+    const namesWith = (image: string) =>
+      new Set(pods.filter((pod) => podImage(pod).endsWith(image)).map(({ metadata }) => metadata.name));
+    this.#members.withOldImage = namesWith(OLD_IMAGE);
+    this.#members.withOldRelease = namesWith(OLD_RELEASE);
     this.#members.runningAre(running, withSnapshot);
   }
 

@@ -52,6 +52,7 @@ export class ModelMembers {
   reportedFormat = 1;
   /** The names of the pods whose image supports only data format 1. */
   withOldImage: ReadonlySet<string> = new Set();
+  withOldRelease: ReadonlySet<string> = new Set();
   /** The names of the pods that their peer certificates cut off from the others. */
   isolated: ReadonlySet<string> = new Set();
   /** The names of the pods that only the operator cannot reach, as behind a NetworkPolicy. */
@@ -172,7 +173,7 @@ export class ModelMembers {
       incarnation: directory.incarnation,
       peer_address: addressOf(name),
       client_url: '',
-      version: '1.0.0',
+      version: this.withOldRelease.has(name) ? '0.10.0' : '1.0.0',
       format: this.withOldImage.has(name) ? 1 : this.reportedFormat,
       state: 'Parked',
       uptime_seconds: 1,
