@@ -11,8 +11,6 @@ permissions:
 jobs:
   test:
     uses: ./.github/workflows/test.yml
-    with:
-      upgrade-from: all
 
   build:
     needs: test

@@ -10,17 +10,12 @@ on:
         description: Seed of the property tests
         type: string
         default: "1"
-      upgrade-from:
-        description: With "all", the Kubernetes upgrade starts from every release
-        type: string
-        default: ""
 
 permissions:
   contents: read
 
 env:
   QUORATE_SEED: ${{ inputs.seed }}
-  QUORATE_UPGRADE_FROM: ${{ github.event_name == 'pull_request' && 'last' || inputs.upgrade-from }}
 
 jobs:
   core:

@@ -1,7 +1,7 @@
 // @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder", "image-loader", "git-history"], "runsAlone": true}
 
 /**
- * Upgrades from a release to this version with a new chart. The new operator rolls out its image, one cluster at a
+ * Upgrades from the last release to this version with a new chart. The new operator rolls out its image, one cluster at a
  * time, to clusters that specify no image. A cluster pinned to the release's image keeps it, and the new operator still
  * manages it.
  */
@@ -11,8 +11,8 @@ import { type TestContext, test } from 'node:test';
 import { type Client, createClient } from '../../client/index.ts';
 import { tlsFetch } from '../../client/tls.ts';
 import type { RaftClusterSpecInput } from '../../operator/api/types.ts';
-import { releaseName } from '../../tools/release/releases.ts';
-import { releasedTree, releasesOnKubernetes } from '../upgrade/released-tree.ts';
+import { lastRelease } from '../../tools/release/releases.ts';
+import { releasedTree } from '../upgrade/released-tree.ts';
 import { assertDataIsThere, writeData } from '../upgrade/sample-data.ts';
 import { assertUsersAreThere, enableUsers } from '../upgrade/sample-users.ts';
 import { eventually, type Kubectl } from './kubectl.ts';
@@ -31,7 +31,7 @@ import {
 import { releasedImage } from './released-image.ts';
 import { reportGap } from './report.ts';
 
-/** A spec that uses many fields of the first release. The new operator must understand the objects created from it. */
+/** A spec that uses many fields. The new operator must understand the objects created from it. */
 const detailed: RaftClusterSpecInput = {
   replicas: 3,
   imagePullPolicy: 'IfNotPresent',
@@ -50,62 +50,60 @@ const detailed: RaftClusterSpecInput = {
   monitoring: { podMonitor: 'Disabled', prometheusRule: 'Disabled', dashboards: 'Disabled' },
 };
 
-for (const release of releasesOnKubernetes) {
-  test(`chart, operator and members of ${releaseName(release)} are upgraded under load`, async (t) => {
-    const first = await useNamespace(t);
-    const { image, context } = first.environment;
-    const released = await releasedImage(release);
-    t.after(() => installOperator(context, image));
-    await installOperator(context, released, [], path.join(await releasedTree(release), 'charts/quorate'));
+test(`chart, operator and members of ${lastRelease.version} are upgraded under load`, async (t) => {
+  const first = await useNamespace(t);
+  const { image, context } = first.environment;
+  const released = await releasedImage(lastRelease);
+  t.after(() => installOperator(context, image));
+  await installOperator(context, released, [], path.join(await releasedTree(lastRelease), 'charts/quorate'));
 
-    const withUsers = { ...first, name: 'with-users' };
-    const pinned = { ...first, name: 'pinned' };
-    await first.kubectl.apply(
-      manifest(first.name, detailed),
-      manifest(withUsers.name, {
-        replicas: 1,
-        updateStrategy: { minReadySeconds: 1 },
-        tls: { client: { mode: 'OperatorManaged' } },
-      }),
-      manifest(pinned.name, { replicas: 1, image: released, healing: { notReadyAfterSeconds: 10 } }),
-    );
-    const clusters = [first, withUsers, pinned];
-    const before = await Promise.all(clusters.map((cluster) => isSettled(cluster)));
-    const kept = await writeData(await clientOf(t, first, 'db-0'));
-    const users = await secureAccess(t, withUsers);
-    await enableUsers(users.endpoint, users.fetchAsAdministrator);
-    const traffic = await startTraffic(first);
+  const withUsers = { ...first, name: 'with-users' };
+  const pinned = { ...first, name: 'pinned' };
+  await first.kubectl.apply(
+    manifest(first.name, detailed),
+    manifest(withUsers.name, {
+      replicas: 1,
+      updateStrategy: { minReadySeconds: 1 },
+      tls: { client: { mode: 'OperatorManaged' } },
+    }),
+    manifest(pinned.name, { replicas: 1, image: released, healing: { notReadyAfterSeconds: 10 } }),
+  );
+  const clusters = [first, withUsers, pinned];
+  const before = await Promise.all(clusters.map((cluster) => isSettled(cluster)));
+  const kept = await writeData(await clientOf(t, first, 'db-0'));
+  const users = await secureAccess(t, withUsers);
+  await enableUsers(users.endpoint, users.fetchAsAdministrator);
+  const traffic = await startTraffic(first);
 
-    const beganMs = Date.now();
-    await installOperator(context, image);
-    await changeSpec(pinned, { replicas: 3 });
-    await eventually('both clusters to have the new image', 300_000, async () => {
-      // A single list gives a consistent view of all clusters.
-      const states = (await first.kubectl.list('raftclusters')).filter(({ metadata }) => metadata.name !== pinned.name);
-      // The next cluster may start once all members have been ready with the image. Ready turns true later, after
-      // minReadySeconds, and an election can turn it false again.
-      const rolling = states.filter(({ status }) => status.image === image && status.lastGoodImage !== image);
-      assert.ok(rolling.length <= 1, 'a cluster takes the new image before the one that has it is well again');
-      return states.every(({ status }) => status.image === image && status.plan?.action === 'Steady');
-    });
-    reportGap('upgrade by a new operator', await traffic.longestGap(beganMs));
-
-    const after = await Promise.all(clusters.map((cluster) => isSettled(cluster)));
-    assert.deepEqual(
-      after.map(({ status }) => status.clusterID),
-      before.map(({ status }) => status.clusterID),
-    );
-    await traffic.verify();
-    for (const pod of ['db-0', 'db-1', 'db-2']) await assertDataIsThere(await clientOf(t, first, pod), kept);
-    const { endpoint, fetch } = await secureAccess(t, withUsers);
-    await assertUsersAreThere(endpoint, fetch);
-    assert.deepEqual(await imagesOf(first), [image, image, image]);
-    assert.deepEqual(await imagesOf(withUsers), [image]);
-
-    await replaceLostMember(pinned, 'pinned-2');
-    assert.deepEqual(await imagesOf(pinned), [released, released, released]);
+  const beganMs = Date.now();
+  await installOperator(context, image);
+  await changeSpec(pinned, { replicas: 3 });
+  await eventually('both clusters to have the new image', 300_000, async () => {
+    // A single list gives a consistent view of all clusters.
+    const states = (await first.kubectl.list('raftclusters')).filter(({ metadata }) => metadata.name !== pinned.name);
+    // The next cluster may start once all members have been ready with the image. Ready turns true later, after
+    // minReadySeconds, and an election can turn it false again.
+    const rolling = states.filter(({ status }) => status.image === image && status.lastGoodImage !== image);
+    assert.ok(rolling.length <= 1, 'a cluster takes the new image before the one that has it is well again');
+    return states.every(({ status }) => status.image === image && status.plan?.action === 'Steady');
   });
-}
+  reportGap('upgrade by a new operator', await traffic.longestGap(beganMs));
+
+  const after = await Promise.all(clusters.map((cluster) => isSettled(cluster)));
+  assert.deepEqual(
+    after.map(({ status }) => status.clusterID),
+    before.map(({ status }) => status.clusterID),
+  );
+  await traffic.verify();
+  for (const pod of ['db-0', 'db-1', 'db-2']) await assertDataIsThere(await clientOf(t, first, pod), kept);
+  const { endpoint, fetch } = await secureAccess(t, withUsers);
+  await assertUsersAreThere(endpoint, fetch);
+  assert.deepEqual(await imagesOf(first), [image, image, image]);
+  assert.deepEqual(await imagesOf(withUsers), [image]);
+
+  await replaceLostMember(pinned, 'pinned-2');
+  assert.deepEqual(await imagesOf(pinned), [released, released, released]);
+});
 
 /** An admin client, because only an administrator may compact. */
 async function clientOf(t: TestContext, cluster: RaftClusterUnderTest, pod: string): Promise<Client> {

@@ -1,11 +1,11 @@
 // @test {"needs": ["machines", "systemd", "curl", "openssl", "git-history", "system-node"], "releaseOnly": true}
 
-/** A cluster that was installed from 0.10.0's npm package moves to the Debian package. The tests run in order. */
+/** A cluster that was installed from the last release's npm package moves to the Debian package. The tests run in order. */
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { VERSION } from '../../node/process/version.ts';
-import { releases } from '../../tools/release/releases.ts';
+import { lastRelease } from '../../tools/release/releases.ts';
 import { runCommand } from '../../tools/run-command.ts';
 import { root } from '../docs/console-lines.ts';
 import { releasedTree } from '../upgrade/released-tree.ts';
@@ -15,7 +15,7 @@ import { underLoad } from './load.ts';
 import { bootMachines, type Machine } from './machines.ts';
 import { Section } from './manual.ts';
 
-const released = await releasedTree(releases.find(({ version }) => version === '0.10.0')!);
+const released = await releasedTree(lastRelease);
 const { file, placeholders } = await currentPackage();
 
 const machines = await bootMachines(3);
@@ -41,7 +41,7 @@ before(async () => {
     await member.receive(path.join(released, 'examples/machines/quorate.service'));
     await member.follow(lines.map((line) => ({ ...line, text: line.text.replace(/\S+\.tgz/, source) })));
   }
-  // That release has neither `quorate cert` nor connection files, and runs with its own member.yaml.
+  // The release runs with its own member.yaml.
   const guide = new Section(DEPLOYMENT_GUIDE, 'Create the cluster');
   const init = guide.step(1)[0]!.text.split(' ').slice(1);
   runCommand(path.join(root, 'bin/quorate.cjs'), init, { cwd: admin.home });
@@ -55,11 +55,10 @@ before(async () => {
     quorate put greeting hello --timeout 1m`);
 });
 
-test("0.10.0's unit runs this version unchanged", async () => {
-  assert.equal(await readVersion(m2), '0.10.0');
+test("the last release's unit runs this version unchanged", async () => {
+  assert.equal(await readVersion(m2), lastRelease.version);
   await m2.run(`sudo npm install --global ${shareTree(root, 'current')}; sudo systemctl restart quorate`);
   await untilReady([m2]);
-  assert.equal(await m2.show('quorate', 'Type'), 'simple');
   assert.equal(await readVersion(m2), VERSION.quorate);
 });
 

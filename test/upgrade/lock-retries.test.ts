@@ -1,10 +1,10 @@
 /** A client repeats a waiting `Lock` or `Campaign` call on a member of another version. */
 import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
-import type { Release } from '../../tools/release/releases.ts';
+import { test } from 'node:test';
+import { lastRelease } from '../../tools/release/releases.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { programOf, releasedTree, releasesUnderTest } from './released-tree.ts';
+import { programOf, releasedTree } from './released-tree.ts';
 
 const PATHS = ['lock/lock', 'election/campaign'];
 
@@ -13,14 +13,9 @@ async function post({ url }: Member, path: string, body: object): Promise<Record
   return { status: response.status, ...((await response.json()) as object) };
 }
 
-/** A retry takes its entry over since 0.7.0, so 0.6.0 stands for the earlier releases. */
-for (const release of releasesUnderTest.filter((one) => one.version === '0.6.0' || one === releasesUnderTest.at(-1))) {
-  const title = `a waiter on a cut-off member keeps its position when it retries on ${release.version}`;
-  test(title, { timeout: 600_000 }, (t) => checkRetry(t, release));
-}
-
-async function checkRetry(t: TestContext, release: Release): Promise<void> {
-  const cluster = await LocalCluster.form(2, ['--request-timeout=60s'], programOf(await releasedTree(release)));
+const title = `a waiter on a cut-off member keeps its position when it retries on ${lastRelease.version}`;
+test(title, { timeout: 600_000 }, async (t) => {
+  const cluster = await LocalCluster.form(2, ['--request-timeout=60s'], programOf(await releasedTree(lastRelease)));
   t.after(() => cluster.remove());
   const [released, upgraded] = cluster.members as [Member, Member];
   await cluster.kill(upgraded);
@@ -62,4 +57,4 @@ async function checkRetry(t: TestContext, release: Release): Promise<void> {
   assert.deepEqual(await Promise.race([retry, last.then(() => 'overtaken')]), [200, 200]);
   await post(released, 'v3/lease/revoke', { ID: 2 });
   assert.deepEqual(await last, [200, 200]);
-}
+});

@@ -6,36 +6,30 @@ import { pathToFileURL } from 'node:url';
 import type { Environment, Flags } from '../../node/process/configuration.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
 import { anySpec, clusterOf, desired } from '../../operator/resources/testing/specs.ts';
-import { releaseName } from '../../tools/release/releases.ts';
+import { lastRelease } from '../../tools/release/releases.ts';
 import fc from '../fast-check.ts';
-import { releasedTree, releasesUnderTest } from './released-tree.ts';
+import { releasedTree } from './released-tree.ts';
 
 type ReleasedConfig = { parseConfig(flags: Flags, env: Environment, readFile: () => string): unknown };
 type ReleasedSettings = { settingNames: readonly string[]; aboutSetting(name: string): { readonly flag: string } };
 
-for (const release of releasesUnderTest) {
-  test(`a member of ${releaseName(release)} accepts the flags and variables of any pod`, async () => {
-    const directory = pathToFileURL(join(await releasedTree(release), 'node/config/'));
-    const { parseConfig } = (await import(new URL('parse-config.ts', directory).href)) as ReleasedConfig;
-    const { settingNames, aboutSetting } = (await import(new URL('settings.ts', directory).href)) as ReleasedSettings;
-    const known = settingNames.map((name) => aboutSetting(name).flag);
-    fc.assert(
-      fc.property(anySpec, (spec) => {
-        const { args, env } = memberOf({ ...clusterOf(), spec });
-        const [command, ...given] = args;
-        assert.equal(command, 'node');
-        const flags = Object.fromEntries(given.map((arg) => asFlag(arg)));
-        const unknown = Object.keys(flags).filter((flag) => !known.includes(flag));
-        assert.deepEqual(
-          unknown,
-          [],
-          'a variable tells a member what a release may not know: unknown ones are ignored',
-        );
-        parseConfig(flags, env, () => '');
-      }),
-    );
-  });
-}
+test(`a member of ${lastRelease.version} accepts the flags and variables of any pod`, async () => {
+  const directory = pathToFileURL(join(await releasedTree(lastRelease), 'node/config/'));
+  const { parseConfig } = (await import(new URL('parse-config.ts', directory).href)) as ReleasedConfig;
+  const { settingNames, aboutSetting } = (await import(new URL('settings.ts', directory).href)) as ReleasedSettings;
+  const known = settingNames.map((name) => aboutSetting(name).flag);
+  fc.assert(
+    fc.property(anySpec, (spec) => {
+      const { args, env } = memberOf({ ...clusterOf(), spec });
+      const [command, ...given] = args;
+      assert.equal(command, 'node');
+      const flags = Object.fromEntries(given.map((arg) => asFlag(arg)));
+      const unknown = Object.keys(flags).filter((flag) => !known.includes(flag));
+      assert.deepEqual(unknown, [], 'a variable tells a member what a release may not know: unknown ones are ignored');
+      parseConfig(flags, env, () => '');
+    }),
+  );
+});
 
 function memberOf(cluster: ReturnType<typeof clusterOf>): { args: readonly string[]; env: Environment } {
   const member = podTemplate(cluster, desired, 'Voters').spec!.containers[0]!;

@@ -1,8 +1,8 @@
 // @test {"runsAlone": true, "releaseOnly": true}
-// The releases' own tests allow one second for some commands.
+// The release's own tests allow one second for some commands.
 
 /**
- * Runs a release's own tests of its client, examples and commands against members of this version. Everything except
+ * Runs the last release's own tests of its client, examples and commands against members of this version. Everything except
  * the members comes from the release's tree.
  */
 import assert from 'node:assert/strict';
@@ -13,31 +13,29 @@ import { basename, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { releaseName } from '../../tools/release/releases.ts';
+import { lastRelease } from '../../tools/release/releases.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
-import { programOf, releasedTree, releasesUnderTest } from './released-tree.ts';
+import { programOf, releasedTree } from './released-tree.ts';
 
 const PRESENT = programOf(fileURLToPath(new URL('../..', import.meta.url)));
 const TESTS = ['client', 'commands', 'examples', 'security'].map((name) => `test/cli/${name}.test.ts`);
 
-for (const release of releasesUnderTest) {
-  test(`client, examples and commands of ${releaseName(release)} work with members of this version`, async (t) => {
-    const tree = await releasedTree(release);
-    await using directory = await temporaryDirectory();
-    await cp(tree, directory.path, { recursive: true, filter: (path) => basename(path) !== 'node_modules' });
-    await symlink(join(tree, 'node_modules'), join(directory.path, 'node_modules'));
-    await runPresentMembers(directory.path);
+test(`client, examples and commands of ${lastRelease.version} work with members of this version`, async (t) => {
+  const tree = await releasedTree(lastRelease);
+  await using directory = await temporaryDirectory();
+  await cp(tree, directory.path, { recursive: true, filter: (path) => basename(path) !== 'node_modules' });
+  await symlink(join(tree, 'node_modules'), join(directory.path, 'node_modules'));
+  await runPresentMembers(directory.path);
 
-    // Run the files sequentially, because their commands have short timeouts.
-    for (const file of TESTS) {
-      await t.test(file, async () => {
-        const { code, output } = await runTest(directory.path, file);
-        assert.equal(code, 0, output);
-        assert.match(output, /^# pass [1-9]|^ℹ pass [1-9]/m);
-      });
-    }
-  });
-}
+  // Run the files sequentially, because their commands have short timeouts.
+  for (const file of TESTS) {
+    await t.test(file, async () => {
+      const { code, output } = await runTest(directory.path, file);
+      assert.equal(code, 0, output);
+      assert.match(output, /^# pass [1-9]|^ℹ pass [1-9]/m);
+    });
+  }
+});
 
 /** Makes `quorate up` and `quorate node` start members of this version. All other commands remain the release's. */
 async function runPresentMembers(tree: string): Promise<void> {

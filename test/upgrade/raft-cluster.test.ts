@@ -1,41 +1,24 @@
-/** Tests that a RaftCluster created with a release has the same meaning for the current operator. */
+/** Tests that a RaftCluster created with the last release has the same meaning for the current operator. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { raftClusterSpec } from '../../operator/api/spec.ts';
 import { templateHash } from '../../operator/resources/pod-template.ts';
 import { anySpec, clusterOf, desired } from '../../operator/resources/testing/specs.ts';
-import { releaseName } from '../../tools/release/releases.ts';
+import { lastRelease } from '../../tools/release/releases.ts';
 import fc from '../fast-check.ts';
-import { releasedTree, releasesUnderTest } from './released-tree.ts';
+import { releasedTree } from './released-tree.ts';
+import { testSpecMeaning } from './spec-meaning.ts';
 
-for (const release of releasesUnderTest) {
-  test(`the explicit and default fields of a RaftCluster of ${releaseName(release)} keep their meaning`, async () => {
-    const file = pathToFileURL(join(await releasedTree(release), 'operator/api/spec.ts'));
-    const released = ((await import(file.href)) as { raftClusterSpec: typeof raftClusterSpec }).raftClusterSpec;
-    // The API server stores the defaults in the object, so only new clusters get the higher memory request.
-    const defaults = released.parse({});
-    assert.partialDeepStrictEqual(raftClusterSpec.parse(defaults), defaults);
-    const resources = { ...defaults.resources, requests: { ...defaults.resources.requests, memory: '384Mi' } };
-    assert.partialDeepStrictEqual(raftClusterSpec.parse({}), { ...defaults, resources });
-    fc.assert(
-      fc.property(anySpec, (any) => {
-        const stored = released.safeParse(any);
-        // A spec that the release rejects cannot exist in its clusters.
-        fc.pre(stored.success);
-        assert.partialDeepStrictEqual(raftClusterSpec.parse(stored.data), stored.data);
-      }),
-    );
-  });
-  test(`an operator upgrade restarts no member of ${releaseName(release)} whose image is unchanged`, async () => {
-    const file = pathToFileURL(join(await releasedTree(release), 'operator/resources/pod-template.ts'));
-    const released = (await import(file.href)) as { templateHash: typeof templateHash };
-    fc.assert(
-      fc.property(anySpec, fc.constantFrom('Voters', 'Readers'), (spec, set) => {
-        const cluster = { ...clusterOf(), spec };
-        assert.equal(templateHash(cluster, desired, set), released.templateHash(cluster, desired, set));
-      }),
-    );
-  });
-}
+testSpecMeaning(lastRelease);
+
+test(`an operator upgrade restarts no member of ${lastRelease.version} whose image is unchanged`, async () => {
+  const file = pathToFileURL(join(await releasedTree(lastRelease), 'operator/resources/pod-template.ts'));
+  const released = (await import(file.href)) as { templateHash: typeof templateHash };
+  fc.assert(
+    fc.property(anySpec, fc.constantFrom('Voters', 'Readers'), (spec, set) => {
+      const cluster = { ...clusterOf(), spec };
+      assert.equal(templateHash(cluster, desired, set), released.templateHash(cluster, desired, set));
+    }),
+  );
+});

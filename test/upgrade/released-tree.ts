@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { lastRelease, type Release, releases } from '../../tools/release/releases.ts';
+import type { Release } from '../../tools/release/releases.ts';
 import { cacheDirectory } from '../../tools/test-runner/cache-directory.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -21,15 +21,6 @@ const MAKE = `
   cd "$2.making"
   npm ci --omit=dev >&2
   mv "$2.making" "$2"`;
-
-/** All releases, or only the last one if QUORATE_UPGRADE_FROM is `last`, as in CI. */
-export const releasesUnderTest: readonly Release[] =
-  process.env['QUORATE_UPGRADE_FROM'] === 'last' ? [lastRelease] : releases;
-
-/** An upgrade on Kubernetes takes minutes, so the releases between the oldest and the last run only with `all`. */
-export const releasesOnKubernetes: readonly Release[] = releasesUnderTest.filter(
-  (release) => process.env['QUORATE_UPGRADE_FROM'] === 'all' || release === releases[0] || release === lastRelease,
-);
 
 /** The root of the release's tree. */
 export async function releasedTree({ commit }: Release): Promise<string> {

@@ -9,8 +9,8 @@ import type { Config } from '../../node/config/config.ts';
 import { parseConfig } from '../../node/config/parse-config.ts';
 import { variableOf } from '../../node/config/settings.ts';
 import type { Environment, Flags } from '../../node/process/configuration.ts';
-import { releaseName } from '../../tools/release/releases.ts';
-import { releasedTree, releasesUnderTest } from './released-tree.ts';
+import { lastRelease } from '../../tools/release/releases.ts';
+import { releasedTree } from './released-tree.ts';
 
 type Parse = typeof parseConfig;
 type ReleasedSettings = {
@@ -31,47 +31,36 @@ const VALUES = [
 /** Candidate paths. The release accepted any text as a path, even a mistake. */
 const PATHS = ['data', 'data/here', '/var/lib/quorate', '/with a space/tls.crt'];
 
-for (const release of releasesUnderTest) {
-  test(`settings of ${releaseName(release)} are accepted with the same meaning`, async () => {
-    const directory = pathToFileURL(join(await releasedTree(release), 'node/config/'));
-    const { parseConfig: released } = (await import(new URL('parse-config.ts', directory).href)) as {
-      parseConfig: Parse;
-    };
-    const { settingNames, aboutSetting } = (await import(new URL('settings.ts', directory).href)) as ReleasedSettings;
-    let taken = 0;
-    for (const { flag, placeholder } of settingNames.map((name) => aboutSetting(name))) {
-      for (const value of placeholder === 'FOLDER' || placeholder === 'FILE' ? PATHS : VALUES) {
-        const ways: readonly [Flags, Environment, string][] = [
-          [{ [flag]: value }, {}, ''],
-          [{}, { [variableOf(flag)]: value }, ''],
-          // Write numbers and booleans without quotes, as users do.
-          [{ config: 'settings.yaml' }, {}, `${flag}: ${/^[\w.]+$/.test(value) ? value : JSON.stringify(value)}\n`],
-        ];
-        for (const [flags, env, file] of ways) {
-          const before = outcome(released, flags, env, file);
-          if (before === null) continue;
-          taken++;
-          const reported = JSON.stringify({ ...flags, ...env, file });
-          assert.partialDeepStrictEqual(inReleasedShape(parseConfig(flags, env, () => file)), before, reported);
-        }
+test(`settings of ${lastRelease.version} are accepted with the same meaning`, async () => {
+  const directory = pathToFileURL(join(await releasedTree(lastRelease), 'node/config/'));
+  const { parseConfig: released } = (await import(new URL('parse-config.ts', directory).href)) as {
+    parseConfig: Parse;
+  };
+  const { settingNames, aboutSetting } = (await import(new URL('settings.ts', directory).href)) as ReleasedSettings;
+  let taken = 0;
+  for (const { flag, placeholder } of settingNames.map((name) => aboutSetting(name))) {
+    for (const value of placeholder === 'FOLDER' || placeholder === 'FILE' ? PATHS : VALUES) {
+      const ways: readonly [Flags, Environment, string][] = [
+        [{ [flag]: value }, {}, ''],
+        [{}, { [variableOf(flag)]: value }, ''],
+        // Write numbers and booleans without quotes, as users do.
+        [{ config: 'settings.yaml' }, {}, `${flag}: ${/^[\w.]+$/.test(value) ? value : JSON.stringify(value)}\n`],
+      ];
+      for (const [flags, env, file] of ways) {
+        const before = outcome(released, flags, env, file);
+        if (before === null) continue;
+        taken++;
+        const reported = JSON.stringify({ ...flags, ...env, file });
+        assert.partialDeepStrictEqual(inReleasedShape(parseConfig(flags, env, () => file)), before, reported);
       }
     }
-    assert.ok(taken > settingNames.length);
-  });
-}
+  }
+  assert.ok(taken > settingNames.length);
+});
 
-/** Adds the fields that releases had at the top level, and that are now nested or renamed. */
 function inReleasedShape(config: Config): object {
-  const { listeners, autoCompaction } = config;
-  return {
-    ...config,
-    formation: config.bootstrapMode,
-    // The default was `auto`, which now means `root`.
-    adminCertificates: config.adminCertificates === 'root' ? 'auto' : config.adminCertificates,
-    listenClient: listeners.client[0]?.at,
-    listenPeer: listeners.peer[0]?.at,
-    historyRetentionMs: autoCompaction.kind === 'Periodic' ? autoCompaction.retentionMs : 0,
-  };
+  // The default was `auto`, which now means `root`.
+  return { ...config, adminCertificates: config.adminCertificates === 'root' ? 'auto' : config.adminCertificates };
 }
 
 /** The parsed settings; null if they are rejected. */

@@ -3,45 +3,38 @@
 /** A standby that a release has created keeps working through the upgrade, with either version of `quorate follow`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lastRelease, releaseName } from '../../tools/release/releases.ts';
+import { lastRelease } from '../../tools/release/releases.ts';
 import { Program, run, start } from '../cli/testing/program.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { programOf, releasedTree, releasesUnderTest } from './released-tree.ts';
+import { programOf, releasedTree } from './released-tree.ts';
 
-for (const release of releasesUnderTest.filter(({ newestFormat }) => newestFormat >= 5)) {
-  test(`a standby of ${releaseName(release)} is upgraded, and takes over from a source of that release`, async (t) => {
-    const released = programOf(await releasedTree(release));
-    const [source, standby] = await Promise.all([
-      LocalCluster.form(1, [], released),
-      LocalCluster.form(1, [], released),
-    ]);
-    t.after(() => Promise.all([source.remove(), standby.remove()]));
-    const member = standby.members[0]!;
-    const args = ['follow', source.members[0]!.url, `--endpoints=${member.url}`];
-    const replicate = async (key: string, follower: Program): Promise<void> => {
-      await using _running = follower;
-      await source.client().put(key, 'x');
-      // A standby refuses reads until its first copy is complete.
-      await until(`${key} to arrive`, () => standby.client().get(key), { retryOnError: true });
-    };
-    await replicate('released follower', new Program(released, args, {}));
-    const releasedFormat = (await standby.reportedStatusOf(member)).cluster_format;
-    await replicate('new follower', start(args));
-    await standby.stop(member);
-    standby.restart(member);
-    await replicate('released follower, new member', new Program(released, args, {}));
-    assert.equal((await standby.reportedStatusOf(member)).cluster_format, releasedFormat);
+test(`a standby of ${lastRelease.version} is upgraded, and takes over from a source of that release`, async (t) => {
+  const released = programOf(await releasedTree(lastRelease));
+  const [source, standby] = await Promise.all([LocalCluster.form(1, [], released), LocalCluster.form(1, [], released)]);
+  t.after(() => Promise.all([source.remove(), standby.remove()]));
+  const member = standby.members[0]!;
+  const args = ['follow', source.members[0]!.url, `--endpoints=${member.url}`];
+  const replicate = async (key: string, follower: Program): Promise<void> => {
+    await using _running = follower;
+    await source.client().put(key, 'x');
+    // A standby refuses reads until its first copy is complete.
+    await until(`${key} to arrive`, () => standby.client().get(key), { retryOnError: true });
+  };
+  await replicate('released follower', new Program(released, args, {}));
+  await replicate('new follower', start(args));
+  await standby.stop(member);
+  standby.restart(member);
+  await replicate('released follower, new member', new Program(released, args, {}));
 
-    const switched = await run([...args, '--switch']);
-    assert.equal(switched.code, 0, switched.stderr);
-    assert.equal(await standby.client().count(), 3);
-    await standby.client().put('promoted', 'x');
-    await assert.rejects(source.client().put('stale', 'x'), { code: 'follower' });
-  });
-}
+  const switched = await run([...args, '--switchover']);
+  assert.equal(switched.code, 0, switched.stderr);
+  assert.equal(await standby.client().count(), 3);
+  await standby.client().put('promoted', 'x');
+  await assert.rejects(source.client().put('stale', 'x'), { code: 'follower' });
+});
 
-test(`switchovers and failbacks work between this tree and ${releaseName(lastRelease)}, with either command`, async (t) => {
+test(`switchovers and failbacks work between this tree and ${lastRelease.version}, with either command`, async (t) => {
   const released = programOf(await releasedTree(lastRelease));
   let [primary, standby] = await Promise.all([LocalCluster.form(1, [], released), LocalCluster.form(1)]);
   t.after(() => Promise.all([primary.remove(), standby.remove()]));

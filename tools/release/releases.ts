@@ -1,6 +1,6 @@
 /**
- * The releases, oldest first. The upgrade tests start from each of them, and the next release's notes compare with the
- * last one.
+ * The releases, oldest first. The stored data of each must open. The upgrade tests and the next release's notes start
+ * from the last one.
  */
 export type Release = {
   readonly version: string;

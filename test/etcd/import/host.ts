@@ -22,8 +22,6 @@ export class Host {
   readonly fetch: typeof fetch;
   /** Some deployments pass the `--initial-*` flags only at the first start. */
   hasInitialFlags = true;
-  /** The entry point of `quorate etcd`, which may be that of an earlier release. */
-  cli: string = CLI;
   /** The program that `start('etcd')` runs. */
   etcd = 'etcd';
   readonly #cluster: ProcessCluster;
@@ -74,7 +72,7 @@ export class Host {
       .slice(1);
     const commandLines: Record<Program, CommandLine> = {
       etcd: [this.etcd, ...args],
-      quorate: [process.execPath, this.cli, 'etcd', ...args],
+      quorate: [process.execPath, CLI, 'etcd', ...args],
       'quorate node': quorateCommand(this.spec, { flags }),
     };
     this.#running = this.#cluster.start(this.spec, commandLines[program]);

@@ -4,7 +4,7 @@
  */
 import { rm } from 'node:fs/promises';
 import { type ApiStatus, compare, createClient, operation, QuorateError } from '../../../client/index.ts';
-import { releases } from '../../../tools/release/releases.ts';
+import { lastRelease } from '../../../tools/release/releases.ts';
 import type { Member } from '../../harness/process-cluster.ts';
 import { until } from '../../harness/until.ts';
 import { programOf, releasedTree } from '../../upgrade/released-tree.ts';
@@ -16,15 +16,6 @@ const REVISIONS_DURING_FAULT = 100;
 /** The number of the test's own writes that must be rejected. Client writes are rejected at the same time. */
 const REFUSED_WRITES = 50;
 const SLOW_MS = 20;
-
-/** The oldest release that can serve its log from the beginning, which the checker needs. */
-const UPGRADED_FROM = releases.find(({ newestFormat }) => newestFormat === 4)!;
-/**
- * That release sends progress notifications below the start revision of a future watch, and etcd's client resumes from
- * there after a restart (CHANGELOG/0.1.0-third.md). The checker would fail on this old bug, so those members send no
- * progress notifications.
- */
-const NO_PROGRESS = '--watch-progress-notify-interval=1h';
 
 export type Fault = {
   /** Resolves when the fault is repaired. */
@@ -142,7 +133,7 @@ const ofQuorate: Readonly<Record<string, Fault>> = {
     },
   },
   upgraded: {
-    store: async () => quorate([NO_PROGRESS], programOf(await releasedTree(UPGRADED_FROM))),
+    store: async () => quorate([], programOf(await releasedTree(lastRelease))),
     strike: async (cluster) => {
       for (const member of cluster.members) {
         await cluster.stop(member);

@@ -1,42 +1,32 @@
 /**
- * Runs the same applications with every released client and with this one, through a failover and two restores. With
- * this client, every application must work after every step.
+ * Runs the same applications with the last release's client and with this one, through a failover and two restores. Every
+ * application must work after every step.
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as present from '../../../client/index.ts';
 import { pooledFetch } from '../../../client/testing/pooled-fetch.ts';
-import { releaseName } from '../../../tools/release/releases.ts';
+import { lastRelease } from '../../../tools/release/releases.ts';
 import { run } from '../../cli/testing/program.ts';
 import { LocalCluster } from '../../harness/local-cluster.ts';
 import { quorateCommand } from '../../harness/member-commands.ts';
 import { until } from '../../harness/until.ts';
-import { releasedTree, releasesUnderTest } from '../released-tree.ts';
+import { releasedTree } from '../released-tree.ts';
 import { startConfigCache } from './config-cache.ts';
 import { startScheduler } from './scheduler.ts';
 import { startShardOwner } from './shard-owner.ts';
 
 const applications = { locks: startShardOwner, election: startScheduler, cache: startConfigCache };
 
-/** The step from which a released client may fail. */
-const KNOWN_BUGS: Readonly<Record<string, string>> = {
-  // The watches of its locks take all connections.
-  '0.4.0-d2bc18f/locks/': 'the start',
-  // Its `history_changed` is not a `CompactedError`.
-  '0.4.0-d2bc18f/cache/': 'a restore that preserves revisions',
-};
-
-test('applications work at least as well with this client as with each released one', async (t) => {
-  const libraries = new Map([['present', present]]);
-  for (const release of releasesUnderTest)
-    libraries.set(releaseName(release), await import(join(await releasedTree(release), 'client/index.ts')));
+test("applications work with this client and with the last release's", async (t) => {
+  const released: typeof present = await import(join(await releasedTree(lastRelease), 'client/index.ts'));
   const cluster = await LocalCluster.form(3);
   t.after(() => cluster.remove());
   const administrator = cluster.client();
 
   const stop = new AbortController();
-  const instances = [...libraries].flatMap(([version, library]) =>
+  const instances = Object.entries({ present, released }).flatMap(([version, library]) =>
     Object.entries(applications).map(([name, start]) => {
       const prefix = `${version}/${name}/`;
       const client = library.createClient({ endpoints: cluster.urls, fetch: pooledFetch(t, 8) });
@@ -53,11 +43,9 @@ test('applications work at least as well with this client as with each released 
       restore(cluster, 'preserved', ['--format=etcd'], ['--preserve-revisions']),
   };
   try {
-    let required = instances;
     for (const [step, perform] of Object.entries(steps)) {
       await perform();
-      required = required.filter(({ prefix }) => KNOWN_BUGS[prefix] !== step);
-      for (const { prefix, isWorking } of required) {
+      for (const { prefix, isWorking } of instances) {
         await administrator.put(`${prefix}step`, step);
         const check = async () => isWorking((await administrator.pages({ prefix }).next()).value!.items);
         await until(`${prefix} to work after ${step}`, check, { retryOnError: true });

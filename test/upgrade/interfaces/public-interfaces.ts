@@ -1,5 +1,5 @@
 /** Lists a tree's public interface for programs, scripts, manifests and dashboards, one line per item. */
-import { existsSync, globSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -28,14 +28,16 @@ async function settingsOf(tree: string): Promise<readonly string[]> {
 }
 
 async function callsOf(tree: string): Promise<readonly string[]> {
-  const file = ['node/http-api/routes.ts', 'node/api/routes.ts'].find((name) => existsSync(join(tree, name)));
-  const { routes } = await load<{ routes: readonly { path: string; methods: object }[] }>(tree, file!);
+  const { routes } = await load<{ routes: readonly { path: string; methods: object }[] }>(
+    tree,
+    'node/http-api/routes.ts',
+  );
   return routes.flatMap(({ path, methods }) => Object.keys(methods).map((method) => `${method} ${path}`));
 }
 
 /** The codes that programs compare: error codes and parked reasons. */
 async function codesOf(tree: string): Promise<readonly string[]> {
-  const files = globSync(['client/api/*.ts', 'client/types.ts'], { cwd: tree });
+  const files = globSync('client/api/*.ts', { cwd: tree });
   const types = (await Promise.all(files.map((file) => readFile(join(tree, file), 'utf8')))).join('\n');
   const lists = [...types.matchAll(/^export type (?:ApiErrorCode|ParkedReason) =([^;]+)/gm)];
   return lists.flatMap(([, list]) => [...list!.matchAll(/'(\w+)'/g)].map(([, code]) => code!));
@@ -44,8 +46,10 @@ async function codesOf(tree: string): Promise<readonly string[]> {
 async function metricsOf(tree: string): Promise<readonly string[]> {
   type Create = () => { readonly registry: Registry };
   const { createMetrics } = await load<{ createMetrics: Create }>(tree, 'node/metrics/metrics.ts');
-  const file = ['operator/telemetry/metrics.ts', 'operator/metrics.ts'].find((name) => existsSync(join(tree, name)));
-  const { createOperatorMetrics } = await load<{ createOperatorMetrics: Create }>(tree, file!);
+  const { createOperatorMetrics } = await load<{ createOperatorMetrics: Create }>(
+    tree,
+    'operator/telemetry/metrics.ts',
+  );
   return [createMetrics(), createOperatorMetrics()].flatMap(({ registry }) =>
     registry.getMetricsAsArray().flatMap((metric) => {
       const { name, type, labelNames = [] } = metric as typeof metric & { labelNames?: readonly string[] };
