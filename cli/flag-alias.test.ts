@@ -11,13 +11,13 @@ for (const [define, args, option] of [
   [snapshot, ['fetch', 'URL', 'FILE', '--go-on'], 'preserveRevisions'],
   [snapshot, ['restore', 'FILE', '--data-dir=data', '--go-on'], 'preserveRevisions'],
 ] as const) {
-  test(`${args.join(' ')} sets ${option}, and the help lists the alias`, () => {
+  test(`${args.join(' ')} sets ${option}, and the help omits the alias`, () => {
     const root = new Command().exitOverride();
     define(root);
     const command = root.commands.find((one) => one.name() === args[0]) ?? root;
     command.action(() => {});
     root.parse(args, { from: 'user' });
     assert.equal(command.opts()[option], true);
-    assert.match(command.helpInformation(), new RegExp(`${args.at(-1)} +alias of --`));
+    assert.doesNotMatch(command.helpInformation(), new RegExp(`${args.at(-1)}\\s`));
   });
 }

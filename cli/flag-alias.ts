@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 
-/** An earlier name of a boolean flag. The operator passes these names, because every member image accepts them. */
+/** A hidden name of a boolean flag, which stored Deployments and StatefulSets still pass. */
 export function flagAlias(alias: string, flag: string): Option {
-  return new Option(alias, `alias of ${flag}`).implies({ [new Option(flag).attributeName()]: true });
+  return new Option(alias).hideHelp().implies({ [new Option(flag).attributeName()]: true });
 }

@@ -75,8 +75,6 @@ export class HistoryChangedError extends CompactedError {
   constructor(why: string) {
     // Not 0: a watch from revision 0 starts at the present, and would skip events.
     super(`the watch cannot resume: ${why}; read the keys again and start a new watch`, 1);
-    // Programs may match this code together with its released name.
-    this.name = 'QuorateError';
   }
 }
 

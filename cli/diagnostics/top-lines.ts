@@ -15,7 +15,7 @@ export function topLines(name: string, top: ApiTop): string[] {
   return [
     `${name}: ${top.connections} connection${top.connections === 1 ? '' : 's'}, ${formatBytes(top.memory_bytes)} of the ${formatBytes(top.memory_budget_bytes)} memory budget in use`,
     '',
-    ...table(['LIMIT', 'USED', 'CAPACITY', 'REFUSALS', 'LAST REFUSED', 'REMEDY'], (top.limits ?? []).flatMap(limitRow)),
+    ...table(['LIMIT', 'USED', 'CAPACITY', 'REFUSALS', 'LAST REFUSED', 'REMEDY'], top.limits.flatMap(limitRow)),
     ...table(
       ['HOST', 'CONNECTIONS', 'MEMORY', ...LOAD_HEADERS],
       top.hosts.map((one) => [one.host, one.connections, formatBytes(one.memory_bytes), ...rates(one)]),

@@ -32,8 +32,7 @@ export type ApiTop = {
   connections: number;
   memory_bytes: number;
   memory_budget_bytes: number;
-  /** Absent before 0.4.0. */
-  limits?: ApiLimitUsage[];
+  limits: ApiLimitUsage[];
   hosts: (ApiLoad & { host: string; connections: number; memory_bytes: number })[];
   clients: (ApiCaller & ApiLoad & { open_requests: number; memory_bytes: number })[];
   prefixes: (ApiLoad & { prefix: string })[];

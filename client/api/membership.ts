@@ -36,7 +36,7 @@ export type ApiBootstrap = {
   snapshot_sha256?: string;
   /**
    * The current Unix time in milliseconds, the same for all members. It determines the first revision, so that a
-   * repeated restore reuses none. Members must run 0.4.0 or later.
+   * repeated restore reuses none.
    */
   restored_at_ms?: number;
   /** Starts the cluster as an empty standby that refuses writes. Members must support data format 6. */

@@ -32,7 +32,7 @@ export type ApiFollowed = {
   revision: number;
   compacted_revision: number;
   auth_revision: number;
-  /** A hash of the users and roles. Absent if the cluster has never had any, and before release 0.6.0. */
+  /** A hash of the users and roles. Absent if the cluster has never had any. */
   auth_hash?: string;
   /** Present while authentication is enabled. */
   auth_enabled?: true;

@@ -24,7 +24,7 @@ const MEMBER_SHARE = 0.9;
 /** Members reject a longer `timeout`. */
 const LONGEST_MEMBER_TIMEOUT_MS = 60_000;
 /**
- * Members before 0.6.0 do not report uploads, and a buffering proxy hides them. A slow upload then looks like a dead
+ * A buffering proxy hides a member's reports of an upload. A slow upload then looks like a dead
  * connection, so the first attempt gets no extra time, and the retries get more.
  */
 const UNSEEN_UPLOAD_GRACES_MS = [0, 15_000, 55_000];

@@ -3,7 +3,7 @@
  * whether the member is alive.
  */
 
-/** The idle time between probes. Members send a heartbeat on a watch every 5 seconds (every 15 seconds in 0.1.0). */
+/** The idle time between probes. Members send a heartbeat on a watch every 5 seconds. */
 const QUIET_MS = 6_000;
 
 /**

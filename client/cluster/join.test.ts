@@ -172,24 +172,6 @@ test('a member is lost only if the leader has neither a connection nor recent co
     assert.equal(checkLoss(member(2), status, waitedMs).kind, kind, situation);
 });
 
-for (const [older, refusal] of [
-  ['follower', failure(404, 'not_found')],
-  ['leader', failure(400, 'invalid_request')],
-] as const) {
-  test(`with an older ${older}, the leader's view comes only from its own client URL`, async () => {
-    const asked: ApiStatus = { ...joined, role: 'Follower', leader: 1 };
-    const leading: ApiStatus = { ...joined, role: 'Leader' };
-    await using leader = await FakeMember.start(json(200, leading));
-    await using follower = await FakeMember.start((response, request) =>
-      (request.path === '/v1/status' ? json(200, asked) : refusal)(response, request),
-    );
-    const find = (first: ApiMember) =>
-      findLeaderView(createClient({ endpoints: [follower.url] }), clusterOf(first), asked, undefined);
-    assert.deepEqual(await find({ ...member(1), client_url: leader.url }), leading);
-    assert.equal(await find(member(1)), null);
-  });
-}
-
 test('the leader is asked directly if the follower does not forward in time', async (t) => {
   const asked: ApiStatus = { ...joined, role: 'Follower', leader: 1 };
   const leading: ApiStatus = { ...joined, role: 'Leader' };

@@ -14,7 +14,7 @@ export type Snapshot = {
 
 export type LogStream = {
   readonly clusterId: string;
-  /** Opaque text that identifies the member's history. Members before release 0.3.0 do not send it. */
+  /** Opaque text that identifies the member's history. */
   readonly lineage?: string;
   /**
    * Committed entries in the format of `GET /v1/log`. The iteration ends when the member stops. It throws

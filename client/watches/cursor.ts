@@ -10,7 +10,7 @@ import type { Caller, InternalCallOptions } from '../calls/caller.ts';
 import { readRequest } from '../calls/requests.ts';
 import { rangeOfKey, rangeQuery } from '../keys/reads.ts';
 
-/** A revision that is known to exist, and its history. Members before 0.4.0 do not name their history. */
+/** A revision that is known to exist, and its history. The history is null if it is unknown. */
 export type Cursor = { readonly revision: number; readonly history: string | null };
 
 export type WatchedKeys = { readonly key: Bytes } | { readonly prefix: Bytes };

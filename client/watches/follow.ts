@@ -87,9 +87,9 @@ async function* states(caller: Caller, options: Followed): AsyncGenerator<State,
           throw new HistoryChangedError(`the keys at revision ${atRevision} have changed`);
         unverified = null;
       };
-      const known = { revision, history };
+      const origin = { known: { revision, history }, verify, connection };
       // The watch connects only after the yield, but the time until then counts as a gap.
-      const watch = new Watch(caller, { ...options, startRevision: revision + 1 }, known, verify, connection);
+      const watch = new Watch(caller, { ...options, startRevision: revision + 1 }, origin);
       if (!isUnchanged) yield { items, changedKeys: 'Unknown' };
       for await (const { events } of watch) {
         const changedKeys: string[] = [];

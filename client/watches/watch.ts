@@ -45,8 +45,17 @@ export type WatchEvent = {
 /** All matching events of one revision. */
 export type WatchBatch = { readonly revision: number; readonly events: readonly WatchEvent[] };
 
-/** Throws unless the cluster's keys at this revision are those that the watch has delivered. */
-type Verify = (revision: number) => Promise<void>;
+/** What `follow` passes to the watch that continues its read. */
+type Origin = {
+  /** The revision and the history of that read. */
+  readonly known: Cursor;
+  /**
+   * Called before the watch resumes after a long time without a connection. Throws unless the cluster's keys at this
+   * revision are those that the watch has delivered.
+   */
+  readonly verify: (revision: number) => Promise<void>;
+  readonly connection: Connection;
+};
 
 /** Established once a member has accepted the watch. The successive watches of one `follow` share it. */
 export type Connection = { isEstablished: boolean };
@@ -70,29 +79,19 @@ export class Watch implements AsyncIterable<WatchBatch> {
   #firstConnection: Task<number> | null = null;
   #lastIteration: Task<void> | null = null;
   #isClosed = false;
-  readonly #verify: Verify | undefined;
+  readonly #verify: Origin['verify'] | undefined;
   readonly #connection: Connection;
   #gaps = new GapDetector();
   readonly #onAbort = (): void => void this.#leaveStream();
 
-  /**
-   * @param known the origin of `startRevision`, if it was read from the cluster
-   * @param verify called before the watch resumes after a long time without a connection
-   */
-  constructor(
-    caller: Caller,
-    options: WatchOptions,
-    known: Cursor = { revision: 0, history: null },
-    verify?: Verify,
-    connection: Connection = { isEstablished: false },
-  ) {
+  constructor(caller: Caller, options: WatchOptions, origin?: Origin) {
     checkOptions(options, watchOptions);
     this.#caller = caller;
     this.#options = options;
     this.#next = options.startRevision ?? null;
-    this.#known = known;
-    this.#verify = verify;
-    this.#connection = connection;
+    this.#known = origin?.known ?? { revision: 0, history: null };
+    this.#verify = origin?.verify;
+    this.#connection = origin?.connection ?? { isEstablished: false };
   }
 
   /**

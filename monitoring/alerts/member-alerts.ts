@@ -299,14 +299,12 @@ export const memberAlerts: readonly Alert[] = [
       '$labels.quorate_dev_cluster }}',
     description: 'Requests of the largest consumers wait or fail. Run quorate top to find these clients.',
   },
-  /** The second condition covers members before 0.4.0, which do not export the longest delay. */
   {
     name: 'QuorateEventLoopLagging',
     severity: 'warning',
     for: '10m',
     expr: (labels) =>
-      `max by (${MEMBER_LABELS}) (avg_over_time(${series('quorate_event_loop_delay_max_seconds', labels)}[5m])) > 0.2
-      or max by (${MEMBER_LABELS}) (avg_over_time(${processSeries('nodejs_eventloop_lag_p99_seconds', labels)}[5m])) > 0.2`,
+      `max by (${MEMBER_LABELS}) (avg_over_time(${series('quorate_event_loop_delay_max_seconds', labels)}[5m])) > 0.2`,
     summary:
       'The event loop of {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} stalls for {{ ' +
       '$value | humanizeDuration }}',

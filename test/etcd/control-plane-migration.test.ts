@@ -73,7 +73,7 @@ test('an API server and its watches continue after a migration from etcd', async
     return writing;
   });
   const [{ port, url }] = cluster.members as [(typeof cluster.members)[number]];
-  const moved = await run(['follow', controlPlane.etcdUrl, `--endpoints=${url}`, '--switch']);
+  const moved = await run(['follow', controlPlane.etcdUrl, `--endpoints=${url}`, '--switchover']);
   assert.equal(moved.code, 0, `${moved.stdout}\n${moved.stderr}`);
   await controlPlane.stopEtcd();
   const relay = await TcpRelay.open(port, { port: Number(new URL(controlPlane.etcdUrl).port) });

@@ -98,7 +98,7 @@ test('a switchover from etcd under write load applies each write exactly once', 
     }
   };
   const writing = Promise.all(Array.from({ length: WRITERS }, (_, n) => write(n)));
-  const { code, stdout, stderr } = await run([...args, '--switch']);
+  const { code, stdout, stderr } = await run([...args, '--switchover']);
   assert.equal(code, 0, `${stdout}\n${stderr}`);
   await writing;
   console.log(`${acknowledged.size} writes, the longest gap ${Math.round(Math.max(...gapsMs))} ms; ${stdout.trim()}`);
@@ -148,7 +148,7 @@ test('replication resumes even after etcd has compacted, and etcd is unchanged u
   await assertSameAt(world, [compacted, compacted + 1n]);
 
   await theirs.raw('Auth/UserAdd', 'AuthUserAddRequest', { name: 'later', password: 'secret' });
-  const switched = await run([...args, '--switch']);
+  const switched = await run([...args, '--switchover']);
   assert.equal(switched.code, 0, switched.stderr);
   const { users } = await ours.raw('Auth/UserList', 'AuthUserListRequest', {});
   assert.deepEqual(users, ['later']);
@@ -234,7 +234,7 @@ test('an etcd that serves gRPC and HTTP on separate ports is followed, and fence
   const { stderr } = await following.ended;
   assert.match(stderr, /warning: .*fails its \/health and \/readyz probes, and it still renews leases/);
   assert.match(stderr, /warning: key "leased" has lease -5/);
-  const failedOver = await run([...args, '--without-source', '--yes']);
+  const failedOver = await run([...args, '--failover', '--yes']);
   assert.equal(failedOver.code, 0, failedOver.stderr);
   assert.match(failedOver.stdout, /accepts no more writes.*etcd still renews leases/);
   assert.match(JSON.stringify(await put()), /corrupt cluster/);

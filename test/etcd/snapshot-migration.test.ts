@@ -43,7 +43,15 @@ test('Quorate continues from an etcd snapshot, and etcd continues from a Quorate
   const file = join(directory.path, 'etcd.snapshot');
   await etcdctl(etcd.url, 'snapshot', 'save', file);
   const [data, port] = [join(directory.path, 'moved'), await freePorts(2)];
-  const restore = ['snapshot', 'restore', file, `--data-dir=${data}`, '--members=1', `--port=${port}`, '--go-on'];
+  const restore = [
+    'snapshot',
+    'restore',
+    file,
+    `--data-dir=${data}`,
+    '--members=1',
+    `--port=${port}`,
+    '--preserve-revisions',
+  ];
   const restored = await run(restore);
   assert.equal(restored.code, 0, restored.stderr);
   assert.match(

@@ -94,7 +94,6 @@ export const timelines: readonly Timeline[] = [
     series: member('m1', {
       ...healthy,
       quorate_event_loop_delay_max_seconds: '0x2 2x40',
-      nodejs_eventloop_lag_p99_seconds: '0.039x40',
     }),
     firingByMinute: { 12: [], 13: ['QuorateEventLoopLagging'] },
   },

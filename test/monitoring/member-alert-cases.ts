@@ -266,11 +266,9 @@ export const memberAlertCases: readonly AlertCase[] = [
   {
     alert: 'QuorateEventLoopLagging',
     atMinutes: 20,
-    firing: { [ofFirst('nodejs_eventloop_lag_p99_seconds')]: '0.3x30' },
+    firing: { [ofFirst('quorate_event_loop_delay_max_seconds')]: '0.3x30' },
     quiet: {
       [ofFirst('quorate_event_loop_delay_max_seconds')]: '0.15x30',
-      [ofFirst('nodejs_eventloop_lag_p99_seconds')]: '0.15x30',
-      'nodejs_eventloop_lag_p99_seconds{pod="web"}': '5x30',
     },
     labels: MEMBER,
   },

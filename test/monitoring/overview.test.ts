@@ -14,23 +14,24 @@ import { readTiles } from './tiles.ts';
 type Member = Readonly<Record<string, number>> | null;
 
 const VOTERS = 'cluster_members{role="Voter"}';
-/** A follower before 0.5.0. */
-const oldFollower = { info: 1, ready: 1, term: 2, config_index: 9, leader_known: 1, 'member_state{state="Member"}': 1 };
-const follower = { ...oldFollower, read_only: 0 };
+const follower = {
+  info: 1,
+  ready: 1,
+  term: 2,
+  config_index: 9,
+  leader_known: 1,
+  read_only: 0,
+  'member_state{state="Member"}': 1,
+};
 const leader = { ...follower, 'role{role="Leader"}': 1 };
 const learner = { ...follower, 'role{role="Learner"}': 1 };
 const isolated = { ...follower, leader_known: 0 };
 const parked = { info: 1, term: 0, config_index: 0, leader_known: 0, [VOTERS]: 0 };
-/** Peer 2 is empty and catching up, 3 failed during this term, and 4 failed before it. Only 2 has a name. */
 const peers = {
-  last_index: 9000,
   'peer_info{peer="2",name="m2"}': 1,
-  'peer_connected{peer="2"}': 1,
   'peer_entries_behind{peer="2"}': 9000,
-  'peer_connected{peer="3"}': 0,
+  'peer_info{peer="3",name="m3"}': 1,
   'peer_entries_behind{peer="3"}': 40,
-  'peer_connected{peer="4"}': 0,
-  'peer_entries_behind{peer="4"}': 9000,
 };
 const LED = 'Accepted (green) | m1 (green)';
 const LOST = 'No quorum (red) | None (red)';
@@ -59,8 +60,6 @@ const clusters: Readonly<Record<string, readonly [voters: number, members: reado
     'Accepted (green) | Unknown (orange) | 2 of 3 (orange) | 0 (orange)',
   ],
   'unscraped-followers': [3, [leader, null, null], `${LED} | 1 of 3 (orange) | Unknown (orange)`],
-  'old-version': [1, [{ ...oldFollower, 'role{role="Leader"}': 1 }], `Has quorum (blue) | ${ALONE}`],
-  upgrading: [3, [leader, oldFollower, oldFollower], `${LED} | 3 of 3 (green) | 1 (green)`],
   'none-ready': [1, [{ ...leader, ready: 0 }], `Not ready (red) | ${ALONE}`],
   'unready-learner': [1, [leader, { ...learner, ready: 0 }], `Accepted (green) | ${ALONE}`],
   'all-isolated': [3, [isolated, isolated, isolated], `${LOST} | 3 of 3 (orange) | Exceeded (red)`],
@@ -178,10 +177,10 @@ test('a graph of rare events omits the series that are zero', async () => {
   );
 });
 
-test('the lag graph omits a follower that the leader has never reached', async () => {
+test('the lag graph names each follower', async () => {
   const { expr } = listPanels('members').find(({ title }) => title === 'Follower lag, in entries')!.targets![0]!;
   const samples = await prometheus.query(expandQuery(expr, { cluster: 'three-of-five' }), scrapedMs);
-  assert.deepEqual(samples.map(({ metric, value }) => `${metric['name']}: ${value[1]}`).sort(), ['3: 40', 'm2: 9000']);
+  assert.deepEqual(samples.map(({ metric, value }) => `${metric['name']}: ${value[1]}`).sort(), ['m2: 9000', 'm3: 40']);
 });
 
 test('the fleet table has one line for each cluster, worst first', async () => {

@@ -166,17 +166,13 @@ describe('the npm packages', {
 
   test("the client compiles under strict TypeScript without Node's types, as ESM and as CommonJS", async () => {
     const program = (name: string): string => `
-      import { type Client, createClient, type HeldLease, QuorateError } from '${name}';
+      import { type Client, createClient, QuorateError } from '${name}';
       import { nodeFetch } from '${name}/node';
       import { tlsFetch } from '${name}/tls';
       export const fast: Client = createClient({ endpoints: ['https://localhost'], fetch: nodeFetch({ ca: 'PEM' }) });
       const client: Client = createClient({ endpoints: ['https://localhost'], fetch: tlsFetch({ ca: 'PEM' }) });
       export const value: Promise<string | undefined> = client.get('key').then((pair) => pair?.value);
       export const isQuorate = (error: unknown): error is QuorateError => error instanceof QuorateError;
-      // Test doubles for 0.6.0 lack the internal members that those for 0.7.0 have.
-      type Double<T> = Pick<T, keyof T>;
-      export const clients = (old: Omit<Client, 'leaderView'>): Double<Client>[] => [old, { ...old, leaderView: () => Promise.reject() }];
-      export const leases = (old: Omit<HeldLease, 'mayHaveExpired'>): Double<HeldLease>[] => [old, { ...old, mayHaveExpired: false }];
       // @ts-expect-error: a key is text or bytes, unless the declarations were not found and anything is.
       void client.get(1);`;
     const files = ['a.mts', 'a.cts', 'b.mts', 'b.cts'];

@@ -7,14 +7,8 @@ import { byCluster, clusterSeries, commitRate, MEMBER, rate, respondingClusters,
 import { leaderTerm, quorum, term, voters, votersUp, votersWithLeader } from './quorum.ts';
 
 const commitBuckets = `sum by (${CLUSTER_LABELS}, le) (rate(${clusterSeries('quorate_quorum_seconds_bucket')}[$__rate_interval]))`;
-const entriesBehind = clusterSeries('quorate_peer_entries_behind');
-/** Up to 0.4.0, a new leader reports the whole log until the follower responds, which would dwarf every real lag. */
-const unknownLag = `${entriesBehind} >= ignoring (peer) group_left () ${clusterSeries('quorate_last_index')}
-  unless ${clusterSeries('quorate_peer_connected')} == 1`;
-const lag = `(${entriesBehind} unless (${unknownLag}))`;
-/** Members before 0.5.0 report only the IDs of their peers. */
-const lagByName = `${lag} * ignoring (name) group_left (name) ${clusterSeries('quorate_peer_info')}
-  or ignoring (name) label_join(${lag}, "name", "", "peer")`;
+const lag = clusterSeries('quorate_peer_entries_behind');
+const lagByName = `${lag} * ignoring (name) group_left (name) ${clusterSeries('quorate_peer_info')}`;
 const httpErrors = rate('quorate_http_requests_total', 'code=~"5.."', 'route!~"/livez|/readyz|/metrics"');
 const grpcErrors = rate('quorate_grpc_requests_total', FAST_CALLS, SERVER_ERRORS);
 const ratio = (part: string, whole: string): string => `max by (${MEMBER_LABELS}) (${series(part)} / ${series(whole)})`;
@@ -106,7 +100,7 @@ export const overviewGraphs: readonly (readonly Graph[])[] = [
       ...graph(
         'Memory used',
         'percentunit',
-        'Resident memory as a fraction of the memory limit. Members before 0.5.0 do not report their limit.',
+        'Resident memory as a fraction of the memory limit.',
         query(MEMBER, ratio('process_resident_memory_bytes', 'quorate_memory_limit_bytes')),
       ),
       max: 1,

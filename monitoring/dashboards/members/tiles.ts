@@ -43,7 +43,6 @@ const writes = selectState(CLUSTER_LABELS, [
     when: `present_over_time(${targets}[$__range]) unless ${ON_CLUSTER} ${targets}`,
   },
   { text: 'Read-only', color: 'blue', when: readOnly },
-  { text: 'Has quorum', color: 'blue', when: `${respondingClusters} unless ${ON_CLUSTER} ${readOnly}` },
   { text: 'Accepted', color: 'green', when: respondingClusters },
 ]);
 const spareVoters = `clamp_min((${votersWithLeader} > 0) - ${quorum} + ${TOO_SMALL} * (${voters} < bool 3), ${UNKNOWN})`;
@@ -54,8 +53,7 @@ export const tiles: readonly Tile[] = [
     title: 'Writes',
     description:
       'Whether the cluster accepts writes. "Read-only" is a standby. "No members" is a cluster that was deleted, ' +
-      'hibernates, or has lost all its pods. Members before 0.5.0 show "Has quorum", because they report neither ' +
-      'standby mode nor the quota alarm. Each tile shows the worst of the selected clusters.',
+      'hibernates, or has lost all its pods. Each tile shows the worst of the selected clusters.',
     alerts: ['QuorateNoLeader', 'QuorateCorrupt', 'QuorateNoSpace'],
     query: query(CLUSTER, highest(writes.expr)),
     shows: 'legendAndValue',

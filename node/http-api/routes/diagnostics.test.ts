@@ -122,7 +122,7 @@ test('top lists limits with their usage, lagging watches, and at most `limit` re
   );
   assert.partialDeepStrictEqual(top.lagging_watches, [{ client: client.address, revisions_behind: 7 }]);
   for (const { name, usage } of admission.limits.states.values()) {
-    const shown = top.limits!.find((limit) => limit.name === name)!;
+    const shown = top.limits.find((limit) => limit.name === name)!;
     assert.deepEqual([shown.capacity, typeof shown.used], usage ? [usage().limit, 'number'] : [null, 'object'], name);
   }
 });

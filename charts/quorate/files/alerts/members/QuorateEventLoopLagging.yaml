@@ -2,10 +2,8 @@ groups:
   - name: QuorateEventLoopLagging
     rules:
       - alert: QuorateEventLoopLagging
-        expr: >-
-          max by (namespace, quorate_dev_cluster, pod)
+        expr: max by (namespace, quorate_dev_cluster, pod)
           (avg_over_time(quorate_event_loop_delay_max_seconds[5m])) > 0.2
-                or max by (namespace, quorate_dev_cluster, pod) (avg_over_time(nodejs_eventloop_lag_p99_seconds{quorate_dev_cluster!=""}[5m])) > 0.2
         for: 10m
         labels:
           severity: warning
