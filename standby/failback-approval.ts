@@ -42,7 +42,7 @@ export async function approveIfReplicated(former: ClusterAdmin, compared: Compar
   }
 }
 
-/** Members before release 0.6.0 report no hash, which leaves only the auth revision of the promotion as evidence. */
+/** A cluster that never had users reports no hash, which leaves only the auth revision of the promotion as evidence. */
 export function hasUsersOf(former: ApiFollowed, successor: ApiFollowed): boolean {
   if (former.auth_hash !== undefined && successor.auth_hash !== undefined)
     return former.auth_hash === successor.auth_hash;

@@ -52,7 +52,7 @@ export class RevisionWriter {
       if (this.#open !== null && this.#open.revision !== modRevision) await this.#close(this.#open);
       this.#open ??= openRevision(modRevision);
       this.#append(this.#open, event);
-      if (this.#open.stageableBytes > requestBytes && this.#session.epoch !== null) await this.#stage(this.#open);
+      if (this.#open.stageableBytes > requestBytes) await this.#stage(this.#open);
     }
   }
 

@@ -43,7 +43,7 @@ export class Warnings {
     if (!isEnabled || limited.length === 0) return;
     this.#once(
       'certificates',
-      `users without the root role, such as ${JSON.stringify(limited[0]!.name)}, may log in to the source with client certificates. Give the members the same CA in --client-tls-ca, and do not set --admin-certificates=any: with that value, and in release 0.1.0, such a certificate can download all keys`,
+      `users without the root role, such as ${JSON.stringify(limited[0]!.name)}, may log in to the source with client certificates. Give the members the same CA in --client-tls-ca, and do not set --admin-certificates=any: with that value, such a certificate can download all keys`,
     );
   }
 

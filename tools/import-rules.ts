@@ -43,6 +43,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   },
   'node/transport/': {
     allowed: [
+      'node/formats/',
       'node/runtime/',
       'node/raft/types.ts',
       'node/data-directory/types.ts',

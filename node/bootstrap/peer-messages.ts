@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import type { InitialMember } from '../data-directory/types.ts';
 
-/** A status inquiry has the caller's newest data format since release 0.4.0. */
-export type Question = { readonly kind: 'Status'; readonly format?: number } | JoinQuestion;
+/** Release 0.11.0 takes a status inquiry without `format`, the caller's newest data format, for an outdated caller's. */
+export type Question = { readonly kind: 'Status'; readonly format: number } | JoinQuestion;
 
 /** Asks for the current membership. */
 export type JoinQuestion = {
@@ -13,8 +13,8 @@ export type JoinQuestion = {
   readonly peerAddresses: readonly string[];
   /** Whether the caller asks for the ID of a member that is listed with its peer address but has never started. */
   readonly claim: boolean;
-  /** The newest data format that the caller supports. Absent before release 0.3.0. */
-  readonly format?: number;
+  /** The newest data format that the caller supports. */
+  readonly format: number;
 };
 
 /** The status of a member that waits to bootstrap. */
@@ -30,8 +30,8 @@ export type EmptyStatus = {
    * peers.
    */
   readonly coordinator: string | null;
-  /** The newest data format that the member supports. Absent before release 0.3.0. */
-  readonly format?: number;
+  /** The newest data format that the member supports. */
+  readonly format: number;
 };
 
 export type ClusterStatus = {
@@ -71,14 +71,14 @@ export const members: z.ZodType<readonly InitialMember[]> = z.array(
 );
 
 export const questionSchema: z.ZodType<Question> = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('Status'), format: z.exactOptional(z.int()) }),
+  z.object({ kind: z.literal('Status'), format: z.int() }),
   z.object({
     kind: z.literal('Join'),
     name: z.string(),
     incarnation,
     peerAddresses: z.array(z.string()),
     claim: z.boolean(),
-    format: z.exactOptional(z.int()),
+    format: z.int(),
   }),
 ]);
 
@@ -90,7 +90,7 @@ export const replySchema: z.ZodType<Reply> = z.discriminatedUnion('kind', [
     initialCluster: z.string(),
     tokenHash: z.string(),
     coordinator: z.string().nullable(),
-    format: z.exactOptional(z.int()),
+    format: z.int(),
   }),
   z.object({
     kind: z.literal('InCluster'),

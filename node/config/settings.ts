@@ -181,7 +181,7 @@ const shape = {
   }),
   maxTxnOperations: always(integer(1, MAX_TXN_OPERATIONS), 'Limits', 'max-txn-operations', '128', {
     placeholder: 'COUNT',
-    help: 'Maximum number of operations in a transaction, counted separately for the comparisons and for each branch. The first write with more than 128 upgrades the cluster to data format 6, after which you cannot roll back to a release before 0.2.0.',
+    help: 'Maximum number of operations in a transaction, counted separately for the comparisons and for each branch.',
   }),
   maxProposalsInFlight: always(integer(1, 1_000_000), 'Limits', 'max-writes-in-flight', '10000', {
     placeholder: 'COUNT',

@@ -90,7 +90,7 @@ export type VoteResponse = Addressed & {
   readonly committed: CommitHint;
 };
 
-/** The last entry that the sender of a vote request or response knows to be committed. Null from older versions. */
+/** The last entry that the sender of a vote request or response knows to be committed. */
 export type CommitHint = Position | null;
 
 /** `readCounter` is the latest read confirmation round that this heartbeat covers (thesis section 6.4). */

@@ -278,12 +278,8 @@ export type Proposal = {
     readonly fingerprint: Buffer;
   } | null;
   readonly proposer: Proposer;
-  /**
-   * The requesting user or, if authentication is disabled, the name in the client certificate. Absent if unknown, or if
-   * the cluster format is below `AUTHORS_FORMAT`.
-   */
+  /** The requesting user or, if authentication is disabled, the name in the client certificate. Absent if unknown. */
   readonly user?: string | undefined;
-  /** Requires `PRESCAN_FORMAT`. */
   readonly prescan?: Prescan | undefined;
   readonly command: Command;
 };

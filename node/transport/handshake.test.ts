@@ -25,6 +25,15 @@ test('a caller from another cluster is refused, and the message names both clust
   assert.match(refusal.message, /00000000000000c1.*00000000000000c2/);
 });
 
+test('a member of a release that is too old is refused in both directions, with the remedy', () => {
+  const old = { ...helloOf(2), version: '0.10.0' };
+  for (const refusal of [refused(old), refuseResponder(OWN, { id: 2, incarnation: old.incarnation }, old)]) {
+    assert.equal(refusal?.code, 'FormatTooNew');
+    assert.match(refusal.message, /member 2 runs 0\.10\.0.*upgrade all members to 0\.11\.0 first/);
+  }
+  assert.equal(refused({ ...helloOf(2), version: '0.11.0' }), null);
+});
+
 test('a caller that expects another member is refused, and the message names both IDs', () => {
   const refusal = refuseCaller(OWN, ROSTER, helloOf(2), { id: 3, incarnation: 'incarnation-3' });
   assert.equal(refusal?.code, 'MemberIdMismatch');

@@ -26,7 +26,10 @@ export type Hello = {
   /** Further advertised client URLs, for etcd's member list. Absent if there are none. */
   readonly otherClientUrls?: readonly string[];
   readonly version: string;
-  /** A random number that distinguishes processes with copies of one data directory. Absent before release 0.3.0. */
+  /**
+   * A random number that distinguishes processes with copies of one data directory. A hello without it must still
+   * parse, so that its sender learns that it is too old.
+   */
   readonly runId?: number;
   /** Set by a member that has a certificate but advertises a URL without TLS, so that peers with TLS can call it. */
   readonly isPlaintext?: true;
@@ -37,7 +40,7 @@ export type QuorumStatus = 'Leader' | 'Quorum' | 'Minority';
 
 /**
  * Why the caller dials an address. If a member of another cluster responds, it uses this to detect that the two
- * clusters are forks of one (server/forks/resolve-fork.ts). Callers before release 0.3.0 send none.
+ * clusters are forks of one (server/forks/resolve-fork.ts).
  */
 export type Claim =
   /** The caller's membership lists a member there. */

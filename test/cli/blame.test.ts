@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { AUTHORS_FORMAT } from '../../node/formats/data-formats.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
@@ -30,10 +29,6 @@ test('reports authors from the cluster and from the archived log', async () => {
   await ok('role', 'grant-permission', 'config', 'readwrite', 'config/', '--prefix');
   await ok('user', 'grant-role', 'ann', 'config');
   await ok('auth', 'enable');
-  await until('all members to note users', async () => {
-    const formats = await cluster.client.statuses();
-    return formats.every((one) => 'status' in one && one.status.cluster_format === AUTHORS_FORMAT) ? true : null;
-  });
 
   const backups = join(directory.path, 'backups');
   await using follower = start(['backup', 'follow', '--to', backups, '--endpoints', cluster.endpoints.join(), ROOT]);

@@ -12,8 +12,15 @@ export type Build = AsyncDisposable & {
   readonly program: string;
 };
 
-/** @param tree root of the sources, with their packages installed */
-export async function buildOfFormat(tree: string, format: number): Promise<Build> {
+/**
+ * @param tree root of the sources, with their packages installed
+ * @param constant the constant to change
+ */
+export async function buildOfFormat(
+  tree: string,
+  format: number,
+  constant: 'FORMAT' | 'NEWEST_FORMAT' = 'FORMAT',
+): Promise<Build> {
   const root = await mkdtemp(join(tmpdir(), 'quorate-build-'));
   // The first release has no backup/.
   for (const path of SOURCES.filter((source) => existsSync(join(tree, source))))
@@ -21,8 +28,8 @@ export async function buildOfFormat(tree: string, format: number): Promise<Build
   await symlink(join(tree, 'node_modules'), join(root, 'node_modules'));
   const file = formatsFile(root);
   const source = await readFile(file, 'utf8');
-  const patched = source.replace(/(?<=\bFORMAT = )\d+/, String(format));
-  assert.ok(patched.includes(`FORMAT = ${format};`), `${file} has no format to change`);
+  const patched = source.replace(new RegExp(`(?<=\\b${constant} = )\\d+`), String(format));
+  assert.ok(patched.includes(`${constant} = ${format};`), `${file} has no format to change`);
   await writeFile(file, patched);
   return { program: join(root, 'bin/quorate.cjs'), [Symbol.asyncDispose]: () => rm(root, { recursive: true }) };
 }

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { operation } from '../../client/keys/transaction.ts';
-import { LARGE_TXN_FORMAT } from '../../node/formats/data-formats.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 
 const keysOf = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, n) => `${prefix}${n}`);
@@ -22,7 +21,6 @@ test('a member with a higher limit accepts large transactions, and all members a
   await putAll(raised, keysOf('small/', 128));
   await assert.rejects(putAll(leader, keysOf('http/', 129)), { code: 'invalid_request' });
   await assert.rejects(putAll(raised, keysOf('http/', 1025)), { code: 'invalid_request' });
-  assert.ok((await cluster.client([raised]).status()).cluster_format! < LARGE_TXN_FORMAT);
 
   await putAll(raised, keysOf('http/', 1024));
   const success = keysOf('etcd/', 200).map((key) => ({ request_put: { key: btoa(key) } }));

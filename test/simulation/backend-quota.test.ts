@@ -38,7 +38,6 @@ test('a write beyond the quota stops growth on all members until space is freed 
 
     // The empty store counts 4,096 bytes, and each version 1,033.
     for (let n = 0; n < 15; n++) assert.equal(await put(follower, 1000), 'Put');
-    assert.equal(storeOf(follower)!.format, 4, 'a quota that is not reached leaves rollback possible');
     assert.equal(await put(follower, 1000), 'no_space');
     assert.deepEqual(follower.member!.membersOverQuota(), [id]);
 

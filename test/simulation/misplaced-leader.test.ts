@@ -1,7 +1,6 @@
 /** Tests the handover of a distant or partly connected leader. A round lasts one election timeout. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UnknownCall } from '../../node/server/peers/calls.ts';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { putOf } from './actors/writer.ts';
 import type { Machine } from './machine/machine.ts';
@@ -155,10 +154,6 @@ const HARMLESS: Record<string, (scene: Scenario, leader: Machine, follower: Mach
   'a transfer installed it in another region': (scene, _, follower) => {
     moveToOtherRegion(scene, follower);
     return transferTo(scene, follower);
-  },
-  'its followers do not know the call': (scene, leader) => {
-    moveToOtherRegion(scene, leader);
-    leader.member!.replica!.calls.ask = (to, name) => Promise.reject(new UnknownCall(to, name));
   },
   'members in two regions restart one at a time': async (scene, leader, follower) => {
     moveToOtherRegion(scene, follower);

@@ -3,7 +3,6 @@
 /** Tests which faults make a member report an outage, and thereby end the streams that require a leader. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UnknownCall } from '../../node/server/peers/calls.ts';
 import type { Outage } from '../../node/server/progress-monitor.ts';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { Watcher } from './actors/watcher.ts';
@@ -118,11 +117,6 @@ const HARMLESS: Record<string, (scene: Scenario, machines: readonly Machine[]) =
     for (const { disk } of machines) disk.extraSyncMs = 0.8 * ELECTION_TIMEOUT_MS;
   },
   'a disk stall that stops all commits': (scene) => scene.followers().map(({ disk }) => disk.stall(STALL_MS)),
-  'a disk stall under a leader of an earlier release': (scene) => {
-    const { member, disk } = scene.followers()[0]!;
-    member!.replica!.calls.ask = (to, name) => Promise.reject(new UnknownCall(to, name));
-    disk.stall(STALL_MS);
-  },
 };
 for (const [fault, inject] of Object.entries(HARMLESS)) {
   test(`${fault} is no outage`, () =>
@@ -183,22 +177,18 @@ test("a stall of the leader's disk does not make a member ready that is known to
       assert.equal(learner.member!.readiness().ready, false);
   }));
 
-for (const release of ['this', 'an earlier']) {
-  test(`a follower that missed nothing in a partition is soon ready under an idle leader of ${release} release`, () =>
-    scenario(SIZE, async (scene) => {
-      const follower = scene.followers()[0]!;
-      const { calls } = follower.member!.replica!;
-      if (release !== 'this') calls.ask = (to, name) => Promise.reject(new UnknownCall(to, name));
-      await scene.sleep(OBSERVED_MS);
-      scene.cut(follower, scene.leader()!);
-      await scene.until('it is cut off', () => follower.member!.replica!.progress.outage !== null);
-      await scene.sleep(ELECTION_TIMEOUT_MS);
-      scene.heal();
-      await scene.until('it has a leader', () => follower.member!.replica!.progress.outage === null);
-      await scene.sleep(ELECTION_TIMEOUT_MS / 3);
-      assert.deepEqual(listFailedChecks(follower), []);
-    }));
-}
+test('a follower that missed nothing in a partition is soon ready under an idle leader', () =>
+  scenario(SIZE, async (scene) => {
+    const follower = scene.followers()[0]!;
+    await scene.sleep(OBSERVED_MS);
+    scene.cut(follower, scene.leader()!);
+    await scene.until('it is cut off', () => follower.member!.replica!.progress.outage !== null);
+    await scene.sleep(ELECTION_TIMEOUT_MS);
+    scene.heal();
+    await scene.until('it has a leader', () => follower.member!.replica!.progress.outage === null);
+    await scene.sleep(ELECTION_TIMEOUT_MS / 3);
+    assert.deepEqual(listFailedChecks(follower), []);
+  }));
 
 test('an idle follower stays ready, and calls its leader once in three seconds', () =>
   scenario(SIZE, async (scene) => {

@@ -1,7 +1,6 @@
 /** Tests the handover of a slow leader. A round lasts one election timeout. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UnknownCall } from '../../node/server/peers/calls.ts';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
 import { stutter } from './liveness/permanent-faults.ts';
 import type { Machine } from './machine/machine.ts';
@@ -52,9 +51,6 @@ const OBSTACLES: Record<string, (scene: Scenario) => unknown> = {
   'the followers cannot reach each other': (scene) => scene.cut(scene.followers()[0]!, scene.followers()[1]!),
   'the followers are low on space': (scene) => scene.followers().map(({ disk }) => disk.fillUntil(MIN_FREE_BYTES / 2)),
   'the followers are stopping': (scene) => scene.followers().map(({ member }) => member!.replica!.handover.stop()),
-  'the followers do not know the call': (scene) => {
-    scene.leader()!.member!.replica!.calls.ask = (to, name) => Promise.reject(new UnknownCall(to, name));
-  },
   'a CORRUPT alarm is active': async (scene) => {
     await scene.sleep(200);
     scene.cluster.observers.oracle.model.expectsCorruptAlarm = true;

@@ -25,7 +25,6 @@ import type { Exchange } from '../server/exchange.ts';
 import { requestOptions, requestParameters } from '../server/request-options.ts';
 
 const parameters: ReadonlySet<string> = new Set(requestParameters);
-/** The limit is high because earlier releases of `quorate follow` send a whole revision in one request. */
 const MAX_BODY_BYTES = 32 << 20;
 
 const permission = z.strictObject({

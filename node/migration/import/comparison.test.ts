@@ -24,7 +24,6 @@ test('hashes are compared at the lower revision and the higher compaction', () =
   assert.equal(compareData(behind, at(12, 7, { '3-5': 'y' }, 3)), 'Different');
   assert.equal(compareData(behind, at(12, 7, {}, 3)), 'Pending');
   assert.equal(compareData(behind, at(12, 7, {}, 6)), 'Unknown');
-  assert.equal(compareData(behind, {}), 'Unknown');
 });
 
 test('revisions that one log cannot explain differ, even without a common history', () => {
@@ -38,9 +37,9 @@ test('only a member that takes a side settles a difference', () => {
     at(10, 5, { '0-5': 'x' }),
     at(10, 5, { '0-5': 'y', '0-2': 'z' }),
   ];
-  const [behind, earlierRelease] = [at(5, 2, { '0-2': 'z' }), {}];
-  assert.deepEqual(agreeingPeers(self, [behind, earlierRelease]), [behind, earlierRelease]);
-  assert.deepEqual(agreeingPeers(self, [behind, earlierRelease, other, ally]), [ally]);
+  const behind = at(5, 2, { '0-2': 'z' });
+  assert.deepEqual(agreeingPeers(self, [behind]), [behind]);
+  assert.deepEqual(agreeingPeers(self, [behind, other, ally]), [ally]);
 });
 
 test('an unused restore does not vote with the cluster that it replaces', () => {

@@ -18,10 +18,10 @@ export type DataSummary = {
   readonly beginsWithRestore: boolean;
 };
 
-type Holder = { readonly data?: DataSummary };
-type Descendant = Holder & { readonly lineage: string };
+type Holder = { readonly data: DataSummary };
+type Descendant = { readonly lineage: string };
 
-/** `Unknown`: a member runs 0.3.0, or lags behind the other's compaction. */
+/** `Unknown`: a member lags behind the other's compaction. */
 export type Comparison = 'Same' | 'Different' | 'Unknown' | 'Pending';
 
 /** Whether two lineages can be of one cluster. Restores of different snapshots have the same cluster ID. */
@@ -30,13 +30,12 @@ export function isRelated(a: Descendant, b: Descendant): boolean {
 }
 
 /** Whether log positions are comparable. A restore can have the ID of the cluster that it replaces, and a shorter log. */
-export function sharesLog(a: Descendant, b: Descendant): boolean {
+export function sharesLog(a: Descendant & Partial<Holder>, b: Descendant & Partial<Holder>): boolean {
   return a.lineage === b.lineage || (isRelated(a, b) && [a, b].every(({ data }) => data?.beginsWithRestore));
 }
 
 /** The history that both databases have. Null if there is none. */
 export function commonHistory({ data: a }: Holder, { data: b }: Holder): History | null {
-  if (a === undefined || b === undefined) return null;
   const compactedRevision = Math.max(a.history.compactedRevision, b.history.compactedRevision);
   const revision = Math.min(a.history.revision, b.history.revision);
   return compactedRevision <= revision ? { compactedRevision, revision } : null;
@@ -45,10 +44,10 @@ export function commonHistory({ data: a }: Holder, { data: b }: Holder): History
 export const nameOf = ({ compactedRevision, revision }: History): string => `${compactedRevision}-${revision}`;
 
 export function compareData(a: Holder, b: Holder): Comparison {
-  if (a.data?.applied.some((one) => b.data?.applied.some((other) => !isConsistent(one, other)))) return 'Different';
+  if (a.data.applied.some((one) => b.data.applied.some((other) => !isConsistent(one, other)))) return 'Different';
   const history = commonHistory(a, b);
   if (history === null) return 'Unknown';
-  const hashes = [a, b].map(({ data }) => data!.hashes[nameOf(history)]);
+  const hashes = [a, b].map(({ data }) => data.hashes[nameOf(history)]);
   if (hashes.includes(undefined)) return 'Pending';
   if (hashes.includes(null)) return 'Unknown';
   return hashes[0] === hashes[1] ? 'Same' : 'Different';
@@ -77,7 +76,7 @@ export function withReplay(
 ): DataSummary {
   const own = data.applied[0]!;
   const added = peers
-    .flatMap((peer) => peer.data?.applied[0]?.index ?? [])
+    .flatMap((peer) => peer.data.applied[0]?.index ?? [])
     .filter((index) => index > own.index && index <= lastIndex && !data.applied.some((one) => one.index === index))
     .map((index) => ({ index, revision: own.revision + writeIndexes.filter((write) => write <= index).length }));
   return { ...data, applied: [...data.applied, ...added] };

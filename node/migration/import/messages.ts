@@ -7,13 +7,13 @@ import { CONVERSIONS, type Participant } from './election.ts';
 
 export type ImportQuestion = {
   readonly kind: 'EtcdImport';
-  /** Lets a member reach a caller that has moved, or that its outdated member list lacks. Absent before release 0.4.0. */
-  readonly caller?: { readonly etcdClusterId: string; readonly peerAddresses: readonly string[] };
+  /** Lets a member reach a caller that has moved, or that its outdated member list lacks. */
+  readonly caller: { readonly etcdClusterId: string; readonly peerAddresses: readonly string[] };
 };
 
 export const importQuestionSchema: z.ZodType<ImportQuestion> = z.object({
   kind: z.literal('EtcdImport'),
-  caller: z.exactOptional(z.object({ etcdClusterId: z.string(), peerAddresses: z.array(z.string()) })),
+  caller: z.object({ etcdClusterId: z.string(), peerAddresses: z.array(z.string()) }),
 });
 
 export type Importing = Participant & {
@@ -27,9 +27,8 @@ export type Importing = Participant & {
   readonly reachedIds: readonly string[];
   /** Lets a member with an outdated member list find the current members. */
   readonly peerAddresses: readonly string[];
-  /** Both are absent before release 0.4.0. */
-  readonly data?: DataSummary;
-  readonly isForced?: boolean;
+  readonly data: DataSummary;
+  readonly isForced: boolean;
 };
 
 /** The result of a committed import. Every member stores it, and reports it to members that start late. */
@@ -75,15 +74,13 @@ export const importStatusSchema: z.ZodType<ImportStatus> = z.discriminatedUnion(
     conversion: z.enum(CONVERSIONS),
     vote: z.object({ incarnation, attempt: z.string() }).nullable(),
     isFenced: z.boolean(),
-    isForced: z.exactOptional(z.boolean()),
-    data: z.exactOptional(
-      z.object({
-        history: z.object({ compactedRevision: z.int(), revision: z.int() }),
-        applied: z.array(z.object({ index: z.int(), revision: z.int() })),
-        hashes: z.record(z.string(), z.string().nullable()),
-        beginsWithRestore: z.boolean(),
-      }),
-    ),
+    isForced: z.boolean(),
+    data: z.object({
+      history: z.object({ compactedRevision: z.int(), revision: z.int() }),
+      applied: z.array(z.object({ index: z.int(), revision: z.int() })),
+      hashes: z.record(z.string(), z.string().nullable()),
+      beginsWithRestore: z.boolean(),
+    }),
   }),
   z.object({ kind: z.literal('Imported'), lineage: z.string(), lastIndex: z.int(), clusterId, members }),
   z.object({ kind: z.literal('Unavailable'), reason: z.string() }),

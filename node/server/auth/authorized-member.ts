@@ -256,7 +256,7 @@ class Caller {
     this.#check(this.#member.auth(), needs);
     if (this.#request.isStream) this.#establishStream();
     for (let attempt = 1; ; attempt += 1) {
-      // A leader of release 0.3.0 or older ignores the proposer, so administration starts from the newest state.
+      // Administration is rare, so it can afford to start from the newest state.
       if (attempt > 1 || needs.rank === 'Root') await this.#member.readBarrier(optionsOf(invocation));
       const isLast = attempt === MAX_LEADER_ATTEMPTS;
       const state = this.#member.auth();

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import test, { type TestContext } from 'node:test';
 import { hashAuth } from '../../store/auth/auth-hash.ts';
+import { clientIn } from '../../store/auth/proposer.ts';
 import {
   certificatesNeedRoot,
   hasPrivateKey,
@@ -29,6 +30,12 @@ async function startWithKey(t: TestContext, tokenKey: string, passwordHash = 'sc
     { kind: 'GrantRole', name: 'root', role: 'root' },
     { kind: 'Enable', tokenKey },
   );
+  // An import or an older data format leaves a state without `enabledAt`.
+  const { enabledAt: _, ...auth } = member.auth();
+  const follow = { kind: 'Follow', revision: member.position().revision, mayLack: false } as const;
+  const options = { timeoutMs: 60_000, proposer: clientIn(auth) };
+  await member.propose({ ...follow, source: '00000000000000c2', auth }, options);
+  await member.propose({ ...follow, source: null, auth: null }, options);
   const before = member.auth();
   const oldToken = new SimpleTokens().issue(before, before.users[0]!, 0);
   const tokensWith = (more: Partial<RekeyingDependencies>): RekeyingTokens =>

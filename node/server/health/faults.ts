@@ -34,7 +34,7 @@ export function listFaults(phase: Phase): Fault[] {
   return faults;
 }
 
-function findProgressFault({ progress, leader }: Replica): Fault | null {
+function findProgressFault({ progress, leader, connections }: Replica): Fault | null {
   const { outage } = progress;
   if (outage === null) return progress.lacksProgress ? { kind: 'Reconnected', message: NO_PROGRESS } : null;
   const ms = Math.round(progress.withoutLeaderMs);
@@ -48,7 +48,11 @@ function findProgressFault({ progress, leader }: Replica): Fault | null {
     StorageStalled: { message: NO_PROGRESS, why: 'cannot follow its leader because its storage has stalled' },
     NoProgress: { message: NO_PROGRESS, why: 'is behind its leader and applies no entries' },
   }[outage];
-  return { kind: outage, message, refusal: `this member ${why}, so its data may be stale: use another member` };
+  const refusal = `this member ${why}, so its data may be stale: use another member`;
+  const cause = outage === 'NoLeader' ? connections.incompatibility : null;
+  return cause === null
+    ? { kind: outage, message, refusal }
+    : { kind: outage, message: `${message}: ${cause}`, refusal, cause };
 }
 
 function addDiskFaults(faults: Fault[], { log, state, space }: Replica): void {

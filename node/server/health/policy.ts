@@ -261,4 +261,6 @@ export type Fault = {
   readonly message: string;
   /** The error message for a refused stream, if it differs. */
   readonly refusal?: string;
+  /** The end of `message`, if the fault has a known cause that an administrator must fix. */
+  readonly cause?: string;
 };

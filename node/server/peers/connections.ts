@@ -51,12 +51,18 @@ const CAMPAIGN_SPREAD_MS = 50;
 export class Connections {
   readonly #deps: ConnectionsDependencies;
   readonly #refusals: RefusalLog;
+  #incompatibility: string | null = null;
   #hasConnected = false;
   #isClosed = false;
 
   constructor(dependencies: ConnectionsDependencies) {
     this.#deps = dependencies;
     this.#refusals = new RefusalLog(dependencies.observer);
+  }
+
+  /** Why a peer's release cannot run beside this one, if such a handshake failed after the last successful one. */
+  get incompatibility(): string | null {
+    return this.#incompatibility;
   }
 
   /**
@@ -87,6 +93,7 @@ export class Connections {
       disconnected: (from, isDeliberate) => this.#disconnected(from, isDeliberate),
       refused: (address, reason, call) => {
         this.#refusals.refused(address, reason, call);
+        if (reason.code === 'FormatTooNew') this.#incompatibility = reason.message;
         // Act only if this member dialed. Refusing an incoming connection, as from a removed peer, says nothing about
         // this member.
         if (call === 'Theirs') return;
@@ -122,6 +129,7 @@ export class Connections {
   #connected(peer: MemberId): void {
     const { raft, options, events, observer, schedule } = this.#deps;
     observer.log('info', 'peer_connected', { peer });
+    this.#incompatibility = null;
     options.seenClientUrls
       ?.update(this.#deps.network.peers())
       .catch((error: unknown) => observer.log('warn', 'client_urls_not_saved', { error: String(error) }));

@@ -171,7 +171,7 @@ export class Applier {
     this.#events.entriesApplied(entries, results, bytes);
   }
 
-  /** The entry does not carry its cause. The member that requested the change logs it as `data_format_raised`. */
+  /** The entry does not carry its cause. The leader that requested the change logs it as `data_format_raised`. */
   #logFormatChange(from: number, source: 'log entry' | 'snapshot'): void {
     const to = this.#store.format;
     if (to !== from) this.#observer.log('info', 'data_format_changed', { from, to, source });

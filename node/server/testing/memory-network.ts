@@ -2,7 +2,7 @@
 
 import type { Message } from '../../raft/types.ts';
 import { systemClock } from '../../runtime/clock.ts';
-import type { Hello, Network, NetworkEvents, PeerFrame, PeerState } from '../../transport/types.ts';
+import type { Hello, Network, NetworkEvents, PeerFrame, PeerState, RefusedHandshake } from '../../transport/types.ts';
 
 type Endpoint = { readonly hello: Hello; readonly events: NetworkEvents };
 
@@ -18,6 +18,11 @@ export class MemoryNetwork {
   heal(): void {
     this.links.clear();
     for (const deliver of this.#delayed.splice(0)) deliver();
+  }
+
+  /** Reports to a member that it has refused a caller. */
+  refuse(id: number, refusal: RefusedHandshake): void {
+    this.#endpoints.get(id)?.events.refused('10.0.0.9:1', refusal, 'Theirs');
   }
 
   join(): Network {

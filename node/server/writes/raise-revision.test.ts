@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RAISE_REVISION_FORMAT, REPLICATION_FORMAT } from '../../formats/data-formats.ts';
+import { FORMAT, RAISE_REVISION_FORMAT } from '../../formats/data-formats.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { PATIENT, startTestCluster, TEST_CLUSTER_ID, type TestMachine } from '../testing/test-cluster.ts';
 
@@ -13,7 +13,7 @@ test('raising the revision raises the data format, unless the cluster refuses it
   };
   const fence = { cluster: TEST_CLUSTER_ID, successor: '00000000000000c2', attempt: 1 };
   await member.propose({ kind: 'Replicate', change: { kind: 'Fence', ...fence }, wallMs: 1 }, options);
-  assert.deepEqual(await raise(), ['Failed', REPLICATION_FORMAT]);
+  assert.deepEqual(await raise(), ['Failed', FORMAT]);
   await member.propose({ kind: 'Replicate', change: { kind: 'Unfence', ...fence }, wallMs: 1 }, options);
   assert.deepEqual(await raise(), ['Compact', RAISE_REVISION_FORMAT]);
 });

@@ -20,7 +20,6 @@ const ORIGIN_OFFSET = 8;
 const ORIGIN_BYTES = 6;
 const HAS_IDEMPOTENCY = 1;
 const HAS_AUTH_REVISION = 2;
-/** Requires `AUTHORS_FORMAT`. Members of earlier releases exit when they read an entry with this flag. */
 const HAS_USER = 4;
 const HAS_PRESCAN = 8;
 const ALL_FLAGS = HAS_IDEMPOTENCY | HAS_AUTH_REVISION | HAS_USER | HAS_PRESCAN;

@@ -104,7 +104,7 @@ export class IdempotentResults {
     this.addEncoded(idempotency, { chunks: [encoded], sizeBytes: encoded.length });
   }
 
-  /** A result that is too large to store still counts in full, as it does on members of earlier releases. */
+  /** A result that is too large to store still counts in full, so that stored logs replay the same way. */
   addEncoded({ key, fingerprint }: Idempotency, { chunks, sizeBytes }: EncodedPlan): void {
     const { generation } = this.#window;
     const row = Buffer.concat([fingerprint, ...(chunks ?? [encodeResult(NOT_STORED)])]);

@@ -9,7 +9,7 @@
  */
 import { MAX_KEPT_VALUE_BYTES, type StoredEvent } from './row-values.ts';
 
-/** The first cluster format with a sparse index. Members of earlier releases assume that every event is indexed. */
+/** The first cluster format with a sparse index. Below it, every event is indexed. */
 export const SPARSE_INDEX_FORMAT = 4;
 
 const VERSIONS_PER_ROW = 4;

@@ -168,7 +168,7 @@ function fence(current: Replication, change: Change<'Fence'>, { clusterId }: Sto
     return failed('follower', `this is cluster ${clusterId}, not cluster ${change.cluster}: it was not fenced`);
   }
   if (acceptsWrites(current)) {
-    // A standby of data format 5 has no epochs, and always sends attempt 0.
+    // Attempt 0 comes from a standby that has never had a session, and may be repeated.
     if (attempt > 0 && attempt <= lastAttemptOf(current, source)) {
       return failed('follower', `the fence of attempt ${attempt} ${REFUSAL_PHRASES.FenceLifted}`);
     }

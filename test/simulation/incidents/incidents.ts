@@ -135,6 +135,9 @@ async function rollBackOne(site: Site): Promise<void> {
   const [victim, ...others] = machines;
   const image = victim.disk.image();
   await site.write(machines, 'later');
+  // An entry that only the victim and one other member hold could be lost, and that member would rightly park.
+  const lastIndexes = () => new Set(machines.map(({ member }) => member?.replica?.raft.status().lastIndex));
+  await site.until('all members have the same log', () => lastIndexes().size === 1);
   victim.kill();
   victim.disk.restore(image);
   await site.start([victim]);

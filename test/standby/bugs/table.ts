@@ -123,7 +123,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'lifts the fence although the promotion may have happened',
     file: 'standby/switch-over.ts',
-    find: "await settle(session, error).catch(() => 'Unknown' as const)",
+    find: "await settle(session).catch(() => 'Unknown' as const)",
     replace: "'Canceled' as string",
     finds: /both clusters accept writes|in a switchover/,
     seeds: 1000,

@@ -19,7 +19,7 @@ const derive = promisify(scrypt) as (
 const COST = { N: 16_384, r: 8, p: 1 };
 const BYTES = 32;
 
-/** Returns both hashes with their salts and parameters. Members of the previous release read only the first. */
+/** Returns both hashes with their salts and parameters. */
 export async function hashPassword(password: string, bcryptCost: number): Promise<string> {
   const salt = randomBytes(16);
   const [hash, forEtcd] = await Promise.all([

@@ -11,7 +11,7 @@ import { type Call, untilAborted } from '../../grpc/call.ts';
 import { deadlineExceeded } from '../../grpc/status.ts';
 import { trackWaitingCall } from '../../movable-calls.ts';
 import { whileCallLasts, write } from '../write.ts';
-import { cleanUp, type Ending, type Enqueued } from './cleanup.ts';
+import { cleanUp, type Enqueued } from './cleanup.ts';
 import { oldestOrNewest, prefixOf, type QueueEntry } from './queue-entry.ts';
 
 /**
@@ -39,19 +39,20 @@ export function acquire(etcd: EtcdContext, request: QueueRequest, call: Call): P
 
 async function enqueueAndWait(etcd: EtcdContext, request: QueueRequest, call: Call): Promise<Held | null> {
   const enqueued = await enqueueByDeadline(etcd, request, call);
-  let ending: Ending = 'AfterCleanup';
+  let isMoved = false;
   try {
     // The retry of a call without a lease could not take the entry over, and would wait behind it.
     if (enqueued.hasLease) {
       etcd.lockCalls.endOnStall(call);
       trackWaitingCall(call, etcd.mover, () => {
-        ending = 'Moved';
+        isMoved = true;
       });
     }
     const headRevision = await untilAborted(waitForHead(etcd, enqueued.entry, call), call);
     return headRevision === null ? null : { entry: enqueued.entry, headRevision };
   } catch (error) {
-    await cleanUp(etcd, enqueued, ending, call).catch(() => undefined);
+    // The member moves its clients for faults that prevent deletes.
+    if (!isMoved) await cleanUp(etcd, enqueued, call).catch(() => undefined);
     throw error;
   }
 }
@@ -66,7 +67,7 @@ function enqueueByDeadline(etcd: EtcdContext, request: QueueRequest, call: Call)
   return new Promise((resolve, reject) => {
     const timer = systemClock.after(Math.max(0, call.maxWaitMs), () => {
       reject(deadlineExceeded());
-      const cleanup = writing.then((enqueued) => cleanUp(etcd, enqueued, 'BeforeCleanup', call));
+      const cleanup = writing.then((enqueued) => cleanUp(etcd, enqueued, call));
       etcd.lockCalls.track(cleanup).catch(() => undefined);
     });
     writing.finally(() => timer.cancel()).then(resolve, reject);

@@ -24,43 +24,16 @@ export type Enqueued = {
   readonly hasLease: boolean;
 };
 
-export type Ending =
-  /** The client gets the error after the cleanup, or has left. */
-  | 'AfterCleanup'
-  /** The client already has the error, because its deadline passed while the entry was being written. */
-  | 'BeforeCleanup'
-  /** The member has moved its clients for a fault that prevents deletes. */
-  | 'Moved';
-
-type Cleanup = { readonly target: 'Create' | 'Mod'; readonly sparesHead: boolean };
-
-/**
- * A retry on a member before 0.7.0 holds the lock without taking the entry over. So a cleanup that the retry can
- * overtake must spare the head.
- *
- * @returns null if the entry stays
- */
-function chooseCleanup(
-  { isCreator, hasLease }: Enqueued,
-  ending: Ending,
-  isStoppingWithoutLeader: boolean,
-): Cleanup | null {
-  if (ending === 'Moved' || isStoppingWithoutLeader) return null;
-  if (!isCreator) return { target: 'Create', sparesHead: true };
-  return { target: 'Mod', sparesHead: hasLease && ending === 'BeforeCleanup' };
-}
-
 /**
  * A stop can end more calls at once than `--max-writes-in-flight` allows. A refused cleanup is repeated only while its
  * client waits, so that the client's retry cannot overtake it.
  */
-export async function cleanUp(etcd: EtcdContext, enqueued: Enqueued, ending: Ending, call: Call): Promise<void> {
+export async function cleanUp(etcd: EtcdContext, { entry, isCreator }: Enqueued, call: Call): Promise<void> {
   // Only the pauses count, because the other cleanups can keep a slow member busy for the whole timeout.
   for (let pausedMs = 0; pausedMs < etcd.limits.requestTimeoutMs; pausedMs += OVERLOAD_PAUSE_MS) {
-    const cleanup = chooseCleanup(enqueued, ending, etcd.lockCalls.isStopping && etcd.member.position().leader === 0);
-    if (cleanup === null) return;
+    if (etcd.lockCalls.isStopping && etcd.member.position().leader === 0) return;
     try {
-      await (cleanup.sparesHead ? dequeueUnlessHead : dequeue)(etcd, enqueued.entry, cleanup.target, call);
+      await (isCreator ? dequeue(etcd, entry, 'Mod', call) : dequeueUnlessHead(etcd, entry, call));
       return;
     } catch (error) {
       if (!(error instanceof RequestError) || error.code !== 'overloaded') throw error;
@@ -70,22 +43,16 @@ export async function cleanUp(etcd: EtcdContext, enqueued: Enqueued, ending: End
   }
 }
 
-async function dequeueUnlessHead(
-  etcd: EtcdContext,
-  entry: QueueEntry,
-  target: 'Create' | 'Mod',
-  call: Call,
-): Promise<void> {
+async function dequeueUnlessHead(etcd: EtcdContext, entry: QueueEntry, call: Call): Promise<void> {
   // A stalled member serves no linearizable read. A stale one is safe, because the transaction verifies its result.
   const options = { timeoutMs: etcd.limits.requestTimeoutMs, consistency: 'serializable' } as const;
   const read = async (range: Range) => (await etcd.memberOf(call).range(range, options)).items[0];
-  const compared = target === 'Mod' ? 'modRevision' : 'createRevision';
   do {
     const older = await read(firstInOrder(entry.prefix, { descending: false, maxCreateRevision: entry.revision - 1 }));
     if (older === undefined) return;
-    const { succeeded } = await dequeue(etcd, entry, target, call, [
+    const { succeeded } = await dequeue(etcd, entry, 'Create', call, [
       { key: older.key, rangeEnd: null, comparison: 'Equal', target: 'Create', number: older.createRevision },
     ]);
     if (succeeded) return;
-  } while ((await read(rangeOf({ key: entry.key, rangeEnd: null })))?.[compared] === entry.revision);
+  } while ((await read(rangeOf({ key: entry.key, rangeEnd: null })))?.createRevision === entry.revision);
 }

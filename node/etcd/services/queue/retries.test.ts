@@ -124,18 +124,13 @@ for (const rpc of ['Lock', 'Campaign'] as const) {
     assert.deepEqual(await leases(), [1n]);
   });
 
-  test(`${rpc}: the cleanup after a deadline spares the head, which a retry on 0.6.0 holds without a write`, async () => {
-    const { timeOut, leases } = newQueue(rpc);
-    await timeOut(2n);
-    await finishCleanup();
-    assert.deepEqual(await leases(), [2n]);
-  });
-
-  test(`${rpc}: the cleanup after a deadline removes the head if the call has no lease`, async () => {
-    const { timeOut, leases } = newQueue(rpc);
-    await timeOut(0n);
-    await finishCleanup();
-    assert.deepEqual(await leases(), []);
+  test(`${rpc}: the cleanup after a deadline removes the head`, async () => {
+    for (const lease of [0n, 2n]) {
+      const { timeOut, leases } = newQueue(rpc);
+      await timeOut(lease);
+      await finishCleanup();
+      assert.deepEqual(await leases(), []);
+    }
   });
 
   test(`${rpc}: the cleanup after a deadline spares a waiting retry`, async () => {
