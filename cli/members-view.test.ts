@@ -196,3 +196,13 @@ test('each cluster ID and each version lists its members once, by name', () => {
     'version 0.10.0: m2',
   ]);
 });
+
+test('a cluster ID that all members share can be omitted', () => {
+  const lines = (...ids: string[]) =>
+    summaryLines(
+      ids.map((id, index) => ({ name: `m${index + 1}`, version: '1.0.0', cluster_id: id })),
+      true,
+    );
+  assert.deepEqual(lines('a1', 'a1'), ['version 1.0.0: m1, m2']);
+  assert.deepEqual(lines('a1', 'b2'), ['cluster a1: m1', 'cluster b2: m2', 'version 1.0.0: m1, m2']);
+});

@@ -180,10 +180,19 @@ export function statusRows(views: readonly (MemberView | UnlocatedMember)[]): Ce
   });
 }
 
-/** One line for each cluster ID and each version, such as `version 0.11.0: m1, m2`. */
-export function summaryLines(statuses: readonly Pick<ApiStatus, 'name' | 'cluster_id' | 'version'>[]): string[] {
+/**
+ * One line for each version, such as `version 0.11.0: m1, m2`, and for each cluster ID.
+ * @param omitsSharedId whether to list the cluster IDs only if they differ
+ */
+export function summaryLines(
+  statuses: readonly Pick<ApiStatus, 'name' | 'cluster_id' | 'version'>[],
+  omitsSharedId = false,
+): string[] {
+  const listsIds = !omitsSharedId || new Set(statuses.flatMap(({ cluster_id: id }) => id ?? [])).size > 1;
   const facts = [
-    ...statuses.flatMap(({ name, cluster_id: id }) => (id === undefined ? [] : { name, fact: `cluster ${id}` })),
+    ...statuses.flatMap(({ name, cluster_id: id }) =>
+      id === undefined || !listsIds ? [] : { name, fact: `cluster ${id}` },
+    ),
     ...statuses.map(({ name, version }) => ({ name, fact: `version ${version}` })),
   ];
   return [...Map.groupBy(facts, ({ fact }) => fact)].map(([fact, members]) =>

@@ -19,13 +19,14 @@ type StatusOptions = ConnectionOptions & { readonly verbose?: true };
 export function define(command: Command): void {
   addConnectionOptions(
     command
-      .option('--verbose', "also print each member's cluster ID and version")
+      .option('--verbose', "print each member's cluster ID and version on standard output")
       .addHelpText(
         'after',
         `
 Each member reports its own view. LAG is the number of committed entries that it has not applied yet.
-The newest revision of any member follows on standard error. The exit code is 1 if any member is unhealthy.
-Warnings there name certificates that expire within 30 days, and changed TLS files that a member has not loaded.
+Standard error shows the newest revision, the versions, and the cluster IDs if they differ.
+The exit code is 1 if any member is unhealthy.
+Warnings name certificates that expire within 30 days, and changed TLS files that a member has not loaded.
 Every member of the cluster has a row. A default endpoint has none if it is silent and belongs to no member.
 
 Examples:
@@ -53,6 +54,10 @@ function printTable(views: readonly (MemberView | UnlocatedMember)[], { verbose 
   if (verbose === true && statuses.length > 0) printLines(['', ...summaryLines(statuses)]);
   const revisions = statuses.flatMap(({ revision }) => revision ?? []);
   // Scripts read the columns of standard output by position, and treat each line as a member.
-  if (revisions.length > 0) process.stderr.write(`\nrevision ${Math.max(...revisions)}\n`);
+  const footer = [
+    ...(revisions.length > 0 ? [`revision ${Math.max(...revisions)}`] : []),
+    ...(verbose === true ? [] : summaryLines(statuses, true)),
+  ];
+  if (footer.length > 0) process.stderr.write(`\n${footer.join('\n')}\n`);
   for (const warning of certificateWarnings(statuses, Date.now())) printWarning(warning);
 }

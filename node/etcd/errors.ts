@@ -65,7 +65,10 @@ const definitions = {
   authNotEnabled: [Code.FailedPrecondition, 'authentication is not enabled'],
   authFailed: [Code.InvalidArgument, 'authentication failed, invalid user ID or password'],
   authOldRevision: [Code.InvalidArgument, 'revision of auth store is old'],
-  hashedPassword: [Code.InvalidArgument, 'hashed passwords are not supported: send the plain password'],
+  hashedPassword: [
+    Code.InvalidArgument,
+    'hashedPassword must be a base64-encoded bcrypt hash with a cost of at most 12: lower the cost, or send the plain password',
+  ],
   invalidToken: [Code.Unauthenticated, 'invalid auth token'],
 } as const satisfies Record<string, ErrorDefinition>;
 

@@ -67,8 +67,7 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
       maxTimeoutMs: limits.requestTimeoutMs,
     },
     before,
-    errorOf: (error, call) =>
-      etcd.hasEtcdFlags && isLeaderlessWrite(error, call) ? deadlineExceeded() : errorOf(error, call, log),
+    errorOf: (error, call) => (isLeaderlessWrite(error, call) ? deadlineExceeded() : errorOf(error, call, log)),
     onStart,
     observe,
     stopped: etcdError('stopped'),

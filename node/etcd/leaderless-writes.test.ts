@@ -9,7 +9,6 @@ import type { Message } from './testing/grpc-client.ts';
 import { startTestEtcd, type TestEtcd } from './testing/start-test-etcd.ts';
 
 const HOUR_MS = 3_600_000;
-const AS_ETCD = { reconfiguration: { strictReconfigCheck: false, maxLearners: null, connectedMs: () => null } };
 const TIMED_OUT = '4 context deadline exceeded';
 const NO_LEADER = '14 etcdserver: no leader';
 const OUTCOME_UNKNOWN = '14 etcdserver: request timed out, possibly due to previous leader failure';
@@ -31,19 +30,19 @@ const RETRIED_WRITES: readonly Row[] = [
   ['etcdserverpb.KV', 'Compact', 'Compaction', { revision: 1 }],
   ['etcdserverpb.Lease', 'LeaseGrant', 'LeaseGrant', { TTL: 60 }],
   ['etcdserverpb.Lease', 'LeaseRevoke', 'LeaseRevoke', { ID: 7 }],
+  ['etcdserverpb.Auth', 'RoleAdd', 'AuthRoleAdd', { name: 'reader' }],
+  ['v3lockpb.Lock', 'Unlock', 'Unlock', { key }],
+  ['v3electionpb.Election', 'Proclaim', 'Proclaim', { leader }],
+  ['v3electionpb.Election', 'Resign', 'Resign', { leader }],
 ];
 const OTHER_CALLS: readonly Row[] = [
   ['etcdserverpb.KV', 'Range', 'Range', { key }],
   ['etcdserverpb.KV', 'Txn', 'Txn', { success: [{ request_range: { key } }] }],
   ['etcdserverpb.Lease', 'LeaseKeepAlive', 'LeaseKeepAlive', { ID: 7 }],
   ['etcdserverpb.Cluster', 'MemberAdd', 'MemberAdd', { peerURLs: ['http://10.0.0.2:2380'] }],
-  ['etcdserverpb.Maintenance', 'Alarm', 'Alarm', { action: 'ACTIVATE', alarm: 'NOSPACE' }],
+  ['etcdserverpb.Maintenance', 'Alarm', 'Alarm', { action: 'DEACTIVATE', alarm: 'NOSPACE' }],
   ['v3lockpb.Lock', 'Lock', 'Lock', { name: key }],
   ['v3electionpb.Election', 'Campaign', 'Campaign', { name: key }],
-  ['etcdserverpb.Auth', 'RoleAdd', 'AuthRoleAdd', { name: 'reader' }],
-  ['v3lockpb.Lock', 'Unlock', 'Unlock', { key }],
-  ['v3electionpb.Election', 'Proclaim', 'Proclaim', { leader }],
-  ['v3electionpb.Election', 'Resign', 'Resign', { leader }],
 ];
 
 async function outcomeOf({ client }: TestEtcd, [service, method, type, request]: Row, headers = {}): Promise<string> {
@@ -57,14 +56,14 @@ async function assertAll(etcd: TestEtcd, rows: readonly Row[], expected: string,
   for (const row of rows) assert.equal(await outcomeOf(etcd, row, headers), expected, row[1]);
 }
 
-async function startFailingWith(t: TestContext, code: RequestError['code'], flags = {}): Promise<TestEtcd> {
-  const etcd = await startTestEtcd(t, flags);
+async function startFailingWith(t: TestContext, code: RequestError['code']): Promise<TestEtcd> {
+  const etcd = await startTestEtcd(t);
   etcd.member.failure = new RequestError(code, 'injected');
   return etcd;
 }
 
-test("with etcd's flags, only a KV or lease write over gRPC without hasleader times out instead of finding no leader", async (t) => {
-  const etcd = await startFailingWith(t, 'no_leader', AS_ETCD);
+test('only a write of one entry over gRPC without hasleader times out instead of finding no leader', async (t) => {
+  const etcd = await startFailingWith(t, 'no_leader');
   await assertAll(etcd, RETRIED_WRITES, TIMED_OUT);
   await assertAll(etcd, RETRIED_WRITES, NO_LEADER, { hasleader: 'true' });
   await assertAll(etcd, OTHER_CALLS, NO_LEADER);
@@ -73,19 +72,15 @@ test("with etcd's flags, only a KV or lease write over gRPC without hasleader ti
 });
 
 test('a write that may have been applied never gets the error that clientv3 retries', async (t) => {
-  const etcd = await startFailingWith(t, 'outcome_unknown', AS_ETCD);
+  const etcd = await startFailingWith(t, 'outcome_unknown');
   await assertAll(etcd, RETRIED_WRITES, OUTCOME_UNKNOWN);
   etcd.member.failure = new RequestError('timeout', 'injected');
   await assertAll(etcd, RETRIED_WRITES, '14 etcdserver: request timed out');
 });
 
-test("without etcd's flags, a write finds no leader", async (t) => {
-  await assertAll(await startFailingWith(t, 'no_leader'), RETRIED_WRITES, NO_LEADER);
-});
-
 test('a retried transaction applies once through a partition and a leader change', async (t) => {
   const { leader: first, follower, network } = await startWithFollower(t);
-  const etcd = await startTestEtcd(t, { ...AS_ETCD, requestTimeoutMs: HOUR_MS }, { member: testMemberOn(follower) });
+  const etcd = await startTestEtcd(t, { requestTimeoutMs: HOUR_MS }, { member: testMemberOn(follower) });
   const { leader: known, writes } = follower.member.replica!;
 
   // The first write reaches the leader only after the partition, and the second never leaves this member.

@@ -1,7 +1,7 @@
 /**
  * In etcd, a write that finds no leader fails with `DeadlineExceeded`. clientv3 retries that code until the caller's own
- * deadline, but never repeats a put after `no leader`. `quorate etcd` therefore returns etcd's error for KV and lease
- * writes over gRPC. The gateway keeps `no leader`, after which Quorate's client tries another member.
+ * deadline, but never repeats a put after `no leader`. Members therefore return etcd's error for writes over gRPC. The
+ * gateway keeps `no leader`, after which Quorate's client tries another member.
  */
 import { RequestError } from '../runtime/request-error.ts';
 import type { Call } from './grpc/call.ts';
@@ -14,6 +14,14 @@ import { requiresLeader } from './leader-monitor.ts';
 const RETRIED_WRITES: ReadonlySet<string> = new Set([
   ...['Put', 'DeleteRange', 'Txn', 'Compact'].map((name) => `/etcdserverpb.KV/${name}`),
   ...['LeaseGrant', 'LeaseRevoke'].map((name) => `/etcdserverpb.Lease/${name}`),
+  '/v3lockpb.Lock/Unlock',
+  ...['Proclaim', 'Resign'].map((name) => `/v3electionpb.Election/${name}`),
+  ...[
+    'AuthEnable',
+    'AuthDisable',
+    ...['Add', 'Delete', 'ChangePassword', 'GrantRole', 'RevokeRole'].map((name) => `User${name}`),
+    ...['Add', 'Delete', 'GrantPermission', 'RevokePermission'].map((name) => `Role${name}`),
+  ].map((name) => `/etcdserverpb.Auth/${name}`),
 ]);
 
 /** Whether the call should time out instead of failing with `error`. Callers with `hasleader` have asked for `no leader`. */

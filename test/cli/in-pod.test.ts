@@ -70,7 +70,8 @@ async function checkCommands(t: TestContext, { hasTls }: { readonly hasTls: bool
       command.split(' ').map((word) => inPod[word] ?? word),
       { env },
     );
-    assert.deepEqual([code, stderr], [0, command === 'status' ? '\nrevision 2\n' : ''], command);
+    assert.equal(code, 0, command);
+    assert.match(stderr, command === 'status' ? /^\nrevision 2\nversion \S+: db-0\n$/ : /^$/, command);
     assert.match(stdout, /db-0/, command);
     // Scripts treat each line after the header as a member.
     if (command === 'status') assert.match(stdout, /^.+\n.*db-0.*\n$/);

@@ -127,6 +127,9 @@ test('without a leader, hasleader rejects new calls immediately and eventually e
   const read = { key: 'YQ==', serializable: true };
   const refused = await post('/v3/kv/range', read, wanting);
   assert.deepEqual([refused.status, ((await refused.json()) as Json)['message']], [503, 'etcdserver: no leader']);
+  const refusedStream = await post('/v3/watch', { create_request: { key: 'YQ==' } }, wanting);
+  assert.equal(refusedStream.status, 503);
+  assert.partialDeepStrictEqual(await refusedStream.json(), { error: { code: 14, message: 'etcdserver: no leader' } });
   assert.equal((await post('/v3/kv/range', read)).status, 200);
   assert.match(await watch.text(), /"created":true.*\n\{"error":.*etcdserver: no leader/);
 });

@@ -120,7 +120,7 @@ export class Gateway {
 
   /** Ends watches and other streams at shutdown. */
   endStreams(): void {
-    for (const output of this.#open) output.end(streamErrorDocument(etcdError('stopped')));
+    for (const output of this.#open) output.end(JSON.stringify(streamErrorBody(etcdError('stopped'))));
     this.#open.clear();
   }
 
@@ -155,6 +155,7 @@ export class Gateway {
     });
     let code: Code = Code.Ok;
     let output: StreamOutput | null = null;
+    let bodyOf = errorBody;
     try {
       this.#options.onStart?.(route.method, call.metadata('client-api-version'));
       assertSameOrigin(request.headers);
@@ -178,6 +179,7 @@ export class Gateway {
         method.kind === 'ServerStream'
           ? only(await messages.readFirst(request, response, maxBytes))
           : messages.parseEach(only(await messages.readBody(request, response, maxBytes)), call.signal);
+      bodyOf = streamErrorBody;
       before(call, method.kind);
       output = new LineOutput(response, call.request);
       await this.#runStream(method, route, requests, call, output);
@@ -190,8 +192,8 @@ export class Gateway {
       code = refusal.code;
       // The call may have waited since before the move, and its retry must not reuse the connection.
       this.#closeIfMoving(response);
-      if (output?.hasStarted) output.end(streamErrorDocument(refusal));
-      else if (!response.headersSent) send(response, HTTP_STATUSES[refusal.code], errorBody(refusal));
+      if (output?.hasStarted) output.end(JSON.stringify(streamErrorBody(refusal)));
+      else if (!response.headersSent) send(response, HTTP_STATUSES[refusal.code], bodyOf(refusal));
       // Only a broken connection can signal that a single document is incomplete.
       else response.destroy();
     } finally {
@@ -308,8 +310,8 @@ function errorBody({ code, message }: GrpcError): object {
 }
 
 /** The last document of a failed stream. Like `errorBody`, it has the fields of both etcd 3.5 and 3.6. */
-function streamErrorDocument({ code, message }: GrpcError): string {
+function streamErrorBody({ code, message }: GrpcError): object {
   const status = HTTP_STATUSES[code];
   const former = { grpc_code: code, http_code: status, http_status: STATUS_CODES[status] ?? '' };
-  return JSON.stringify({ error: { code, message, details: [], ...former } });
+  return { error: { code, message, details: [], ...former } };
 }

@@ -12,13 +12,6 @@ function rows(...table: readonly (readonly [calls: readonly string[], etcd: stri
 
 export const WITHOUT_LEADER: Differences = rows(
   [['Cluster.MemberRemove', 'Cluster.MemberUpdate', 'Lock.Lock', 'Election.Campaign'], WAITS, 'no leader'],
-  [['Lock.Unlock', 'Election.Proclaim', 'Election.Resign', 'Auth.AuthEnable', 'Auth.AuthDisable'], WAITS, 'no leader'],
-  [
-    ['Add', 'Delete', 'ChangePassword', 'GrantRole', 'RevokeRole'].map((name) => `Auth.User${name}`),
-    WAITS,
-    'no leader',
-  ],
-  [['Add', 'Delete', 'GrantPermission', 'RevokePermission'].map((name) => `Auth.Role${name}`), WAITS, 'no leader'],
   [['Auth.AuthStatus'], WAITS, 'no leader'],
   [['KV.Txn read', 'Auth.Authenticate', 'Election.Leader'], 'request timed out', 'no leader'],
   [['Lease.LeaseLeases'], SUCCEEDS, WAITS],

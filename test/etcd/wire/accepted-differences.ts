@@ -132,15 +132,6 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   },
   {
     behavior:
-      'If a `POST` stream fails before its first result, `error` is a string, as for a unary call. etcd sends an object.',
-    reason: 'Existing clients of Quorate may read it as text. The HTTP status is the same.',
-    matches: [
-      [/^POST (Maintenance.Snapshot|Lease.LeaseKeepAlive)/, /^messages.0.(code|message): none ->/],
-      [/^POST (Maintenance.Snapshot|Lease.LeaseKeepAlive)/, /^messages.0.error.(code|message): .* -> none/],
-    ],
-  },
-  {
-    behavior:
       'Malformed JSON ends a stream with an error. That includes a `ping` text on a WebSocket, so use ping frames.',
     reason: 'etcd silently ignores all later requests.',
     matches: [

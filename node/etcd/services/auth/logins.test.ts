@@ -6,6 +6,7 @@ import { until } from '../../../../test/harness/until.ts';
 import { logAuthFailures } from '../../../server/auth/failure-log.ts';
 import { enableAuth } from '../../testing/enable-auth.ts';
 import { GrpcClient } from '../../testing/grpc-client.ts';
+import { hashWithBcrypt } from './bcrypt.ts';
 
 const PATH = '/etcdserverpb.Auth/Authenticate';
 const TYPES = ['etcdserverpb.AuthenticateRequest', 'etcdserverpb.AuthenticateResponse'] as const;
@@ -34,6 +35,18 @@ test('queued logins take turns by client, and end only at the deadline of the cl
   logins.release();
   await Promise.all([...burst, other]);
   assert.deepEqual(order, ['burst', 'other', 'burst', 'burst', 'burst']);
+});
+
+test('a password can be given as a bcrypt hash of a bounded cost', async (t) => {
+  const etcd = await enableAuth(t);
+  const hash = await hashWithBcrypt('right', 4);
+  await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: 'app', hashedPassword: btoa(hash) });
+  await etcd.client.call(PATH, TYPES, APP);
+  await assert.rejects(etcd.client.call(PATH, TYPES, { ...APP, password: '' }), /invalid user ID or password/);
+  for (const refused of [hash.replace('$04$', '$13$'), hash.slice(0, -1), 'scrypt$1048576$8$1$a$b']) {
+    const request = { name: 'app', hashedPassword: btoa(refused) };
+    await assert.rejects(etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', request), /bcrypt hash/);
+  }
 });
 
 test('failed logins and rejected tokens are logged at a limited rate, without secrets', async (t) => {

@@ -29,6 +29,16 @@ export async function hashPassword(password: string, bcryptCost: number): Promis
   return ['scrypt', COST.N, COST.r, COST.p, salt.toString('base64'), hash.toString('base64'), forEtcd].join('$');
 }
 
+/** Anyone can make a member pay a hash's cost by trying to log in. At 12, that is about a third of a second. */
+const MAX_GIVEN_COST = 12;
+
+/** Decodes a hash that a client computed. Null unless it is a bcrypt hash of an acceptable cost. */
+export function readBcryptHash(base64: string, configuredCost: number): string | null {
+  const hash = Buffer.from(base64, 'base64').toString('latin1');
+  const cost = Number(/^\$2[aby]\$(\d\d)\$[./A-Za-z0-9]{53}$/.exec(hash)?.[1]);
+  return cost >= 4 && cost <= Math.max(MAX_GIVEN_COST, configuredCost) ? hash : null;
+}
+
 /**
  * Verifies a password.
  * @param stored the stored hash; with null, verification fails but takes the usual time
