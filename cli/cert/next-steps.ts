@@ -1,5 +1,7 @@
 /** The commands that put the files of `quorate cert` to use. They are those of the manual. */
+
 import { join, resolve } from 'node:path';
+import { quoteForShell } from '../terminal/shell-words.ts';
 import { bracketed, type Holder, type Member, type User } from './holders.ts';
 import { CA_DIRECTORY, connectionFileOf, directoryOf } from './layout.ts';
 import { INSTALL_DIRECTORY } from './member-config.ts';
@@ -15,7 +17,7 @@ export function stepsAfterInit(root: string, members: readonly Member[], admin: 
       'sudo systemctl enable --now --no-block quorate',
     ]),
     ...step('Then connect from this machine:', [
-      `export QUORATE_CONNECTION=${quoted(resolve(connectionFileOf(root, admin)))}`,
+      `export QUORATE_CONNECTION=${quoteForShell(resolve(connectionFileOf(root, admin)))}`,
       'quorate status',
     ]),
   ];
@@ -69,7 +71,7 @@ export function stepsAfterRenewal(root: string, holders: readonly Holder[]): str
 }
 
 export function stepsAfterRevocation(root: string, members: readonly Member[]): string[] {
-  const lists = `${quoted(join(root, CA_DIRECTORY))}/*.crl`;
+  const lists = `${quoteForShell(join(root, CA_DIRECTORY))}/*.crl`;
   return [
     ...step(
       'A member accepts the certificates until it has the new revocation lists. Copy them to each machine:',
@@ -84,7 +86,7 @@ export function stepsAfterRevocation(root: string, members: readonly Member[]): 
 function copyMembers(root: string, members: readonly Member[]): string[] {
   return step(
     "Copy each member's directory to its machine:",
-    members.map((member) => `scp -r ${quoted(directoryOf(root, member))} ${remote(member.hosts[0], COPY)}`),
+    members.map((member) => `scp -r ${quoteForShell(directoryOf(root, member))} ${remote(member.hosts[0], COPY)}`),
   );
 }
 
@@ -92,10 +94,6 @@ function step(purpose: string, commands: readonly string[]): string[] {
   return commands.length === 0 ? [] : ['', purpose, ...commands.map((command) => `  ${command}`)];
 }
 
-function quoted(word: string): string {
-  return /^[\w./@:-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
-}
-
 function remote(host: string, path: string): string {
-  return quoted(`${bracketed(host)}:${path}`);
+  return quoteForShell(`${bracketed(host)}:${path}`);
 }
