@@ -25,6 +25,7 @@ export const checks: readonly Check[] = [
     // Parallel checkers repeat each other's work, and the other checks already use the remaining cores.
     args: [bin('typescript/bin/tsc'), '-p', '.', '--checkers', '1', '--incremental', '--tsBuildInfoFile', TYPES_CACHE],
   },
+  { name: 'console types', args: [bin('typescript/bin/tsc'), '-p', 'node/console', '--checkers', '1'] },
   { name: 'dead code', args: [bin('knip/bin/knip.js'), '--no-progress', '--no-config-hints'] },
   { name: 'import rules', args: ['tools/check-imports.ts'] },
   { name: 'CI time', args: ['tools/check-ci-time.ts'] },

@@ -1,19 +1,20 @@
 /** The console's entry point: tabs for the keys, the live status of all members, and this member's load. */
-import { Connection } from './connection.js';
-import { byId } from './dom.js';
-import { EventList } from './event-list.js';
-import { healthOf } from './health.js';
-import { KeyList } from './key-list.js';
-import { allowStaleReads, areReadsStale } from './keys-api.js';
-import { Load } from './load.js';
-import { clusterHash, loadHash } from './location.js';
-import { Logs } from './logs.js';
-import { forget } from './members.js';
-import { OtherConsoles } from './other-consoles.js';
-import { Ring } from './ring.js';
-import { summarize } from './summary.js';
-import { offerThemes } from './theme.js';
-import { Tiles } from './tiles.js';
+
+import { allowStaleReads, areReadsStale } from './api/keys-api.js';
+import { Connection } from './cluster/connection.js';
+import { EventList } from './cluster/event-list.js';
+import { healthOf } from './cluster/health.js';
+import { Logs } from './cluster/logs.js';
+import { forget } from './cluster/members.js';
+import { OtherConsoles } from './cluster/other-consoles.js';
+import { Ring } from './cluster/ring.js';
+import { summarize } from './cluster/summary.js';
+import { Tiles } from './cluster/tiles.js';
+import { KeyList } from './keys/key-list.js';
+import { Load } from './load/load.js';
+import { byId } from './page/dom.js';
+import { clusterHash, loadHash } from './page/location.js';
+import { offerThemes } from './page/theme.js';
 
 const metricsIntervalMs = 2000;
 
@@ -22,7 +23,7 @@ const logs = new Logs();
 const events = new EventList();
 const tiles = new Tiles();
 const otherConsoles = new OtherConsoles();
-/** @type {import('./members.js').ClusterView | null} */
+/** @type {import('./cluster/members.js').ClusterView | null} */
 let view = null;
 /** @type {number | undefined} */
 let storeRevision;
@@ -53,7 +54,7 @@ new Connection({
 refreshTiles();
 setInterval(refreshTiles, metricsIntervalMs);
 
-function show(/** @type {import('./members.js').ClusterView} */ shown) {
+function show(/** @type {import('./cluster/members.js').ClusterView} */ shown) {
   storeRevision = shown.members.find((member) => member.is_self)?.status?.revision;
   ring.show(shown);
   logs.show(shown);

@@ -94,4 +94,5 @@ export const routes: readonly Route[] = [
   { path: '/version', methods: { GET: version }, access: 'Probe' },
   { path: '/ui', methods: { GET: uiPage }, access: 'Open' },
   { path: '/ui/:file', methods: { GET: uiAsset }, access: 'Open' },
+  { path: '/ui/:directory/:file', methods: { GET: uiAsset }, access: 'Open' },
 ];

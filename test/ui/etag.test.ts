@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import * as client from '../../client/keys/key-value.ts';
 
-const page = (await import(import.meta.resolve('../../node/console/etag.js'))) as Pick<typeof client, 'parseEtag'>;
+const page = (await import(import.meta.resolve('../../node/console/api/etag.js'))) as Pick<typeof client, 'parseEtag'>;
 
 test('the client and the console read the same revision from an ETag', () => {
   for (const [etag, revision] of [

@@ -69,7 +69,7 @@ test('the request tiles count both APIs, and neither streams nor monitoring', in
   const page = await openPage(t, url);
   await page.route('**/metrics', (route) => route.fulfill({ body: scrapes.shift()! }));
   await page.evaluate(`(async () => {
-    const tiles = new (await import('./ui/tiles.js')).Tiles();
+    const tiles = new (await import('./ui/cluster/tiles.js')).Tiles();
     for (const nowMs of [0, 2000]) {
       performance.now = () => nowMs;
       await tiles.refresh();

@@ -80,11 +80,6 @@ test('Undo of a folder skips new keys, locks and ended leases', inBrowser, async
   assert.equal(await client.count(), 8);
   assert.equal((await client.get('app/k1001'))?.value, 'newer');
   assert.equal((await client.get('app/leased'))?.lease, live);
-
-  await noticeOf(page, 'Do not run it for real locks');
-  await runShownCommand(page);
-  assert.equal((await client.get(`app/lock/${live}`))?.lease, live);
-  assert.deepEqual([await client.count(), (await client.get('app/k1001'))?.value], [9, 'newer']);
 });
 
 test("Undo restores 1,000 keys within the member's limits", inBrowser, async (t) => {

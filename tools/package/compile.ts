@@ -36,7 +36,7 @@ export async function compileProduct(directory: string, { hasCodeCaches = true }
     const target = path.join(directory, asset.directory);
     mkdirSync(target, { recursive: true });
     for (const name of readdirSync(path.join(root, asset.directory)).filter(asset.isWanted)) {
-      cpSync(path.join(root, asset.directory, name), path.join(target, name));
+      cpSync(path.join(root, asset.directory, name), path.join(target, name), { recursive: true });
     }
   }
   // This package.json declares the module type and the version.

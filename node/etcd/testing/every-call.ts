@@ -144,6 +144,7 @@ export const calls: Record<string, readonly [who: Who, path?: string, body?: obj
   'GET /version': ['anyone'],
   'GET /ui': ['anyone'],
   'GET /ui/:file': ['anyone', '/ui/app.js'],
+  'GET /ui/:directory/:file': ['anyone', '/ui/page/dom.js'],
 };
 
 export type Verdict = 'who are you' | 'denied' | 'let in';

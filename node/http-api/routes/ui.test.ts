@@ -8,9 +8,9 @@ import { startTestApi } from '../testing/start-test-api.ts';
 const directory = path.join(import.meta.dirname, '../../console');
 
 type Sentence = { readonly kind: string; readonly text: string };
-/** The console's scripts: JavaScript with JSDoc types, checked by ui/tsconfig.json. */
+/** The console's scripts: JavaScript with JSDoc types, checked by console/tsconfig.json. */
 const { changesBetween, describeEvent, describeMembership, entryAt, leaderOf, roleOf, stripWindow } = (await import(
-  path.join(directory, 'members.js')
+  path.join(directory, 'cluster/members.js')
 )) as {
   changesBetween(before: ApiClusterView | null, after: ApiClusterView): Sentence[];
   describeEvent(event: ApiMemberEvent, self: string): Sentence | null;
@@ -20,13 +20,13 @@ const { changesBetween, describeEvent, describeMembership, entryAt, leaderOf, ro
   roleOf(member: ApiMemberView): string;
   stripWindow(view: ApiClusterView, cells: number): { first: number; last: number };
 };
-const { sumByName } = (await import(path.join(directory, 'tiles.js'))) as {
+const { sumByName } = (await import(path.join(directory, 'cluster/tiles.js'))) as {
   sumByName(exposition: string): Map<string, number>;
 };
-const { healthOf } = (await import(path.join(directory, 'health.js'))) as {
+const { healthOf } = (await import(path.join(directory, 'cluster/health.js'))) as {
   healthOf(view: ApiClusterView): { level: string; text: string };
 };
-const { diffLines } = (await import(path.join(directory, 'diff.js'))) as {
+const { diffLines } = (await import(path.join(directory, 'text/diff.js'))) as {
   diffLines(before: string, after: string): string[];
 };
 
@@ -37,7 +37,9 @@ test('the console and all its files are served with a strict content security po
   const policy = page.headers.get('content-security-policy')!;
   assert.match(policy, /default-src 'none'/);
   assert.doesNotMatch(policy, /unsafe|\*|https?:/);
-  const files = readdirSync(directory).filter((name) => /\.(js|css|svg)$/.test(name));
+  const files = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((name) =>
+    /\.(js|css|svg)$/.test(name),
+  );
   for (const name of files) {
     const response = await request(`/ui/${name}`);
     assert.equal(response.status, 200, name);
@@ -63,7 +65,7 @@ test('unchanged files return 304, and only console files are served', async (t) 
   const { request } = await startTestApi(t);
   const etag = (await request('/ui')).headers.get('etag')!;
   assert.equal((await request('/ui', { headers: { 'if-none-match': etag } })).status, 304);
-  for (const name of ['tsconfig.json', '..%2Fui.ts', 'toString', 'none.js']) {
+  for (const name of ['tsconfig.json', '..%2Fui.ts', 'toString', 'none.js', 'keys', '..%2F/main.ts']) {
     assert.equal((await request(`/ui/${name}`)).status, 404, name);
   }
 });

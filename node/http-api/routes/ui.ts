@@ -32,7 +32,7 @@ const contentSecurityPolicy = [
 ].join('; ');
 
 const assets: ReadonlyMap<string, Asset> = new Map(
-  readdirSync(directory).flatMap((name): [string, Asset][] => {
+  readdirSync(directory, { recursive: true, encoding: 'utf8' }).flatMap((name): [string, Asset][] => {
     const type = types[path.extname(name)];
     if (type === undefined) return [];
     const content = readFileSync(path.join(directory, name));
@@ -46,7 +46,7 @@ export async function uiPage(exchange: Exchange): Promise<void> {
 }
 
 export async function uiAsset(exchange: Exchange, parameters: Readonly<Record<string, string>>): Promise<void> {
-  sendAsset(exchange, parameters['file'] ?? '');
+  sendAsset(exchange, path.posix.join(parameters['directory'] ?? '', parameters['file'] ?? ''));
 }
 
 /** The locations are relative, because a proxy may serve the member under a path prefix. */

@@ -27,8 +27,9 @@ test('every route is documented', () => {
   const page = readFileSync(path.join(import.meta.dirname, '../../../docs/reference/http-api.md'), 'utf8');
   for (const { path: route, methods } of routes) {
     const documented = route.replace(/:(\w+)/g, (_, name: string) => name.toUpperCase());
-    const calls =
-      route === '/ui/:file' ? [documented] : Object.keys(methods).map((method) => `${method} ${documented}`);
+    const calls = route.startsWith('/ui/')
+      ? [documented]
+      : Object.keys(methods).map((method) => `${method} ${documented}`);
     for (const call of calls) assert.ok(page.includes(`\`${call}`), `docs/reference/http-api.md lacks ${call}`);
   }
 });

@@ -1,0 +1,243 @@
+/** The key list, with directories, search, pagination and live updates. */
+
+import { deletePrefix, Refusal, readRange } from '../api/keys-api.js';
+import { isReadOnlyUser, mayWrite, rangeOfPrefix, readableRanges, refreshPermissions } from '../api/permissions.js';
+import { Editor } from '../editor/editor.js';
+import { LogIn } from '../login/login.js';
+import { byId, messageOf, redraw, setText } from '../page/dom.js';
+import { clusterHash, hashOf, loadHash, placeOf } from '../page/location.js';
+import { keyText } from '../text/key-text.js';
+import { count, keysText } from '../text/numbers.js';
+import { drawBreadcrumbs } from './breadcrumbs.js';
+import { reportDeletion } from './delete-notice.js';
+import { drawGrants } from './grants.js';
+import { drawFolder, drawKey } from './key-row.js';
+import { listFolder, searchKeys } from './listing.js';
+import { lineOf } from './locks.js';
+import { ScrollPositions } from './scroll-positions.js';
+
+/** Limits live updates: reloading the list may take at most this fraction of the time, however often keys change. */
+const largestShareOfTime = 1 / 20;
+const shortestPauseMs = 300;
+/** A listing can be slow because of an election, which must not delay the next one for minutes. */
+const longestListingPauseMs = 10_000;
+const retryMs = 2000;
+
+export class KeyList {
+  #rows = byId('key-rows');
+  #note = byId('keys-note');
+  #prefix = /** @type {HTMLInputElement} */ (byId('prefix'));
+  #part = /** @type {HTMLInputElement} */ (byId('part'));
+  #first = byId('first-page');
+  #next = byId('next-page');
+  #newKey = byId('new-key');
+  #keyHistory = byId('key-history');
+  #deleteFolder = byId('delete-folder');
+  #editor = new Editor({
+    changed: () => this.reload(),
+    needsLogin: () => this.#logIn.ask(),
+  });
+  #logIn = new LogIn(() => this.reload());
+  #scrollPositions = new ScrollPositions(byId('keys-panel'));
+  #place = placeOf('');
+  #left = new AbortController();
+  /** The rendered rows, serialized so that unchanged rows are not redrawn. */
+  #shown = '';
+  /** @type {Map<string, number>} */
+  #revisions = new Map();
+
+  #storeRevision;
+
+  /** @param {() => number | undefined} storeRevision the member's current revision, if it is known */
+  constructor(storeRevision) {
+    this.#storeRevision = storeRevision;
+    byId('filter').addEventListener('submit', (event) => {
+      event.preventDefault();
+      const hash = hashOf({ prefix: this.#prefix.value, contains: this.#part.value });
+      this.#scrollPositions.forget(hash);
+      if (hashOf(placeOf(location.hash)) === hash) this.reload();
+      else location.hash = hash;
+    });
+    this.#newKey.addEventListener('click', () => void this.#editor.create(this.#place.prefix));
+    this.#keyHistory.addEventListener('click', (event) => {
+      if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+      // Following the link would add a second history entry for this list.
+      event.preventDefault();
+      void this.#editor.open({ key: this.#place.prefix });
+    });
+    this.#deleteFolder.addEventListener('click', () => {
+      this.#removeFolder().catch((error) => alert(messageOf(error)));
+    });
+    addEventListener('hashchange', () => {
+      // Opening or closing a key keeps the rows, the focus and the scroll position.
+      const isSameList =
+        isKeysTab() && !this.#left.signal.aborted && hashOf(placeOf(location.hash)) === hashOf(this.#place);
+      if (isSameList) return this.#editor.followUrl();
+      this.#clear('loading …');
+      this.#scrollPositions.leave();
+      this.reload();
+    });
+    this.reload();
+  }
+
+  /** Shows the location in the URL and keeps it updated until the user navigates away. */
+  reload() {
+    this.#left.abort();
+    this.#editor.followUrl();
+    if (!isKeysTab()) return;
+    this.#left = new AbortController();
+    this.#place = placeOf(location.hash);
+    this.#prefix.value = this.#place.prefix;
+    this.#part.value = this.#place.contains;
+    setLink(byId('keys-tab'), hashOf(this.#place));
+    redraw(byId('breadcrumbs'), drawBreadcrumbs(this.#place.prefix));
+    this.#revisions.clear();
+    void this.#follow(this.#place, this.#left.signal);
+  }
+
+  async #follow(/** @type {import('../page/location.js').KeysPlace} */ place, /** @type {AbortSignal} */ signal) {
+    let isFirstRead = true;
+    while (!signal.aborted) {
+      let pauseMs = retryMs;
+      try {
+        const startMs = performance.now();
+        const page = await this.#read(place, signal);
+        if (signal.aborted) return;
+        this.#show(page);
+        if (isFirstRead) void this.#applyPermissions();
+        isFirstRead = false;
+        pauseMs = Math.max(shortestPauseMs, (performance.now() - startMs) / largestShareOfTime);
+        if (place.contains === '') pauseMs = Math.min(pauseMs, longestListingPauseMs);
+        // A watch would hold one of the browser's few connections for each tab.
+        while (!signal.aborted && this.#storeRevision() === page.revision) await pause(shortestPauseMs);
+      } catch (error) {
+        if (signal.aborted) return;
+        if (error instanceof Refusal && !isPassing(error)) return this.#refuse(error, signal);
+        this.#showMessage(messageOf(error), 'bad');
+      }
+      await pause(pauseMs);
+    }
+  }
+
+  #read(/** @type {import('../page/location.js').KeysPlace} */ place, /** @type {AbortSignal} */ signal) {
+    if (place.contains === '') return listFolder(place, signal);
+    return searchKeys(place, signal, (searched, of) =>
+      this.#showMessage(`searched ${count(searched)} of ${count(of)} keys …`),
+    );
+  }
+
+  async #applyPermissions() {
+    await refreshPermissions();
+    setPermitted(this.#newKey, !isReadOnlyUser());
+    setPermitted(this.#deleteFolder, mayWrite(rangeOfPrefix(this.#place.prefix)));
+  }
+
+  #showMessage(/** @type {string} */ text, kind = '') {
+    setText(this.#note, text);
+    this.#note.className = kind;
+  }
+
+  #show(/** @type {import('./listing.js').Page} */ { rows, count: keyCount, revision, next }) {
+    const { prefix, contains, from } = this.#place;
+    const keys = `${keysText(keyCount)}${from === '' ? '' : ' from this page on'}`;
+    const what = contains === '' ? keys : `${count(rows.length)} found in ${keys}`;
+    this.#showMessage(`${what}, revision ${count(revision)}`);
+    setLink(this.#first, from === '' ? null : hashOf({ prefix, contains }));
+    setLink(this.#next, next === null ? null : hashOf({ prefix, contains, from: next }));
+    // The list has no deleted keys, so offer the history of a name that the user has typed.
+    const mayBeDeletedKey = /[^/]$/.test(prefix) && !rows.some((row) => 'key' in row && row.key === prefix);
+    setLink(this.#keyHistory, mayBeDeletedKey ? hashOf(this.#place, { key: prefix }) : null);
+    setText(this.#keyHistory, `history of ${keyText({ key: prefix })}`);
+    this.#deleteFolder.hidden = !prefix.endsWith('/') || contains !== '' || keyCount === 0;
+    const shown = JSON.stringify(rows);
+    if (shown === this.#shown) return;
+    this.#shown = shown;
+    redraw(this.#rows, this.#draw(rows, from === '' && next === null));
+    this.#scrollPositions.restore(hashOf(this.#place));
+  }
+
+  /** @param {import('./listing.js').Page['rows']} rows @param {boolean} isWhole whether this is the only page */
+  #draw(rows, isWhole) {
+    const { prefix, contains } = this.#place;
+    const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
+    const parent = contains === '' ? folder : '';
+    const line = isWhole
+      ? lineOf(
+          folder,
+          rows.flatMap((row) => ('folder' in row ? [] : [row])),
+        )
+      : [];
+    const isFirst = this.#revisions.size === 0;
+    return rows.map((row) => {
+      if ('folder' in row) return drawFolder(row, parent);
+      const drawn = drawKey(row, parent, line, () => void this.#editor.open(row));
+      const key = keyText(row);
+      drawn.classList.toggle('is-changed', !isFirst && this.#revisions.get(key) !== row.mod_revision);
+      this.#revisions.set(key, row.mod_revision);
+      return drawn;
+    });
+  }
+
+  async #removeFolder() {
+    const { prefix } = this.#place;
+    const { count: keyCount } = await readRange({ prefix, count_only: 'true' }, this.#left.signal);
+    const question = `Delete ${keysText(keyCount)} under ${keyText({ key: prefix })}, including all subfolders?`;
+    if (!confirm(`${question}\n\nIf a lock is among them, its holder may not notice that it has lost the lock.`))
+      return;
+    const { deleted, revision } = await deletePrefix(prefix);
+    this.reload();
+    reportDeletion({ target: { prefix }, revision, deleted }, () => this.reload());
+  }
+
+  /** Removes everything that describes the previous page. */
+  #clear(/** @type {string} */ message, kind = '') {
+    this.#rows.replaceChildren();
+    this.#shown = '';
+    for (const one of [this.#first, this.#next, this.#keyHistory, this.#deleteFolder]) one.hidden = true;
+    this.#showMessage(message, kind);
+  }
+
+  async #refuse(/** @type {Refusal} */ { code, message }, /** @type {AbortSignal} */ signal) {
+    if (code === 'permission_denied') return this.#showGrants(message, signal);
+    this.#clear(code === 'unauthenticated' ? 'authentication is enabled: log in' : message, 'bad');
+    if (code === 'unauthenticated') this.#logIn.ask();
+  }
+
+  async #showGrants(/** @type {string} */ denial, /** @type {AbortSignal} */ signal) {
+    await this.#applyPermissions();
+    if (signal.aborted) return;
+    const readable = readableRanges();
+    if (readable === null) return this.#clear(`${denial}. Enter a prefix that this user can read.`, 'bad');
+    const { note, rows } = drawGrants(readable, this.#place, (key) => void this.#editor.open(key));
+    this.#clear(note);
+    this.#rows.append(...rows);
+    this.#scrollPositions.restore(hashOf(this.#place));
+  }
+}
+
+function setPermitted(/** @type {HTMLElement} */ button, /** @type {boolean} */ isPermitted) {
+  button.toggleAttribute('disabled', !isPermitted);
+  button.title = isPermitted ? '' : 'You have no write permission';
+}
+
+function isKeysTab() {
+  return location.hash !== clusterHash && location.hash !== loadHash;
+}
+
+function setLink(/** @type {HTMLElement} */ link, /** @type {string | null} */ hash) {
+  link.toggleAttribute('hidden', hash === null);
+  if (hash !== null) link.setAttribute('href', hash);
+}
+
+/** Whether the error is transient and needs no user action. */
+function isPassing(/** @type {Refusal} */ { code }) {
+  return !['invalid_request', 'unauthenticated', 'permission_denied'].includes(code ?? '');
+}
+
+/** Waits for `ms`, and then until the tab is visible. */
+async function pause(/** @type {number} */ ms) {
+  await new Promise((resolve) => setTimeout(resolve, ms));
+  while (document.hidden) {
+    await new Promise((resolve) => document.addEventListener('visibilitychange', resolve, { once: true }));
+  }
+}

@@ -1,0 +1,87 @@
+/** Undoes a delete from the revision before it. It never overwrites a key, so an interrupted undo can be repeated. */
+
+import { Refusal, readRange, transact, writeKey } from '../api/keys-api.js';
+import { fromBase64, toBase64 } from '../text/bytes-text.js';
+import { keyBytes, nameOf, startAfterKey } from '../text/key-text.js';
+import { isLockKey } from './locks.js';
+
+/** @typedef {import('../api/keys-api.js').KeyValue} KeyValue */
+/** @typedef {{ prefix: string } | import('../text/key-text.js').KeyName} Target */
+/** @typedef {{ target: Target, revision: number, deleted: number }} Deletion */
+/** @typedef {{ restored: number, existing: number, locks: number, expired: number }} Counts */
+
+/** An undo ends with its tab, so larger ones are left to `quorate rewind`. */
+export const maxUndoKeys = 1000;
+/** The default of `--max-txn-operations`. */
+const batchKeys = 128;
+/** Keeps a transaction below the default of `--max-request-size`. */
+const batchCharacters = 500_000;
+const throttledPauseMs = 1000;
+/** A transaction with one of these errors had no effect, and a part of it may succeed. */
+const splittableCodes = ['lease_not_found', 'too_large', 'invalid_request', 'limit_reached', 'rate_limited'];
+
+export class Undo {
+  /** @type {Counts} */
+  counts = { restored: 0, existing: 0, locks: 0, expired: 0 };
+  /** A transaction can overshoot a write rate quota, and so block other writers. Single puts cannot. */
+  #isThrottled = false;
+
+  async run(/** @type {Deletion} */ { target, revision }) {
+    const range =
+      'prefix' in target ? target : { from_base64: toBase64(keyBytes(target)), to_base64: startAfterKey(target) };
+    const limit = String(batchKeys);
+    let page = await readRange({ ...range, limit, revision: String(revision - 1) });
+    for (;;) {
+      // The owner of a lock has lost it, so its restored key would only block the next one.
+      const items = page.items.filter((item) => !isLockKey(item, item.lease));
+      this.counts.locks += page.items.length - items.length;
+      await this.#restore(items);
+      if (page.cursor === undefined) return;
+      page = await readRange({ limit, cursor: page.cursor });
+    }
+  }
+
+  /** Restores the keys in one transaction if possible, and otherwise in halves. @returns {Promise<void>} */
+  async #restore(/** @type {KeyValue[]} */ items) {
+    const [first] = items;
+    if (first === undefined) return;
+    if (items.length === 1) this.counts[await restoreAlone(first)]++;
+    else if (await this.#restoreTogether(items)) this.counts.restored += items.length;
+    else {
+      const half = Math.ceil(items.length / 2);
+      await this.#restore(items.slice(0, half));
+      await this.#restore(items.slice(half));
+    }
+  }
+
+  async #restoreTogether(/** @type {KeyValue[]} */ items) {
+    const txn = {
+      if: items.map((item) => ({ ...nameOf(item), exists: false })),
+      then: items.map(({ create_revision, mod_revision, version, ...put }) => ({ put })),
+    };
+    if (this.#isThrottled || JSON.stringify(txn).length > batchCharacters) return false;
+    try {
+      return (await transact(txn)).succeeded;
+    } catch (error) {
+      if (!(error instanceof Refusal && splittableCodes.includes(error.code ?? ''))) throw error;
+      this.#isThrottled = error.code === 'rate_limited';
+      return false;
+    }
+  }
+}
+
+/** Uses a plain put, because a value of the maximum size does not fit into a transaction. @returns {Promise<keyof Counts>} */
+async function restoreAlone(/** @type {KeyValue} */ item) {
+  for (;;) {
+    try {
+      await writeKey(item, item.value ?? fromBase64(item.value_base64 ?? ''), null, item.lease ?? null);
+      return 'restored';
+    } catch (error) {
+      const code = error instanceof Refusal ? error.code : undefined;
+      if (code === 'precondition_failed') return 'existing';
+      if (code === 'lease_not_found') return 'expired';
+      if (code !== 'rate_limited') throw error;
+    }
+    await new Promise((resolve) => setTimeout(resolve, throttledPauseMs));
+  }
+}

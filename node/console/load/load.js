@@ -1,0 +1,89 @@
+/** The load tab: this member's busiest clients and prefixes, its running requests and its lagging watches. */
+
+import { call, Refusal } from '../api/keys-api.js';
+import { button, byId, messageOf, redraw, setText } from '../page/dom.js';
+import { loadHash } from '../page/location.js';
+import { bytes, count } from '../text/numbers.js';
+import { loadTables } from './load-tables.js';
+
+const retryMs = 1000;
+
+export class Load {
+  #note = byId('load-note');
+  #tables = byId('load-tables');
+  #form = byId('admin-log-in');
+  #isPaused = /** @type {HTMLInputElement} */ (byId('load-paused'));
+  /** @type {Record<string, string>} */
+  #headers = {};
+  #left = new AbortController();
+
+  constructor() {
+    this.#form.addEventListener('submit', (event) => {
+      event.preventDefault();
+      const input = /** @type {HTMLInputElement} */ (byId('admin-token'));
+      this.#headers = { authorization: `Bearer ${input.value.trim()}` };
+      input.value = '';
+      this.#restart();
+    });
+    this.#isPaused.addEventListener('change', () => this.#restart());
+    addEventListener('hashchange', () => this.#restart());
+    document.addEventListener('visibilitychange', () => this.#restart());
+    this.#restart();
+  }
+
+  #restart() {
+    this.#left.abort();
+    if (location.hash !== loadHash || document.hidden || this.#isPaused.checked) return;
+    this.#left = new AbortController();
+    void this.#follow(this.#left.signal);
+  }
+
+  async #follow(/** @type {AbortSignal} */ signal) {
+    while (!signal.aborted) {
+      try {
+        // The member responds when its measurement ends, which paces this loop.
+        this.#show(await (await call('v1/top', { headers: this.#headers, signal })).json());
+      } catch (error) {
+        if (signal.aborted) return;
+        this.#tables.replaceChildren();
+        if (error instanceof Refusal && (error.code === 'unauthenticated' || error.code === 'permission_denied')) {
+          return this.#askForCredentials();
+        }
+        setText(this.#note, messageOf(error));
+        await new Promise((resolve) => setTimeout(resolve, retryMs));
+      }
+    }
+  }
+
+  #askForCredentials() {
+    const problem = 'authorization' in this.#headers ? 'the admin token was rejected' : 'for administrators only';
+    setText(this.#note, `${problem}: enter the admin token, or log in with the root role on the Keys tab`);
+    this.#headers = {};
+    this.#form.hidden = false;
+  }
+
+  #show(/** @type {import('../../../client/api/load.ts').ApiTop} */ top) {
+    this.#form.hidden = true;
+    const memory = `${bytes(top.memory_bytes)} of ${bytes(top.memory_budget_bytes)}`;
+    setText(this.#note, `connections to this member: ${count(top.connections)} · memory budget: ${memory}`);
+    redraw(
+      this.#tables,
+      loadTables(top, (address) => this.#disconnectButton(address)),
+    );
+  }
+
+  #disconnectButton(/** @type {string} */ address) {
+    const label = `disconnect ${address}`;
+    return button('disconnect', () => void this.#disconnect(address), { 'aria-label': label, 'data-focus': label });
+  }
+
+  async #disconnect(/** @type {string} */ address) {
+    if (!confirm(`Disconnect ${address}? Its running requests will fail.`)) return;
+    const url = `v1/top?${new URLSearchParams({ client: address })}`;
+    const outcome = await call(url, { method: 'DELETE', headers: this.#headers })
+      .then((response) => response.json())
+      .then(({ disconnected }) => `${address} ${disconnected > 0 ? 'was disconnected' : 'has no connection to close'}`)
+      .catch(messageOf);
+    setText(byId('load-outcome'), outcome);
+  }
+}

@@ -1,0 +1,62 @@
+/** Builds elements from text, never from markup, so that stored data cannot inject HTML. */
+import { visible } from '../text/visible-text.js';
+
+export function byId(/** @type {string} */ id) {
+  const element = document.getElementById(id);
+  if (element === null) throw new Error(`the page has no element '${id}'`);
+  return element;
+}
+
+export function element(
+  /** @type {string} */ name,
+  /** @type {Record<string, string>} */ attributes = {},
+  /** @type {(Node | string)[]} */ ...children
+) {
+  return fill(document.createElement(name), attributes, children);
+}
+
+export function button(/** @type {string} */ text, /** @type {() => void} */ click, attributes = {}) {
+  const made = element('button', { type: 'button', ...attributes }, text);
+  made.addEventListener('click', click);
+  return made;
+}
+
+export function svgElement(
+  /** @type {string} */ name,
+  /** @type {Record<string, string | number>} */ attributes = {},
+  /** @type {(Node | string)[]} */ ...children
+) {
+  return fill(document.createElementNS('http://www.w3.org/2000/svg', name), attributes, children);
+}
+
+/** Sets the text only if it changed, to avoid needless layout. */
+export function setText(/** @type {Element} */ target, /** @type {string} */ text) {
+  const shown = visible(text);
+  if (target.textContent !== shown) target.textContent = shown;
+}
+
+/** Replaces the children, and moves the keyboard focus to the new element with the same `data-focus`. */
+export function redraw(/** @type {Element} */ target, /** @type {Node[]} */ children) {
+  const focused = target.querySelector(':focus')?.getAttribute('data-focus');
+  target.replaceChildren(...children);
+  const successor = focused ? target.querySelector(`[data-focus="${CSS.escape(focused)}"]`) : null;
+  if (successor instanceof HTMLElement) successor.focus({ preventScroll: true });
+}
+
+export function setClass(/** @type {Element} */ target, /** @type {string} */ names) {
+  if (target.getAttribute('class') !== names) target.setAttribute('class', names);
+}
+
+export function messageOf(/** @type {unknown} */ error) {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/**
+ * @template {Element} E
+ * @param {E} made @param {Record<string, string | number>} attributes @param {(Node | string)[]} children
+ */
+function fill(made, attributes, children) {
+  for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, String(value));
+  made.append(...children.map((child) => (typeof child === 'string' ? visible(child) : child)));
+  return made;
+}
