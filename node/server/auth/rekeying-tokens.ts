@@ -63,8 +63,8 @@ export class RekeyingTokens implements Tokens {
     }
   }
 
-  issue(state: AuthState, user: User, nowMs: number): string | null {
-    return this.#inner.issue(state, user, nowMs);
+  issue(state: AuthState, user: User, nowMs: number, isShortLived = false): string | null {
+    return this.#inner.issue(state, user, nowMs, isShortLived);
   }
 
   userOf(state: AuthState, token: string, nowMs: number, concernsKeys: boolean): User {

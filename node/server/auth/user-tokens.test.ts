@@ -17,6 +17,13 @@ test('every member accepts a simple token, repeatedly and regardless of its cloc
   for (const nowMs of [0, Date.now(), Date.now() + 20 * YEAR_MS]) assert.equal(other.userOf(state, token, nowMs), user);
 });
 
+test('a short-lived token expires after five minutes, even if it is in use', () => {
+  const token = new SimpleTokens().issue(state, user, 1000, true);
+  const other = new SimpleTokens();
+  assert.equal(other.userOf(state, token, 300_999), user);
+  assert.throws(() => other.userOf(state, token, 301_000), invalid);
+});
+
 test('a token from release 0.1.0 is valid until its expiry', () => {
   const by = signatureBy('HS256', createSecretKey(state.tokenKey, 'base64'));
   const token = jwt({ alg: 'HS256', typ: 'JWT' }, { username: 'u', revision: 3, exp: 300 }, by);

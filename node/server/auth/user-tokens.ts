@@ -16,8 +16,12 @@ export type Tokens = {
   readonly canIssue: boolean;
   /** Resolves once the signing key is usable. */
   prepare?(): Promise<void>;
-  /** Returns a new token for the user, or null if this member has no signing key. */
-  issue(state: AuthState, user: User, nowMs: number): string | null;
+  /**
+   * Returns a new token for the user, or null if this member has no signing key.
+   *
+   * @param isShortLived makes a `simple` token expire. A `jwt` token always has its configured TTL.
+   */
+  issue(state: AuthState, user: User, nowMs: number, isShortLived?: boolean): string | null;
   /**
    * Returns the user that the token belongs to.
    *
@@ -32,6 +36,7 @@ export type Claims = { readonly username: string; readonly revision: number; rea
 /** `password` is a fingerprint of the password for which the token was issued. Tokens from release 0.1.0 have none. */
 type SimpleClaims = Claims & { readonly password?: string | undefined; readonly iat?: number };
 
+const SHORT_LIFETIME_SECONDS = 300;
 const METHOD = 'HS256';
 const HEADER = encodeJson({ alg: METHOD, typ: 'JWT' });
 
@@ -52,16 +57,17 @@ export class SimpleTokens implements Tokens {
     this.#idle = ttlMs === null ? null : new IdleTokens(ttlMs, clockLeadMs);
   }
 
-  issue(state: AuthState, user: User, nowMs: number): string {
+  issue(state: AuthState, user: User, nowMs: number, isShortLived = false): string {
     const password = user.passwordHash === null ? undefined : this.#passwordMark(user);
-    const claims: SimpleClaims = { username: user.name, revision: user.changedAt, password, iat: nowMs / 1000 };
+    const iat = nowMs / 1000;
+    const expiry = isShortLived ? { exp: iat + SHORT_LIFETIME_SECONDS } : {};
+    const claims: SimpleClaims = { username: user.name, revision: user.changedAt, password, iat, ...expiry };
     const content = `${HEADER}.${encodeJson(claims)}`;
     return `${content}.${jwtMethods[METHOD].sign(content, keyOf(state)).toString('base64url')}`;
   }
 
   userOf(state: AuthState, token: string, nowMs: number): User {
     const claims = this.#verified(state, token);
-    // Release 0.1.0 issued tokens that were valid for five minutes. An expired one must stay invalid.
     if (claims.exp !== undefined && nowMs / 1000 >= claims.exp) throw invalidToken();
     const user = state.users.find(({ name }) => name === claims.username);
     if (user === undefined) throw invalidToken();
