@@ -5,15 +5,17 @@ import { Connection } from './cluster/connection.js';
 import { EventList } from './cluster/event-list.js';
 import { healthOf } from './cluster/health.js';
 import { Logs } from './cluster/logs.js';
-import { forget } from './cluster/members.js';
+import { forget, ownStatusOf } from './cluster/members.js';
 import { OtherConsoles } from './cluster/other-consoles.js';
 import { Ring } from './cluster/ring.js';
 import { summarize } from './cluster/summary.js';
 import { Tiles } from './cluster/tiles.js';
 import { KeyList } from './keys/key-list.js';
 import { Load } from './load/load.js';
+import { LogIn } from './login/login.js';
 import { byId } from './page/dom.js';
 import { clusterHash, loadHash } from './page/location.js';
+import { trackPresses } from './page/redraw.js';
 import { offerThemes } from './page/theme.js';
 
 const metricsIntervalMs = 2000;
@@ -29,9 +31,14 @@ let view = null;
 let storeRevision;
 
 offerThemes();
+trackPresses();
 showTab();
 addEventListener('hashchange', showTab);
-const keys = new KeyList(() => storeRevision);
+const logIn = new LogIn();
+const keys = new KeyList(
+  () => storeRevision,
+  () => logIn.ask(),
+);
 new Load();
 new Connection({
   view: (next) => {
@@ -45,6 +52,7 @@ new Connection({
     keys.reload();
   },
   event: (event) => events.addEvent(event, view),
+  needsLogin: () => logIn.ask(),
   lost: () => {
     if (view === null) return;
     show(forget(view));
@@ -55,7 +63,9 @@ refreshTiles();
 setInterval(refreshTiles, metricsIntervalMs);
 
 function show(/** @type {import('./cluster/members.js').ClusterView} */ shown) {
-  storeRevision = shown.members.find((member) => member.is_self)?.status?.revision;
+  const status = ownStatusOf(shown);
+  storeRevision = status?.revision;
+  logIn.showStatus(status);
   ring.show(shown);
   logs.show(shown);
   summarize(shown);

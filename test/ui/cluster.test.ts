@@ -222,6 +222,27 @@ test('when its member is down, the page links to the same place on the others', 
   await page.locator('#ring .role-unreachable', { hasText: 'm1' }).waitFor();
 });
 
+test("the events name the new leader after the page's own member has restarted", inBrowser, async (t) => {
+  const frame = (own: object, other?: object) => {
+    const members = [own, other].map((status, at) => ({ id: at + 1, name: `m${at + 1}`, is_self: at === 0, status }));
+    return `event: cluster\ndata: ${JSON.stringify({ time_ms: Date.now(), members })}\n\n`;
+  };
+  const frames = [
+    frame({ role: 'Leader', term: 3, leader: 1 }, { role: 'Follower', term: 3, leader: 1 }),
+    // A member that has just started knows neither a leader nor the others' statuses.
+    frame({ role: 'Follower', term: 3, leader: 0 }),
+    frame({ role: 'Follower', term: 4, leader: 2 }, { role: 'Leader', term: 4, leader: 2 }),
+  ];
+  const page = await openPage(t, (await startTestApi(t)).url, '#cluster');
+  await page.locator('#connection.live').waitFor();
+  await page.route('**/v1/events', (route) =>
+    frames.length > 0 ? route.fulfill({ body: frames.splice(0).join('') }) : route.abort(),
+  );
+  await page.reload();
+  await eventText(page, 'no leader is known');
+  assert.equal(await page.locator('#event-list span').first().textContent(), 'm2 is the leader in term 4');
+});
+
 test('events read as sentences', inBrowser, async (t) => {
   const { apis, url } = await startThree(t);
   apis[0]!.member.emit({ kind: 'StateChanged', state: 'Member', reason: null });

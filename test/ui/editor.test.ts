@@ -1,7 +1,6 @@
 /** Tests the editor's navigation, renaming and saving. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { Route } from 'playwright-core';
 import { createClient } from '../../client/index.ts';
 import {
   deleteOpenKey,
@@ -61,23 +60,6 @@ test('typing continues a short value, and starts at the top of a long one', inBr
   }
 });
 
-test("a save that fails late is not reported as the next key's conflict", inBrowser, async (t) => {
-  const api = await startWith(t, { a: 'first', b: 'second' });
-  const page = await openPage(t, api.url);
-  await openKey(page, 'first');
-  await api.put('/v1/kv/a', 'changed');
-  const held = Promise.withResolvers<Route>();
-  await page.route(/kv\?key=a/, held.resolve);
-  await page.keyboard.press('Control+Enter');
-  const save = await held.promise;
-  await page.click('#editor-close');
-  await openKey(page, 'second');
-  const [alert] = await Promise.all([page.waitForEvent('dialog'), save.continue()]);
-  assert.match(alert.message(), /^Your change to a failed: /);
-  await alert.dismiss();
-  assert.equal(await page.isVisible('#conflict'), false);
-});
-
 test('a second Ctrl+Enter during a save sends nothing', inBrowser, async (t) => {
   const api = await startWith(t, { a: 'first' });
   const page = await openPage(t, api.url);
@@ -114,8 +96,8 @@ test('a rename keeps the value and the lease, and overwrites nothing', inBrowser
   const { revision } = await client.put('old', Uint8Array.of(255, 0), { lease });
   await renameOpenKey(page, 'new');
   await editorErrorOf(page, 'the key has changed');
-  assert.equal(await page.textContent('#editor-save'), 'overwrite with my value and rename');
-  await page.click('#conflict-take');
+  assert.equal(await page.textContent('#conflict-override'), 'overwrite with my value and rename');
+  await page.click('#conflict-abandon');
   await page.click('text=save and rename');
   await waitForClosedEditor(page);
   const renamed = (await client.get('new'))!;
@@ -189,21 +171,6 @@ test('an unedited name keeps its bytes, even if a field cannot hold them', inBro
   await renameOpenKey(page, 'k');
   await waitForClosedEditor(page);
   assert.deepEqual([await storedUnder(api, 'k'), (await api.request('/v1/kv/k%0A')).status], ['k%0A!', 404]);
-});
-
-test("a new key's late save does not close the next new key", inBrowser, async (t) => {
-  const page = await openPage(t, (await startWith(t, {})).url);
-  const held = Promise.withResolvers<Route>();
-  await page.route(/kv\?key=slow/, held.resolve);
-  await page.click('#new-key');
-  await page.fill('#editor-key', 'slow');
-  await page.click('#editor-save');
-  await page.click('#editor-close');
-  await page.click('#new-key');
-  await page.fill('#editor-value', 'typed');
-  await (await held.promise).continue();
-  await rowOf(page, 'slow').waitFor();
-  assert.equal(await page.isVisible('#editor'), true);
 });
 
 test('outer whitespace is marked, but never in a field', inBrowser, async (t) => {

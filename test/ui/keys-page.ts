@@ -42,3 +42,9 @@ export async function renameOpenKey(page: Page, name: string): Promise<void> {
   await page.fill('#editor-key', name);
   await page.getByRole('button', { name: 'save and rename' }).click();
 }
+
+export async function logIn(page: Page, name: string, password: string): Promise<void> {
+  await page.fill('#user-name', name);
+  await page.fill('#password', password);
+  await page.press('#password', 'Enter');
+}

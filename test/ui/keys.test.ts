@@ -7,6 +7,7 @@ import test from 'node:test';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import {
   breadcrumbOf,
+  editorErrorOf,
   noteOf,
   noticeOf,
   openKey,
@@ -135,7 +136,7 @@ test("a conflict shows both values, and keeps the user's input", inBrowser, asyn
   await page.click('#editor-save');
   await page.locator('#conflict-value', { hasText: 'theirs' }).waitFor();
   assert.deepEqual([await typed(), await storedUnder(api, 'a')], ['mine', 'theirs']);
-  await page.click('#editor-save');
+  await page.click('text=overwrite with my value');
   await rowOf(page, 'mine').waitFor();
   assert.equal(await storedUnder(api, 'a'), 'mine');
 
@@ -145,7 +146,9 @@ test("a conflict shows both values, and keeps the user's input", inBrowser, asyn
   await page.click('#editor-save');
   await page.locator('#conflict-value', { hasText: 'mine' }).waitFor();
   assert.equal(await storedUnder(api, 'a'), 'mine');
-  await page.click('#conflict-take');
+  await editorErrorOf(page, 'a key with this name exists');
+  await page.click('text=keep the stored value');
+  await page.click('text=discard my value');
   assert.equal(await typed(), 'mine');
   await page.click('#editor-close');
 
@@ -154,7 +157,7 @@ test("a conflict shows both values, and keeps the user's input", inBrowser, asyn
   await page.fill('#editor-value', 'again');
   await page.click('#editor-save');
   await page.locator('#conflict', { hasText: 'no longer exists' }).waitFor();
-  await page.click('#editor-save');
+  await page.click('text=create with my value');
   await rowOf(page, 'again').waitFor();
 });
 
@@ -189,33 +192,6 @@ test('JSON is formatted for display, and written in its original layout', inBrow
   await page.click('#editor-save');
   await rowOf(page, '[2,{}]').waitFor();
   assert.equal(await storedUnder(api, 'a'), '{"id":12345678901234567890,"list":[2,{}],"text":"a, \\"b\\": {"}');
-});
-
-test('a lock shows its holder, its waiters and their start times', inBrowser, async (t) => {
-  const api = await startTestApi(t);
-  for (const [id, value] of [
-    ['9', 'worker 1'],
-    ['255', 'worker 2'],
-  ]) {
-    await api.post('/v1/leases', { id, ttl_seconds: 60 });
-    // One key is named as by Quorate's client, the other as by etcd's clients.
-    await api.put(`/v1/kv/locks/job/${id === '255' ? 'ff' : id}?lease=${id}`, value!);
-  }
-  // The keys were created ten minutes ago. The holder has changed its value since.
-  await api.put('/v1/kv/locks/job/9?lease=9', 'worker 1');
-  const writtenMs = Date.now() - 600_000;
-  const { history } = api.member;
-  api.member.history = async (...call) => {
-    const page = await history(...call);
-    const timeOf = (version: number) => ({ wallMs: version === 1 ? writtenMs : Date.now(), isLatest: false });
-    return { ...page, changes: page.changes.map((change) => ({ ...change, time: timeOf(change.item.version) })) };
-  };
-  const since = `since ${new Date(writtenMs).toTimeString().slice(0, 5)}`;
-  const page = await openPage(t, api.url, '#prefix=locks/');
-  await rowOf(page, `job/locked by worker 1 ${since}`).waitFor();
-  await page.click('text=job/');
-  await rowOf(page, `worker 1holds the lock ${since}`).waitFor();
-  await rowOf(page, `worker 2waiting, position 1 in the queue ${since}`).waitFor();
 });
 
 test('binary data is shown the same way in the list and in the dialog', inBrowser, async (t) => {
@@ -329,7 +305,7 @@ test("deleting a lock's key revokes its lease, and other leased keys keep theirs
   await page.click('text=revoke the lease');
   await noteOf(page, '0 keys');
   assert.equal(await leaseStatus(), 404);
-  await noticeOf(page, 'Released the lock key job/ff');
+  await noticeOf(page, 'Revoked lease 255, which deleted job/ff.');
   assert.equal(await page.getByText('Undo').count(), 0);
 });
 

@@ -113,7 +113,9 @@ test('a failed Undo can be repeated, unless the revision is compacted', inBrowse
   await fill(client, 'app/', 3);
   const page = await openPage(t, url, '#prefix=app/');
   await deleteFolder(page);
-  await page.route('**/v1/txn', (route) => route.abort(), { times: 1 });
+  await page.route('**/v1/txn', (route) => route.fulfill({ status: 507, json: { error: { code: 'no_space' } } }), {
+    times: 1,
+  });
   await undoButton(page).click();
   await noticeOf(page, 'Undo failed');
   await undoButton(page).click();

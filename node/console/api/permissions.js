@@ -5,14 +5,20 @@
 import { toBase64 } from '../text/bytes-text.js';
 import { keyBytes } from '../text/key-text.js';
 import { areReadsStale } from './keys-api.js';
-import { readPermissions } from './user.js';
+import { readPermissions, session } from './user.js';
 
 /** @typedef {{ from: string, to: string }} KeyRange half-open, with one character per byte, so that `<` orders keys */
 
 export const afterAllKeys = '\u0100';
 
-/** Sorted by their first key. Null if unknown or unrestricted. @type {{ read: KeyRange[], write: KeyRange[] } | null} */
+/**
+ * Sorted by their first key. Null if unknown or unrestricted.
+ * @type {{ read: KeyRange[], write: KeyRange[] } | null}
+ */
 let granted = null;
+session.addEventListener('end', () => {
+  granted = null;
+});
 
 /** Call this after a read of keys, which renews the user's token. */
 export async function refreshPermissions() {

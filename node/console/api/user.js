@@ -1,13 +1,73 @@
-/** The logged-in user. The name, password and token are kept only in memory, so reloading the page logs out. */
+/**
+ * The logged-in user. The name, password and token are kept only in memory, so reloading the page logs out. The token
+ * is short-lived, so access ends soon after the page has forgotten the password.
+ */
 
 /** @typedef {{ permType?: 'READ' | 'WRITE' | 'READWRITE', key?: string, range_end?: string }} Permission keys in base64 */
 
+export const noQuorumText =
+  'Nobody can log in while this member has no leader, because only a quorum can confirm that a password is current.';
+
+/** Dispatches `start` after a login, `renew` after a new token for the same user, and `end`. */
+export const session = new EventTarget();
+
+/** A short-lived token lasts five minutes. Renewing it early keeps the page working through a brief loss of quorum. */
+const renewalIntervalMs = 120_000;
+
 /** @type {{ name: string, password: string, token: string } | null} */
 let user = null;
+/** @type {Promise<boolean> | null} */
+let renewal = null;
+/** @type {ReturnType<typeof setInterval> | undefined} */
+let renewalTimer;
 
-/** @throws Error if the name or password is wrong */
-export async function logIn(/** @type {string} */ name, /** @type {string} */ password) {
-  user = { name, password, token: (await callAuth('authenticate', { name, password })).token };
+/** The member has rejected the request, and would reject it again. */
+class Rejected extends Error {}
+
+/** @param {string} name @param {string} password @throws {Error} if the name or password is wrong */
+export async function logIn(name, password) {
+  user = { name, password, token: await requestToken(name, password) };
+  clearInterval(renewalTimer);
+  renewalTimer = setInterval(() => logInAgain().catch(() => undefined), renewalIntervalMs);
+  session.dispatchEvent(new Event('start'));
+}
+
+/**
+ * Gets a new token for the same user. A refusal, as after a password change, ends the session.
+ * @returns {Promise<boolean>} false if there is no session any more
+ * @throws {Error} if the member cannot check the password now
+ */
+export function logInAgain() {
+  renewal ??= renew().finally(() => {
+    renewal = null;
+  });
+  return renewal;
+}
+
+async function renew() {
+  const renewed = user;
+  if (renewed === null) return false;
+  try {
+    renewed.token = await requestToken(renewed.name, renewed.password);
+  } catch (error) {
+    if (!(error instanceof Rejected)) throw error;
+    if (user === renewed) endSession();
+  }
+  if (user !== renewed) return false;
+  session.dispatchEvent(new Event('renew'));
+  return true;
+}
+
+export function endSession() {
+  if (user === null) return;
+  user = null;
+  clearInterval(renewalTimer);
+  session.dispatchEvent(new Event('end'));
+}
+
+/** @param {string} name @param {string} password @returns {Promise<string>} */
+async function requestToken(name, password) {
+  return (await callAuth('authenticate', { name, password }, { 'grpc-metadata-short-lived-token': 'true' })).token;
 }
 
 /** @returns {Promise<Permission[] | null>} null without a login, and for the root role */
@@ -20,20 +80,18 @@ export async function readPermissions() {
   return replies.flatMap(({ perm = [] }) => perm);
 }
 
-async function callAuth(/** @type {string} */ path, /** @type {object} */ request, headers = {}) {
-  const response = await fetch(`v3/auth/${path}`, { method: 'POST', headers, body: JSON.stringify(request) });
+/** @param {string} path @param {object} request @param {Record<string, string>} headers */
+async function callAuth(path, request, headers) {
+  const init = { method: 'POST', headers, body: JSON.stringify(request), signal: AbortSignal.timeout(30_000) };
+  const response = await fetch(`v3/auth/${path}`, init).catch(() => {
+    throw new Error(`no response from ${location.host}`);
+  });
   const reply = await response.json().catch(() => null);
-  if (response.ok) return reply;
-  throw new Error((reply?.message ?? `the member returned HTTP ${response.status}`).replace(/^etcdserver: /, ''));
-}
-
-/** Gets a new token for the same user. Returns false on failure, for example if the password has changed. */
-export async function logInAgain() {
-  if (user === null) return false;
-  return logIn(user.name, user.password).then(
-    () => true,
-    () => false,
-  );
+  if (response.ok && reply !== null) return reply;
+  if (typeof reply?.message !== 'string') throw new Error(`the member returned HTTP ${response.status}`);
+  const message = reply.message.replace(/^etcdserver: /, '');
+  if (response.status === 400) throw new Rejected(message);
+  throw new Error(response.status === 503 || response.status === 504 ? `${message}. ${noQuorumText}` : message);
 }
 
 /** @returns {Record<string, string>} */

@@ -6,7 +6,8 @@
  * newest stream relays it to the others, which close theirs. A tab that hears nothing opens a stream again.
  */
 
-import { call, Refusal } from '../api/keys-api.js';
+import { call, codeOf } from '../api/call.js';
+import { session } from '../api/user.js';
 import { byId, setText } from '../page/dom.js';
 
 const reconnectMs = 1000;
@@ -17,6 +18,7 @@ const mostSilenceMs = 3000;
  * @typedef {object} Listener
  * @property {(view: import('./members.js').ClusterView) => void} view
  * @property {(event: import('../../../client/api/status.ts').ApiMemberEvent) => void} event
+ * @property {() => void} needsLogin
  * @property {() => void} lost called once when the member stops responding
  */
 
@@ -43,6 +45,11 @@ export class Connection {
       if (!document.hidden) void this.#read();
     };
     document.addEventListener('visibilitychange', restart);
+    for (const type of ['start', 'end']) session.addEventListener(type, restart);
+    // The member may end a stream when the token that opened it expires.
+    session.addEventListener('renew', () => {
+      if (this.#isLive) restart();
+    });
     restart();
     setInterval(() => {
       if (document.hidden) return;
@@ -57,8 +64,8 @@ export class Connection {
     this.#stream = stream;
     let why = `lost the connection to ${location.host}, reconnecting`;
     try {
-      // Unlike EventSource, fetch can send the user's token. The key list renews that token.
-      const { body } = await call('v1/events', { signal: stream.end.signal }, false);
+      // Unlike EventSource, fetch can send the user's token.
+      const { body } = await call('v1/events', { signal: stream.end.signal });
       const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
       let rest = '';
       for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) {
@@ -70,7 +77,10 @@ export class Connection {
         }
       }
     } catch (error) {
-      if (error instanceof Refusal && error.code === 'unauthenticated') why = 'log in to see the status';
+      if (codeOf(error) === 'unauthenticated' && !stream.end.signal.aborted) {
+        why = 'log in to see the status';
+        this.#listener.needsLogin();
+      }
     }
     if (!stream.end.signal.aborted) this.#lose(why);
     stream.end.abort();

@@ -1,21 +1,20 @@
 /** Derives the cluster's health from a cluster view. Contains no rendering. */
-import { leaderOf } from './members.js';
+import { isDenied, leaderOf, ownStatusOf } from './members.js';
 
 /** A member counts as reachable through the leader if the leader has heard from it within this time. */
 const recentMs = 2000;
-/** Behind a Service, the view may come from a member before 0.6.0, which sends this text instead of `is_denied`. */
-const releasedDenial = /returned HTTP 40[13]$/;
 
 /** @returns {{ level: 'good' | 'warning' | 'bad', text: string, isStale: boolean }} */
 export function healthOf(/** @type {import('./members.js').ClusterView} */ view) {
-  const own = view.members.find((member) => member.is_self)?.status;
+  const own = ownStatusOf(view);
   if (own === undefined) return { level: 'bad', text: 'health unknown · the data below is stale', isStale: true };
   // The serving member may be unable to read a status although that member works, for example without a certificate.
   const peers = leaderOf(view)?.status?.peers ?? [];
-  const unreachable = view.members.filter(({ id, error, is_denied }) => {
-    const hasRecentContact = peers.some((peer) => peer.id === id && (peer.last_contact_ms ?? recentMs) < recentMs);
-    const isDenied = is_denied ?? releasedDenial.test(error ?? '');
-    return error !== undefined && !isDenied && !hasRecentContact;
+  const unreachable = view.members.filter((member) => {
+    const hasRecentContact = peers.some(
+      (peer) => peer.id === member.id && (peer.last_contact_ms ?? recentMs) < recentMs,
+    );
+    return member.error !== undefined && !isDenied(member) && !hasRecentContact;
   });
   const statuses = view.members.flatMap(({ status }) => status ?? []);
   const parked = statuses.filter(({ state }) => state === 'Parked');

@@ -1,7 +1,7 @@
 /** Renders a row per member, with its log position and a strip of recent entries aligned across members. */
 import { byId, element, setClass, setText, svgElement } from '../page/dom.js';
 import { bytes, count, duration } from '../text/numbers.js';
-import { entryAt, roleOf, stripWindow } from './members.js';
+import { entryAt, isDenied, roleOf, stripWindow } from './members.js';
 
 const cells = 72;
 
@@ -21,7 +21,8 @@ export class Logs {
     }
     const window = stripWindow(view, cells);
     setText(this.#range, window.last === 0 ? '' : `${count(window.first)} – ${count(window.last)}`);
-    for (const member of view.members) showMember(this.#rows.get(member.id ?? member.name), member, window);
+    for (const member of view.members)
+      showMember(this.#rows.get(member.id ?? member.name), member, roleOf(member, view), window);
   }
 }
 
@@ -54,11 +55,11 @@ function makeRow(/** @type {string} */ name) {
 function showMember(
   /** @type {ReturnType<typeof makeRow> | undefined} */ drawn,
   /** @type {import('./members.js').MemberView} */ member,
+  /** @type {string} */ role,
   /** @type {{ first: number, last: number }} */ window,
 ) {
   if (drawn === undefined) return;
   const { status } = member;
-  const role = roleOf(member);
   setText(drawn.badge, role);
   setClass(drawn.badge, `role-${role}`);
   const values = [
@@ -85,6 +86,7 @@ function noteOf(
   /** @type {{ first: number, last: number }} */ window,
 ) {
   const { status, error } = member;
+  if (isDenied(member)) return 'responds, but shows its status only on its own console';
   if (status === undefined) return error ?? 'no status available';
   if (status.state === 'Parked') return `${status.reason}: ${status.message ?? ''}`;
   const last = status.last_index ?? 0;

@@ -15,10 +15,30 @@ export function forget(/** @type {ClusterView} */ { time_ms, members }) {
   return { time_ms, members: members.map(({ status: _, error: __, ...member }) => member) };
 }
 
-/** The member's role as in the legend: leader, follower, candidate, learner, parked, unreachable, unknown. */
-export function roleOf(/** @type {MemberView} */ member) {
+/** The status of the member that serves the console. @param {ClusterView} view */
+export function ownStatusOf({ members }) {
+  return members.find((member) => member.is_self)?.status;
+}
+
+/**
+ * Whether the member responds, but denies its status to the member that serves the console.
+ * @param {MemberView} member
+ */
+export function isDenied({ is_denied, error }) {
+  // Behind a Service, the view may come from a member before 0.6.0, which sends only the text.
+  return is_denied ?? /returned HTTP 40[13]$/.test(error ?? '');
+}
+
+/**
+ * The member's role as in the legend: leader, follower, candidate, learner, parked, unreachable, unknown.
+ * @param {MemberView} member @param {ClusterView} view
+ */
+export function roleOf(member, view) {
   const { status } = member;
-  if (status === undefined) return member.error === undefined ? 'unknown' : 'unreachable';
+  if (status === undefined) {
+    if (member.error !== undefined && !isDenied(member)) return 'unreachable';
+    return isNamedLeader(member, view) ? 'leader' : 'unknown';
+  }
   if (status.state === 'Parked') return 'parked';
   switch (status.role) {
     case 'Leader':
@@ -35,10 +55,21 @@ export function roleOf(/** @type {MemberView} */ member) {
   }
 }
 
-/** Returns the leader. If a stale leader has not stepped down yet, the highest term wins. */
-export function leaderOf(/** @type {ClusterView} */ view) {
-  const leaders = view.members.filter((member) => roleOf(member) === 'leader');
-  return leaders.sort((a, b) => (b.status?.term ?? 0) - (a.status?.term ?? 0))[0] ?? null;
+/**
+ * Returns the leader with its term. The serving member names it even if the leader's status cannot be read. If a stale
+ * leader has not stepped down yet, the highest term wins.
+ * @param {ClusterView} view
+ */
+export function leaderOf(view) {
+  const leaders = view.members
+    .filter((member) => (member.status ? roleOf(member, view) === 'leader' : isNamedLeader(member, view)))
+    .map((member) => ({ ...member, term: (member.status ?? ownStatusOf(view))?.term ?? 0 }));
+  return leaders.sort((a, b) => b.term - a.term)[0] ?? null;
+}
+
+/** @param {MemberView} member @param {ClusterView} view */
+function isNamedLeader({ id }, view) {
+  return id !== undefined && id === ownStatusOf(view)?.leader;
 }
 
 /**
@@ -70,38 +101,39 @@ export function entryAt(
 export function changesBetween(/** @type {ClusterView | null} */ before, /** @type {ClusterView} */ after) {
   if (before === null) return [];
   const changes = [];
+  // A parked member lists only itself.
+  const knowsMembers = [before, after].every((view) => ownStatusOf(view)?.state !== 'Parked');
   const keyOf = (/** @type {MemberView} */ member) => member.id ?? member.name;
   const earlier = new Map(before.members.map((member) => [keyOf(member), member]));
   for (const member of after.members) {
     const old = earlier.get(keyOf(member));
     earlier.delete(keyOf(member));
     if (old === undefined) {
-      changes.push({ kind: 'membership', text: `${member.name} joined the cluster` });
+      if (knowsMembers) changes.push({ kind: 'membership', text: `${member.name} joined the cluster` });
       continue;
     }
-    const [was, is] = [roleOf(old), roleOf(member)];
+    const [was, is] = [roleOf(old, before), roleOf(member, after)];
     if (was === is) continue;
     const term = member.status?.term;
     if (is === 'unreachable') {
       const text = `${member.name} is unreachable: ${member.error}`;
       changes.push({ kind: 'lost', text, time_ms: lastContactMs(member, after) });
     } else if (was === 'unreachable')
-      changes.push({ kind: 'found', text: `${member.name} is reachable again as ${is}` });
+      changes.push({ kind: 'found', text: `${member.name} is reachable again${is === 'unknown' ? '' : ` as ${is}`}` });
     else if (member.status?.state === 'Parked')
       changes.push({ kind: 'lost', text: describeState(member.name, member.status) });
     else if (is === 'candidate')
       changes.push({ kind: 'election', text: `${member.name} is a candidate in term ${term}` });
-    else if (was === 'learner') changes.push({ kind: 'membership', text: `${member.name} was promoted to voter` });
+    else if (was === 'learner' && is !== 'unknown')
+      changes.push({ kind: 'membership', text: `${member.name} was promoted to voter` });
     else if (is === 'follower' && was === 'leader')
       changes.push({ kind: 'election', text: `${member.name} is no longer the leader` });
   }
-  for (const gone of earlier.values()) changes.push({ kind: 'membership', text: `${gone.name} is no longer a member` });
+  for (const gone of knowsMembers ? earlier.values() : [])
+    changes.push({ kind: 'membership', text: `${gone.name} is no longer a member` });
   const [oldLeader, newLeader] = [leaderOf(before), leaderOf(after)];
-  const isSame = oldLeader?.id === newLeader?.id && oldLeader?.status?.term === newLeader?.status?.term;
-  // If the leader's previous state is unknown, report no change, because it may have been the leader for a long time.
-  const wasKnown = before.members.some((member) => member.id === newLeader?.id && roleOf(member) !== 'unknown');
-  if (newLeader !== null && !isSame && wasKnown) {
-    changes.push({ kind: 'leader', text: `${newLeader.name} is the leader in term ${newLeader.status?.term}` });
+  if (newLeader !== null && (oldLeader?.id !== newLeader.id || oldLeader?.term !== newLeader.term)) {
+    changes.push({ kind: 'leader', text: `${newLeader.name} is the leader in term ${newLeader.term}` });
   } else if (newLeader === null && oldLeader !== null) {
     changes.push({ kind: 'lost', text: 'no leader is known' });
   }
@@ -119,7 +151,8 @@ function lastContactMs(/** @type {MemberView} */ { id }, /** @type {ClusterView}
  * @returns {Happening[]}
  */
 export function changesBefore(/** @type {ClusterView} */ view) {
-  return changesBetween(forget(view), view);
+  // The leader may have led for a long time.
+  return changesBetween(forget(view), view).filter(({ kind }) => kind !== 'leader');
 }
 
 /** Describes the leader in an event from before the first view. Returns null if the event names no leader. */

@@ -27,7 +27,7 @@ export class Ring {
     for (const member of view.members) {
       const drawn = this.#drawn.get(member.id ?? member.name);
       if (drawn === undefined) continue;
-      const role = roleOf(member);
+      const role = roleOf(member, view);
       setClass(drawn.group, `member role-${role}${member.is_self ? ' is-self' : ''}`);
       setText(drawn.role, role);
       setText(drawn.term, member.status?.term === undefined ? '' : `term ${member.status.term}`);
@@ -50,7 +50,8 @@ export class Ring {
       const [x, y] = [radius * 1.3 * Math.cos(angle), radius * Math.sin(angle)];
       const role = svgElement('text', { class: 'role', x, y: y + 13 });
       const term = svgElement('text', { class: 'term', x, y: y + memberRadius + 17 });
-      const name = member.name.length > 11 ? `${member.name.slice(0, 10)}…` : member.name;
+      // Pods differ in the end of their names.
+      const name = member.name.length > 11 ? `${member.name.slice(0, 4)}…${member.name.slice(-6)}` : member.name;
       const group = svgElement(
         'g',
         { class: 'member' },

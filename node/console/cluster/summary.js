@@ -17,7 +17,7 @@ export function summarize(/** @type {import('./members.js').ClusterView} */ view
   const facts = [
     ['cluster', self?.status?.cluster_id ?? placeholder],
     ['leader', leader?.name ?? placeholder],
-    ['term', count(leader?.status?.term ?? self?.status?.term)],
+    ['term', count(leader?.term ?? self?.status?.term)],
     ['revision', count(newest === 0 ? undefined : newest)],
     ['seen by', self?.name ?? ''],
   ];

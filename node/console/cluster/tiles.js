@@ -1,5 +1,7 @@
 /** Shows a few of the serving member's metrics, from `/metrics`. */
+
 import { byId, element } from '../page/dom.js';
+import { redraw } from '../page/redraw.js';
 import { bytes, count } from '../text/numbers.js';
 
 /** Streams, which last as long as their clients want, and the requests of monitoring, including this console's. */
@@ -17,8 +19,9 @@ export class Tiles {
     const now = { atMs: performance.now(), samples: sumByName((await response.text()).replace(notRequests, '')) };
     const tiles = tilesOf(now, this.#before);
     this.#before = now;
-    this.#list.replaceChildren(
-      ...tiles.map(([name, value]) => element('div', {}, element('dt', {}, name), element('dd', {}, value))),
+    redraw(
+      this.#list,
+      tiles.map(([name, value]) => element('div', {}, element('dt', {}, name), element('dd', {}, value))),
     );
   }
 }

@@ -1,12 +1,12 @@
 /**
- * The key editor dialog. A save succeeds only if the key is still at the revision that the dialog displayed. After a
- * concurrent change, it shows the new value next to the user's input and lets the user choose.
- * A save also renames the key if the user has edited its name. The URL names the open key.
+ * The key editor dialog. A save, a rename, a restore and a delete all go through `#carryOut`. They apply to the value
+ * that the dialog shows, so repeating one that has met a conflict meets it again. The URL names the open key.
  */
-
-import { areReadsStale, deleteKey, Refusal, readKey, revokeLease, writeKey } from '../api/keys-api.js';
+import { codeOf, UnknownOutcome } from '../api/call.js';
+import { areReadsStale, readKey } from '../api/keys-api.js';
 import { mayWriteKey, refreshPermissions } from '../api/permissions.js';
-import { reportDeletion, reportLockRelease } from '../keys/delete-notice.js';
+import { session, userName } from '../api/user.js';
+import { reportDeletion, reportRevocation } from '../keys/delete-notice.js';
 import { isLockKey } from '../keys/locks.js';
 import { ignoreRepeats, isAskedTwice } from '../page/confirm-button.js';
 import { byId, messageOf, setText } from '../page/dom.js';
@@ -15,18 +15,31 @@ import { previewOf } from '../text/bytes-text.js';
 import { keyBytes, keyText } from '../text/key-text.js';
 import { bytes as sizeText } from '../text/numbers.js';
 import { decode, outerWhitespace } from '../text/visible-text.js';
+import { applyChange } from './change.js';
+import { ConflictPanel, causeOf } from './conflict.js';
 import { enterEditorEntry, isAtEditorEntry, leaveEditorEntry, waitForTraversal } from './editor-entry.js';
 import { History } from './history.js';
 import { LeaseCountdown } from './lease-countdown.js';
-import { renameKey } from './rename.js';
 import { ValueField } from './value-field.js';
 
 /** @typedef {import('../text/key-text.js').KeyName} KeyName */
 /** @typedef {import('../api/keys-api.js').Value} Value */
-/** @typedef {(isAwaited: () => boolean) => Promise<void>} Change `isAwaited` is false once its dialog has closed */
+/** @typedef {import('./change.js').Change} Change */
+/** @typedef {import('./change.js').Base} Base */
+/**
+ * `unread`: the read of the key failed. `unknown`: a response was lost, and the write is being repeated.
+ * `suspended`: the session has ended, and the hidden dialog keeps the unsaved text for its user's next login.
+ * @typedef {{ name: 'closed' | 'unread' | 'editing' | 'suspended' }
+ *   | { name: 'writing' | 'unknown', change: Change }
+ *   | { name: 'conflict', conflict: import('./change.js').Conflict }} State
+ */
 
-const longestConflict = 20_000;
 const longestWhitespace = 8;
+const wording = {
+  save: { running: 'Saving …', failed: 'Not saved' },
+  restore: { running: 'Restoring …', failed: 'Not restored' },
+  delete: { running: 'Deleting …', failed: 'Not deleted' },
+};
 
 export class Editor {
   #dialog = /** @type {HTMLDialogElement} */ (byId('editor'));
@@ -37,36 +50,36 @@ export class Editor {
   #note = byId('editor-note');
   #save = /** @type {HTMLButtonElement} */ (byId('editor-save'));
   #delete = /** @type {HTMLButtonElement} */ (byId('editor-delete'));
-  #close = byId('editor-close');
-  #edit = byId('editor-edit');
+  #close = /** @type {HTMLButtonElement} */ (byId('editor-close'));
+  #edit = /** @type {HTMLButtonElement} */ (byId('editor-edit'));
   #download = /** @type {HTMLAnchorElement} */ (byId('editor-download'));
-  #conflict = byId('conflict');
-  #history = new History((old) => void this.#carryOut((isAwaited) => this.#putBack(old, isAwaited)));
+  #conflict = new ConflictPanel();
+  #history = new History({ restore: (old) => this.#restore(old), newest: (value) => this.#catchUp(value) });
   #countdown = new LeaseCountdown();
   #listener;
+  /** @type {State} */
+  #state = { name: 'closed' };
   /** The open key, or null for a new key or a closed dialog. @type {KeyName | null} */
   #item = null;
-  /** The last value shown, or null if the key does not exist. @type {Value | null} */
+  /** The value that the user started from, or null if the key did not exist. @type {Value | null} */
   #known = null;
-  /** The change that the open dialog is waiting for. @type {Change | null} */
-  #pendingChange = null;
+  /** The user who opened the dialog. @type {string | null} */
+  #owner = null;
   /** The note about the shown value. It returns when a new value stops looking like JSON. */
   #description = '';
   /** Whether the last input was validated as JSON. */
   #isValidated = false;
 
-  constructor(/** @type {{ changed: () => void, needsLogin: () => void }} */ listener) {
+  /** @param {{ changed: () => void, needsLogin: () => void }} listener */
+  constructor(listener) {
     this.#listener = listener;
     for (const button of [this.#save, this.#delete, this.#close]) ignoreRepeats(button);
-    addEventListener('beforeunload', (event) => {
-      if (this.#dialog.open && this.#isTyped()) event.preventDefault();
-    });
-    byId('editor-form').addEventListener('submit', (event) => {
-      event.preventDefault();
-      if (!this.#value.breaksJson() || isAskedTwice(this.#save, this.#saveLabel('save invalid JSON')))
-        void this.#carryOut((isAwaited) => this.#write(isAwaited));
-      else this.#showMessage('Not saved: the value is not valid JSON.', 'bad');
-    });
+    this.#listenToFields();
+    this.#listenToButtons();
+    this.#listenToPage();
+  }
+
+  #listenToFields() {
     byId('editor-form').addEventListener('keydown', (event) => {
       if (event.key !== 'Enter' || event.isComposing) return;
       if (event.ctrlKey || event.metaKey) {
@@ -77,59 +90,92 @@ export class Editor {
         this.#value.area.focus();
       }
     });
+    this.#value.area.addEventListener('input', () => this.#followValue());
+    this.#key.addEventListener('input', () => {
+      // A conflict was about a change with the previous name.
+      if (this.#state.name === 'conflict') this.#showMessage(this.#description);
+      this.#enter({ name: 'editing' });
+    });
+  }
+
+  #listenToButtons() {
+    byId('editor-form').addEventListener('submit', (event) => {
+      event.preventDefault();
+      this.#submit(this.#save, this.#base());
+    });
+    this.#delete.addEventListener('click', () => {
+      const isLock = this.#isLock();
+      if (isAskedTwice(this.#delete, isLock ? 'revoke the lease' : 'confirm delete')) {
+        void this.#carryOut({ kind: 'delete', key: this.#openKey(), base: this.#base() });
+      } else if (isLock) {
+        const effect = 'deletes all of its keys. Its owner loses the lock, or its place in the queue';
+        this.#showMessage(`This key looks like a lock's. Revoking lease ${this.#known?.lease} ${effect}.`, 'bad');
+      }
+    });
+    this.#conflict.overrideButton.addEventListener('click', () => {
+      if (this.#state.name !== 'conflict') return;
+      const { change, base } = this.#state.conflict;
+      if (change.kind === 'save') this.#submit(this.#conflict.overrideButton, base);
+      else void this.#carryOut({ ...change, base });
+    });
+    this.#conflict.abandonButton.addEventListener('click', () => {
+      if (this.#state.name !== 'conflict') return;
+      if (this.#value.isEdited() && !isAskedTwice(this.#conflict.abandonButton, 'discard my value')) return;
+      this.#history.of(this.#item);
+      this.#show(this.#state.conflict.base.value);
+      this.#value.area.focus();
+    });
+    // The browser reads the link after the event, also for the context menu's "Save link as".
+    for (const type of ['pointerdown', 'click']) this.#download.addEventListener(type, () => this.#prepareDownload());
+    this.#edit.addEventListener('click', () => this.#show(this.#known, true));
+    this.#close.addEventListener('click', () => this.#leave());
+  }
+
+  #listenToPage() {
+    addEventListener('beforeunload', (event) => {
+      if (this.#isWriting() || this.#isTyped()) event.preventDefault();
+    });
     // A new key has the URL of its list, so Back causes no hashchange event.
     addEventListener('popstate', () => {
       if (this.#dialog.open && this.#item === null) this.followUrl();
     });
-    this.#delete.addEventListener('click', () => {
-      const lease = this.#lockLease();
-      if (isAskedTwice(this.#delete, lease === null ? 'confirm delete' : 'revoke the lease')) {
-        void this.#carryOut((isAwaited) => this.#remove(isAwaited));
-      } else if (lease !== null) {
-        const effect = `Revoking lease ${lease} tells its owner that the lock is lost, and deletes all keys of that lease.`;
-        this.#showMessage(`This key belongs to a lock. ${effect}`, 'bad');
-      }
-    });
-    this.#edit.addEventListener('click', () => this.#show(this.#known, true));
-    this.#close.addEventListener('click', () => this.#leave());
     this.#dialog.addEventListener('cancel', (event) => {
       event.preventDefault();
       this.#leave();
     });
     this.#dialog.addEventListener('close', () => {
       // A browser closes the dialog itself after a repeated Escape.
-      if (!this.#dialog.open && isAtEditorEntry(this.#item)) this.#dismiss();
+      if (this.#dialog.open || this.#state.name === 'closed' || this.#state.name === 'suspended') return;
+      if (this.#isWriting()) this.#dialog.showModal();
+      else this.#dismiss();
     });
-    this.#value.area.addEventListener('input', () => {
-      this.#updateControls();
-      const wasValidated = this.#isValidated;
-      this.#isValidated = this.#value.isValidatedLive();
-      if (!this.#isValidated) {
-        if (wasValidated) this.#showMessage(this.#description);
-      } else if (this.#value.breaksJson()) this.#showMessage('The value is not valid JSON.', 'bad');
-      else this.#showMessage('JSON');
+    session.addEventListener('end', () => {
+      if (!this.#isWriting()) this.#suspend();
     });
-    this.#key.addEventListener('input', () => {
-      // A new key's conflict was with the key of the previous name.
-      if (this.#item === null) {
-        this.#setKnown(null);
-        this.#conflict.hidden = true;
-      }
-      this.#updateControls();
+    session.addEventListener('start', () => {
+      if (this.#state.name !== 'suspended') return;
+      if (this.#owner !== null && this.#owner !== userName()) return this.#hide();
+      this.#history.of(this.#item);
+      this.#countdown.follow(this.#known?.lease ?? null);
+      enterEditorEntry(this.#item);
+      this.#open();
+      this.#enter({ name: 'editing' });
     });
-    byId('conflict-take').addEventListener('click', () => this.#show(this.#known));
   }
 
-  async create(/** @type {string} */ prefix) {
+  /** @param {string} prefix */
+  async create(prefix) {
     await waitForTraversal();
+    if (this.#state.name === 'suspended') return;
     enterEditorEntry(null);
     this.#key.value = prefix;
     this.#show(null);
-    this.#dialog.showModal();
+    this.#open();
     this.#key.focus();
   }
 
-  async open(/** @type {KeyName} */ item) {
+  /** @param {KeyName} item */
+  async open(item) {
     await waitForTraversal();
     enterEditorEntry(item);
     this.followUrl();
@@ -137,8 +183,8 @@ export class Editor {
 
   /** Opens the key that the URL names, or closes the one that it no longer names. */
   followUrl() {
-    if (this.#dialog.open && isAtEditorEntry(this.#item)) return;
-    if (this.#dialog.open && this.#isTyped() && !confirm('Discard your unsaved changes?'))
+    if (this.#state.name === 'suspended' || (this.#dialog.open && isAtEditorEntry(this.#item))) return;
+    if (this.#isWriting() || (this.#isTyped() && !confirm('Discard your unsaved changes?')))
       return enterEditorEntry(this.#item);
     this.#hide();
     const item = openKeyOf(location.hash);
@@ -147,62 +193,104 @@ export class Editor {
     void this.#load(item);
   }
 
-  async #load(/** @type {KeyName} */ item) {
+  /** @param {KeyName} item */
+  async #load(item) {
     const [read] = await Promise.allSettled([readKey(item)]);
     await refreshPermissions();
-    if (!isAtEditorEntry(item) || this.#dialog.open) return;
+    if (!isAtEditorEntry(item) || this.#state.name !== 'closed') return;
     // The dialog would cover the login form. The key list calls `followUrl` again after the login.
-    if (read.status === 'rejected' && read.reason.code === 'unauthenticated') return this.#listener.needsLogin();
-    this.#item = item;
-    this.#key.value = editableName(item);
-    this.#dialog.showModal();
+    if (read.status === 'rejected' && codeOf(read.reason) === 'unauthenticated') return this.#listener.needsLogin();
+    this.#setItem(item);
+    this.#open();
     this.#show(read.status === 'fulfilled' ? read.value : null);
     this.#value.area.focus();
-    if (read.status === 'rejected') this.#showMessage(messageOf(read.reason), 'bad');
-    else if (read.value === null) this.#history.expand();
+    if (read.status === 'rejected') {
+      this.#enter({ name: 'unread' });
+      this.#showMessage(`Cannot read the key: ${messageOf(read.reason)}. Close it, and open it again.`, 'bad');
+    } else if (read.value === null) this.#history.expand();
   }
 
-  /** Fills the dialog with the key's value. An edited name stays. */
-  #show(/** @type {Value | null} */ known, editsLarge = false) {
-    const bytes = known?.bytes ?? new Uint8Array();
-    const notes = this.#value.show(bytes, editsLarge);
+  #open() {
+    this.#owner = userName();
+    this.#dialog.showModal();
+  }
+
+  /** @param {KeyName | null} item */
+  #setItem(item) {
+    this.#item = item;
+    this.#key.value = item === null ? '' : editableName(item);
+    setText(this.#title, item === null ? 'New key' : keyText(item));
+    this.#history.of(item);
+  }
+
+  /** Fills the dialog with the key's value. An edited name stays. @param {Value | null} known */
+  #show(known, editsLarge = false) {
+    const notes = this.#value.show(known?.bytes ?? new Uint8Array(), editsLarge);
     if (areReadsStale()) notes.unshift('may be stale');
-    this.#setKnown(known);
-    this.#edit.hidden = this.#value.kind !== 'large';
-    URL.revokeObjectURL(this.#download.href);
-    this.#download.href = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
-    this.#download.download = this.#item?.key?.split('/').at(-1) || 'value';
-    this.#download.hidden = known === null;
-    setText(this.#title, this.#item === null ? 'New key' : keyText(this.#item));
-    this.#conflict.hidden = true;
-    this.#updateControls();
-    this.#history.of(this.#item, known);
-    this.#description = describe(known, this.#item === null, notes);
+    this.#setKnown(known, notes);
+    this.#enter({ name: 'editing' });
     this.#showMessage(this.#description);
     this.#value.placeCaret();
   }
 
-  #setKnown(/** @type {Value | null} */ known) {
+  /** @param {Value | null} known @param {string[]} notes */
+  #setKnown(known, notes) {
     this.#known = known;
     this.#countdown.follow(known?.lease ?? null);
+    this.#description = describe(known, this.#item === null, notes);
   }
 
-  /** Derives the controls from the fields and the permissions. This also withdraws a request for confirmation. */
-  #updateControls() {
+  /**
+   * Shows a newer value that the history has found, unless the user has begun to change the old one.
+   * @param {Value | null} newest
+   */
+  #catchUp(newest) {
+    if (this.#state.name === 'editing' && !this.#isTyped() && newest?.revision !== this.#known?.revision)
+      this.#show(newest);
+  }
+
+  #followValue() {
+    const state = this.#state;
+    if (this.#isWriting()) return;
+    // The user may be merging the two values.
+    if (state.name === 'conflict' && state.conflict.change.kind === 'save') {
+      const change = { ...state.conflict.change, bytes: this.#value.bytes() };
+      this.#enter({ name: 'conflict', conflict: { ...state.conflict, change } });
+    } else this.#enter({ name: 'editing' });
+    const wasValidated = this.#isValidated;
+    this.#isValidated = this.#value.isValidatedLive();
+    if (!this.#isValidated) {
+      if (wasValidated) this.#showMessage(this.#description);
+    } else if (this.#value.breaksJson()) this.#showMessage('The value is not valid JSON.', 'bad');
+    else this.#showMessage('JSON');
+  }
+
+  /**
+   * Derives the controls from the state, the fields and the permissions, which withdraws any request for confirmation.
+   * @param {State} state
+   */
+  #enter(state) {
+    this.#state = state;
+    const conflict = state.name === 'conflict' ? state.conflict : null;
+    const isEditing = state.name === 'editing';
+    const isOpenToInput = isEditing || conflict !== null;
+    const isSaving = 'change' in state && state.change.kind === 'save';
     const isRenaming = this.#isRenaming();
-    const isLock = this.#item !== null && this.#lockLease() !== null;
+    const isLock = this.#item !== null && this.#isLock();
     const denied = [this.#openKey(), this.#targetKey()].find((key) => key.key !== '' && !mayWriteKey(key));
     const isReadOnly = denied === this.#item;
     const isPreview = this.#value.kind !== 'text';
-    this.#key.readOnly = isReadOnly || (isLock && !isRenaming);
+    this.#key.readOnly = !isOpenToInput || isReadOnly || (isLock && !isRenaming);
     this.#key.placeholder = this.#item !== null && !isRenaming ? 'unchanged; type to rename' : '';
-    this.#value.area.readOnly = isReadOnly || isPreview;
-    this.#save.disabled = denied !== undefined || (isPreview && !isRenaming);
+    this.#value.area.readOnly = !(isOpenToInput || isSaving) || isReadOnly || isPreview;
+    this.#save.disabled = !isEditing || denied !== undefined || (isPreview && !isRenaming);
     // With two names on screen, it would be unclear which key is deleted.
-    this.#delete.disabled = denied !== undefined || isRenaming;
+    this.#delete.disabled = !isEditing || denied !== undefined || isRenaming;
     this.#delete.hidden = this.#known === null;
-    const resolution = this.#known === null ? 'create with my value' : 'overwrite with my value';
-    setText(this.#save, this.#saveLabel(this.#conflict.hidden ? 'save' : resolution));
+    this.#edit.disabled = !isEditing;
+    this.#edit.hidden = this.#value.kind !== 'large';
+    this.#close.disabled = this.#isWriting();
+    setText(this.#save, isRenaming && this.#known !== null ? 'save and rename' : 'save');
     setText(this.#delete, 'delete');
     setText(this.#edit, isReadOnly ? 'show the whole value' : 'edit the whole value');
     setText(this.#close, 'close');
@@ -213,93 +301,102 @@ export class Editor {
     if (denied !== undefined) hints.push(`You have no write permission for ${keyText(denied)}.`);
     else if (isLock) hints.push("A lock's key cannot be renamed.");
     setText(this.#hints, hints.join(' '));
+    this.#download.hidden = this.#stored() === null;
+    this.#conflict.draw(conflict);
   }
 
-  #saveLabel(/** @type {string} */ action) {
-    return this.#isRenaming() && this.#known !== null ? `${action} and rename` : action;
+  /** The newest value that the dialog knows. */
+  #stored() {
+    return this.#state.name === 'conflict' ? this.#state.conflict.base.value : this.#known;
   }
 
-  async #write(/** @type {() => boolean} */ isAwaited) {
-    const [target, bytes] = [this.#targetKey(), this.#value.bytes()];
-    if (target.key === '') throw new Error('Not saved: enter a name.');
-    if (this.#isRenaming()) await renameKey(this.#openKey(), this.#known, target, bytes);
-    else await writeKey(target, bytes, this.#known?.revision ?? null, this.#known?.lease ?? null);
-    if (isAwaited()) this.#dismiss();
-    this.#listener.changed();
+  #prepareDownload() {
+    URL.revokeObjectURL(this.#download.href);
+    const blob = new Blob([this.#stored()?.bytes ?? ''], { type: 'application/octet-stream' });
+    this.#download.href = URL.createObjectURL(blob);
+    this.#download.download = this.#openKey().key?.split('/').at(-1) || 'value';
   }
 
-  async #remove(/** @type {() => boolean} */ isAwaited) {
-    const key = this.#openKey();
-    const lease = this.#lockLease();
-    if (this.#known === null) return;
-    const response = await (lease === null ? deleteKey(key, this.#known.revision) : revokeLease(lease));
-    if (isAwaited()) this.#dismiss();
-    this.#listener.changed();
-    if (response) reportDeletion({ target: key, ...response }, this.#listener.changed);
-    else reportLockRelease(key);
+  /** @param {Element} button asks for the confirmation of invalid JSON @param {Base} base */
+  #submit(button, base) {
+    if (this.#targetKey().key === '') return this.#showMessage('Not saved: enter a name.', 'bad');
+    const newName = this.#isRenaming() ? this.#targetKey() : null;
+    if (this.#value.breaksJson() && !isAskedTwice(button, `save invalid JSON${newName === null ? '' : ' and rename'}`))
+      return this.#showMessage('Not saved: the value is not valid JSON.', 'bad');
+    void this.#carryOut({ kind: 'save', key: this.#openKey(), base, bytes: this.#value.bytes(), newName });
   }
 
-  /** The lease of a lock's key. etcd's clients watch only that lease, and would keep acting if just the key were gone. */
-  #lockLease() {
-    const lease = this.#known?.lease ?? null;
-    return isLockKey(this.#openKey(), lease) ? lease : null;
-  }
-
-  async #putBack(/** @type {Value} */ old, /** @type {() => boolean} */ isAwaited) {
-    if (this.#isTyped()) throw new Error('save or discard your changes first');
-    const key = this.#openKey();
+  /** @param {Value} old */
+  #restore({ bytes, revision, lease }) {
+    if (this.#isWriting()) return;
+    if (this.#isTyped()) return this.#showOutcome('Not restored: save or discard your changes first.', 'bad');
     // A deleted key gets its lease back. Without it, the key of a lock would block that lock forever.
-    const { lease } = this.#known ?? old;
-    await writeKey(key, old.bytes, this.#known?.revision ?? null, lease).catch((error) => {
-      if (!(error instanceof Refusal && error.code === 'lease_not_found')) throw error;
-      throw new Error(
-        `Not restored: lease ${lease} has ended. To create a permanent key, enter the value and save it.`,
-      );
-    });
-    this.#listener.changed();
-    const restored = await readKey(key);
-    if (!isAwaited()) return;
-    this.#show(restored);
-    this.#showMessage(`restored the value of revision ${old.revision}`, 'good');
+    const base = this.#known === null ? { value: null, lease } : this.#base();
+    void this.#carryOut({ kind: 'restore', key: this.#openKey(), base, bytes, revision });
   }
 
-  async #carryOut(/** @type {Change} */ change) {
-    // A second change would conflict with the first.
-    if (this.#pendingChange !== null) return this.#showMessage('Waiting for the previous change …');
-    const name = keyText(this.#openKey());
-    this.#pendingChange = change;
-    const isAwaited = () => this.#pendingChange === change;
-    this.#updateControls();
+  /** Nothing closes the dialog or changes its key until this ends. @param {Change} change */
+  async #carryOut(change) {
+    const { running, failed } = wording[change.kind];
+    const sentText = this.#value.area.value;
+    // The pressed button is about to be disabled or hidden, which would leave the keyboard without a target.
+    this.#value.area.focus({ preventScroll: true });
+    this.#enter({ name: 'writing', change });
+    this.#showOutcome(running);
+    let isLoginNeeded = false;
     try {
-      await change(isAwaited);
+      const outcome = await applyChange(change, () => {
+        this.#enter({ name: 'unknown', change });
+        this.#showMessage(
+          `${running} The cluster has not confirmed the change yet. Retrying, which applies it only once.`,
+        );
+      });
+      if (outcome.kind === 'conflict') this.#showConflict(outcome.conflict);
+      else this.#finish(change, outcome, sentText);
     } catch (error) {
-      // The user has closed the dialog, which may now show another key.
-      if (!isAwaited()) return alert(`Your change to ${name} failed: ${messageOf(error)}`);
-      const isOvertaken = error instanceof Refusal && error.code === 'precondition_failed';
-      await (isOvertaken ? this.#showConflict(isAwaited) : Promise.reject(error)).catch((problem) =>
-        this.#showMessage(messageOf(problem), 'bad'),
-      );
-    } finally {
-      if (isAwaited()) this.#pendingChange = null;
+      this.#enter({ name: 'editing' });
+      this.#showOutcome(error instanceof UnknownOutcome ? error.message : `${failed}: ${messageOf(error)}`, 'bad');
+      isLoginNeeded = codeOf(error) === 'unauthenticated';
     }
+    if (isLoginNeeded) this.#listener.needsLogin();
+    if (isLoginNeeded || this.#owner !== userName()) this.#suspend();
   }
 
-  /** Shows the current value next to the user's input. Saving again overwrites that value. */
-  async #showConflict(/** @type {() => boolean} */ isAwaited) {
-    const key = this.#openKey();
-    const present = await readKey(key);
-    if (!isAwaited() || this.#openKey().key !== key.key) return;
-    this.#setKnown(present);
-    this.#showMessage('Not saved: the key has changed.', 'bad');
-    const happened =
-      present === null
-        ? 'This key no longer exists.'
-        : `The key now has this value, from revision ${present.revision}:`;
-    setText(byId('conflict-title'), happened);
-    setText(byId('conflict-value'), present === null ? '' : previewOf(present.bytes, longestConflict));
-    byId('conflict-take').hidden = present === null;
-    this.#conflict.hidden = false;
-    this.#updateControls();
+  /** @param {import('./change.js').Conflict} conflict */
+  #showConflict(conflict) {
+    const { change } = conflict;
+    const typed = change.kind === 'save' ? { ...change, bytes: this.#value.bytes() } : change;
+    this.#enter({ name: 'conflict', conflict: { ...conflict, change: typed } });
+    this.#showMessage(`${wording[change.kind].failed}: ${causeOf(conflict)}.`, 'bad');
+    this.#conflict.reveal(change.kind !== 'save');
+  }
+
+  /**
+   * @param {Change} change
+   * @param {Exclude<import('./change.js').Outcome, { kind: 'conflict' }>} outcome
+   * @param {string} sentText
+   */
+  #finish(change, outcome, sentText) {
+    if (outcome.kind === 'written' && change.kind === 'restore') {
+      this.#history.of(this.#item);
+      this.#show(outcome.value);
+      this.#showOutcome(`restored the value of revision ${change.revision}`, 'good');
+    } else if (outcome.kind === 'written' && this.#value.area.value !== sentText) {
+      this.#setItem(this.#targetKey());
+      enterEditorEntry(this.#item);
+      this.#value.markSaved(outcome.value.bytes, sentText);
+      this.#setKnown(outcome.value, []);
+      this.#enter({ name: 'editing' });
+      this.#showMessage(`Saved as revision ${outcome.value.revision}. The text that you typed since is not saved yet.`);
+    } else this.#dismiss();
+    this.#listener.changed();
+    if (outcome.kind === 'deleted') reportDeletion({ target: change.key, ...outcome }, this.#listener.changed);
+    if (outcome.kind === 'revoked') reportRevocation(change.key, outcome.lease);
+  }
+
+  /** @returns {Base} */
+  #base() {
+    return { value: this.#known, lease: this.#known?.lease ?? null };
   }
 
   #openKey() {
@@ -311,6 +408,10 @@ export class Editor {
     return this.#isRenaming() ? { key: this.#key.value } : this.#openKey();
   }
 
+  #isLock() {
+    return isLockKey(this.#openKey(), this.#known?.lease);
+  }
+
   #isRenaming() {
     return this.#item !== null && this.#key.value !== editableName(this.#item);
   }
@@ -319,7 +420,12 @@ export class Editor {
     return this.#value.isEdited() || this.#isRenaming();
   }
 
+  #isWriting() {
+    return 'change' in this.#state;
+  }
+
   #leave() {
+    if (this.#isWriting()) return;
     if (!this.#isTyped() || isAskedTwice(this.#close, 'discard changes')) this.#dismiss();
   }
 
@@ -328,14 +434,32 @@ export class Editor {
     leaveEditorEntry();
   }
 
-  #hide() {
-    this.#pendingChange = null;
-    this.#item = null;
+  /** Uncovers the login form. Without unsaved text, the URL is enough to open the key again. */
+  #suspend() {
+    if (!this.#isTyped()) return this.#hide();
+    this.#history.of(null);
     this.#countdown.follow(null);
+    this.#enter({ name: 'suspended' });
     this.#dialog.close();
   }
 
-  #showMessage(/** @type {string} */ text, kind = '') {
+  /** Closes the dialog, and forgets its key and value. */
+  #hide() {
+    this.#setItem(null);
+    this.#value.show(new Uint8Array(), false);
+    this.#setKnown(null, []);
+    this.#enter({ name: 'closed' });
+    this.#dialog.close();
+  }
+
+  /** A change can start far below the note, in the history. @param {string} text */
+  #showOutcome(text, kind = '') {
+    this.#showMessage(text, kind);
+    this.#note.scrollIntoView({ block: 'nearest' });
+  }
+
+  /** @param {string} text */
+  #showMessage(text, kind = '') {
     setText(this.#note, text);
     this.#note.className = kind;
   }

@@ -2,13 +2,11 @@
 
 import { readHistory } from '../api/keys-api.js';
 import { mayWriteKey } from '../api/permissions.js';
-import { clockOf } from '../keys/revision-times.js';
 import { button, byId, element, messageOf, setText } from '../page/dom.js';
 import { fromBase64, previewOf } from '../text/bytes-text.js';
-import { diffLines } from '../text/diff.js';
-import { layOut } from '../text/json-layout.js';
-import { bytes as sizeText } from '../text/numbers.js';
-import { decode, exactText, markOuterWhitespace, outerWhitespace } from '../text/visible-text.js';
+import { clockOf, bytes as sizeText } from '../text/numbers.js';
+import { exactText, markOuterWhitespace } from '../text/visible-text.js';
+import { drawDifference } from './difference.js';
 
 /** @typedef {import('../api/keys-api.js').Value} Value */
 /** @typedef {import('../../../client/api/keys.ts').ApiKeyChange} Change */
@@ -22,55 +20,72 @@ export class History {
   #note = byId('history-note');
   #older = byId('history-older');
   #difference = byId('difference');
-  #putBack;
+  #listener;
   /** @type {import('../text/key-text.js').KeyName | null} */
   #item = null;
-  /** The current value. @type {Value | null} */
+  /** The current value, according to the history's first page. @type {Value | null} */
   #present = null;
   /** The values to compare, in the order of selection. @type {Map<HTMLInputElement, Value>} */
   #selected = new Map();
   /** @type {string | undefined} */
   #cursor;
+  /** The read that may still add rows. @type {object | null} */
+  #reading = null;
 
-  constructor(/** @type {(old: Value) => void} */ putBack) {
-    this.#putBack = putBack;
+  /** @param {{ restore: (old: Value) => void, newest: (value: Value | null) => void }} listener */
+  constructor(listener) {
+    this.#listener = listener;
     this.#details.addEventListener('toggle', () => {
-      if (this.#details.open && this.#rows.childElementCount === 0) void this.#read();
+      this.#clear();
+      if (this.#details.open) void this.#read();
     });
     this.#older.addEventListener('click', () => void this.#read());
   }
 
-  /** @param {import('../text/key-text.js').KeyName | null} item @param {Value | null} present its current value */
-  of(item, present) {
+  /** @param {import('../text/key-text.js').KeyName | null} item */
+  of(item) {
     this.#item = item;
-    this.#present = present;
-    this.#selected.clear();
-    this.#difference.hidden = true;
-    this.#cursor = undefined;
     this.#details.open = false;
     this.#details.hidden = item === null;
-    this.#rows.replaceChildren();
-    setText(this.#note, '');
+    this.#clear();
   }
 
   expand() {
     this.#details.open = true;
   }
 
+  #clear() {
+    this.#reading = null;
+    this.#present = null;
+    this.#cursor = undefined;
+    this.#selected.clear();
+    this.#difference.hidden = true;
+    this.#older.hidden = true;
+    for (const part of [this.#difference, this.#rows, this.#note]) part.replaceChildren();
+  }
+
   async #read() {
     const item = this.#item;
     if (item === null) return;
+    const reading = {};
+    this.#reading = reading;
     this.#older.hidden = true;
+    setText(this.#note, 'loading …');
     try {
       const { changes, cursor } = await readHistory(item, changesAtOnce, this.#cursor);
-      if (item !== this.#item) return;
+      if (reading !== this.#reading) return;
+      if (this.#cursor === undefined) {
+        this.#present = changes[0]?.type === 'put' ? valueIn(changes[0].item) : null;
+        this.#listener.newest(this.#present);
+      }
       this.#rows.append(...changes.map((change) => this.#row(change, mayWriteKey(item))));
       this.#cursor = cursor;
-      this.#older.hidden = cursor === undefined;
-      if (cursor === undefined) setText(this.#note, beginningOf(changes.at(-1)));
+      setText(this.#note, cursor === undefined ? beginningOf(changes.at(-1)) : '');
     } catch (error) {
-      if (item === this.#item) setText(this.#note, messageOf(error));
+      if (reading !== this.#reading) return;
+      setText(this.#note, messageOf(error));
     }
+    this.#older.hidden = this.#cursor === undefined;
   }
 
   #row(/** @type {Change} */ change, /** @type {boolean} */ mayRestore) {
@@ -92,7 +107,7 @@ export class History {
       actions.append(expand);
     }
     if (old.revision !== this.#present?.revision)
-      actions.append(button('restore', () => this.#putBack(old), mayRestore ? {} : { disabled: '' }));
+      actions.append(button('restore', () => this.#listener.restore(old), mayRestore ? {} : { disabled: '' }));
     return element('li', {}, note, value, actions);
   }
 
@@ -104,35 +119,17 @@ export class History {
     const [first, second = this.#present] = this.#selected.values();
     this.#difference.hidden = first === undefined || second === null || first.revision === second.revision;
     if (first === undefined || second === null) return;
-    this.#difference.replaceChildren(...drawDifference(first, second));
+    const [older, newer] = first.revision < second.revision ? [first, second] : [second, first];
+    const title = `revision ${older.revision} → ${newer.revision}`;
+    this.#difference.replaceChildren(...drawDifference(title, older.bytes, newer.bytes));
     this.#difference.scrollIntoView({ block: 'nearest' });
   }
 }
 
-function drawDifference(/** @type {Value} */ one, /** @type {Value} */ other) {
-  const [older, newer] = one.revision < other.revision ? [one, other] : [other, one];
-  const [before, after] = [exactText(older.bytes), exactText(newer.bytes)];
-  // Single-line JSON is compared property by property, unless that would hide a difference in layout.
-  const laidOut = (/** @type {Value} */ { bytes }) => exactText(layOut(decode(bytes) ?? '')?.text ?? bytes);
-  const [laidOutBefore, laidOutAfter] = [laidOut(older), laidOut(newer)];
-  const lines = laidOutBefore === laidOutAfter ? diffValues(before, after) : diffValues(laidOutBefore, laidOutAfter);
-  const title = `revision ${older.revision} → ${newer.revision}${before === after ? ': no difference' : ''}`;
-  const drawn = element('pre');
-  for (const line of lines) drawn.append(element({ '-': 'del', '+': 'ins' }[line[0] ?? ''] ?? 'div', {}, line));
-  return [element('div', { class: 'note' }, title), drawn];
-}
-
-/** Marks the outer whitespace only if it differs. Otherwise, appending a line would also change the previous one. */
-function diffValues(/** @type {string} */ before, /** @type {string} */ after) {
-  const [old, now] = [outerWhitespace(before), outerWhitespace(after)];
-  if (old.leading === now.leading && old.trailing === now.trailing) return diffLines(before, after);
-  return diffLines(markOuterWhitespace(before), markOuterWhitespace(after));
-}
-
 /** @returns {Value} */
-function valueIn(/** @type {Change['item']} */ { value, value_base64, mod_revision, version, lease }) {
+function valueIn(/** @type {Change['item']} */ { value, value_base64, mod_revision, lease }) {
   const bytes = value_base64 === undefined ? new TextEncoder().encode(value) : fromBase64(value_base64);
-  return { bytes, revision: mod_revision, version, lease: lease ?? null };
+  return { bytes, revision: mod_revision, lease: lease ?? null };
 }
 
 /** Describes the time and author of a change, if known. */

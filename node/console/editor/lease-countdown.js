@@ -1,6 +1,7 @@
 /** Shows when the open key's lease expires. It polls the member, because the lease's owner can renew it at any time. */
 
-import { Refusal, readLease } from '../api/keys-api.js';
+import { codeOf } from '../api/call.js';
+import { readLease } from '../api/keys-api.js';
 import { byId, messageOf, setText } from '../page/dom.js';
 import { preciseDuration } from '../text/numbers.js';
 
@@ -28,7 +29,7 @@ export class LeaseCountdown {
         const { remaining_seconds } = await readLease(lease, signal);
         show(`, which expires in ${preciseDuration(remaining_seconds)} unless it is renewed`);
       } catch (error) {
-        const code = error instanceof Refusal ? error.code : undefined;
+        const code = codeOf(error);
         if (code === 'lease_not_found') return show(', which has ended');
         show(`, whose expiry is unknown: ${messageOf(error)}`);
         // Each further poll would be another failed login.

@@ -63,6 +63,12 @@ export class ValueField {
     area.scrollTo(0, 0);
   }
 
+  /** Makes a saved value the base of further edits. @param {Uint8Array<ArrayBuffer>} bytes @param {string} text */
+  markSaved(bytes, text) {
+    this.#shownBytes = bytes;
+    this.#shownText = text;
+  }
+
   isEdited() {
     return this.area.value !== this.#shownText;
   }

@@ -6,7 +6,7 @@ import { keyText } from '../text/key-text.js';
 export function drawBreadcrumbs(/** @type {string} */ current) {
   const draw = (/** @type {string} */ prefix, /** @type {string} */ name) => {
     const href = hashOf({ prefix });
-    const attributes = { href, 'data-focus': href, 'aria-current': String(prefix === current) };
+    const attributes = { href, 'aria-current': String(prefix === current) };
     return element('li', {}, element('a', attributes, name));
   };
   const folders = Array.from(current.matchAll(/[^/]*\/|[^/]+/g), ({ 0: segment, index }) =>

@@ -1,7 +1,8 @@
 /** The line at the bottom of the window that reports the last delete, and offers to undo it. */
 
-import { Refusal } from '../api/keys-api.js';
-import { userName } from '../api/user.js';
+import { codeOf } from '../api/call.js';
+import { deletePrefix } from '../api/keys-api.js';
+import { session, userName } from '../api/user.js';
 import { button, byId, element, messageOf, setText } from '../page/dom.js';
 import { keyText } from '../text/key-text.js';
 import { count, keysText } from '../text/numbers.js';
@@ -9,6 +10,33 @@ import { rewindCommand } from './rewind-command.js';
 import { maxUndoKeys, Undo } from './undo.js';
 
 /** @typedef {import('./undo.js').Deletion} Deletion */
+
+const retrying = 'The cluster has not confirmed the change yet. Retrying, which applies it only once.';
+
+// The line names keys, and its Undo would run as the next user.
+session.addEventListener('end', () => byId('notices').replaceChildren());
+
+/** @param {string} prefix @param {() => void} changed called after the delete, and after an undo */
+export async function deleteFolder(prefix, changed) {
+  const running = `Deleting the keys under ${keyText({ key: prefix })} …`;
+  // The previous line stays until this delete has succeeded.
+  const message = addNotice(running);
+  message.className = 'is-running';
+  try {
+    const response = await whileStaying(deletePrefix(prefix, () => setText(message, `${running} ${retrying}`)));
+    changed();
+    if (message.isConnected) reportDeletion({ target: { prefix }, ...response }, changed);
+  } finally {
+    message.parentElement?.remove();
+  }
+}
+
+/** Asks for confirmation if the user leaves the page during a write. @template T @param {Promise<T>} write */
+function whileStaying(write) {
+  const confirmLeaving = (/** @type {Event} */ event) => event.preventDefault();
+  addEventListener('beforeunload', confirmLeaving);
+  return write.finally(() => removeEventListener('beforeunload', confirmLeaving));
+}
 
 /** @param {Deletion} deletion @param {() => void} changed called after an undo */
 export function reportDeletion(deletion, changed) {
@@ -23,8 +51,9 @@ export function reportDeletion(deletion, changed) {
   }
 }
 
-export function reportLockRelease(/** @type {import('../text/key-text.js').KeyName} */ key) {
-  showNotice(`Released the lock key ${keyText(key)}, and revoked its lease.`);
+/** @param {import('../text/key-text.js').KeyName} key @param {string} lease */
+export function reportRevocation(key, lease) {
+  showNotice(`Revoked lease ${lease}, which deleted ${keyText(key)}.`);
 }
 
 /** @param {string} prefix @param {number} revision the revision of the delete */
@@ -33,14 +62,18 @@ function drawRewind(prefix, revision) {
   return element('code', {}, rewindCommand({ prefix, revision: revision - 1, endpoint, user: userName() }));
 }
 
-/** Replaces the previous line, unless its undo is still running. Returns the element with the text. */
-function showNotice(/** @type {string} */ text) {
-  const notices = byId('notices');
-  for (const previous of notices.querySelectorAll('p:not(:has(.is-running))')) previous.remove();
+/** Replaces the previous lines, except those whose write is still running. @param {string} text */
+function showNotice(text) {
+  for (const previous of byId('notices').querySelectorAll('p:not(:has(.is-running))')) previous.remove();
+  return addNotice(text);
+}
+
+/** Returns the element with the text. @param {string} text */
+function addNotice(text) {
   const message = element('output', { tabindex: '-1' }, text);
   const line = element('p', {}, message);
   line.append(button('×', () => line.remove(), { 'aria-label': 'dismiss' }));
-  notices.append(line);
+  byId('notices').append(line);
   // The focused row is gone. From here, Tab reaches Undo, and a held Enter key does not press it.
   message.focus({ preventScroll: true });
   return message;
@@ -52,24 +85,21 @@ async function runUndo(deletion, message, undoButton) {
     setText(message, text);
     message.className = kind;
   };
-  const confirmLeaving = (/** @type {Event} */ event) => event.preventDefault();
-  const undo = new Undo();
-  show(`Restoring ${keysText(deletion.deleted)} …`, 'is-running');
+  const running = `Restoring ${keysText(deletion.deleted)} …`;
+  const undo = new Undo(() => show(`${running} ${retrying}`, 'is-running'));
+  show(running, 'is-running');
   undoButton.hidden = true;
   message.focus({ preventScroll: true });
-  addEventListener('beforeunload', confirmLeaving);
   try {
-    await undo.run(deletion);
+    await whileStaying(undo.run(deletion));
     show(describeCounts(undo.counts));
   } catch (error) {
-    const isCompacted = error instanceof Refusal && error.code === 'compacted';
+    const isCompacted = codeOf(error) === 'compacted';
     const cause = isCompacted
       ? `revision ${count(deletion.revision - 1)} has been compacted, so only a backup has the deleted values`
       : messageOf(error);
-    show(`Undo failed: ${cause}. ${describeCounts(undo.counts)}`, 'bad');
+    show(`Undo failed: ${cause.replace(/\.$/, '')}. ${describeCounts(undo.counts)}`, 'bad');
     undoButton.hidden = isCompacted;
-  } finally {
-    removeEventListener('beforeunload', confirmLeaving);
   }
 }
 

@@ -21,7 +21,7 @@ export function drawGrants(readable, { prefix, contains }, open) {
     const access = element('div', { class: 'note' }, mayWrite(range) ? '(read and write access)' : '(read access)');
     return element(
       'tr',
-      {},
+      { 'data-key': `grant ${keyText({ key_base64: btoa(range.from) })}` },
       element('td', { class: 'key' }, drawName(range, contains, open)),
       element('td', { class: 'value', colspan: '2' }, access),
     );

@@ -1,20 +1,25 @@
 /** The key list, with directories, search, pagination and live updates. */
 
-import { deletePrefix, Refusal, readRange } from '../api/keys-api.js';
+import { Refusal } from '../api/call.js';
+import { readRange } from '../api/keys-api.js';
 import { isReadOnlyUser, mayWrite, rangeOfPrefix, readableRanges, refreshPermissions } from '../api/permissions.js';
+import { session } from '../api/user.js';
 import { Editor } from '../editor/editor.js';
-import { LogIn } from '../login/login.js';
-import { byId, messageOf, redraw, setText } from '../page/dom.js';
-import { clusterHash, hashOf, loadHash, placeOf } from '../page/location.js';
+import { byId, messageOf, setText } from '../page/dom.js';
+import { hashOf, isKeysTab, placeOf } from '../page/location.js';
+import { redraw } from '../page/redraw.js';
 import { keyText } from '../text/key-text.js';
 import { count, keysText } from '../text/numbers.js';
 import { drawBreadcrumbs } from './breadcrumbs.js';
-import { reportDeletion } from './delete-notice.js';
+import { deleteFolder } from './delete-notice.js';
 import { drawGrants } from './grants.js';
 import { drawFolder, drawKey } from './key-row.js';
 import { listFolder, searchKeys } from './listing.js';
-import { lineOf } from './locks.js';
+import { readLockStates } from './lock-states.js';
 import { ScrollPositions } from './scroll-positions.js';
+import { maxUndoKeys } from './undo.js';
+
+/** @typedef {(import('./lock-states.js').LockState | null)[]} Locks one element for each row */
 
 /** Limits live updates: reloading the list may take at most this fraction of the time, however often keys change. */
 const largestShareOfTime = 1 / 20;
@@ -35,9 +40,8 @@ export class KeyList {
   #deleteFolder = byId('delete-folder');
   #editor = new Editor({
     changed: () => this.reload(),
-    needsLogin: () => this.#logIn.ask(),
+    needsLogin: () => this.#needsLogin(),
   });
-  #logIn = new LogIn(() => this.reload());
   #scrollPositions = new ScrollPositions(byId('keys-panel'));
   #place = placeOf('');
   #left = new AbortController();
@@ -45,11 +49,15 @@ export class KeyList {
   #shown = '';
   /** @type {Map<string, number>} */
   #revisions = new Map();
-
   #storeRevision;
+  #needsLogin;
 
-  /** @param {() => number | undefined} storeRevision the member's current revision, if it is known */
-  constructor(storeRevision) {
+  /**
+   * @param {() => number | undefined} storeRevision the member's current revision, if it is known
+   * @param {() => void} needsLogin
+   */
+  constructor(storeRevision, needsLogin) {
+    this.#needsLogin = needsLogin;
     this.#storeRevision = storeRevision;
     byId('filter').addEventListener('submit', (event) => {
       event.preventDefault();
@@ -67,6 +75,15 @@ export class KeyList {
     });
     this.#deleteFolder.addEventListener('click', () => {
       this.#removeFolder().catch((error) => alert(messageOf(error)));
+    });
+    // Without this, a row that changes twice in a row would flash only once.
+    this.#rows.addEventListener('animationend', ({ target }) => {
+      if (target instanceof Element) target.classList.remove('is-changed');
+    });
+    session.addEventListener('start', () => this.reload());
+    session.addEventListener('end', () => {
+      this.#clear('loading …');
+      this.reload();
     });
     addEventListener('hashchange', () => {
       // Opening or closing a key keeps the rows, the focus and the scroll position.
@@ -102,8 +119,9 @@ export class KeyList {
       try {
         const startMs = performance.now();
         const page = await this.#read(place, signal);
+        const locks = await readLockStates(page, signal);
         if (signal.aborted) return;
-        this.#show(page);
+        this.#show(page, locks);
         if (isFirstRead) void this.#applyPermissions();
         isFirstRead = false;
         pauseMs = Math.max(shortestPauseMs, (performance.now() - startMs) / largestShareOfTime);
@@ -137,10 +155,11 @@ export class KeyList {
     this.#note.className = kind;
   }
 
-  #show(/** @type {import('./listing.js').Page} */ { rows, count: keyCount, revision, next }) {
+  /** @param {import('./listing.js').Page} page @param {Locks} locks */
+  #show({ rows, count: keyCount, revision, next }, locks) {
     const { prefix, contains, from } = this.#place;
     const keys = `${keysText(keyCount)}${from === '' ? '' : ' from this page on'}`;
-    const what = contains === '' ? keys : `${count(rows.length)} found in ${keys}`;
+    const what = contains === '' ? keys : `${next === null ? '' : 'at least '}${count(rows.length)} found in ${keys}`;
     this.#showMessage(`${what}, revision ${count(revision)}`);
     setLink(this.#first, from === '' ? null : hashOf({ prefix, contains }));
     setLink(this.#next, next === null ? null : hashOf({ prefix, contains, from: next }));
@@ -149,28 +168,22 @@ export class KeyList {
     setLink(this.#keyHistory, mayBeDeletedKey ? hashOf(this.#place, { key: prefix }) : null);
     setText(this.#keyHistory, `history of ${keyText({ key: prefix })}`);
     this.#deleteFolder.hidden = !prefix.endsWith('/') || contains !== '' || keyCount === 0;
-    const shown = JSON.stringify(rows);
+    const shown = JSON.stringify([rows, locks]);
     if (shown === this.#shown) return;
     this.#shown = shown;
-    redraw(this.#rows, this.#draw(rows, from === '' && next === null));
+    redraw(this.#rows, this.#draw(rows, locks));
     this.#scrollPositions.restore(hashOf(this.#place));
   }
 
-  /** @param {import('./listing.js').Page['rows']} rows @param {boolean} isWhole whether this is the only page */
-  #draw(rows, isWhole) {
+  /** @param {import('./listing.js').Page['rows']} rows @param {Locks} locks */
+  #draw(rows, locks) {
     const { prefix, contains } = this.#place;
-    const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
-    const parent = contains === '' ? folder : '';
-    const line = isWhole
-      ? lineOf(
-          folder,
-          rows.flatMap((row) => ('folder' in row ? [] : [row])),
-        )
-      : [];
+    const parent = contains === '' ? prefix.slice(0, prefix.lastIndexOf('/') + 1) : '';
     const isFirst = this.#revisions.size === 0;
-    return rows.map((row) => {
-      if ('folder' in row) return drawFolder(row, parent);
-      const drawn = drawKey(row, parent, line, () => void this.#editor.open(row));
+    return rows.map((row, at) => {
+      const lock = locks[at] ?? null;
+      if ('folder' in row) return drawFolder(row, parent, lock);
+      const drawn = drawKey(row, parent, lock, () => void this.#editor.open(row));
       const key = keyText(row);
       drawn.classList.toggle('is-changed', !isFirst && this.#revisions.get(key) !== row.mod_revision);
       this.#revisions.set(key, row.mod_revision);
@@ -182,16 +195,15 @@ export class KeyList {
     const { prefix } = this.#place;
     const { count: keyCount } = await readRange({ prefix, count_only: 'true' }, this.#left.signal);
     const question = `Delete ${keysText(keyCount)} under ${keyText({ key: prefix })}, including all subfolders?`;
-    if (!confirm(`${question}\n\nIf a lock is among them, its holder may not notice that it has lost the lock.`))
-      return;
-    const { deleted, revision } = await deletePrefix(prefix);
-    this.reload();
-    reportDeletion({ target: { prefix }, revision, deleted }, () => this.reload());
+    const warnings = ['If a lock is among them, its holder may not notice that it has lost the lock.'];
+    if (keyCount > maxUndoKeys)
+      warnings.push(`Above ${keysText(maxUndoKeys)}, there is no Undo. Only quorate rewind can restore them.`);
+    if (confirm([question, ...warnings].join('\n\n'))) await deleteFolder(prefix, () => this.reload());
   }
 
   /** Removes everything that describes the previous page. */
   #clear(/** @type {string} */ message, kind = '') {
-    this.#rows.replaceChildren();
+    redraw(this.#rows, []);
     this.#shown = '';
     for (const one of [this.#first, this.#next, this.#keyHistory, this.#deleteFolder]) one.hidden = true;
     this.#showMessage(message, kind);
@@ -200,7 +212,7 @@ export class KeyList {
   async #refuse(/** @type {Refusal} */ { code, message }, /** @type {AbortSignal} */ signal) {
     if (code === 'permission_denied') return this.#showGrants(message, signal);
     this.#clear(code === 'unauthenticated' ? 'authentication is enabled: log in' : message, 'bad');
-    if (code === 'unauthenticated') this.#logIn.ask();
+    if (code === 'unauthenticated') this.#needsLogin();
   }
 
   async #showGrants(/** @type {string} */ denial, /** @type {AbortSignal} */ signal) {
@@ -210,7 +222,7 @@ export class KeyList {
     if (readable === null) return this.#clear(`${denial}. Enter a prefix that this user can read.`, 'bad');
     const { note, rows } = drawGrants(readable, this.#place, (key) => void this.#editor.open(key));
     this.#clear(note);
-    this.#rows.append(...rows);
+    redraw(this.#rows, rows);
     this.#scrollPositions.restore(hashOf(this.#place));
   }
 }
@@ -218,10 +230,6 @@ export class KeyList {
 function setPermitted(/** @type {HTMLElement} */ button, /** @type {boolean} */ isPermitted) {
   button.toggleAttribute('disabled', !isPermitted);
   button.title = isPermitted ? '' : 'You have no write permission';
-}
-
-function isKeysTab() {
-  return location.hash !== clusterHash && location.hash !== loadHash;
 }
 
 function setLink(/** @type {HTMLElement} */ link, /** @type {string | null} */ hash) {

@@ -1,78 +1,85 @@
 /** Renders a row of the key list: a key with its value, or a directory with a summary. */
-
 import { element } from '../page/dom.js';
 import { hashOf } from '../page/location.js';
 import { preview } from '../text/bytes-text.js';
 import { keyText } from '../text/key-text.js';
-import { count, keysText } from '../text/numbers.js';
-import { lineOf } from './locks.js';
-import { sinceCreation } from './revision-times.js';
+import { clockOf, count, keysText } from '../text/numbers.js';
 
 /** @typedef {import('../api/keys-api.js').KeyValue} KeyValue */
+/** @typedef {import('./lock-states.js').LockState} LockState */
 
 const longestName = 1000;
+const lockHint = 'A key that is named after its lease is shown as a lock, even if it is a service registration.';
 
-/** @param {import('./listing.js').Folder} row @param {string} parent the current directory, which the name omits */
-export function drawFolder({ folder, keyCount, items }, parent) {
-  const attributes = { class: 'name', href: hashOf({ prefix: folder }), 'data-focus': folder };
-  const link = element('a', attributes, keyText({ key: folder }, parent).slice(0, longestName));
-  const isWhole = items.length === keyCount;
-  const [holder, ...waiting] = isWhole ? lineOf(folder, items) : [];
-  const keys = keyCount === null ? 'many keys' : keysText(keyCount);
-  const content =
-    holder === undefined
-      ? [element('span', { class: 'note' }, keys)]
-      : [
-          element('span', { class: 'holds' }, 'locked'),
-          ` by ${preview(holder.value, holder.value_base64) || keyText(holder)}`,
-          sinceCreation(holder),
-          waiting.length === 0 ? '' : `, ${count(waiting.length)} waiting`,
-        ];
+/**
+ * @param {import('./listing.js').Folder} row
+ * @param {string} parent the current directory, which the name omits
+ * @param {LockState | null} lock
+ */
+export function drawFolder({ folder, keyCount, items }, parent, lock) {
+  const name = keyText({ key: folder }, parent).slice(0, longestName);
+  const link = element('a', { class: 'name', href: hashOf({ prefix: folder }) }, name);
+  const keys = keyCount === null ? `at least ${keysText(items.length)}` : keysText(keyCount);
+  const content = lock === null ? element('div', {}, element('span', { class: 'note' }, keys)) : drawLock(lock);
   return element(
     'tr',
-    {},
+    { 'data-key': `folder ${keyText({ key: folder })}` },
     element('td', { class: 'key' }, link),
-    element('td', { class: 'value', colspan: '2' }, element('div', {}, ...content)),
+    element('td', { class: 'value', colspan: '2' }, content),
   );
 }
 
-/** @param {KeyValue[]} line the holder and waiters, if the current directory is a lock */
-export function drawKey(
-  /** @type {KeyValue} */ item,
-  /** @type {string} */ parent,
-  line,
-  /** @type {() => void} */ open,
-) {
-  const attributes = { class: 'name', type: 'button', 'data-focus': keyText(item) };
-  const name = element('button', attributes, keyText(item, parent).slice(0, longestName));
+/** @param {KeyValue} item @param {string} parent @param {LockState | null} lock @param {() => void} open */
+export function drawKey(item, parent, lock, open) {
+  const name = element('button', { class: 'name', type: 'button' }, keyText(item, parent).slice(0, longestName));
   const hasValue = item.value !== undefined || item.value_base64 !== undefined;
-  const value = hasValue ? preview(item.value, item.value_base64) : 'too large to display';
-  const position = line.indexOf(item);
+  const value = hasValue ? preview(item.value, item.value_base64) : 'open the key to see its value';
   const state = [];
-  if (position >= 0) {
-    const lockLabel = position === 0 ? 'holds the lock' : `waiting, position ${position} in the queue`;
-    const since = sinceCreation(item);
-    state.push(
-      element(
-        'div',
-        { class: 'lock' },
-        element('span', { class: position === 0 ? 'holds' : 'waits' }, lockLabel),
-        since,
-      ),
-    );
-  } else if (item.lease !== undefined) {
+  if (lock !== null) state.push(drawEntry(lock));
+  else if (item.lease !== undefined)
     state.push(element('span', { class: 'expires', title: `Deleted when lease ${item.lease} ends` }, 'expires'));
-  }
   const row = element(
     'tr',
-    {},
+    { 'data-key': `key ${keyText(item)}` },
     element('td', { class: 'key' }, name),
     element('td', { class: 'value' }, element('div', hasValue ? {} : { class: 'note' }, value), ...state),
     element('td', { class: 'number revision' }, count(item.mod_revision)),
   );
-  row.addEventListener('click', () => {
-    // Do not open the key if the user is selecting text.
-    if (getSelection()?.isCollapsed !== false) open();
+  row.addEventListener('click', ({ target }) => {
+    const selection = getSelection();
+    const isSelecting = selection?.isCollapsed === false && row.contains(selection.anchorNode);
+    if (!isSelecting || target instanceof HTMLButtonElement) open();
   });
   return row;
+}
+
+/** @param {LockState} lock */
+function drawLock({ entry, entryCount, isHolder, blocker, queued }) {
+  const owner = preview(entry.value, entry.value_base64) || keyText(entry);
+  const others = entryCount === 1 ? '' : `, ${count(entryCount - 1)} waiting`;
+  const state = isHolder
+    ? [element('span', { class: 'holds' }, 'locked'), ` by ${owner}`, drawQueued(queued), others]
+    : [element('span', { class: 'waits' }, `${count(entryCount)} waiting`)];
+  return element('div', { title: lockHint }, ...state, describeBlocker(blocker));
+}
+
+/** @param {LockState} lock */
+function drawEntry({ position, isHolder, blocker, queued }) {
+  const waiting = position === 0 ? 'first in the queue' : `waiting, position ${position} in the queue`;
+  const label = element('span', { class: isHolder ? 'holds' : 'waits' }, isHolder ? 'holds the lock' : waiting);
+  const blocked = position === 0 ? describeBlocker(blocker) : '';
+  return element('div', { class: 'lock', title: lockHint }, label, drawQueued(queued), blocked);
+}
+
+/** @param {LockState['queued']} queued */
+function drawQueued(queued) {
+  if (queued === null) return '';
+  const { time, isExact } = queued;
+  const shown = new Date(isExact ? time : Math.ceil(Date.parse(time) / 1000) * 1000);
+  return element('time', { class: 'note', datetime: time }, `, queued ${isExact ? 'at' : 'before'} ${clockOf(shown)}`);
+}
+
+/** @param {KeyValue | null} blocker */
+function describeBlocker(blocker) {
+  return blocker === null ? '' : `; etcd's clients wait for the older key ${keyText(blocker).slice(0, longestName)}`;
 }

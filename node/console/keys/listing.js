@@ -1,7 +1,8 @@
 /** Reads one page of keys: either the keys and directories directly under a prefix, or the results of a search. */
 
 import { readRange, readValues } from '../api/keys-api.js';
-import { keyText, startAfterFolder, startAfterKey } from '../text/key-text.js';
+import { keyBytes, keyText, startAfterFolder, startAfterKey } from '../text/key-text.js';
+import { decode } from '../text/visible-text.js';
 
 /** @typedef {import('../api/keys-api.js').KeyValue} KeyValue */
 /**
@@ -15,7 +16,7 @@ import { keyText, startAfterFolder, startAfterKey } from '../text/key-text.js';
  * @typedef {object} Page
  * @property {(KeyValue | Folder)[]} rows
  * @property {number} count the number of keys from the first row on
- * @property {number} revision the revision of the first read
+ * @property {number} revision the revision at which the keys were listed
  * @property {string | null} next the start of the next page as base64, or null on the last page
  */
 
@@ -37,11 +38,14 @@ export async function listFolder(
   const { count, revision } = response;
   for (let responses = 1; ; responses++) {
     addRows(rows, response.items, prefix, count - response.count);
-    // If a response has fewer items than requested although `more` is set, it hit the server's size limit in bytes.
-    const isFull = rows.length >= pageRows || response.items.length < pageRows || responses === maxRequests;
+    // A short response with `more` hit the server's limit in bytes. That ends the page, unless a folder can be skipped.
+    const isHeavy = response.items.length < pageRows && !('folder' in (rows.at(-1) ?? {}));
+    const isFull = rows.length >= pageRows || isHeavy || responses === maxRequests;
     if (!response.more || isFull) break;
     start = startAfter(rows);
-    response = await readRange({ prefix, from_base64: start, limit: String(pageRows) }, signal);
+    // The folders' counts are differences between responses, so all must describe one revision.
+    const query = { prefix, from_base64: start, limit: String(pageRows), revision: String(revision) };
+    response = await readRange(query, signal);
   }
   countKeys(rows, response.more ? null : count);
   const isCut = response.more || rows.length > pageRows;
@@ -56,15 +60,25 @@ export async function listFolder(
  * @param {string} prefix
  * @param {number} position the position of the first item
  */
-export function addRows(rows, items, prefix, position) {
+function addRows(rows, items, prefix, position) {
   for (const [at, item] of items.entries()) {
-    const slash = item.key?.indexOf('/', prefix.length) ?? -1;
-    const folder = item.key?.slice(0, slash + 1) ?? '';
+    const folder = folderOf(item, prefix);
     const last = rows.at(-1);
-    if (slash < 0) rows.push({ ...item, position: position + at });
+    if (folder === null) rows.push({ ...item, position: position + at });
     else if (last !== undefined && 'folder' in last && last.folder === folder) last.items.push(item);
     else rows.push({ folder, keyCount: null, items: [item], position: position + at });
   }
+}
+
+/**
+ * The directory directly under the prefix that contains the key. A name that is not UTF-8 cannot be a prefix in the
+ * URL, so its keys are listed one by one.
+ * @param {KeyValue} item @param {string} prefix
+ */
+function folderOf(item, prefix) {
+  const bytes = keyBytes(item);
+  const slash = bytes.indexOf(0x2f, keyBytes({ key: prefix }).length);
+  return slash < 0 ? null : decode(bytes.subarray(0, slash + 1));
 }
 
 /** @param {Row[]} rows @param {number | null} end the position after the last row, or null if unknown */
@@ -90,7 +104,7 @@ export async function searchKeys(
   /** @type {AbortSignal} */ signal,
   /** @type {(searched: number, count: number) => void} */ progress,
 ) {
-  const wanted = contains.toLowerCase();
+  const wanted = fold(contains);
   /** @type {KeyValue[]} */
   const found = [];
   let start = from;
@@ -99,14 +113,23 @@ export async function searchKeys(
     const query = { prefix, from_base64: start, keys_only: 'true', limit: String(searchedAtOnce) };
     const { items, more, ...response } = await readRange(query, signal);
     if (start === from) ({ count, revision } = response);
-    const matching = items.filter((item) => (item.key ?? keyText(item)).toLowerCase().includes(wanted));
+    const matching = items.filter((item) => fold(item.key ?? keyText(item)).includes(wanted));
+    const isCut = more || found.length + matching.length > pageRows;
     found.push(...matching.slice(0, pageRows - found.length));
     const last = found.length === pageRows ? found.at(-1) : items.at(-1);
     if (found.length === pageRows || !more || last === undefined) {
-      const next = found.length === pageRows && last !== undefined ? startAfterKey(last) : null;
+      const next = isCut && last !== undefined ? startAfterKey(last) : null;
       return { rows: await readValues(found, signal), count, revision, next };
     }
     start = startAfterKey(last);
     progress(count - response.count + items.length, count);
   }
+}
+
+/**
+ * Ignores case and the composition of accents. Upper case has only one sigma, and İ decomposes to I and a dot.
+ * @param {string} text
+ */
+function fold(text) {
+  return text.toUpperCase().normalize('NFD').replaceAll('I\u0307', 'I');
 }

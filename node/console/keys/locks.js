@@ -1,23 +1,84 @@
-/** Derives a lock's holder and waiters from its keys. */
+/** Reads the queues of locks. Each contender creates a key in the lock's directory, named after its lease ID. */
+import { codeOf } from '../api/call.js';
+import { readHistory, readRange } from '../api/keys-api.js';
 import { keyText } from '../text/key-text.js';
 
 /** @typedef {import('../api/keys-api.js').KeyValue} KeyValue */
+/**
+ * @typedef {object} Queue
+ * @property {KeyValue[]} entries in order of arrival, without values
+ * @property {KeyValue | null} blocker a key under the lock's name that is older than every entry. etcd's clients wait
+ *   for every older key, even if it belongs to a nested lock.
+ */
+/** @typedef {{ time: string, isExact: boolean }} QueuedTime if it is not exact, it is an upper bound */
+
+/** The largest page of a range. The console says nothing about a lock with more keys under its name. */
+const mostKeys = 10_000;
+const mostChanges = 100;
+const mostKnownTimes = 1000;
 
 /**
- * Returns the lock queue in a directory, holder first. Each contender creates a key in the lock's directory, named
- * after its lease ID (in hexadecimal for etcd clients).
- * @returns {KeyValue[]}
+ * By key and creation revision. The member's upper bound for a recent change moves with its clock.
+ * @type {Map<string, QueuedTime | null>}
  */
-export function lineOf(/** @type {string} */ folder, /** @type {KeyValue[]} */ items) {
-  const places = items.filter(
-    (item) => isLockKey(item, item.lease) && item.key?.lastIndexOf('/') === folder.length - 1,
-  );
-  return places.sort((a, b) => a.create_revision - b.create_revision);
+const knownTimes = new Map();
+
+/**
+ * Entries are named in decimal by Quorate's client, and in hexadecimal by etcd's clients.
+ * @param {import('../text/key-text.js').KeyName} key
+ * @param {string | null | undefined} lease
+ */
+export function isLockKey(key, lease) {
+  return !!lease && [lease, BigInt(lease).toString(16)].some((name) => keyText(key).endsWith(`/${name}`));
 }
 
-export function isLockKey(
-  /** @type {import('../text/key-text.js').KeyName} */ key,
-  /** @type {string | null | undefined} */ lease,
-) {
-  return !!lease && [lease, BigInt(lease).toString(16)].some((name) => keyText(key).endsWith(`/${name}`));
+/** The directory of the lock whose entry this key is, or null. @param {KeyValue} item */
+export function lockOf(item) {
+  return item.key !== undefined && isLockKey(item, item.lease)
+    ? item.key.slice(0, item.key.lastIndexOf('/') + 1)
+    : null;
+}
+
+/** Whether an entry holds its lock. @param {KeyValue} entry @param {Queue} queue */
+export function isHolder(entry, { entries, blocker }) {
+  const isOfEtcd = entry.key?.endsWith(`/${BigInt(entry.lease ?? 0).toString(16)}`);
+  return entry.key === entries[0]?.key && (blocker === null || !isOfEtcd);
+}
+
+/**
+ * @param {string} folder @param {number} revision @param {AbortSignal} signal
+ * @returns {Promise<Queue | null>} null if the user cannot read the whole queue
+ */
+export async function readQueue(folder, revision, signal) {
+  const query = { prefix: folder, keys_only: 'true', limit: String(mostKeys), revision: String(revision) };
+  const response = await readRange(query, signal).catch((error) => {
+    if (codeOf(error) === 'permission_denied') return null;
+    throw error;
+  });
+  if (response === null || response.more) return null;
+  const items = response.items.sort((a, b) => a.create_revision - b.create_revision);
+  const entries = items.filter((item) => lockOf(item) === folder);
+  const [oldest] = items;
+  const isBlocked = oldest !== undefined && oldest.create_revision < (entries[0]?.create_revision ?? 0);
+  return { entries, blocker: isBlocked ? oldest : null };
+}
+
+/**
+ * When an entry joined its queue. The store does not record when it acquired the lock.
+ * @param {KeyValue} entry @returns {Promise<QueuedTime | null>}
+ */
+export async function readQueuedTime(entry) {
+  const id = `${entry.create_revision} ${entry.key}`;
+  const known = knownTimes.get(id);
+  if (known !== undefined) return known;
+  const history = await readHistory(entry, Math.min(entry.version, mostChanges), undefined).catch(() => null);
+  if (history === null) return null;
+  const oldest = history.changes.findLast(({ item }) => item.create_revision === entry.create_revision);
+  const time = oldest?.time ?? oldest?.before;
+  // A change has its exact time only if it has an author.
+  const isExact = oldest?.item.version === 1 && oldest.time !== undefined && oldest.user !== undefined;
+  const queued = time === undefined ? null : { time, isExact };
+  if (knownTimes.size >= mostKnownTimes) knownTimes.clear();
+  knownTimes.set(id, queued);
+  return queued;
 }

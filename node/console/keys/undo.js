@@ -1,6 +1,7 @@
 /** Undoes a delete from the revision before it. It never overwrites a key, so an interrupted undo can be repeated. */
 
-import { Refusal, readRange, transact, writeKey } from '../api/keys-api.js';
+import { codeOf } from '../api/call.js';
+import { readRange, transact, writeKey } from '../api/keys-api.js';
 import { fromBase64, toBase64 } from '../text/bytes-text.js';
 import { keyBytes, nameOf, startAfterKey } from '../text/key-text.js';
 import { isLockKey } from './locks.js';
@@ -25,6 +26,12 @@ export class Undo {
   counts = { restored: 0, existing: 0, locks: 0, expired: 0 };
   /** A transaction can overshoot a write rate quota, and so block other writers. Single puts cannot. */
   #isThrottled = false;
+  #onUnknown;
+
+  /** @param {import('../api/call.js').OnUnknown} onUnknown */
+  constructor(onUnknown) {
+    this.#onUnknown = onUnknown;
+  }
 
   async run(/** @type {Deletion} */ { target, revision }) {
     const range =
@@ -45,7 +52,7 @@ export class Undo {
   async #restore(/** @type {KeyValue[]} */ items) {
     const [first] = items;
     if (first === undefined) return;
-    if (items.length === 1) this.counts[await restoreAlone(first)]++;
+    if (items.length === 1) this.counts[await restoreAlone(first, this.#onUnknown)]++;
     else if (await this.#restoreTogether(items)) this.counts.restored += items.length;
     else {
       const half = Math.ceil(items.length / 2);
@@ -61,23 +68,26 @@ export class Undo {
     };
     if (this.#isThrottled || JSON.stringify(txn).length > batchCharacters) return false;
     try {
-      return (await transact(txn)).succeeded;
+      return (await transact(txn, { onUnknown: this.#onUnknown })).succeeded;
     } catch (error) {
-      if (!(error instanceof Refusal && splittableCodes.includes(error.code ?? ''))) throw error;
-      this.#isThrottled = error.code === 'rate_limited';
+      if (!splittableCodes.includes(codeOf(error) ?? '')) throw error;
+      this.#isThrottled = codeOf(error) === 'rate_limited';
       return false;
     }
   }
 }
 
-/** Uses a plain put, because a value of the maximum size does not fit into a transaction. @returns {Promise<keyof Counts>} */
-async function restoreAlone(/** @type {KeyValue} */ item) {
+/**
+ * Uses a plain put, because a value of the maximum size does not fit into a transaction.
+ * @param {KeyValue} item @param {import('../api/call.js').OnUnknown} onUnknown @returns {Promise<keyof Counts>}
+ */
+async function restoreAlone(item, onUnknown) {
   for (;;) {
     try {
-      await writeKey(item, item.value ?? fromBase64(item.value_base64 ?? ''), null, item.lease ?? null);
+      await writeKey(item, item.value ?? fromBase64(item.value_base64 ?? ''), null, item.lease ?? null, onUnknown);
       return 'restored';
     } catch (error) {
-      const code = error instanceof Refusal ? error.code : undefined;
+      const code = codeOf(error);
       if (code === 'precondition_failed') return 'existing';
       if (code === 'lease_not_found') return 'expired';
       if (code !== 'rate_limited') throw error;

@@ -17,6 +17,12 @@ export function loadTables(
   ];
   return [
     table(
+      'Limits',
+      ['limit', 'last refused', 'remedy'],
+      ['used', 'capacity', 'refusals'],
+      (top.limits ?? []).flatMap(limitRow),
+    ),
+    table(
       'Hosts',
       ['host'],
       ['connections', 'memory', ...loadHeaders, 'action'],
@@ -76,6 +82,16 @@ export function loadTables(
   ];
 }
 
+/**
+ * Like `quorate top`, omits a limit that is below a tenth of its capacity and has refused nothing.
+ * @param {import('../../../client/api/load.ts').ApiLimitUsage} limit
+ */
+function limitRow({ name, unit, used, capacity, refusals, last_refused_client, remedy }) {
+  if (refusals === 0 && (used ?? 0) < (capacity ?? 1) / 10) return [];
+  const amounts = [used, capacity].map((amount) => (unit === 'bytes' ? bytes : count)(amount ?? undefined));
+  return [[name, last_refused_client, refusals === 0 ? null : remedy, ...amounts, count(refusals)]];
+}
+
 function table(
   /** @type {string} */ title,
   /** @type {string[]} */ textHeaders,
@@ -85,7 +101,8 @@ function table(
   const row = (/** @type {'th' | 'td'} */ name, /** @type {(Node | string | null)[]} */ cells) =>
     element(
       'tr',
-      {},
+      // A row's first cells identify it when the ranking changes.
+      { 'data-key': JSON.stringify(cells.slice(0, textHeaders.length)) },
       ...cells.map((cell, at) => element(name, at < textHeaders.length ? {} : { class: 'number' }, cell ?? '–')),
     );
   const head = element('thead', {}, row('th', [...textHeaders, ...numberHeaders]));

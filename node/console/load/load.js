@@ -1,8 +1,10 @@
-/** The load tab: this member's busiest clients and prefixes, its running requests and its lagging watches. */
+/** The load tab: this member's limits, its busiest clients and prefixes, its running requests and its lagging watches. */
 
-import { call, Refusal } from '../api/keys-api.js';
-import { button, byId, messageOf, redraw, setText } from '../page/dom.js';
+import { call, codeOf } from '../api/call.js';
+import { session } from '../api/user.js';
+import { button, byId, messageOf, setText } from '../page/dom.js';
 import { loadHash } from '../page/location.js';
+import { redraw } from '../page/redraw.js';
 import { bytes, count } from '../text/numbers.js';
 import { loadTables } from './load-tables.js';
 
@@ -22,10 +24,18 @@ export class Load {
       event.preventDefault();
       const input = /** @type {HTMLInputElement} */ (byId('admin-token'));
       this.#headers = { authorization: `Bearer ${input.value.trim()}` };
+      // A header cannot carry other characters.
+      const isSendable = /^[ -~]+$/.test(input.value.trim());
       input.value = '';
-      this.#restart();
+      if (isSendable) this.#restart();
+      else this.#askForCredentials();
     });
     this.#isPaused.addEventListener('change', () => this.#restart());
+    session.addEventListener('start', () => this.#restart());
+    session.addEventListener('end', () => {
+      redraw(this.#tables, []);
+      this.#restart();
+    });
     addEventListener('hashchange', () => this.#restart());
     document.addEventListener('visibilitychange', () => this.#restart());
     this.#restart();
@@ -45,8 +55,8 @@ export class Load {
         this.#show(await (await call('v1/top', { headers: this.#headers, signal })).json());
       } catch (error) {
         if (signal.aborted) return;
-        this.#tables.replaceChildren();
-        if (error instanceof Refusal && (error.code === 'unauthenticated' || error.code === 'permission_denied')) {
+        redraw(this.#tables, []);
+        if (codeOf(error) === 'unauthenticated' || codeOf(error) === 'permission_denied') {
           return this.#askForCredentials();
         }
         setText(this.#note, messageOf(error));
@@ -57,7 +67,7 @@ export class Load {
 
   #askForCredentials() {
     const problem = 'authorization' in this.#headers ? 'the admin token was rejected' : 'for administrators only';
-    setText(this.#note, `${problem}: enter the admin token, or log in with the root role on the Keys tab`);
+    setText(this.#note, `${problem}: enter the admin token, or log in with the root role`);
     this.#headers = {};
     this.#form.hidden = false;
   }
@@ -74,7 +84,7 @@ export class Load {
 
   #disconnectButton(/** @type {string} */ address) {
     const label = `disconnect ${address}`;
-    return button('disconnect', () => void this.#disconnect(address), { 'aria-label': label, 'data-focus': label });
+    return button('disconnect', () => void this.#disconnect(address), { 'aria-label': label, 'data-key': label });
   }
 
   async #disconnect(/** @type {string} */ address) {

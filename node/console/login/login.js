@@ -1,42 +1,73 @@
-/** The login form, shown when authentication is required, and the logout button. */
-
-import { logIn } from '../api/user.js';
+/** The login form and the logout button, which all tabs share. */
+import { endSession, logIn, noQuorumText, session, userName } from '../api/user.js';
 import { byId, messageOf, setText } from '../page/dom.js';
+import { isKeysTab } from '../page/location.js';
 
 export class LogIn {
   #form = byId('log-in');
   #name = /** @type {HTMLInputElement} */ (byId('user-name'));
   #password = /** @type {HTMLInputElement} */ (byId('password'));
   #note = byId('log-in-note');
+  #quorumNote = byId('log-in-quorum');
   #logOut = byId('log-out');
-  #done;
+  #isAuthEnabled = false;
+  /** Whether the member has refused a request for lack of a login. */
+  #isAsked = false;
 
-  constructor(/** @type {() => void} */ done) {
-    this.#done = done;
+  constructor() {
     this.#form.addEventListener('submit', (event) => {
       event.preventDefault();
       void this.#submit();
     });
-    // Reloading discards both the credentials and the displayed keys.
+    // Reloading discards the credentials and everything that was read with them.
     this.#logOut.addEventListener('click', () => location.reload());
+    addEventListener('hashchange', () => this.#draw());
+    session.addEventListener('end', () => {
+      this.#showMessage(`The member no longer accepts the login of ${this.#name.value}. Log in again.`, 'bad');
+      this.#draw();
+    });
   }
 
+  /** Call this if a request is unauthenticated, even with a renewed token. */
   ask() {
-    this.#form.hidden = false;
-    this.#logOut.hidden = true;
+    this.#isAsked = true;
+    endSession();
+    this.#draw();
+  }
+
+  /** @param {import('../../../client/api/status.ts').ApiStatus | undefined} status of the member that serves the page */
+  showStatus(status) {
+    if (status?.auth_enabled !== undefined) {
+      if (this.#isAuthEnabled && !status.auth_enabled) this.#isAsked = false;
+      this.#isAuthEnabled = status.auth_enabled;
+    }
+    setText(this.#quorumNote, status === undefined || status.leader ? '' : noQuorumText);
+    this.#draw();
+  }
+
+  #draw() {
+    const name = userName();
+    // A user with a client certificate needs no login. Only the Keys tab finds that out, by reading keys.
+    this.#form.hidden = name !== null || !(this.#isAsked || (this.#isAuthEnabled && !isKeysTab()));
+    this.#logOut.hidden = name === null;
+    setText(this.#logOut, `log out ${name ?? ''}`);
   }
 
   async #submit() {
+    this.#showMessage('logging in …', 'note');
     try {
       await logIn(this.#name.value, this.#password.value);
-      this.#password.value = '';
-      setText(this.#note, '');
-      setText(this.#logOut, `log out ${this.#name.value}`);
-      this.#form.hidden = true;
-      this.#logOut.hidden = false;
-      this.#done();
+      this.#showMessage('', '');
     } catch (error) {
-      setText(this.#note, messageOf(error));
+      this.#showMessage(messageOf(error), 'bad');
     }
+    this.#password.value = '';
+    this.#draw();
+  }
+
+  /** @param {string} text @param {string} kind */
+  #showMessage(text, kind) {
+    setText(this.#note, text);
+    this.#note.className = kind;
   }
 }

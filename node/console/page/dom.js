@@ -35,14 +35,6 @@ export function setText(/** @type {Element} */ target, /** @type {string} */ tex
   if (target.textContent !== shown) target.textContent = shown;
 }
 
-/** Replaces the children, and moves the keyboard focus to the new element with the same `data-focus`. */
-export function redraw(/** @type {Element} */ target, /** @type {Node[]} */ children) {
-  const focused = target.querySelector(':focus')?.getAttribute('data-focus');
-  target.replaceChildren(...children);
-  const successor = focused ? target.querySelector(`[data-focus="${CSS.escape(focused)}"]`) : null;
-  if (successor instanceof HTMLElement) successor.focus({ preventScroll: true });
-}
-
 export function setClass(/** @type {Element} */ target, /** @type {string} */ names) {
   if (target.getAttribute('class') !== names) target.setAttribute('class', names);
 }

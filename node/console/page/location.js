@@ -36,3 +36,7 @@ export function hashOf(place, openKey = null) {
   const given = Object.entries({ ...place, key, key_base64 }).filter(([, value]) => value !== '');
   return given.length === 0 ? '#keys' : `#${new URLSearchParams(Object.fromEntries(given))}`;
 }
+
+export function isKeysTab() {
+  return location.hash !== clusterHash && location.hash !== loadHash;
+}

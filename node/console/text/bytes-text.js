@@ -27,5 +27,7 @@ export function previewOf(/** @type {string | Uint8Array} */ value, /** @type {n
 /** The first `length` characters of a value, or its first bytes if it is not text. */
 export function excerptOf(/** @type {string | Uint8Array} */ value, /** @type {number} */ length) {
   const whole = typeof value === 'string' ? value : (decode(value) ?? value);
-  return `${exactText(whole.slice(0, length))}${whole.length > length ? '…' : ''}`;
+  const splitsCharacter = typeof whole === 'string' && (whole.codePointAt(length - 1) ?? 0) > 0xffff;
+  const end = splitsCharacter ? length + 1 : length;
+  return `${exactText(whole.slice(0, end))}${whole.length > end ? '…' : ''}`;
 }

@@ -12,7 +12,10 @@ export function keyText(/** @type {KeyName} */ { key, key_base64 }, folder = '')
   return exactName(fromBase64(key_base64 ?? '').subarray(encoder.encode(folder).length));
 }
 
-/** Only the field that names the key, because the API rejects unknown fields. @returns {{ key: string } | { key_base64: string }} */
+/**
+ * Only the field that names the key, because the API rejects unknown fields.
+ * @returns {{ key: string } | { key_base64: string }}
+ */
 export function nameOf(/** @type {KeyName} */ { key, key_base64 = '' }) {
   return key === undefined ? { key_base64 } : { key };
 }

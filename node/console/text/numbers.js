@@ -1,4 +1,4 @@
-/** Formats numbers for display. */
+/** Formats numbers and times for display. */
 
 const grouped = new Intl.NumberFormat('en');
 
@@ -31,4 +31,10 @@ export function duration(/** @type {number | undefined} */ seconds) {
 export function preciseDuration(/** @type {number} */ seconds) {
   const restSeconds = seconds % ([86_400, 3600, 60].find((unitSeconds) => unitSeconds <= seconds) ?? 1);
   return restSeconds < 1 ? duration(seconds) : `${duration(seconds)} ${duration(restSeconds)}`;
+}
+
+/** Formats a time, omitting the date if it is today. @param {Date} time */
+export function clockOf(time) {
+  const isToday = time.toDateString() === new Date().toDateString();
+  return isToday ? time.toLocaleTimeString('en-GB') : time.toLocaleString('en-GB');
 }

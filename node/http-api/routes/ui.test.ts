@@ -17,7 +17,7 @@ const { changesBetween, describeEvent, describeMembership, entryAt, leaderOf, ro
   describeMembership(before: object | undefined, after: object): string[];
   entryAt(status: ApiStatus, index: number): string;
   leaderOf(view: ApiClusterView): ApiMemberView | null;
-  roleOf(member: ApiMemberView): string;
+  roleOf(member: ApiMemberView, view: ApiClusterView): string;
   stripWindow(view: ApiClusterView, cells: number): { first: number; last: number };
 };
 const { sumByName } = (await import(path.join(directory, 'cluster/tiles.js'))) as {
@@ -79,10 +79,10 @@ const texts = (before: ApiClusterView | null, after: ApiClusterView) =>
   changesBetween(before, after).map(({ text }) => text);
 
 test('each member status maps to its role', () => {
-  assert.equal(roleOf(member(1, { role: 'PreCandidate' })), 'candidate');
-  assert.equal(roleOf(member(1, { role: 'Leader' })), 'leader');
-  assert.equal(roleOf(member(1, { state: 'Parked', role: 'Follower' })), 'parked');
-  assert.equal(roleOf(member(1, 'refused')), 'unreachable');
+  assert.equal(roleOf(member(1, { role: 'PreCandidate' }), view()), 'candidate');
+  assert.equal(roleOf(member(1, { role: 'Leader' }), view()), 'leader');
+  assert.equal(roleOf(member(1, { state: 'Parked', role: 'Follower' }), view()), 'parked');
+  assert.equal(roleOf(member(1, 'refused'), view()), 'unreachable');
 });
 
 test('if two members claim leadership, the higher term wins', () => {
@@ -110,6 +110,13 @@ test('elections, leader changes, failures and membership changes are described',
     describeEvent({ time_ms: 0, kind: 'ElectionStarted', term: 5, reason: 'silence' }, 'm1')?.text,
     'm1 started an election for term 5: silence',
   );
+});
+
+test('a parked member, which lists only itself, reports no change of the membership', () => {
+  const self = (status: Partial<ApiStatus>) => ({ ...member(1, status), is_self: true });
+  const [running, removed] = [view(self({}), member(2, {})), view(self({ state: 'Parked', reason: 'Removed' }))];
+  assert.deepEqual(texts(running, removed), ['m1 is parked because it was removed from the cluster']);
+  assert.deepEqual(texts(removed, running), []);
 });
 
 test('earlier membership changes name their members', () => {

@@ -1,0 +1,100 @@
+// @test {"releaseOnly": true}
+
+/** Tests how a login to the console is renewed, and how it ends. */
+import assert from 'node:assert/strict';
+import test, { type TestContext } from 'node:test';
+import { createClient } from '../../client/index.ts';
+import { bearer, enableAuth } from '../../node/etcd/testing/enable-auth.ts';
+import { SimpleTokens } from '../../node/server/auth/user-tokens.ts';
+import { deleteOpenKey, logIn, noticeOf, openKey, rowOf, waitForClosedEditor } from './keys-page.ts';
+import { inBrowser, openPage } from './open-page.ts';
+
+/** Lets a test advance the time at which tokens are issued and checked. */
+class ShiftedTokens extends SimpleTokens {
+  aheadMs = 0;
+
+  override issue(...[state, user, nowMs, ...rest]: Parameters<SimpleTokens['issue']>): string {
+    return super.issue(state, user, nowMs + this.aheadMs, ...rest);
+  }
+
+  override userOf(...[state, token, nowMs]: Parameters<SimpleTokens['userOf']>) {
+    return super.userOf(state, token, nowMs + this.aheadMs);
+  }
+}
+
+/** Opens the console. The user `ann` has the password `p` and the root role. */
+async function start(t: TestContext) {
+  const tokens = new ShiftedTokens();
+  const etcd = await enableAuth(t, tokens);
+  await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: 'ann', password: 'p' });
+  await etcd.asRoot('UserGrantRole', 'AuthUserGrantRoleRequest', { user: 'ann', role: 'root' });
+  const root = createClient({ endpoints: [etcd.url], user: 'root', password: 'secret' });
+  for (const key of ['first', 'second']) await root.put(key, 'stored');
+  const setPassword = (password: string) =>
+    etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', { name: 'ann', password });
+  return { url: etcd.url, tokens, root, setPassword, page: await openPage(t, etcd.url) };
+}
+
+test('the page renews its token, which expires five minutes after the logout', inBrowser, async (t) => {
+  const { url, tokens, page } = await start(t);
+  await logIn(page, 'ann', 'p');
+  await rowOf(page, 'first').waitFor();
+  tokens.aheadMs += 300_000;
+  const reply = page.waitForResponse('**/authenticate');
+  await openKey(page, 'first');
+  assert.equal(await page.inputValue('#editor-value'), 'stored');
+  const { token } = await (await reply).json();
+  await page.click('#editor-close');
+  await waitForClosedEditor(page);
+  await page.click('#log-out');
+  await page.locator('#log-in').waitFor();
+  const status = async () => (await fetch(`${url}/v1/kv/first`, { headers: bearer(token) })).status;
+  assert.equal(await status(), 200);
+  tokens.aheadMs += 300_000;
+  assert.equal(await status(), 401);
+});
+
+test('a refused login ends the session, and keeps an unsaved edit only for its user', inBrowser, async (t) => {
+  const { root, setPassword, page } = await start(t);
+  const saveWithOldPassword = async (text: string, newPassword: string): Promise<void> => {
+    await openKey(page, 'first');
+    await page.fill('#editor-value', text);
+    await setPassword(newPassword);
+    await page.keyboard.press('Control+Enter');
+    await page.locator('#editor').waitFor({ state: 'hidden' });
+    await page.locator('#log-in-note', { hasText: 'Log in again' }).waitFor();
+  };
+  await logIn(page, 'ann', 'p');
+  await openKey(page, 'second');
+  await deleteOpenKey(page);
+  await noticeOf(page, 'Undo');
+  await saveWithOldPassword('edit of ann', 'new');
+  assert.deepEqual([await page.textContent('#notices'), await page.textContent('#key-rows')], ['', '']);
+  await setPassword('p');
+  await Promise.all([
+    page.waitForResponse((response) => response.url().includes('v1/kv') && response.status() === 401),
+    page.click('#filter button[type=submit]'),
+  ]);
+  assert.equal(await page.isVisible('#log-out'), false, 'the old password is forgotten');
+
+  await logIn(page, 'ann', 'p');
+  await page.click('#editor-save');
+  await waitForClosedEditor(page);
+  assert.equal((await root.get('first'))?.value, 'edit of ann');
+
+  await saveWithOldPassword('private draft', 'newer');
+  await logIn(page, 'root', 'secret');
+  await page.locator('#editor[open]').waitFor();
+  assert.equal(await page.inputValue('#editor-value'), 'edit of ann');
+});
+
+test('every tab has the login form and the logout', inBrowser, async (t) => {
+  const { url, page } = await start(t);
+  await page.goto(`${url}/ui#load`);
+  await page.reload();
+  await logIn(page, 'ann', 'p');
+  await page.getByLabel('Hosts').waitFor();
+  await page.click('#cluster-tab');
+  await page.click('#log-out');
+  await page.locator('#log-in').waitFor();
+});
