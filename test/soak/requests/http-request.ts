@@ -30,6 +30,7 @@ export function drawHttpRequest(method: string, route: string, parameters: reado
   }
   const path = route
     .replace(':key', encodeURIComponent(key))
+    .replace(':directory/:file', 'page/dom.js')
     .replace(':file', 'app.js')
     .replaceAll(/:\w+/g, () => String(draw.integer('id')));
   const content = method === 'PUT' || method === 'POST' ? drawBody(route, draw) : Buffer.alloc(0);
