@@ -3,7 +3,7 @@
  */
 import { existsSync } from 'node:fs';
 import { VERSION } from '../../node/process/version.ts';
-import { type Clock, systemClock } from '../../node/runtime/clock.ts';
+import { commandClock } from '../../node/runtime/clock.ts';
 import { UserError } from '../../node/text/user-error.ts';
 import type { HttpKubeApi } from '../../operator/kube/api.ts';
 import type { ApiServer } from '../../operator/kube/api-server.ts';
@@ -34,15 +34,6 @@ export type Kubernetes = {
  */
 const DEADLINE_MS = 30_000;
 
-/** A clock whose timers, unlike the operator's, keep the process alive. Otherwise it would exit before a retry. */
-const clock: Clock = {
-  ...systemClock,
-  after(delayMs, callback) {
-    const timer = setTimeout(callback, Math.ceil(delayMs));
-    return { cancel: () => clearTimeout(timer) };
-  },
-};
-
 /** Reads the kubeconfig without connecting yet. @throws UserError */
 export async function openKubernetes(options: KubernetesOptions): Promise<Kubernetes> {
   // Load client-node on demand, so that help and usage errors appear quickly.
@@ -51,7 +42,7 @@ export async function openKubernetes(options: KubernetesOptions): Promise<Kubern
   const userAgent = `kubectl-quorate/${VERSION.quorate}`;
   const deadlineMs = options.requestTimeout ?? DEADLINE_MS;
   const isDeadlineFixed = options.requestTimeout !== undefined;
-  const api = new HttpKubeApi({ server, clock, userAgent, deadlineMs, isDeadlineFixed });
+  const api = new HttpKubeApi({ server, clock: commandClock, userAgent, deadlineMs, isDeadlineFixed });
   const namespace = options.namespace ?? server.namespace;
   return { server, api, requests: api.requests, namespace, deadlineMs, isDeadlineFixed, close: () => api.close() };
 }

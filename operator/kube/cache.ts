@@ -3,8 +3,7 @@
  * stops at the first error other than 410, and hangs on a connection whose peer died without closing it.
  */
 import { backoffMs } from '../../node/runtime/backoff.ts';
-import type { Clock } from '../../node/runtime/clock.ts';
-import { pause } from './clock.ts';
+import { type Clock, pause } from '../../node/runtime/clock.ts';
 import { isKubeError, KubeError } from './errors.ts';
 import { isOlder } from './resource-version.ts';
 import { Store } from './store.ts';

@@ -4,11 +4,11 @@
  * events.
  */
 import { type BackoffBounds, backoffMs } from '../../node/runtime/backoff.ts';
-import type { Clock } from '../../node/runtime/clock.ts';
+import { type Clock, pause } from '../../node/runtime/clock.ts';
 import { TokenBucket } from '../../node/runtime/token-bucket.ts';
-import { microTime, pause } from './clock.ts';
 import { isKubeError, type KubeError } from './errors.ts';
 import { type Event, eventKind } from './kinds.ts';
+import { microTime } from './micro-time.ts';
 import type { EventNote, EventRecorder, EventSubject, KubeApi, Random } from './types.ts';
 
 export interface EventsOptions {

@@ -8,10 +8,10 @@
  * durations lets the old leader's in-flight writes finish before a new leader acts.
  */
 
-import type { Clock, Timer } from '../../node/runtime/clock.ts';
-import { microTime, pause } from './clock.ts';
+import { type Clock, pause, type Timer } from '../../node/runtime/clock.ts';
 import { isKubeError, isStaleView, type KubeError } from './errors.ts';
 import { type Lease, leaseKind } from './kinds.ts';
+import { microTime } from './micro-time.ts';
 import type { KubeApi, Leadership, ObjectName, Random, Stored } from './types.ts';
 
 export interface LeaderElectionTimes {
