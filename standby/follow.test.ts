@@ -12,18 +12,19 @@ import { createClient } from '../client/index.ts';
 import { operation } from '../client/keys/transaction.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
 import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
+import { commandClock } from '../node/runtime/clock.ts';
 import { PATIENT } from '../node/server/testing/test-cluster.ts';
 import { hashAuth } from '../node/store/auth/auth-hash.ts';
 import { BY_MEMBER } from '../node/store/auth/proposer.ts';
 import { until } from '../test/harness/until.ts';
 import { allowRecopy } from './allow-recopy.ts';
-import { systemClock } from './clock.ts';
 import { SourceIncomplete } from './error.ts';
 import { isFailbackApproved } from './failback-approval.ts';
 import { type FollowOptions, follow } from './follow.ts';
 import { GrpcConnection } from './grpc-connection.ts';
 import { grpcSource } from './grpc-source.ts';
 import { TUNING } from './session.ts';
+import { skippingClock } from './testing/skipping-clock.ts';
 
 const STANDBY = '00000000000000c2';
 
@@ -59,7 +60,7 @@ async function setUp(t: TestContext) {
       standby: ours,
       mode: 'Switch',
       connectTimeoutMs: 60_000,
-      clock: systemClock,
+      clock: commandClock,
       onMessage: (text) => void messages.push(text),
       onWarning: (text) => void warnings.push(text),
       onProgress: () => undefined,
@@ -189,7 +190,7 @@ test('a follower waits beyond the connection timeout for a source that is still 
     return Promise.reject(new SourceIncomplete());
   };
   const source = { connect } as unknown as FollowOptions['source'];
-  const clock = { ...systemClock, sleep: async () => {} };
+  const clock = skippingClock();
   assert.equal(await run({ source, clock, connectTimeoutMs: 0, signal: stop.signal }), null);
 });
 
@@ -217,9 +218,9 @@ for (const [cause, error] of [
     const { run } = await setUp(t);
     const stop = new AbortController();
     const source = { connect: () => Promise.reject(error) } as unknown as FollowOptions['source'];
-    const sleep = t.mock.fn(async (_ms: number) => stop.abort());
-    assert.equal(await run({ source, mode: 'Follow', clock: { ...systemClock, sleep }, signal: stop.signal }), null);
-    assert.equal(sleep.mock.calls[0]!.arguments[0], 30_000);
+    const skip = t.mock.fn((_ms: number) => stop.abort());
+    assert.equal(await run({ source, mode: 'Follow', clock: skippingClock(skip), signal: stop.signal }), null);
+    assert.equal(skip.mock.calls[0]!.arguments[0], 30_000);
     await assert.rejects(run({ source }), error);
   });
 }

@@ -3,6 +3,7 @@
  * cluster ID when it is restored from a snapshot, and so does any cluster whose volumes are rolled back.
  */
 
+import { pause } from '../node/runtime/clock.ts';
 import type { Continuity } from '../node/store/lineage.ts';
 import type { KeyValue } from '../node/store/types.ts';
 import { replicationOf } from './cluster.ts';
@@ -55,7 +56,7 @@ async function recentPuts(session: Session): Promise<readonly KeyValue[]> {
   const abortWhenIdle = async (): Promise<void> => {
     for (let seenMs = -1; seenMs !== activeMs && !done.signal.aborted; ) {
       seenMs = activeMs;
-      await clock.sleep(Math.max(0, seenMs + RECENT_IDLE_MS - clock.nowMs()), done.signal);
+      await pause(clock, Math.max(0, seenMs + RECENT_IDLE_MS - clock.nowMs()), done.signal);
     }
     done.abort();
   };

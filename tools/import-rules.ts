@@ -242,6 +242,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'standby/': {
     allowed: [
       'node/formats/',
+      'node/runtime/clock.ts',
       'client/',
       'node/etcd/grpc/',
       'node/etcd/proto/',

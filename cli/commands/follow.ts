@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
 import { writeStandardError } from '../../node/process/journal.ts';
+import { commandClock } from '../../node/runtime/clock.ts';
 import { UserError } from '../../node/text/user-error.ts';
-import { systemClock } from '../../standby/clock.ts';
 import type { Source } from '../../standby/source.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { isConsentTyped } from '../consent.ts';
@@ -116,7 +116,7 @@ async function follow(
     standby,
     mode: options.writersStopped ? 'SwitchFrozen' : options.switchover ? 'Switch' : 'Follow',
     connectTimeoutMs: options.timeout,
-    clock: systemClock,
+    clock: commandClock,
     onMessage,
     onWarning: (text) => writeStandardError('warn', `warning: ${text}\n`),
     onProgress: (text) => progress.show(text),
@@ -140,7 +140,7 @@ async function failOver({ standby, options, onMessage, signal }: Run, source: So
   const confirm = (question: string) => confirmed(question, options);
   const acceptsIncomplete = options.acceptIncomplete === true;
   await warnIfUnknown('the standby may have been promoted: repeat this command to find out, and to finish', () =>
-    promote({ standby, source, acceptsIncomplete, confirm, clock: systemClock, onMessage, signal }),
+    promote({ standby, source, acceptsIncomplete, confirm, clock: commandClock, onMessage, signal }),
   );
 }
 

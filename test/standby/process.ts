@@ -1,5 +1,5 @@
 /** One run of `quorate follow`: its clock, and its unreliable network. After a crash it sees nothing more, but its requests can still arrive. */
-import type { Clock } from '../../standby/clock.ts';
+import { type Clock, pause } from '../../node/runtime/clock.ts';
 import type { Site } from './site.ts';
 import type { World } from './world.ts';
 
@@ -20,23 +20,19 @@ export class Process {
   readonly clock: Clock = {
     nowMs: () => this.world.scheduler.nowMs,
     wallMs: () => this.world.wallMs,
-    sleep: (delayMs, signal) =>
-      new Promise((resolve) => {
-        if (signal?.aborted) return resolve();
-        const wake = (): void => {
-          this.world.scheduler.cancel(timer);
-          signal?.removeEventListener('abort', wake);
-          if (this.isAlive) resolve();
-        };
-        const timer = this.world.scheduler.after(delayMs, wake);
-        signal?.addEventListener('abort', wake);
-      }),
+    after: (delayMs, callback) => {
+      const timer = this.world.scheduler.after(delayMs, () => {
+        if (this.isAlive) callback();
+      });
+      return { cancel: () => this.world.scheduler.cancel(timer) };
+    },
+    soon: (callback) => void this.clock.after(0, callback),
   };
 
   /** One way through the network. It is sometimes slow, as for a paused process. */
   travel(): Promise<void> {
     const { random, faultChance } = this.world;
-    return this.clock.sleep(random.chance(faultChance) ? random.between(0, 4_000) : random.between(1, 40));
+    return pause(this.clock, random.chance(faultChance) ? random.between(0, 4_000) : random.between(1, 40));
   }
 
   /** @param lost creates the error for a request without a response */
@@ -52,7 +48,7 @@ export class Process {
     }
     await world.sleep(random.between(1, 40));
     if (!site.isUp || fault === 'Dropped' || fault === 'Late') {
-      await this.clock.sleep(random.between(1, 1000));
+      await pause(this.clock, random.between(1, 1000));
       throw lost();
     }
     try {
