@@ -2024,6 +2024,9 @@ spec:
                         - Following
                         - TakenOver
                       type: string
+                    markSourceBy:
+                      description: Deadline of the Job that marks the source as replaced after a switchover (RFC 3339). Removed when the Job ends.
+                      type: string
                 hasFormed:
                   description: True once the cluster is bootstrapped. The operator never bootstraps it again, even if all data is lost.
                   type: boolean

@@ -62,3 +62,31 @@ export async function markAfterSwitchover({
     await pause(clock, RETRY_MS, signal);
   }
 }
+
+/**
+ * Marks a source that an interrupted switchover left fenced. Unlike a repeated switchover, it never changes the
+ * promoted cluster and never raises a fence, so it is safe during and after a failback.
+ *
+ * @returns whether the source is now marked; false if it needs no mark
+ * @throws FollowError
+ */
+export async function finishSwitchover(options: Switchover & { readonly source: Source }): Promise<boolean> {
+  const { source, standby } = options;
+  const own = await standby.followed();
+  const { promotion } = replicationOf(own);
+  if (own.source !== null || promotion === undefined) return false;
+  const connection = await source.connect();
+  try {
+    const { clusterId } = await connection.position();
+    if (clusterId !== promotion.source) {
+      throw new FollowError(
+        `the cluster took over from cluster ${promotion.source}, but the address belongs to cluster ${clusterId}`,
+      );
+    }
+    if (!(await connection.isQuorate())) return false;
+  } finally {
+    connection.close();
+  }
+  await markAfterSwitchover(options);
+  return replicationOf(await source.admin.followed()).state === 'Fenced';
+}

@@ -29,6 +29,7 @@ type FollowOptions = ConnectionOptions &
   SourceAccessOptions & {
     switchover?: true;
     writersStopped?: true;
+    finishSwitchover?: true;
     failover?: true;
     acceptIncomplete?: true;
     allowRecopy?: true;
@@ -55,6 +56,10 @@ export function define(command: Command): void {
       'switch over: catch up, compare all keys, stop writes to the source, and promote the standby',
     )
     .option('--writers-stopped', 'with --switchover: do not fence the source, because you have stopped all its writers')
+    .option(
+      '--finish-switchover',
+      'only mark a source that an interrupted switchover left fenced as replaced; safe during a failback',
+    )
     .option('--failover', 'fail over: promote the standby when its source is lost')
     .option('--accept-incomplete', 'with --failover: promote a standby that has no complete copy')
     .option(
@@ -88,6 +93,8 @@ async function run(endpoints: readonly string[] | undefined, options: FollowOpti
       '--allow-recopy only records your consent: run it without a source, --switchover or --failover',
       2,
     );
+  if (options.finishSwitchover && (options.switchover || options.failover || options.allowRecopy))
+    throw new UserError('--finish-switchover excludes --switchover, --failover and --allow-recopy', 2);
   const context: Run = {
     standby: await connect(options),
     options,
@@ -102,7 +109,9 @@ async function run(endpoints: readonly string[] | undefined, options: FollowOpti
       : withSource(context, endpoints, (source) => failOver(context, source));
   }
   if (endpoints === undefined) throw new UserError('name the source: quorate follow http://10.0.1.1:2379', 2);
-  await withSource(context, endpoints, (source) => follow(context, source, endpoints));
+  await withSource(context, endpoints, (source) =>
+    options.finishSwitchover ? finishSwitchover(context, source) : follow(context, source, endpoints),
+  );
 }
 
 async function follow(
@@ -133,6 +142,16 @@ async function follow(
   const pause = pauseMs === null ? '' : `, after a pause of ${Math.round(pauseMs)} ms for writers`;
   onMessage(`the cluster has taken over at revision ${revision}${pause}`);
   onMessage(advice);
+}
+
+async function finishSwitchover({ standby, options, onMessage, signal }: Run, source: Source): Promise<void> {
+  const { finishSwitchover: finish } = await import('../../standby/replaced-mark.ts');
+  const isMarked = await finish({ source, standby, connectTimeoutMs: options.timeout, clock: systemClock, signal });
+  onMessage(
+    isMarked
+      ? 'the source is marked as replaced'
+      : 'nothing was changed: no switchover to this cluster has left a Quorate source fenced',
+  );
 }
 
 async function failOver({ standby, options, onMessage, signal }: Run, source: Source | null): Promise<void> {

@@ -180,6 +180,8 @@ export const backupAccount = (cluster: string): string => `${cluster}-backup`;
 export const logArchiver = (cluster: string): string => `${cluster}-log-archiver`;
 /** The Deployment that replicates the source cluster into a standby. */
 export const follower = (cluster: string): string => `${cluster}-follower`;
+/** The Job that marks the source cluster as replaced after a switchover. */
+export const sourceMarker = (cluster: string): string => `${cluster}-mark-source`;
 /** The host name of a pod. It omits the cluster domain, which the resolver's search list supplies. */
 export const podHost = (peerServiceName: string, namespace: string, pod: string): string =>
   `${pod}.${peerServiceName}.${namespace}.svc`;

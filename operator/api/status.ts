@@ -280,6 +280,11 @@ export const raftClusterStatus = z.object({
         .describe(
           'Following: the cluster replicates the source and rejects client writes. TakenOver: the switchover is complete.',
         ),
+      markSourceBy: time
+        .optional()
+        .describe(
+          'Deadline of the Job that marks the source as replaced after a switchover (RFC 3339). Removed when the Job ends.',
+        ),
     })
     .optional()
     .describe('Replication status for spec.bootstrap.follow.'),

@@ -68,6 +68,8 @@ export type ObserverParts = {
   readonly findTakenSecrets?: FindTakenSecrets;
   /** Absent if the operator cannot run Jobs. */
   readonly readTemplateTest?: ((cluster: RaftCluster) => Promise<TemplateTest>) | undefined;
+  /** Absent if the operator cannot run Jobs. */
+  readonly isSourceMarked?: ((cluster: RaftCluster) => boolean) | undefined;
 };
 
 /** How long a pod may take to start before the operator looks up why it is waiting. */
@@ -139,6 +141,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     comparison: comparisonOf(slots, cluster.status.clusterID, reading.configuration),
     restorer: await viewRestorer(cluster, pods, parts.warningsOf),
     ...(parts.readTemplateTest && { templateTest: await parts.readTemplateTest(cluster) }),
+    ...(parts.isSourceMarked && { isSourceMarked: parts.isSourceMarked(cluster) }),
     access: await observeAccess(cluster, pods, source),
     pdb:
       budget === null

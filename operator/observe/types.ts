@@ -66,6 +66,8 @@ export type Observed = {
   readonly restorer: RestorerView | null;
   /** The state of the Job that tests the spec's pod template. Absent if the operator cannot run Jobs. */
   readonly templateTest?: TemplateTest;
+  /** Whether the Job that marks a former source as replaced has succeeded. Absent if the operator cannot run Jobs. */
+  readonly isSourceMarked?: boolean;
   readonly access: AccessView;
   readonly pdb: { readonly minAvailable: number; readonly disruptionsAllowed: number } | null;
   /** The objects that the API server is known to refuse. */

@@ -4,7 +4,8 @@ import { objectOf } from '../actions/resource-writes.ts';
 import { finalizer, orphanFinalizer, type RaftClusterSpecInput } from '../api/types.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
 import { trimPod } from '../cache/trim-objects.ts';
-import { serviceKind } from '../kube/kinds.ts';
+import { type Job, serviceKind } from '../kube/kinds.ts';
+import { isSourceMarked } from '../observe/source-mark.ts';
 import { childMeta } from '../resources/child-meta.ts';
 import { templateTestJob } from '../resources/template-test-job.ts';
 import { clusterOf, decisionOf, observedOf } from '../status/testing/healthy.ts';
@@ -59,6 +60,32 @@ test('an orphaned test Job is deleted only by a RaftCluster of the same name', (
     .filter(({ verb }) => verb === 'Delete')
     .map(({ object }) => object.metadata.name);
   assert.deepEqual(deleted, ['db-test']);
+});
+
+test('a Job that cannot switch over exists while the former source awaits its mark', () => {
+  const given = clusterOf({
+    bootstrap: { follow: { endpoints: ['http://old:2379'], mode: 'Switch', secretName: 's' } },
+  });
+  const jobWrites = (marking: { markSourceBy?: string }, jobs: readonly object[]) => {
+    const follow = { clusterID: 'ff', state: 'TakenOver', ...marking } as const;
+    const cluster = { ...given, status: { ...given.status, follow } };
+    const caches = { backups: { jobs: { list: () => jobs } }, pods: { get: () => null }, monitoring: [] };
+    return pendingChildren(observedOf({ cluster }), decisionOf().desired, [], caches as never, 'quorate-system').filter(
+      ({ kind }) => kind.kind === 'Job',
+    );
+  };
+  const pending = { markSourceBy: '2027-01-01T00:00:00.000Z' };
+  const job = jobWrites(pending, [])[0]!.object as Job;
+  assert.deepEqual(job.spec?.template.spec?.containers[0]?.args, [
+    ...['follow', 'http://old:2379', '--source-credentials=/etc/quorate/source'],
+    '--finish-switchover',
+  ]);
+  assert.deepEqual(jobWrites(pending, [job]), []);
+  assert.equal(jobWrites({}, [job])[0]?.verb, 'Delete');
+
+  const isMarkedWith = (status: object) =>
+    isSourceMarked(given, { get: (_, name) => (name === job.metadata?.name ? ({ ...job, status } as never) : null) });
+  assert.deepEqual([isMarkedWith({ failed: 3 }), isMarkedWith({ succeeded: 1 })], [false, true]);
 });
 
 test("the leader's EndpointSlice has the address family of its Service", () => {

@@ -32,6 +32,7 @@ import { ownerUidOf } from '../observe/ownership.ts';
 import type { Observed } from '../observe/types.ts';
 import { childObjects } from '../resources/child-objects.ts';
 import { deletionMarkerService } from '../resources/deletion-protection.ts';
+import { sourceMarkerJob } from '../resources/source-marker-job.ts';
 import { templateTestJob } from '../resources/template-test-job.ts';
 import type { ChildObject, LeaderAddress, LiveSet } from '../resources/types.ts';
 import { withCommonMetadata } from '../resources/user-metadata.ts';
@@ -64,18 +65,20 @@ export function pendingChildren(
   const marker = deletionMarker(observed.cluster.metadata.name);
   return [
     ...writes.filter(({ verb, object }) => object.metadata.name !== marker || verb === 'Create' || verb === 'Delete'),
-    ...pendingTestJobs(observed.cluster, desired, caches),
+    ...pendingJobs(observed.cluster, desired, caches),
   ];
 }
 
 /** A Job's template is immutable, so an outdated Job is deleted, and a later reconciliation creates it again. */
-function pendingTestJobs(cluster: RaftCluster, desired: DesiredState, caches: OperatorCaches): readonly ChildWrite[] {
+function pendingJobs(cluster: RaftCluster, desired: DesiredState, caches: OperatorCaches): readonly ChildWrite[] {
   const { revisionToTest } = desired;
-  const jobs = caches.backups?.jobs.list(cluster.metadata.namespace).filter((job) => isTestJob(cluster, job)) ?? [];
+  const jobs = caches.backups?.jobs.list(cluster.metadata.namespace).filter((job) => isOwnJob(cluster, job)) ?? [];
+  const wanted = [
+    revisionToTest === undefined ? null : templateTestJob(cluster, desired, revisionToTest),
+    sourceMarkerJob(cluster, desired),
+  ];
   return childWrites(
-    revisionToTest === undefined
-      ? []
-      : [{ kind: jobKind, object: withCommonMetadata(cluster, templateTestJob(cluster, desired, revisionToTest)) }],
+    wanted.flatMap((job) => (job === null ? [] : [{ kind: jobKind, object: withCommonMetadata(cluster, job) }])),
     jobs.map((object) => ({ kind: jobKind, object })),
     (_, name) => jobs.find(({ metadata }) => metadata.name === name) ?? null,
   )
@@ -83,8 +86,8 @@ function pendingTestJobs(cluster: RaftCluster, desired: DesiredState, caches: Op
     .map((write) => (write.verb === 'Change' ? { ...write, verb: 'Delete' } : write));
 }
 
-/** Includes a Job that an earlier RaftCluster of the same name has orphaned, because it would retry forever. */
-function isTestJob({ metadata: { name, uid } }: RaftCluster, job: Stored<Job>): boolean {
+/** Includes a test Job that an earlier RaftCluster of the same name has orphaned, because it would retry forever. */
+function isOwnJob({ metadata: { name, uid } }: RaftCluster, job: Stored<Job>): boolean {
   const owner = controllerOf(job.metadata);
   if (owner !== undefined) return owner.uid === uid;
   const podLabels = job.spec?.template.metadata?.labels;

@@ -19,6 +19,7 @@ import { SpecNotUnderstood } from '../observe/cluster-kind.ts';
 import { dryRunClaimDeletion } from '../observe/dead-nodes.ts';
 import type { ObserverParts } from '../observe/observe.ts';
 import { cacheSource, clustersOf, freshSource, type Source } from '../observe/source.ts';
+import { isSourceMarked } from '../observe/source-mark.ts';
 import { readTemplateTest } from '../observe/template-test.ts';
 import { Warnings } from '../observe/warning-events.ts';
 import type { Log } from '../telemetry/logging.ts';
@@ -88,6 +89,7 @@ export class Reconciler {
           findTakenSecrets(cluster, { nowMs: parts.clock.wallMs(), clusterDomain: parts.clusterDomain }, parts.api),
         readTemplateTest:
           jobs && ((cluster) => readTemplateTest(cluster, parts.api, jobs, warnings.of, parts.caches.nodes)),
+        isSourceMarked: jobs && ((cluster) => isSourceMarked(cluster, jobs)),
       },
     };
     this.#cached = cacheSource(parts.caches);

@@ -63,6 +63,41 @@ test('two regions switch over without data loss, and the former source rejects w
   await assert.rejects(theirs.get('a'), { code: 'replaced' });
 });
 
+test('--finish-switchover marks a fenced source, and neither starts a switchover nor undoes a failback', async () => {
+  await using ends = new AsyncDisposableStack();
+  const [here, there] = await Promise.all([LocalCluster.form(1), LocalCluster.form(1)]);
+  for (const cluster of [here, there]) ends.defer(() => cluster.remove());
+  const [ours, theirs] = [here.client(), there.client()];
+  const [hereUrl, thereUrl] = [here.members[0]!.url, there.members[0]!.url];
+  const follow = async (source: string, standby: string, flag: string, expectedCode = 0): Promise<string> => {
+    const { code, stdout, stderr } = await run(['follow', source, `--endpoints=${standby}`, flag]);
+    assert.equal(code, expectedCode, stderr);
+    return stdout + stderr;
+  };
+  const finish = () => follow(hereUrl, thereUrl, '--finish-switchover');
+  assert.match(await finish(), /nothing was changed/);
+  await ours.put('k', 'old');
+
+  await follow(hereUrl, thereUrl, '--switchover');
+  // The state after a crash that follows the promotion.
+  await ours.changeReplication({
+    kind: 'TrustProcess',
+    epoch: (await ours.followed()).replication!.epoch,
+    process: '',
+  });
+  await theirs.put('k', 'new');
+  assert.equal((await ours.get('k'))?.value, 'old');
+  assert.match(await follow(thereUrl, thereUrl, '--finish-switchover', 1), /the address belongs to cluster/);
+  assert.match(await finish(), /marked as replaced/);
+  await assert.rejects(ours.get('k'), { code: 'replaced' });
+  assert.match(await finish(), /marked as replaced/);
+
+  await follow(thereUrl, hereUrl, '--switchover');
+  assert.match(await finish(), /nothing was changed/);
+  await ours.put('k', 'back');
+  await assert.rejects(theirs.get('k'), { code: 'replaced' });
+});
+
 test('a cluster that is bootstrapped as a standby refuses writes and is not ready until it has a copy', async (t) => {
   const cluster = await LocalCluster.form(1);
   t.after(() => cluster.remove());

@@ -47,6 +47,7 @@ test('a standby follows a cluster under write load, and has all acknowledged wri
   await untilCluster(first, 'it to report its replacement', ({ status }) =>
     status.conditions.some(({ reason }: { reason: string }) => reason === 'ClusterReplaced'),
   );
+  await untilCluster(standby, 'the marking Job to succeed', ({ status }) => status.follow.markSourceBy === undefined);
   await isSettled(standby);
   await eventually(
     'the pod that followed to go',

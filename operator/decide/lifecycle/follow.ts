@@ -1,16 +1,23 @@
 /**
- * Records the source cluster of a standby, and later the switchover. After the switchover, `spec.bootstrap.follow` has
- * no effect. A separate pod runs `quorate follow` to replicate the source, and the members report its progress.
+ * Records the source cluster of a standby, and later the switchover. A separate pod runs `quorate follow` to replicate
+ * the source, and the members report its progress. That pod can end between the promotion and marking the source as
+ * replaced, so a Job repeats the last step. After that, `spec.bootstrap.follow` has no effect.
  */
 import type { SourceToFollow } from '../../api/follow.ts';
-import { follower } from '../../api/names.ts';
-import { externalBlocker, note, type Rule, record, skip } from '../rule.ts';
+import { follower, sourceMarker } from '../../api/names.ts';
+import { externalBlocker, note, type Outcome, type Rule, record, skip } from '../rule.ts';
 import type { ConfiguredView } from '../view/cluster-view.ts';
 
 /** The polling interval. Members send no event when their replication state changes. */
 const LATER_MS = 5_000;
 
-export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) => {
+/** Allows for several of the kubelet's restart delays, which grow to five minutes. */
+const MARK_WITHIN_MS = 15 * 60_000;
+
+export const follow: Rule<ConfiguredView> = (view) => {
+  const { cluster, spec, status, leader, observed } = view;
+  const ending = endMarking(view);
+  if (ending !== null) return ending;
   const reported = leader?.reported ?? null;
   if (reported === null) return skip;
   const { name } = cluster.metadata;
@@ -30,7 +37,10 @@ export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) 
   // exception: that leader was just elected and has not applied the previous leader's entries yet.
   if (known?.state === 'Following' && revision > 1) {
     const message = `The cluster has taken over from cluster ${known.clusterID}, and accepts writes`;
-    return record({ follow: { ...known, state: 'TakenOver' } }, 'Normal', 'TakenOver', message, name);
+    // Only a switchover fences the source, and a failover may have lost it for good.
+    const marks = asked?.mode === 'Switch' && observed.isSourceMarked !== undefined && canMark(reported.version);
+    const marking = marks && { markSourceBy: new Date(observed.nowMs + MARK_WITHIN_MS).toISOString() };
+    return record({ follow: { ...known, state: 'TakenOver', ...marking } }, 'Normal', 'TakenOver', message, name);
   }
   if (asked === null && reported.replication?.state === 'AwaitingSource') {
     return externalBlocker(
@@ -45,6 +55,29 @@ export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) 
   }
   return note(`the cluster does not follow ${asked.endpoints.join(', ')} yet${logOf(name)}`, LATER_MS);
 };
+
+/** The Job runs the members' image, and older ones lack `--finish-switchover`. */
+function canMark(version: string): boolean {
+  return version.localeCompare('0.12.0', 'en', { numeric: true }) >= 0;
+}
+
+/** Null unless the Job has succeeded or must be given up. No other rule waits for it. */
+function endMarking({ cluster, spec, status, observed }: ConfiguredView): Outcome | null {
+  if (status.follow?.markSourceBy === undefined) return null;
+  const { name } = cluster.metadata;
+  const { markSourceBy, ...follow } = status.follow;
+  if (observed.isSourceMarked === true) {
+    const message = `The switchover from cluster ${follow.clusterID} has no remaining steps`;
+    return record({ follow }, 'Normal', 'SwitchoverFinished', message, name);
+  }
+  const hasSource = spec.bootstrap?.follow !== undefined;
+  if (hasSource && observed.nowMs < Date.parse(markSourceBy)) return null;
+  const message =
+    `Job ${sourceMarker(name)} did not succeed before ${hasSource ? 'its deadline' : 'spec.bootstrap was removed'}. ` +
+    `If cluster ${follow.clusterID} is a Quorate cluster that still exists, it may serve outdated reads: ` +
+    'run quorate follow SOURCE --finish-switchover against this cluster';
+  return record({ follow }, 'Warning', 'SourceNotMarked', message, name);
+}
 
 function stateOf(mode: SourceToFollow['mode'], clusterId: string, name: string): string {
   return mode === 'Follow'
