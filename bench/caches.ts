@@ -169,7 +169,7 @@ const CASES: readonly Case[] = [
         Array.from({ length: 500 }, (_, n) => put(key(n), VALUE)),
       );
       await apply(store, [{ kind: 'Compact', revision: store.revision }]);
-      while (await store.compactStep(1000));
+      while (await store.background.compactStep(1000));
     },
   },
 ];
@@ -211,7 +211,7 @@ async function fill(store: Store): Promise<void> {
   );
   await apply(store, [{ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 60 }, ...leased]);
   await apply(store, [put('large', LARGE_VALUE), ...queue, ...keys]);
-  while (await store.indexKeysStep(1000));
+  while (await store.background.indexKeysStep(1000));
   await store.writeBack();
 }
 

@@ -94,7 +94,7 @@ test('a switchover copies the history since the last compaction, the leases and 
   await theirs.delete('c');
   const compacted = there.store.revision;
   await theirs.compact(compacted);
-  while (await there.store.compactStep(100));
+  while (await there.store.background.compactStep(100));
   await theirs.put('a', 'later');
   for (const change of [
     { kind: 'AddRole', name: 'r' },
@@ -149,7 +149,7 @@ test('following resumes after an interruption, even if the source has compacted 
   await theirs.put('comes back', '2');
   for (const value of ['2', '3', '4']) await theirs.put('changes', value);
   await theirs.compact(there.store.revision);
-  while (await there.store.compactStep(100));
+  while (await there.store.background.compactStep(100));
   await theirs.put('late', '1');
   await run();
   assert.match(messages.join('\n'), /the source has compacted revision \d+: copying what has changed since/);
@@ -172,7 +172,7 @@ test('a delete that is larger than a request arrives, both by the watch and by a
   await theirs.deletePrefix('compacted/');
   await theirs.put('last', '1');
   await theirs.compact(there.store.revision);
-  while (await there.store.compactStep(1000));
+  while (await there.store.background.compactStep(1000));
   // This source reports no start time, and has deleted the standby's newest key.
   await assert.rejects(run({ tuning }), /--allow-recopy/);
   await allowRecopy(ours, async () => {});

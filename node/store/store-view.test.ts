@@ -112,7 +112,7 @@ test('background work fails, instead of waiting forever, if a large delete fails
   let compacted: Promise<unknown> | undefined;
   engine.beforeWrite = async () => {
     if (!store.isWrittenBack) return;
-    compacted = store.compactStep(10);
+    compacted = store.background.compactStep(10);
     await setImmediate();
     engine.scan = () => Promise.reject(new Error('broken'));
   };

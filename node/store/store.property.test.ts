@@ -90,8 +90,8 @@ test('the store matches a naive model across compaction and restarts', async () 
       const model = new Model();
       for (const step of plan) {
         if (step.kind === 'Reopen') await subject.reopen(options);
-        else if (step.kind === 'CompactSome') await subject.store.compactStep(step.maxRows);
-        else if (step.kind === 'SettleSome') await subject.store.settleStep(step.maxKeys);
+        else if (step.kind === 'CompactSome') await subject.store.background.compactStep(step.maxRows);
+        else if (step.kind === 'SettleSome') await subject.store.background.settleStep(step.maxKeys);
         else {
           const first = subject.store.appliedIndex + 1;
           const entries = step.proposals.map(({ command, idempotency }, n) =>
@@ -141,7 +141,7 @@ async function applyIn(
       store = await Store.open(engine, options);
       start = store.appliedIndex - 1;
     } else if (n % 2 === 1) await store.writeBack();
-    if (n % 3 === 1) await store.settleStep(1);
+    if (n % 3 === 1) await store.background.settleStep(1);
   }
   await store.settle();
   await store.writeBack();
@@ -185,7 +185,7 @@ test('compaction changes nothing readable and leaves no obsolete row', async () 
       for (let r = 1; r <= newest; r += 1) hashes.set(r, (await subject.store.reads.hash(r)).hash);
       for (const target of seeds.map((seed) => 1 + (seed % newest)).sort((a, b) => a - b)) {
         await subject.apply({ kind: 'Compact', revision: target });
-        if (maxRows % 2 === 0) await subject.store.compactStep(maxRows);
+        if (maxRows % 2 === 0) await subject.store.background.compactStep(maxRows);
         if (maxRows % 3 === 0) await subject.reopen();
       }
       await subject.compactFully(maxRows);

@@ -25,7 +25,7 @@ await apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
 for (let first = 0; first < keyCount; first += 100) {
   await apply(txn(...Array.from({ length: 100 }, (_, n) => put(`k${first + n}`, '', { lease: n === 0 ? 0n : 7n }))));
 }
-while (await store.indexKeysStep(1000));
+while (await store.background.indexKeysStep(1000));
 await store.writeBack();
 // A member that replays its log has not measured its largest item yet.
 store = await Store.open(engine, { maxQueuedBytesPerWatch: 1 });

@@ -19,14 +19,17 @@ const KEYS_PER_SETTLE_STEP = 250;
 export class Housekeeping {
   readonly #deps: HousekeepingDependencies;
   readonly #reclaimer: SpaceReclaimer;
-  readonly #indexing: Work = { step: (store) => store.indexKeysStep(store.thresholds.rowsPerStep), underWay: null };
-  readonly #settling: Work = { step: (store) => store.settleStep(KEYS_PER_SETTLE_STEP), underWay: null };
+  readonly #indexing: Work = {
+    step: (store) => store.background.indexKeysStep(store.thresholds.rowsPerStep),
+    underWay: null,
+  };
+  readonly #settling: Work = { step: (store) => store.background.settleStep(KEYS_PER_SETTLE_STEP), underWay: null };
   readonly #erasing: Work = {
     step: async (store) => {
       const { erasedEvents, erasedRevision } = store.compaction;
       const { clock, observer } = this.#deps;
       const compaction = this.#compaction ?? { startedMs: clock.nowMs(), erasedEvents: 0 };
-      const hasMore = await store.compactStep(store.thresholds.rowsPerStep);
+      const hasMore = await store.background.compactStep(store.thresholds.rowsPerStep);
       const erased = store.compaction.erasedEvents - erasedEvents;
       if (erased > 0) this.#reclaimer.erased(erased / Math.max(1, store.keyCount));
       compaction.erasedEvents += erased;

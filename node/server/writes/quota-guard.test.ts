@@ -11,7 +11,7 @@ async function setUp(limits: Partial<PrefixLimit>) {
   await subject.apply({ kind: 'SetLimit', prefix, keys: null, bytes: null, writesPerSecond: null, ...limits });
   const guard = new QuotaGuard();
   const countAll = async () => {
-    while (await subject.store.indexKeysStep(1000));
+    while (await subject.store.background.indexKeysStep(1000));
   };
   await countAll();
   let applied: Promise<unknown> = Promise.resolve();

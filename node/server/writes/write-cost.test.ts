@@ -84,7 +84,7 @@ test('small puts take turns while their range is being deleted', async () => {
 test('a range delete costs more the more keys it covers', async () => {
   const subject = await StoreUnderTest.create(STORE_OPTIONS);
   await subject.applyAll(Array.from({ length: 2000 }, (_, n) => putKey(`k${String(n).padStart(4, '0')}`, '')));
-  while (await subject.store.indexKeysStep(1000));
+  while (await subject.store.background.indexKeysStep(1000));
   const countAdmitted = (command: Command): number => {
     const admission = testAdmission();
     const writes = { pendingCount: 0, submit: () => new Promise<Result>(() => void writes.pendingCount++) };

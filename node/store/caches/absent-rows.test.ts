@@ -32,11 +32,11 @@ test('a reopened store rebuilds its filter without losing keys in the meantime',
   for (let n = 0; n < 20; n += 1) await tested.apply(put(`key/${n}`, 'x'));
   await tested.reopen();
   const trips = countTrips(tested);
-  assert.equal(await tested.store.indexKeysStep(7), true);
+  assert.equal(await tested.store.background.indexKeysStep(7), true);
   await tested.apply(put('between', 'x'));
   assert.equal(trips(), 1, 'the engine is read until the filter is complete');
   await tested.apply(del('key/1'));
-  while (await tested.store.indexKeysStep(7));
+  while (await tested.store.background.indexKeysStep(7));
   const before = trips();
   await tested.apply(put('new', 'x'));
   assert.equal(trips(), before);

@@ -149,7 +149,7 @@ test('after every batch, the keys of each lease are those that a scan finds', as
 
       await apply(IDS.map(grant));
       for (const step of planned) {
-        if (step === 'Settle') await subject.store.settleStep(1);
+        if (step === 'Settle') await subject.store.background.settleStep(1);
         else if (step === 'Restart') await subject.reopen(options);
         else if (step === 'Crash') {
           await subject.restartFrom(await copyOf(subject.engine), options);

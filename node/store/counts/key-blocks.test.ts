@@ -46,7 +46,7 @@ test('counts match the existing keys across restarts, lost writes and older rele
       const { engine } = subject;
       for (const step of plan) {
         if (step.kind === 'Apply') await subject.applyAll(step.commands);
-        else if (step.kind === 'Learn') await subject.store.indexKeysStep(3);
+        else if (step.kind === 'Learn') await subject.store.background.indexKeysStep(3);
         else if (step.kind === 'Write') await subject.store.writeBack();
         else if (step.kind === 'Restart') await subject.reopen();
         else if (step.kind === 'Crash') subject.store = await Store.open(engine, STORE_OPTIONS);
@@ -84,7 +84,7 @@ async function filled(count: number, order: (n: number) => number): Promise<Stor
   for (let n = 0; n < count; n += 100) {
     const batch = Array.from({ length: 100 }, (_, at) => put(`key/${String(order(n + at)).padStart(6, '0')}`, 'x'));
     await subject.applyAll(batch);
-    while (await subject.store.indexKeysStep(50));
+    while (await subject.store.background.indexKeysStep(50));
   }
   return subject;
 }
@@ -129,7 +129,7 @@ test('an idle store without counts builds them once and keeps them across a rest
   await subject.engine.write([{ kind: 'DeleteRange', ...blocksTable() }]);
   const options = { ...STORE_OPTIONS, blockSizes: SIZES };
   await subject.reopen(options);
-  while (await subject.store.indexKeysStep(1000));
+  while (await subject.store.background.indexKeysStep(1000));
   await subject.reopen(options);
   const rows = countRows(subject);
   assert.equal((await subject.store.reads.range(range('key/000100', 'key/002900', { limit: 10 }))).count, 2800);
@@ -159,7 +159,7 @@ test('updating a key writes no counts, and appending keys needs no reads', async
   const subject = await filled(500, (n) => n);
   const rows = countRows(subject);
   await subject.applyAll(Array.from({ length: 300 }, (_, n) => put(`key/1${String(n).padStart(6, '0')}`, 'x')));
-  while (await subject.store.indexKeysStep(50));
+  while (await subject.store.background.indexKeysStep(50));
   assert.equal(rows(), 0);
   await subject.store.writeBack();
   const counts = () => subject.engine.rows.filter(({ key }) => key[0] === 0x75 && key.at(-1) !== 0);

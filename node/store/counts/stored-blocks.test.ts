@@ -11,7 +11,7 @@ test('counts that an older release did not update are discarded, even if their t
   const { engine, store } = subject;
   await subject.applyAll('abcdefghijklmnopqrst'.split('').map((key) => put(key, 'v')));
   await store.writeBack();
-  while (await store.indexKeysStep(100));
+  while (await store.background.indexKeysStep(100));
   const stale = await engine.scan(blocksTable(), { limit: 1000 });
   await subject.applyAll([del('h'), put('z', 'v')]);
   await store.writeBack();

@@ -55,7 +55,7 @@ test('a standby matches its source at every revision and behaves the same afterw
         );
         start = end;
         if (problem === 'Restart') await follower.reopen(options);
-        if (problem === 'Settle') await follower.store.settleStep(1);
+        if (problem === 'Settle') await follower.store.background.settleStep(1);
         if (problem === 'Compact') await follower.apply({ kind: 'Compact', revision: follower.store.revision - 1 });
         if (kept !== null) {
           await follower.restartFrom(kept, options);

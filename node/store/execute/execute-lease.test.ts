@@ -140,7 +140,7 @@ test('a crash while a lease ends does not restore keys under a pending range tom
   const around = Array.from({ length: 20 }, (_, n) => `${n % 2 === 0 ? 'j' : 'l'}${n}`);
   await subject.applyAll([...around.map((key) => put(key, 'x', { lease: 8n })), put('j5', '1')]);
   await subject.apply(del('k', 'l'));
-  await store.settleStep(10);
+  await store.background.settleStep(10);
   const revoke = entry(store.appliedIndex + 1, { kind: 'LeaseRevoke', id: 8n });
   const left = await crashAfterBatch(engine, () => store.apply([revoke]));
   const reopened = await Store.open(left, OPTIONS);
@@ -243,7 +243,7 @@ for (const [keyBytes, isLimited] of [
     const subject = await StoreUnderTest.create(OPTIONS);
     const keys = await attachInOrder(subject, 1, 30);
     await subject.apply(put(keys[15]!.padEnd(keyBytes, '+'), 'y'));
-    while (await subject.store.indexKeysStep(1000));
+    while (await subject.store.background.indexKeysStep(1000));
     const scan = t.mock.method(subject.engine, 'scan');
     await subject.apply({ kind: 'LeaseRevoke', id: 1n });
     assert.equal(

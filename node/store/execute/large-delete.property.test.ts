@@ -142,7 +142,7 @@ async function applyIn(store: Store, entries: readonly CommittedEntry[], sizes: 
     const start = store.appliedIndex - 1;
     await store.apply(entries.slice(start, start + sizes[n % sizes.length]!));
     if (n % 3 === 1) await store.writeBack();
-    else await store.settleStep(1);
+    else await store.background.settleStep(1);
   }
   await store.settle();
   await store.writeBack();

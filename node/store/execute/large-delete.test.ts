@@ -51,7 +51,7 @@ test('a large delete is as cheap as a small one, and its events follow in small 
   // Earlier releases refuse metadata version 2, because they would mistake the tombstoned rows for live keys.
   assert.equal((await engine.get(appliedRowKey))![0], 2);
   let steps = 0;
-  while (await store.settleStep(100)) steps += 1;
+  while (await store.background.settleStep(100)) steps += 1;
   assert.equal((await engine.get(appliedRowKey))![0], 1);
   assert.ok(steps >= 25 && Math.max(...sizes) < 310, `${steps} steps, at most ${Math.max(...sizes)} rows`);
 });
@@ -70,7 +70,7 @@ test('a large delete produces the same rows as an in-memory delete, wherever a c
       if (writes++ === failing) throw new Error('the process ends here');
     };
     const settle = async (): Promise<void> => {
-      while (await subject.store.settleStep(7));
+      while (await subject.store.background.settleStep(7));
     };
     const isCutShort = await settle().then(
       () => false,
@@ -118,9 +118,9 @@ test('a put under a range tombstone waits for the delete event of its own key, b
 test('a put anywhere under a range tombstone converts only a few keys', async () => {
   const subject = await filled(2500, 7n);
   await subject.reopen(OPTIONS);
-  while (await subject.store.indexKeysStep(1000));
+  while (await subject.store.background.indexKeysStep(1000));
   await subject.apply(del('k', 'l'));
-  await subject.store.settleStep(10);
+  await subject.store.background.settleStep(10);
   const { engine } = subject;
   let rows = 0;
   const scan = engine.scan.bind(engine);
@@ -147,7 +147,7 @@ test('key counts are correct after two large deletes in one transaction, wheneve
     const keys = ['k', 'm', 'z'].flatMap((letter) => Array.from({ length: 15 }, (_, n) => `${letter}${10 + n}`));
     await subject.applyAll(keys.toReversed().map((key) => put(key, 'x')));
     const learnKeys = async (): Promise<void> => {
-      while (await store.indexKeysStep(100));
+      while (await store.background.indexKeysStep(100));
     };
     let scans = 0;
     const scan = engine.scan.bind(engine);
@@ -248,7 +248,7 @@ test('a restart restores every range tombstone of a transaction, even if some ra
   const subject = await filled(30);
   await subject.apply(txn(del('k', 'l'), del('k', 'l'), del('j', 'zz')));
   await subject.store.writeBack();
-  for (let hasMore = true; hasMore; hasMore = await subject.store.settleStep(7)) {
+  for (let hasMore = true; hasMore; hasMore = await subject.store.background.settleStep(7)) {
     const reopened = await Store.open(await copyOf(subject.engine), OPTIONS);
     const { items } = await reopened.reads.range(range('a', 'zz'));
     assert.deepEqual(
@@ -286,10 +286,10 @@ test('background key scans wait until a large delete has finished', async () => 
     scans += 1;
     return scan(...wanted);
   };
-  assert.equal(await store.indexKeysStep(5), false);
+  assert.equal(await store.background.indexKeysStep(5), false);
   assert.equal(scans, 0);
   await store.settle();
-  assert.equal(await store.indexKeysStep(1), true);
+  assert.equal(await store.background.indexKeysStep(1), true);
 });
 
 test('watches on other keys do not wait for a range tombstone, whatever their start revision', async () => {

@@ -74,7 +74,7 @@ async function watchWhileSettling(store: Store, watched: Keys): Promise<unknown[
     isDone = true;
     watch.close();
   });
-  while (!isDone && (await store.settleStep(1))) await setImmediate();
+  while (!isDone && (await store.background.settleStep(1))) await setImmediate();
   return (await batches).flatMap(({ events }) => events);
 }
 
@@ -97,7 +97,7 @@ test('pending range tombstones are indistinguishable from deletes whose events w
         };
         await apply(FIRST);
         for (const [act, { key, end, revisionsBack }] of steps) {
-          if (act === 'Learn') while (await store.indexKeysStep(5));
+          if (act === 'Learn') while (await store.background.indexKeysStep(5));
           else if (act === 'Crash') {
             engine = await copyOf(engine);
             store = await Store.open(engine, options);
@@ -109,7 +109,7 @@ test('pending range tombstones are indistinguishable from deletes whose events w
           } else if (act === 'WatchKey' || act === 'WatchRange') {
             const watched = span(key, act === 'WatchKey' ? null : end);
             assert.deepEqual(await watchWhileSettling(store, watched), await watchWhileSettling(plain, watched));
-          } else if ('keysToSettle' in act) await store.settleStep(act.keysToSettle);
+          } else if ('keysToSettle' in act) await store.background.settleStep(act.keysToSettle);
           else await apply(act);
 
           const revision = Math.max(1, plain.revision - revisionsBack);

@@ -45,7 +45,7 @@ function meter(t: TestContext, { engine }: StoreUnderTest) {
 test('a write is applied without its range reads, which still see its state after later writes', async (t) => {
   const subject = await storeWith(50, 1);
   const { store, engine } = subject;
-  while (await store.indexKeysStep(10));
+  while (await store.background.indexKeysStep(10));
   const scans = t.mock.method(engine, 'scan');
   const responses: UnreadResponse[] = [];
   const awaited = entry(store.appliedIndex + 1, txn(del('k1000'), OLDEST, del('k1001')));
@@ -65,7 +65,7 @@ test('a write is applied without its range reads, which still see its state afte
 test('the limit on results is exact whether or not the member knows its largest item', async () => {
   const subject = await storeWith(17, MIB - 'k1000'.length);
   for (const isKnown of [false, true]) {
-    while (isKnown && (await subject.store.indexKeysStep(10)));
+    while (isKnown && (await subject.store.background.indexKeysStep(10)));
     const reads = [
       { ...OLDEST, limit: 9 },
       { ...OLDEST, limit: 7 },

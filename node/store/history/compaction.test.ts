@@ -38,7 +38,7 @@ test('the checksum covers exactly the events between two compactions, whatever t
 test('an unfinished or interrupted compaction has no checksum', async () => {
   const subject = await compactedTwice('x', 'x');
   assert.equal(subject.store.compaction.checksumAt(6), null);
-  await subject.store.compactStep(2);
+  await subject.store.background.compactStep(2);
   assert.equal(subject.store.compaction.checksumAt(6), null);
   await subject.reopen();
   await subject.compactFully();

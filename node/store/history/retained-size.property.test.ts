@@ -44,7 +44,7 @@ function modelBytes(model: Model): number {
 async function recountBytes({ store, engine }: StoreUnderTest): Promise<number> {
   await store.writeBack();
   const copy = await Store.open(await copyOf(engine), { ...STORE_OPTIONS, tracksSize: true });
-  while (copy.isCountingSize) await copy.compactStep(1000);
+  while (copy.isCountingSize) await copy.background.compactStep(1000);
   return copy.retainedBytes;
 }
 
@@ -63,8 +63,8 @@ test('the size matches the model and a recount, wherever restarts, snapshots and
       for (const step of script) {
         if (typeof step !== 'string') await apply(step);
         else if (step === 'Compact') await apply([{ kind: 'Compact', revision: model.revision }]);
-        else if (step === 'Erase') await subject.store.compactStep(2);
-        else if (step === 'Settle') await subject.store.settleStep(2);
+        else if (step === 'Erase') await subject.store.background.compactStep(2);
+        else if (step === 'Settle') await subject.store.background.settleStep(2);
         else if (step === 'Restart') await subject.reopen(options);
         else {
           await leader.store.writeBack();

@@ -47,9 +47,9 @@ test('compaction waits for the events of a range tombstone, so that it erases th
   const { engine, store } = subject;
   await subject.applyAll([del('a', 'z'), put('z', 'v')]);
   await subject.apply({ kind: 'Compact', revision: store.revision });
-  while (await store.compactStep(100));
+  while (await store.background.compactStep(100));
   assert.equal(store.isSettled, false);
   await store.settle();
-  while (await store.compactStep(100));
+  while (await store.background.compactStep(100));
   assert.equal(engine.rows.filter(({ key }) => `${key}`.startsWith('h')).length, 1);
 });

@@ -37,16 +37,16 @@ test('the usage of a prefix matches a naive count after any history', async () =
       await subject.apply(limit);
       for (const step of plan) {
         if (step.kind === 'Apply') {
-          const counting = step.countedKeys > 0 ? subject.store.indexKeysStep(step.countedKeys) : null;
+          const counting = step.countedKeys > 0 ? subject.store.background.indexKeysStep(step.countedKeys) : null;
           await subject.applyAll(step.commands);
           await counting;
-        } else if (step.kind === 'Count') await subject.store.indexKeysStep(2);
-        else if (step.kind === 'Settle') await subject.store.settleStep(2);
+        } else if (step.kind === 'Count') await subject.store.background.indexKeysStep(2);
+        else if (step.kind === 'Settle') await subject.store.background.settleStep(2);
         else await subject.reopen(options);
         checked += await assertCounted(subject);
       }
       await subject.store.settle();
-      while (await subject.store.indexKeysStep(3));
+      while (await subject.store.background.indexKeysStep(3));
       assert.ok(subject.store.usage.prefixes.every(({ usage }) => usage !== null));
       await assertCounted(subject);
     }),

@@ -100,7 +100,7 @@ async function check(options: StoreOptions, steps: readonly Step[]): Promise<voi
   for (const step of steps) {
     if (step.kind === 'Apply') await apply(step.proposals);
     else if (step.kind === 'Read') assertSame(await busy.store.reads.range(step.read), model.range(step.read));
-    else if (step.kind === 'Settle') await busy.store.settleStep(1);
+    else if (step.kind === 'Settle') await busy.store.background.settleStep(1);
     else if (unread.length > 0) {
       const { response, expected } = unread.splice(step.choice % unread.length, 1)[0]!;
       if (step.kind === 'Discard') response.discard();

@@ -64,7 +64,7 @@ async function settling(scheduler: fc.Scheduler, store: Store, write: Promise<vo
   });
   while (isWriting || !store.isSettled) {
     await scheduler.schedule(Promise.resolve());
-    await store.settleStep(2);
+    await store.background.settleStep(2);
   }
   await written;
 }
@@ -124,7 +124,7 @@ test('reads concurrent with writes match the revision that they report and are n
           }
         };
         const learn = async (): Promise<void> => {
-          while (await store.indexKeysStep(3));
+          while (await store.background.indexKeysStep(3));
         };
         await scheduler.waitFor(Promise.all([settling(scheduler, store, write()), learn(), ...ranges.map(read)]));
         for (const range of ranges) await scheduler.waitFor(read(range));
@@ -213,7 +213,7 @@ test('historical reads, watches, hashes and compaction see exactly the applied s
       };
       for (const round of plan) {
         const compact = async (): Promise<void> => {
-          for (let n = 0; n < round.compactSteps; n += 1) await store.compactStep(3);
+          for (let n = 0; n < round.compactSteps; n += 1) await store.background.compactStep(3);
         };
         const hash = async (at: number): Promise<void> => {
           const revision = 1 + (at % store.revision);

@@ -76,7 +76,7 @@ for (const [name, read] of Object.entries(reads)) {
     assert.ok(request.heldBytes < 100_000);
     await subject.applyAll([put('k1100a', 'new'), del('k1200', 'l'), put('k1001', 'changed')]);
     await subject.apply({ kind: 'Compact', revision: subject.store.revision });
-    while (await subject.store.compactStep(1000));
+    while (await subject.store.background.compactStep(1000));
     const sent: Buffer[] = [];
     await streamChunks(chunksIn(result), request, clock, (bytes) => void sent.push(bytes));
     assert.ok(Buffer.concat(sent).equals(Buffer.concat(chunksIn(expected) as Buffer[])));

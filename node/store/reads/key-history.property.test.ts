@@ -55,8 +55,8 @@ test('history reports the author and time of each version across large deletes, 
         await applyAll(subject.store, entries);
         for (const one of entries) model.apply(one);
         if (steps[n] === 'Reopen') await subject.reopen(options);
-        else if (steps[n] === 'CompactSome') await subject.store.compactStep(4);
-        else if (steps[n] === 'SettleSome') await subject.store.settleStep(1);
+        else if (steps[n] === 'CompactSome') await subject.store.background.compactStep(4);
+        else if (steps[n] === 'SettleSome') await subject.store.background.settleStep(1);
         for (const key of wanted) {
           assert.deepEqual(await historyOf(subject, key, 1 + (n % 3)), expectedOf(model, key));
         }

@@ -18,7 +18,7 @@ async function storeAfterLargeDelete({ isRestarted = false } = {}): Promise<Stor
   const options = { ...STORE_OPTIONS, maxHeldEvents: KEYS_PER_STEP, blockSizes };
   const subject = await StoreUnderTest.create(options);
   await subject.applyAll(keysFrom(0, KEY_COUNT).map((key) => put(key, 'v')));
-  while (await subject.store.indexKeysStep(1000));
+  while (await subject.store.background.indexKeysStep(1000));
   await subject.apply(del('k', 'l'));
   if (isRestarted) await subject.reopen(options);
   return subject.store;
@@ -37,16 +37,16 @@ async function expectDeletes(store: Store, first: number, count: number): Promis
 }
 
 async function settleFully(store: Store): Promise<void> {
-  while (await store.settleStep(KEYS_PER_STEP)) await setImmediate();
+  while (await store.background.settleStep(KEYS_PER_STEP)) await setImmediate();
 }
 
 test('narrow watches get their events of a large delete first, also behind wide watches', async () => {
   const store = await storeAfterLargeDelete();
   const wide = Array.from({ length: 20 }, (_, n) => expectDeletes(store, 40 * n, 200));
-  await store.settleStep(KEYS_PER_STEP);
+  await store.background.settleStep(KEYS_PER_STEP);
   // A converted key, a range that needs two splits, and the last key.
   const narrow = [expectDeletes(store, 3, 1), expectDeletes(store, 900, 30), expectDeletes(store, KEY_COUNT - 1, 1)];
-  for (let step = 0; step < 4; step += 1) await store.settleStep(KEYS_PER_STEP);
+  for (let step = 0; step < 4; step += 1) await store.background.settleStep(KEYS_PER_STEP);
   await Promise.all(narrow);
   assert.equal(store.isSettled, false);
   await Promise.all([settleFully(store), ...wide]);
