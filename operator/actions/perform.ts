@@ -169,14 +169,22 @@ async function attempt(
     case 'StopCascade':
       return setFinalizers(observed, context, (present) => present.filter((name) => name !== foregroundFinalizer));
     case 'RemoveFinalizer':
-      await protectWhereAllowed(action.toProtect, observed, context);
-      if (!action.podsStay && !observed.isNamespaceTerminating) await attachChildren(observed.cluster, context);
-      // Kubernetes deletes the StatefulSets with the RaftCluster, so first tell the members that all of them are
-      // stopping. Orphaned pods keep running and are not notified. If a drain stops an orphaned member later, that
-      // member must still delay its shutdown until the others have a quorum without it.
-      if (!action.podsStay) await letStop(running(observed), context);
-      return setFinalizers(observed, context, (present) => present.filter(isOther));
+      return removeFinalizer(action, observed, context);
   }
+}
+
+async function removeFinalizer(
+  action: Extract<ExternalAction, { kind: 'RemoveFinalizer' }>,
+  observed: Observed,
+  context: ActionContext,
+): Promise<Outcome | undefined> {
+  await protectWhereAllowed(action.toProtect, observed, context);
+  if (!action.podsStay && !observed.isNamespaceTerminating) await attachChildren(observed.cluster, context);
+  // Kubernetes deletes the StatefulSets with the RaftCluster, so first tell the members that all of them are
+  // stopping. Orphaned pods keep running and are not notified. If a drain stops an orphaned member later, that
+  // member must still delay its shutdown until the others have a quorum without it.
+  if (!action.podsStay) await letStop(running(observed), context);
+  return setFinalizers(observed, context, (present) => present.filter(isOther));
 }
 
 /**
