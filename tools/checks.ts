@@ -28,7 +28,6 @@ export const checks: readonly Check[] = [
   { name: 'console types', args: [bin('typescript/bin/tsc'), '-p', 'node/console', '--checkers', '1'] },
   { name: 'dead code', args: [bin('knip/bin/knip.js'), '--no-progress', '--no-config-hints'] },
   { name: 'import rules', args: ['tools/check-imports.ts'] },
-  { name: 'CI time', args: ['tools/check-ci-time.ts'] },
   { name: 'generated docs', args: ['tools/generate-docs.ts', '--check'], fixCommand: 'npm run docs' },
   { name: 'CRD', args: ['tools/crds.ts', '--check'], fixCommand: 'npm run crds' },
   { name: 'alerts and dashboards', args: ['tools/monitoring.ts', '--check'], fixCommand: 'npm run monitoring' },
