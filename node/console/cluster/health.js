@@ -1,5 +1,5 @@
 /** Derives the cluster's health from a cluster view. Contains no rendering. */
-import { isDenied, leaderOf, ownStatusOf } from './members.js';
+import { leaderOf, ownStatusOf } from './members.js';
 
 /** A member counts as reachable through the leader if the leader has heard from it within this time. */
 const recentMs = 2000;
@@ -14,7 +14,7 @@ export function healthOf(/** @type {import('./members.js').ClusterView} */ view)
     const hasRecentContact = peers.some(
       (peer) => peer.id === member.id && (peer.last_contact_ms ?? recentMs) < recentMs,
     );
-    return member.error !== undefined && !isDenied(member) && !hasRecentContact;
+    return member.error !== undefined && !member.is_denied && !hasRecentContact;
   });
   const statuses = view.members.flatMap(({ status }) => status ?? []);
   const parked = statuses.filter(({ state }) => state === 'Parked');

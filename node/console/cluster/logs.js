@@ -1,7 +1,7 @@
 /** Renders a row per member, with its log position and a strip of recent entries aligned across members. */
 import { byId, element, setClass, setText, svgElement } from '../page/dom.js';
 import { bytes, count, duration } from '../text/numbers.js';
-import { entryAt, isDenied, roleOf, stripWindow } from './members.js';
+import { entryAt, roleOf, stripWindow } from './members.js';
 
 const cells = 72;
 
@@ -86,7 +86,7 @@ function noteOf(
   /** @type {{ first: number, last: number }} */ window,
 ) {
   const { status, error } = member;
-  if (isDenied(member)) return 'responds, but shows its status only on its own console';
+  if (member.is_denied) return 'responds, but shows its status only on its own console';
   if (status === undefined) return error ?? 'no status available';
   if (status.state === 'Parked') return `${status.reason}: ${status.message ?? ''}`;
   const last = status.last_index ?? 0;

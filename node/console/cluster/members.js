@@ -21,22 +21,13 @@ export function ownStatusOf({ members }) {
 }
 
 /**
- * Whether the member responds, but denies its status to the member that serves the console.
- * @param {MemberView} member
- */
-export function isDenied({ is_denied, error }) {
-  // Behind a Service, the view may come from a member before 0.6.0, which sends only the text.
-  return is_denied ?? /returned HTTP 40[13]$/.test(error ?? '');
-}
-
-/**
  * The member's role as in the legend: leader, follower, candidate, learner, parked, unreachable, unknown.
  * @param {MemberView} member @param {ClusterView} view
  */
 export function roleOf(member, view) {
   const { status } = member;
   if (status === undefined) {
-    if (member.error !== undefined && !isDenied(member)) return 'unreachable';
+    if (member.error !== undefined && !member.is_denied) return 'unreachable';
     return isNamedLeader(member, view) ? 'leader' : 'unknown';
   }
   if (status.state === 'Parked') return 'parked';

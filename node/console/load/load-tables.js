@@ -20,7 +20,7 @@ export function loadTables(
       'Limits',
       ['limit', 'last refused', 'remedy'],
       ['used', 'capacity', 'refusals'],
-      (top.limits ?? []).flatMap(limitRow),
+      top.limits.flatMap(limitRow),
     ),
     table(
       'Hosts',

@@ -146,7 +146,6 @@ test('the health says why writes fail', () => {
   ];
   assert.match(healthWith({ peers: peers(50) }, 'certificate required'), /^good: 2 of 2/);
   assert.match(healthWith({ peers: peers(9000) }, 'certificate required'), /^warning: 1 of 2/);
-  assert.match(healthWith({}, 'http://m2/v1/status returned HTTP 401'), /^good: 2 of 2/);
   const self = { ...member(1, { leader: 1 }), is_self: true };
   assert.equal(healthOf(view(self, { ...member(2, 'any text'), is_denied: true })).level, 'good');
 });
