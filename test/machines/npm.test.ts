@@ -73,7 +73,7 @@ test("with npm's launcher, the current unit also waits for the member, and repor
 });
 
 test('the members move to the Debian package one at a time, and no write fails', async (t) => {
-  const lines = new Section('docs/guides/upgrading.md', 'Move from npm to the Debian package', placeholders).lines();
+  const lines = new Section('docs/guides/npm-to-debian.md', 'Move a member', placeholders).lines();
   await underLoad(t, admin, members, async () => {
     for (const member of members) {
       await member.receive(file);
