@@ -315,3 +315,52 @@ test('a new cluster with the image of 0.10.0 is bootstrapped once it has a newer
   await stage.settle();
   assert.equal(readyReason(stage), 'Healthy');
 });
+
+for (const [what, spec] of [
+  ['manual updates', { updateStrategy: { type: 'Manual' } }],
+  ['a read replica', { readReplicas: 1 }],
+] as const) {
+  test(`members of 0.10.0 with ${what} wake with a newer image`, async () => {
+    const stage = await upgradeBesideOldMembers(spec);
+    for (const edit of [{ replicas: 0 }, { image: 'b', replicas: 3 }]) {
+      stage.editSpec(edit);
+      await stage.settle();
+    }
+    assert.deepEqual([readyReason(stage), new Set(memberPods(stage.store).map(podImage))], ['Healthy', new Set(['b'])]);
+  });
+}
+
+for (const image of [BROKEN, CRASHING]) {
+  test(`members of 0.10.0 that wake with the image ${image} start once it is corrected`, async () => {
+    const stage = await upgradeBesideOldMembers();
+    for (const edit of [{ replicas: 0 }, { image, replicas: 3 }, { image: 'b' }]) {
+      stage.editSpec(edit);
+      await stage.settle();
+    }
+    assert.deepEqual([readyReason(stage), memberPods(stage.store).map(podImage)], ['Healthy', ['b', 'b', 'b']]);
+  });
+}
+
+test('members of 0.10.0 that wake with their old image are refused again, and keep their way out', async () => {
+  const stage = await upgradeBesideOldMembers();
+  const reasons = [];
+  for (const edit of [{ replicas: 0 }, { replicas: 3 }, { image: 'b' }, { replicas: 0 }, { replicas: 3 }]) {
+    stage.editSpec(edit);
+    await stage.settle();
+    reasons.push(readyReason(stage));
+  }
+  assert.deepEqual(reasons, ['Hibernating', 'UnsupportedVersion', 'UnsupportedVersion', 'Hibernating', 'Healthy']);
+});
+
+test('members of 0.10.0 get no newer peer when all their pods are deleted at once', async () => {
+  const stage = await upgradeBesideOldMembers();
+  stage.editSpec({ image: 'b' });
+  await stage.settle();
+  for (const { metadata } of memberPods(stage.store)) stage.store.delete('Pod', NAMESPACE, metadata.name);
+  await stage.settle();
+  await stage.settle(LONG_MS);
+  assert.deepEqual(
+    [readyReason(stage), memberPods(stage.store).map(podImage)],
+    ['UnsupportedVersion', Array(3).fill(OLD_RELEASE)],
+  );
+});
