@@ -61,7 +61,7 @@ export function hasStandInKey({ tokenKey }: AuthState): boolean {
 export function mayHaveDerivedKey({ enabledAt, tokenKey, users }: AuthState, isRestored: boolean): boolean {
   const keyBytes = Buffer.byteLength(withoutRootRequirement(tokenKey), 'base64');
   if (enabledAt !== undefined || keyBytes === RANDOM_KEY_BYTES) return false;
-  // Only an imported user has a bare bcrypt hash.
+  // An imported user has a bare bcrypt hash. So does one with a `hashedPassword`, which costs at most a needless new key.
   return isRestored || users.some(({ passwordHash }) => passwordHash?.startsWith('$'));
 }
 
