@@ -146,7 +146,7 @@ async function follow(
 
 async function finishSwitchover({ standby, options, onMessage, signal }: Run, source: Source): Promise<void> {
   const { finishSwitchover: finish } = await import('../../standby/replaced-mark.ts');
-  const isMarked = await finish({ source, standby, connectTimeoutMs: options.timeout, clock: systemClock, signal });
+  const isMarked = await finish({ source, standby, connectTimeoutMs: options.timeout, clock: commandClock, signal });
   onMessage(
     isMarked
       ? 'the source is marked as replaced'
