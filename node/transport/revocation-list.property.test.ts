@@ -48,6 +48,13 @@ test('a malformed revocation list loads, or is refused with an error that names 
   assert.equal(outcomes.size, 2);
 });
 
+test('a list in PEM can be UTF-16 with a byte order mark', async () => {
+  await using directory = await temporaryDirectory();
+  const path = join(directory.path, 'list.crl');
+  writeFileSync(path, `\ufeff${pemOf(der).toString().replaceAll('\n', '\r\n')}`, 'utf16le');
+  assert.match(new RevocationList(path, () => {}).findRevoked([{ serialNumber: '01' }]) ?? 'admitted', /is revoked/);
+});
+
 test('a partly written list never admits a revoked certificate', async () => {
   await using directory = await temporaryDirectory();
   const path = join(directory.path, 'list.crl');

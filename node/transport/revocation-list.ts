@@ -8,7 +8,9 @@ import { readFile, stat } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import type { Log } from '../runtime/log.ts';
 import { reasonOf } from '../text/file-error-reason.ts';
+import { encodingOf } from '../text/utf8.ts';
 import { FileCheck } from './file-check.ts';
+import { pemText } from './pem-certificates.ts';
 import { checked, formatSignature, TlsFileError } from './pem-files.ts';
 import { elementsOf, fieldsOf, MalformedDer, Tag } from './x509/der.ts';
 
@@ -104,7 +106,9 @@ export class RevocationList {
 const TIMES = [0x17, 0x18];
 
 function revokedSerials(file: Buffer): Set<bigint> {
-  const blocks = [...file.toString('latin1').matchAll(/-----BEGIN X509 CRL-----([^-]*)-----END/g)];
+  // A file without a UTF-16 byte order mark may be DER, which is not text.
+  const text = encodingOf(file) === 'utf-8' ? file.toString('latin1') : pemText(file);
+  const blocks = [...text.matchAll(/-----BEGIN X509 CRL-----([^-]*)-----END/g)];
   const lists = blocks.length === 0 ? [file] : blocks.map(([, base64]) => Buffer.from(base64!, 'base64'));
   try {
     return new Set(lists.flatMap(serialsIn));

@@ -4,6 +4,7 @@ import { isIP, type Socket } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
+import { decodeDocument } from '../../node/text/utf8.ts';
 
 /** Options for `tls.connect`. */
 export interface Tls {
@@ -43,13 +44,27 @@ export function apiServerOf(
     namespace,
     tls: async () => {
       const { agent: _agent, headers: _headers, ...tls } = await requestOptions(cluster, await userOf(false));
-      return verifyingLikeKubectl(tls as Tls);
+      return verifyingLikeKubectl(withUtf8Pem(tls as Tls));
     },
     credentials: async (refresh) => {
       const { headers } = await requestOptions(cluster, await userOf(refresh));
       const authorization = (headers as Record<string, string>)['Authorization']?.trim();
       return authorization === undefined ? {} : { authorization };
     },
+  };
+}
+
+/** OpenSSL finds no certificate in UTF-16, and would then report only an untrusted server. @throws NotUtf8 */
+export function utf8Pem(pem: string | Buffer, field: string): Buffer {
+  return Buffer.from(decodeDocument(Buffer.from(pem), `the kubeconfig's ${field}`, { isLossy: true }));
+}
+
+function withUtf8Pem({ ca, cert, key, ...others }: Tls): Tls {
+  return {
+    ...others,
+    ...(ca && { ca: utf8Pem(ca, 'certificate-authority') }),
+    ...(cert && { cert: utf8Pem(cert, 'client-certificate') }),
+    ...(key && { key: utf8Pem(key, 'client-key') }),
   };
 }
 

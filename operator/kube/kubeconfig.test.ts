@@ -60,6 +60,24 @@ test('a kubeconfig can be UTF-16, but only with a byte order mark', async () => 
   await assert.rejects(kubeconfigApiServer({ files: [file] }), /kubeconfig .*: it is not UTF-8/);
 });
 
+test('the certificates of a kubeconfig can be UTF-16, but only with a byte order mark', async () => {
+  const utf16 = (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le');
+  const caFile = path.join(directory, 'utf-16.crt');
+  await writeFile(caFile, utf16('the CA'));
+  const file = await fileWith({
+    cluster: { 'certificate-authority': caFile },
+    user: {
+      'client-certificate-data': utf16('the certificate').toString('base64'),
+      'client-key-data': utf16('the key').toString('base64'),
+    },
+  });
+  const server = await kubeconfigApiServer({ files: [file] });
+  const { ca, cert, key } = await server.tls();
+  assert.deepEqual([ca, cert, key].map(String), ['the CA', 'the certificate', 'the key']);
+  await writeFile(caFile, 'the CA', 'utf16le');
+  await assert.rejects(server.tls(), /certificate-authority is not UTF-8/);
+});
+
 test('tokens, impersonation and insecure-skip-tls-verify are supported', async () => {
   const file = await fileWith({ cluster: { 'insecure-skip-tls-verify': true }, user: { token: 't', as: 'other' } });
   const server = await kubeconfigApiServer({ files: [file] });

@@ -54,6 +54,7 @@ async function setUp(t: TestContext, change: object = {}, secretIn: 'header' | '
     return rm(directory, { recursive: true });
   });
   await writeFile(path.join(directory, 'ca.crt'), ca.pem);
+  await writeFile(path.join(directory, 'utf-16.crt'), `\ufeff${ca.pem}`, 'utf16le');
   const config = {
     'idp-issuer-url': url,
     'idp-certificate-authority': 'ca.crt',
@@ -107,6 +108,10 @@ test('new tokens are saved in the kubeconfig, which keeps its comments and permi
   const expected = before.replace(/id-token: .*/, `id-token: ${issued[0]}`).replace('refresh-0', 'refresh-1');
   assert.equal(await readFile(file, 'utf8'), expected);
   assert.equal((await stat(file)).mode & 0o777, 0o600);
+});
+
+test("the issuer's CA can be UTF-16 with a byte order mark", async (t) => {
+  await assert.doesNotReject((await setUp(t, { 'idp-certificate-authority': 'utf-16.crt' })).authorization());
 });
 
 test('a failed refresh reports the user and the reason', async (t) => {

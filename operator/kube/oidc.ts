@@ -11,6 +11,7 @@ import { parseDocument } from 'yaml';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
 import { writeAtomically } from '../../node/process/atomic-files.ts';
 import { documentText } from '../../node/text/utf8.ts';
+import { utf8Pem } from './api-server.ts';
 
 type OidcConfig = Readonly<Record<string, string | undefined>>;
 type Tokens = { readonly 'id-token': string; readonly 'refresh-token': string };
@@ -57,7 +58,9 @@ async function refresh(config: OidcConfig, directory: string): Promise<Tokens> {
   }
   const { 'idp-certificate-authority': caFile, 'idp-certificate-authority-data': caData } = config;
   const ca = caData ? Buffer.from(caData, 'base64') : caFile && (await readFile(path.resolve(directory, caFile)));
-  const dispatcher = new Agent(ca ? { connect: outgoingTlsOptions({ ca }) } : {});
+  const dispatcher = new Agent(
+    ca ? { connect: outgoingTlsOptions({ ca: utf8Pem(ca, 'idp-certificate-authority') }) } : {},
+  );
   const send = (url: string, options: object) => fetch(url, { ...options, dispatcher });
   const options = { [openid.customFetch]: send as unknown as openid.CustomFetch };
   const grant = async (method: openid.ClientAuth) =>
