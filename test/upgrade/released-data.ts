@@ -22,7 +22,7 @@ export const QUOTA_PREFIX = 'limited/';
 /** Log archiving appeared together with format 4. */
 export const hasArchives = (release: Release): boolean => release.newestFormat >= 4;
 export const hasQuotas = (release: Release): boolean => release.newestFormat >= 5;
-export const hasStandbys = hasQuotas;
+export const hasStandbys = (release: Release): boolean => release.newestFormat >= 5;
 
 /** Creates `data`, a data directory in the given format, and `snapshot`. */
 export function copyKeys(release: Release, format: number, target: string): Promise<KeptData> {
