@@ -136,7 +136,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /both clusters accept writes|in a switchover/,
     seeds: 2000,
-    lastFoundBy: 101,
+    lastFoundBy: 283,
   },
   {
     name: 'takes every fence for a replacement',
