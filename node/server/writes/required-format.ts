@@ -16,10 +16,10 @@ export type AskLeaderToRaise = (body: CallBody<'raiseFormat'>, options: RequestO
  */
 export async function adoptFormat({ state, writes }: Replica, options: RequestOptions): Promise<void> {
   if (state.clusterFormat >= FORMAT) return;
-  const { timeoutMs, mayForward = true, signal } = options;
+  const { timeoutMs, maxWaitMs = timeoutMs, isWanted = () => true, mayForward = true } = options;
   await writes.submit(
     { kind: 'RaiseFormat', format: FORMAT },
-    { timeoutMs, mayForward, ...(signal && { signal }), proposer: BY_MEMBER },
+    { timeoutMs, maxWaitMs, isWanted, mayForward, proposer: BY_MEMBER },
   );
 }
 
