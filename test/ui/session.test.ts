@@ -3,6 +3,7 @@
 /** Tests how a login to the console is renewed, and how it ends. */
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
+import type { Page, Route } from 'playwright-core';
 import { createClient } from '../../client/index.ts';
 import { bearer, enableAuth } from '../../node/etcd/testing/enable-auth.ts';
 import { SimpleTokens } from '../../node/server/auth/user-tokens.ts';
@@ -33,6 +34,22 @@ async function start(t: TestContext) {
   const setPassword = (password: string) =>
     etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', { name: 'ann', password });
   return { url: etcd.url, tokens, root, setPassword, page: await openPage(t, etcd.url) };
+}
+
+/** Does what the renewal timer does. */
+const renewNow = (page: Page) => page.evaluate("import('/ui/api/user.js').then((user) => user.logInAgain())");
+
+/** Resolves with the next request that has this method and URL, before it reaches the member. */
+async function hold(page: Page, method: string, url: RegExp, act: () => Promise<unknown>): Promise<Route> {
+  const held = Promise.withResolvers<Route>();
+  let isUsed = false;
+  await page.route(url, (route) => {
+    if (isUsed || route.request().method() !== method) return route.fallback();
+    isUsed = true;
+    return held.resolve(route);
+  });
+  await act();
+  return held.promise;
 }
 
 test('the page renews its token, which expires five minutes after the logout', inBrowser, async (t) => {
@@ -97,4 +114,62 @@ test('every tab has the login form and the logout', inBrowser, async (t) => {
   await page.click('#cluster-tab');
   await page.click('#log-out');
   await page.locator('#log-in').waitFor();
+});
+
+test('a write of an ended session is not repeated as the next user', inBrowser, async (t) => {
+  const { url, root, setPassword, page } = await start(t);
+  await root.put('app/a', 'stored');
+  await page.goto(`${url}/ui#prefix=app/`);
+  await logIn(page, 'ann', 'p');
+  page.once('dialog', (question) => void question.accept());
+  const deletion = await hold(page, 'DELETE', /v1\/kv/, () => page.click('#delete-folder'));
+  await setPassword('new');
+  await renewNow(page);
+  await logIn(page, 'root', 'secret');
+  await rowOf(page, 'stored').waitFor();
+  const failure = page.waitForEvent('dialog').then((alert) => alert.dismiss());
+  await deletion.continue();
+  await Promise.race([failure, page.locator('#keys-note', { hasText: '0 keys' }).waitFor()]);
+  assert.equal((await root.get('app/a'))?.value, 'stored');
+});
+
+test('a delete that outlives its session leaves no Undo line', inBrowser, async (t) => {
+  const { setPassword, page } = await start(t);
+  await logIn(page, 'ann', 'p');
+  await openKey(page, 'first');
+  const deletion = await hold(page, 'DELETE', /v1\/kv/, () => deleteOpenKey(page));
+  const response = await deletion.fetch();
+  await setPassword('new');
+  await renewNow(page);
+  await deletion.fulfill({ response });
+  await page.locator('#editor').waitFor({ state: 'hidden' });
+  assert.equal(await page.textContent('#notices'), '');
+});
+
+test('the end of a session forgets the admin token', inBrowser, async (t) => {
+  const { setPassword, page } = await start(t);
+  await logIn(page, 'ann', 'p');
+  await rowOf(page, 'first').waitFor();
+  await page.route('**/v1/top', (route) =>
+    route.fulfill({ status: 403, json: { error: { code: 'permission_denied' } } }),
+  );
+  await page.click('#load-tab');
+  await page.fill('#admin-token', 'admin');
+  await hold(page, 'GET', /v1\/top/, () => page.press('#admin-token', 'Enter'));
+  await setPassword('new');
+  const next = await hold(page, 'GET', /v1\/top/, () => renewNow(page));
+  assert.equal(next.request().headers()['authorization'], undefined);
+});
+
+test('a key that was read before the session ended does not open after it', inBrowser, async (t) => {
+  const { setPassword, page } = await start(t);
+  await Promise.all([page.waitForResponse('**/user/get'), logIn(page, 'ann', 'p')]);
+  const permissions = await hold(page, 'POST', /user\/get/, () => rowOf(page, 'first').locator('.name').click());
+  await setPassword('new');
+  await renewNow(page);
+  await permissions.continue();
+  await page.locator('#keys-note', { hasText: 'log in' }).waitFor();
+  await (await permissions.request().response())?.finished();
+  await page.evaluate('new Promise(requestAnimationFrame)');
+  assert.equal(await page.inputValue('#editor-value'), '');
 });

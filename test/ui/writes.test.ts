@@ -246,3 +246,35 @@ test(
     await noticeOf(page, 'Deleted a.');
   },
 );
+
+test("keeping the stored value of a new key's taken name opens that key", inBrowser, async (t) => {
+  const { url } = await startWith(t, {});
+  const client = createClient({ endpoints: [url] });
+  await client.put('taken', 'theirs');
+  const page = await openPage(t, url);
+  await page.click('#new-key');
+  await page.fill('#editor-key', 'taken');
+  await page.click('#editor-save');
+  await page.click('#conflict-abandon');
+  // As a new key, the dialog would apply this key's revision and lease to any other name.
+  assert.deepEqual(
+    [await page.textContent('#editor-title'), await page.evaluate('location.hash')],
+    ['taken', '#key=taken'],
+  );
+});
+
+test('unsaved text survives when the browser closes the dialog', inBrowser, async (t) => {
+  const api = await startWith(t, { a: 'old' });
+  const page = await openPage(t, api.url, '#key=a');
+  await page.fill('#editor-value', 'mine');
+  await api.put('/v1/kv/a', 'theirs');
+  await page.keyboard.press('Control+Enter');
+  await page.locator('#conflict').waitFor();
+  // The browser does this if an Escape during the save has used up the page's right to cancel one.
+  await page.evaluate(`new Promise((resolve) => {
+    const editor = document.querySelector('#editor');
+    editor.addEventListener('close', resolve);
+    editor.close();
+  })`);
+  assert.deepEqual([await page.isVisible('#conflict'), await page.inputValue('#editor-value')], [true, 'mine']);
+});

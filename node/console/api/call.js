@@ -1,5 +1,5 @@
 /** Sends the console's requests. It renews the user's token, and repeats a write until its outcome is known. */
-import { logInAgain, userHeaders } from './user.js';
+import { logInAgain, userHeaders, userName } from './user.js';
 
 /**
  * @typedef {object} Call
@@ -62,11 +62,13 @@ export function codeOf(error) {
 export async function call(url, { onUnknown, ...request } = {}) {
   if (onUnknown === undefined) return send(url, request);
   const headers = { ...request.headers, 'idempotency-key': randomKey() };
+  const author = userName();
   // Unlike performance.now(), this clock keeps running while the computer sleeps.
   const deadlineMs = Date.now() + longestWriteMs;
   for (let attempt = 1; ; attempt++) {
     try {
-      const response = await send(url, { ...request, headers, signal: AbortSignal.timeout(attempt * attemptStepMs) });
+      const signal = AbortSignal.timeout(attempt * attemptStepMs);
+      const response = await send(url, { ...request, headers, signal, author });
       return new Response(await response.arrayBuffer().catch(throwNoResponse));
     } catch (caught) {
       const error = /** @type {Error} */ (caught);
@@ -79,8 +81,14 @@ export async function call(url, { onUnknown, ...request } = {}) {
   }
 }
 
-/** @param {string} url @param {Omit<Call, 'onUnknown'>} request @returns {Promise<Response>} */
+/**
+ * @param {string} url
+ * @param {Omit<Call, 'onUnknown'> & { author?: string | null }} request `author`: the only user who may send it
+ * @returns {Promise<Response>}
+ */
 async function send(url, request, mayLogIn = request.headers?.['authorization'] === undefined) {
+  if (request.author !== undefined && request.author !== userName())
+    throw new Refusal({ code: 'unauthenticated', message: 'the session that started it has ended' }, 401);
   const headers = { ...userHeaders(), ...request.headers };
   const response = await fetch(url, { cache: 'no-store', ...request, headers }).catch(throwNoResponse);
   if (response.ok && isWebPage(response))

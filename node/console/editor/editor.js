@@ -121,8 +121,13 @@ export class Editor {
     this.#conflict.abandonButton.addEventListener('click', () => {
       if (this.#state.name !== 'conflict') return;
       if (this.#value.isEdited() && !isAskedTwice(this.#conflict.abandonButton, 'discard my value')) return;
-      this.#history.of(this.#item);
-      this.#show(this.#state.conflict.base.value);
+      const { change, base } = this.#state.conflict;
+      // The stored revision and lease belong to this name, so the key is no longer a new one.
+      if (this.#item === null && base.value !== null) {
+        this.#setItem(change.key);
+        enterEditorEntry(change.key);
+      } else this.#history.of(this.#item);
+      this.#show(base.value);
       this.#value.area.focus();
     });
     // The browser reads the link after the event, also for the context menu's "Save link as".
@@ -146,7 +151,7 @@ export class Editor {
     this.#dialog.addEventListener('close', () => {
       // A browser closes the dialog itself after a repeated Escape.
       if (this.#dialog.open || this.#state.name === 'closed' || this.#state.name === 'suspended') return;
-      if (this.#isWriting()) this.#dialog.showModal();
+      if (this.#isWriting() || this.#isTyped()) this.#dialog.showModal();
       else this.#dismiss();
     });
     session.addEventListener('end', () => {
@@ -195,9 +200,10 @@ export class Editor {
 
   /** @param {KeyName} item */
   async #load(item) {
+    const reader = userName();
     const [read] = await Promise.allSettled([readKey(item)]);
     await refreshPermissions();
-    if (!isAtEditorEntry(item) || this.#state.name !== 'closed') return;
+    if (!isAtEditorEntry(item) || this.#state.name !== 'closed' || reader !== userName()) return;
     // The dialog would cover the login form. The key list calls `followUrl` again after the login.
     if (read.status === 'rejected' && codeOf(read.reason) === 'unauthenticated') return this.#listener.needsLogin();
     this.#setItem(item);
@@ -390,6 +396,8 @@ export class Editor {
       this.#showMessage(`Saved as revision ${outcome.value.revision}. The text that you typed since is not saved yet.`);
     } else this.#dismiss();
     this.#listener.changed();
+    // The next user must not see the line, or its Undo.
+    if (this.#owner !== userName()) return;
     if (outcome.kind === 'deleted') reportDeletion({ target: change.key, ...outcome }, this.#listener.changed);
     if (outcome.kind === 'revoked') reportRevocation(change.key, outcome.lease);
   }

@@ -33,6 +33,7 @@ export class Load {
     this.#isPaused.addEventListener('change', () => this.#restart());
     session.addEventListener('start', () => this.#restart());
     session.addEventListener('end', () => {
+      this.#headers = {};
       redraw(this.#tables, []);
       this.#restart();
     });
