@@ -46,6 +46,8 @@ new Connection({
     view = next;
     show(next);
     otherConsoles.hide();
+    // Without authentication, an edit would wait forever for its user's next login.
+    if (ownStatusOf(next)?.auth_enabled === false) keys.resumeEdit();
     const { isStale } = healthOf(next);
     if (isStale === areReadsStale()) return;
     allowStaleReads(isStale);

@@ -33,7 +33,8 @@ async function start(t: TestContext) {
   for (const key of ['first', 'second']) await root.put(key, 'stored');
   const setPassword = (password: string) =>
     etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', { name: 'ann', password });
-  return { url: etcd.url, tokens, root, setPassword, page: await openPage(t, etcd.url) };
+  const disableAuth = () => etcd.asRoot('AuthDisable', 'AuthDisableRequest', {});
+  return { url: etcd.url, tokens, root, setPassword, disableAuth, page: await openPage(t, etcd.url) };
 }
 
 /** Does what the renewal timer does. */
@@ -172,4 +173,31 @@ test('a key that was read before the session ended does not open after it', inBr
   await (await permissions.request().response())?.finished();
   await page.evaluate('new Promise(requestAnimationFrame)');
   assert.equal(await page.inputValue('#editor-value'), '');
+});
+
+test('an unsaved edit survives disabling authentication', inBrowser, async (t) => {
+  const { url, disableAuth, page } = await start(t);
+  await logIn(page, 'ann', 'p');
+  await openKey(page, 'first');
+  await page.fill('#editor-value', 'edit of ann');
+  await disableAuth();
+  // The member refuses the next renewal, and nobody can log in again.
+  await renewNow(page);
+  await page.locator('#log-out').waitFor({ state: 'hidden' });
+  await page.click('#editor-save');
+  await waitForClosedEditor(page);
+  assert.equal(await (await fetch(`${url}/v1/kv/first`)).text(), 'edit of ann');
+});
+
+test("following a link to the member's endpoints keeps the session", inBrowser, async (t) => {
+  const { page } = await start(t);
+  await logIn(page, 'ann', 'p');
+  await page.click('#cluster-tab');
+  for (const name of ['all metrics', 'status', 'readiness']) {
+    const request = page.context().waitForEvent('request', (one) => one.isNavigationRequest());
+    await page.getByRole('link', { name, exact: true }).click();
+    await request;
+    await page.bringToFront();
+    assert.equal(await page.isVisible('#log-out'), true, name);
+  }
 });

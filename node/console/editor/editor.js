@@ -159,13 +159,19 @@ export class Editor {
     });
     session.addEventListener('start', () => {
       if (this.#state.name !== 'suspended') return;
-      if (this.#owner !== null && this.#owner !== userName()) return this.#hide();
-      this.#history.of(this.#item);
-      this.#countdown.follow(this.#known?.lease ?? null);
-      enterEditorEntry(this.#item);
-      this.#open();
-      this.#enter({ name: 'editing' });
+      if (this.#owner !== null && this.#owner !== userName()) this.#hide();
+      else this.resume();
     });
+  }
+
+  /** Shows the unsaved edit of an ended session again, if there is one. */
+  resume() {
+    if (this.#state.name !== 'suspended') return;
+    this.#history.of(this.#item);
+    this.#countdown.follow(this.#known?.lease ?? null);
+    enterEditorEntry(this.#item);
+    this.#open();
+    this.#enter({ name: 'editing' });
   }
 
   /** @param {string} prefix */

@@ -112,6 +112,10 @@ export class KeyList {
     void this.#follow(this.#place, this.#left.signal);
   }
 
+  resumeEdit() {
+    if (isKeysTab()) this.#editor.resume();
+  }
+
   async #follow(/** @type {import('../page/location.js').KeysPlace} */ place, /** @type {AbortSignal} */ signal) {
     let isFirstRead = true;
     while (!signal.aborted) {
