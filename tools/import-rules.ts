@@ -186,7 +186,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     packages: pureNode,
   },
   'operator/backups/controller/': { allowed: ['node/runtime/clock.ts', 'operator/'] },
-  'operator/users/controller/': { allowed: ['node/runtime/clock.ts', 'operator/', 'client/'] },
+  'operator/users/controller/': { allowed: ['node/formats/', 'node/runtime/clock.ts', 'operator/', 'client/'] },
   'operator/users/': { allowed: ['operator/api/', 'operator/members/users.ts'], packages: pureNode },
   'operator/status/': {
     allowed: [
