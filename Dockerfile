@@ -14,6 +14,7 @@ RUN npm ci --ignore-scripts
 COPY tsconfig.json LICENSE ./
 COPY client client
 COPY node node
+COPY platform platform
 COPY cli cli
 COPY backup backup
 COPY standby standby

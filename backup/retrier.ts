@@ -1,7 +1,7 @@
 /** Retries with exponential backoff. */
 
 import { setTimeout } from 'node:timers/promises';
-import { backoffMs } from '../node/runtime/backoff.ts';
+import { backoffMs } from '../platform/runtime/backoff.ts';
 
 const BACKOFF = { minMs: 1000, maxMs: 10_000 };
 

@@ -126,7 +126,7 @@ function findProblem(host) {
   );
 }
 
-/** As in node/process/journal.ts, the prefix marks the line as an error in systemd's journal. */
+/** As in platform/process/journal.ts, the prefix marks the line as an error in systemd's journal. */
 function writeError(message) {
   var stream = fs.fstatSync(2);
   var priority = process.env.JOURNAL_STREAM === stream.dev + ':' + stream.ino ? '<3>' : '';

@@ -1,5 +1,5 @@
 /** Explains why RocksDB's prebuilt binding does not load. The library's own error hides the loader's message. */
-import { UserError } from '../node/text/user-error.ts';
+import { UserError } from '../platform/text/user-error.ts';
 
 const REMEDIES: readonly (readonly [cause: RegExp, remedy: string])[] = [
   [/libatomic/, 'Install the package libatomic1 (libatomic on Fedora and RHEL)'],

@@ -4,7 +4,7 @@ import { type Command, Option } from 'commander';
 import type { Client } from '../client/client.ts';
 import type { ClientOptions, Secret } from '../client/options.ts';
 import type { ClientTls } from '../client/tls.ts';
-import { UserError } from '../node/text/user-error.ts';
+import { UserError } from '../platform/text/user-error.ts';
 import { describeExpiry } from './certificate-expiry.ts';
 import { describeIgnoredVariables, findOtherClusterVariable } from './etcdctl-equivalents.ts';
 import { askPassword, readPassword } from './password.ts';

@@ -3,7 +3,7 @@
  * zero byte means no upper bound.
  */
 import { isUtf8 } from 'node:buffer';
-import { UserError } from '../node/text/user-error.ts';
+import { UserError } from '../platform/text/user-error.ts';
 
 export type GrantedKeys = { readonly key: string; readonly range_end?: string };
 export type KeysOptions = { prefix?: true; fromKey?: true };

@@ -3,7 +3,7 @@ import { openSync, writeSync } from 'node:fs';
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { ReadStream } from 'node:tty';
-import { UserError } from '../node/text/user-error.ts';
+import { UserError } from '../platform/text/user-error.ts';
 import { readDocument } from './terminal/input.ts';
 
 /** @param file the password file, or `-` for standard input. A trailing newline is not part of the password. */

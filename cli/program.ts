@@ -4,10 +4,10 @@
 
 import { Command } from 'commander';
 import { ConnectionRefusedError } from '../client/errors.ts';
-import { writeStandardError } from '../node/process/journal.ts';
-import { VERSION } from '../node/process/version.ts';
-import { hideCredentials } from '../node/runtime/url-secrets.ts';
-import { UserError } from '../node/text/user-error.ts';
+import { writeStandardError } from '../platform/process/journal.ts';
+import { VERSION } from '../platform/process/version.ts';
+import { hideCredentials } from '../platform/runtime/url-secrets.ts';
+import { UserError } from '../platform/text/user-error.ts';
 import { explainBindingError } from './binding-error.ts';
 import { completeWord, resolveWords, typedWords } from './command-line.ts';
 import { printLines } from './terminal/output.ts';

@@ -1,8 +1,9 @@
 /** Looks up RaftClusters by the names that users pass. */
-import { UserError } from '../node/text/user-error.ts';
+
 import type { RaftCluster } from '../operator/api/types.ts';
 import { isKubeError } from '../operator/kube/errors.ts';
 import { raftClusterKind, readCluster } from '../operator/observe/cluster-kind.ts';
+import { UserError } from '../platform/text/user-error.ts';
 import type { Kubernetes } from './access/kubernetes.ts';
 
 const NOT_INSTALLED = 'the RaftCluster CRD is not installed in this Kubernetes cluster: install the operator first';

@@ -1,6 +1,6 @@
 /** Formats and parses durations like kubectl. */
 import { InvalidArgumentError } from 'commander';
-import { parseDuration } from '../node/text/duration.ts';
+import { parseDuration } from '../platform/text/duration.ts';
 
 const SECONDS = { s: 1, m: 60, h: 3600, d: 86_400 } as const;
 

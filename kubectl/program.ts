@@ -1,7 +1,7 @@
 /** The commands of `kubectl-quorate`. */
 import { Command } from 'commander';
 import { type ErrorTexts, reportError } from '../cli/terminal/report-error.ts';
-import { VERSION } from '../node/process/version.ts';
+import { VERSION } from '../platform/process/version.ts';
 import * as drill from './commands/drill.ts';
 import * as logs from './commands/logs.ts';
 import * as plan from './commands/plan.ts';

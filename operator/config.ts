@@ -1,7 +1,7 @@
 /** The operator's settings, read from flags or environment variables and validated once. */
 import { type Command, Option } from 'commander';
-import { ConfigError, type Environment, type Flags } from '../node/process/configuration.ts';
-import { bool, hostAndPort, integer, oneOf, type TextType, textMatching } from '../node/text/values.ts';
+import { ConfigError, type Environment, type Flags } from '../platform/process/configuration.ts';
+import { bool, hostAndPort, integer, oneOf, type TextType, textMatching } from '../platform/text/values.ts';
 
 export type OperatorConfig = {
   /** The namespace to manage; null for all namespaces. */

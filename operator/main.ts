@@ -2,10 +2,10 @@
 
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
-import { ConfigError, type Environment, type Flags } from '../node/process/configuration.ts';
-import { warnOfOverriddenHeap } from '../node/process/heap-size.ts';
-import { VERSION } from '../node/process/version.ts';
-import { pause, systemClock } from '../node/runtime/clock.ts';
+import { ConfigError, type Environment, type Flags } from '../platform/process/configuration.ts';
+import { warnOfOverriddenHeap } from '../platform/process/heap-size.ts';
+import { VERSION } from '../platform/process/version.ts';
+import { pause, systemClock } from '../platform/runtime/clock.ts';
 import { type OperatorCaches, startCaches } from './cache/caches.ts';
 import { type OperatorConfig, parseOperatorConfig } from './config.ts';
 import { HttpKubeApi } from './kube/api.ts';

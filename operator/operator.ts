@@ -1,8 +1,8 @@
 /** Assembles the operator's components. The operator acts from the time it becomes leader until it is stopped. */
 import { randomBytes } from 'node:crypto';
 import { NEWEST_FORMAT } from '../node/formats/data-formats.ts';
-import { VERSION } from '../node/process/version.ts';
-import type { Clock } from '../node/runtime/clock.ts';
+import { VERSION } from '../platform/process/version.ts';
+import type { Clock } from '../platform/runtime/clock.ts';
 import type { RaftCluster } from './api/types.ts';
 import { BackupController } from './backups/controller/backup-controller.ts';
 import { monitoringKinds, type OperatorCaches, onBackupChange, onClusterChange, onUserChange } from './cache/caches.ts';

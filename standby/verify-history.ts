@@ -3,9 +3,9 @@
  * cluster ID when it is restored from a snapshot, and so does any cluster whose volumes are rolled back.
  */
 
-import { pause } from '../node/runtime/clock.ts';
 import type { Continuity } from '../node/store/lineage.ts';
 import type { KeyValue } from '../node/store/types.ts';
+import { pause } from '../platform/runtime/clock.ts';
 import { replicationOf } from './cluster.ts';
 import { compareAt } from './compare.ts';
 import { HistoriesDiffer, SourceCompacted } from './error.ts';

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { directoryCycles, forbiddenImports } from './import-rules.ts';
 
 const files = globSync(
-  '{node,operator,client,cli,backup,standby,kubectl,test,examples,bench,tools,monitoring}/**/*.ts',
+  '{node,platform,operator,client,cli,backup,standby,kubectl,test,examples,bench,tools,monitoring}/**/*.ts',
 ).map((file) => file.replaceAll('\\', '/'));
 const sources = new Map(files.sort().map((file) => [file, readFileSync(file, 'utf8')]));
 const problems = [...sources]

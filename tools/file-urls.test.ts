@@ -7,7 +7,7 @@ const root = path.join(import.meta.dirname, '..');
 
 test('no URL pathname is used as a file path, since it encodes spaces and accents', () => {
   const files = globSync(
-    '{node,operator,client,cli,backup,standby,kubectl,test,examples,bench,tools,bin,monitoring}/**/*.{ts,cjs,js}',
+    '{node,platform,operator,client,cli,backup,standby,kubectl,test,examples,bench,tools,bin,monitoring}/**/*.{ts,cjs,js}',
     {
       cwd: root,
       exclude: ['**/node_modules/**'],

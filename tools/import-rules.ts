@@ -22,21 +22,21 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: ['client/'],
     packages: ['node:fs', 'node:http', 'node:https', 'node:net', 'node:path', 'node:tls'],
   },
-  'node/runtime/': { allowed: ['client/api/'] },
+  'platform/runtime/': { allowed: ['client/api/'] },
   'node/formats/': { allowed: [], packages: [] },
   'node/raft/': { allowed: [], packages: [] },
   'node/admission/': {
-    allowed: ['node/runtime/'],
+    allowed: ['platform/runtime/'],
     packages: [],
   },
-  'node/store/': { allowed: ['node/formats/', 'node/admission/', 'node/runtime/mutex.ts'], packages: pureNode },
+  'node/store/': { allowed: ['node/formats/', 'node/admission/', 'platform/runtime/mutex.ts'], packages: pureNode },
   'node/data-directory/': {
     allowed: [
       'node/formats/',
-      'node/process/disk-size.ts',
-      'node/process/out-of-files.ts',
-      'node/process/sync-file.ts',
-      'node/runtime/mutex.ts',
+      'platform/process/disk-size.ts',
+      'platform/process/out-of-files.ts',
+      'platform/process/sync-file.ts',
+      'platform/runtime/mutex.ts',
       'node/store/',
       'node/raft/types.ts',
     ],
@@ -44,17 +44,17 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'node/transport/': {
     allowed: [
       'node/formats/',
-      'node/runtime/',
+      'platform/runtime/',
       'node/raft/types.ts',
       'node/data-directory/types.ts',
-      'node/text/',
+      'platform/text/',
       'client/tls-options.ts',
     ],
   },
   'node/server/': {
     allowed: [
       'node/formats/',
-      'node/runtime/',
+      'platform/runtime/',
       'node/admission/',
       'node/raft/',
       'node/store/',
@@ -65,20 +65,20 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     ],
   },
   // This module implements only the protocol. The APIs import it, and it imports none of them.
-  'node/http2/': { allowed: ['node/runtime/', 'node/admission/'] },
+  'node/http2/': { allowed: ['platform/runtime/', 'node/admission/'] },
   'node/diagnostics/': {
-    allowed: ['node/runtime/', 'node/admission/', 'node/server/', 'node/store/', 'client/api/'],
+    allowed: ['platform/runtime/', 'node/admission/', 'node/server/', 'node/store/', 'client/api/'],
   },
   'node/http-api/': {
     allowed: [
-      'node/runtime/',
+      'platform/runtime/',
       'node/admission/',
       'node/diagnostics/',
       'node/http2/',
       'node/server/',
       'node/store/',
       'node/data-directory/types.ts',
-      'node/text/',
+      'platform/text/',
       'client/api/',
     ],
   },
@@ -88,7 +88,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/admission/',
       'node/http2/',
       'node/etcd/proto/',
-      'node/runtime/',
+      'platform/runtime/',
       'node/server/types.ts',
       'node/server/member-status.ts',
       'node/server/health/effects.ts',
@@ -99,7 +99,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/server/backup-snapshot.ts',
       'node/server/reads/paced-encoding.ts',
       'node/store/',
-      'node/text/',
+      'platform/text/',
       'client/api/',
     ],
   },
@@ -118,10 +118,10 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'node/migration/snapshot-file/': {
     allowed: ['node/formats/', 'node/etcd/proto/', 'node/data-directory/', 'node/store/'],
   },
-  'node/config/': { allowed: ['node/process/', 'node/store/txn-size.ts', 'node/text/'] },
+  'node/config/': { allowed: ['platform/process/', 'node/store/txn-size.ts', 'platform/text/'] },
   'node/metrics/': {
     allowed: [
-      'node/runtime/',
+      'platform/runtime/',
       'node/admission/',
       'node/store/engine.ts',
       'node/store/replication/state.ts',
@@ -136,15 +136,20 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'client/api/',
     ],
   },
-  'node/process/': {
-    allowed: ['node/admission/', 'node/runtime/log.ts', 'node/text/', 'client/api/', 'package.json'],
+  'platform/process/': {
+    allowed: ['platform/runtime/log.ts', 'platform/text/', 'client/api/', 'package.json'],
   },
-  'node/text/': { allowed: [], packages: ['node:buffer', 'node:fs', 'node:net', 'node:path', 'zod'] },
+  'platform/text/': { allowed: [], packages: ['node:buffer', 'node:fs', 'node:net', 'node:path', 'zod'] },
   // The rest of node/ assembles the parts.
-  'node/': { allowed: ['node/', 'client/'] },
+  'node/': { allowed: ['node/', 'platform/', 'client/'] },
   'operator/api/': { allowed: [] },
   'operator/kube/': {
-    allowed: ['node/runtime/', 'node/process/atomic-files.ts', 'node/text/utf8.ts', 'client/tls-options.ts'],
+    allowed: [
+      'platform/runtime/',
+      'platform/process/atomic-files.ts',
+      'platform/text/utf8.ts',
+      'client/tls-options.ts',
+    ],
   },
   'operator/certificates/': { allowed: [] },
   'operator/resources/': {
@@ -152,7 +157,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/api/',
       'operator/kube/types.ts',
       'operator/kube/kinds.ts',
-      'node/process/heap-size.ts',
+      'platform/process/heap-size.ts',
       'operator/decide/types.ts',
       'monitoring/alerts/',
       'monitoring/labels.ts',
@@ -165,8 +170,8 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: [
       'node/config/config.ts',
       'node/config/settings.ts',
-      'node/runtime/clock.ts',
-      'node/runtime/url-secrets.ts',
+      'platform/runtime/clock.ts',
+      'platform/runtime/url-secrets.ts',
       'operator/api/',
       'operator/kube/',
       'operator/members/types.ts',
@@ -185,8 +190,8 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: ['operator/api/', 'operator/observe/types.ts', 'operator/decide/types.ts'],
     packages: pureNode,
   },
-  'operator/backups/controller/': { allowed: ['node/runtime/clock.ts', 'operator/'] },
-  'operator/users/controller/': { allowed: ['node/formats/', 'node/runtime/clock.ts', 'operator/', 'client/'] },
+  'operator/backups/controller/': { allowed: ['platform/runtime/clock.ts', 'operator/'] },
+  'operator/users/controller/': { allowed: ['node/formats/', 'platform/runtime/clock.ts', 'operator/', 'client/'] },
   'operator/users/': { allowed: ['operator/api/', 'operator/members/users.ts'], packages: pureNode },
   'operator/status/': {
     allowed: [
@@ -208,7 +213,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   },
   'operator/actions/': {
     allowed: [
-      'node/runtime/clock.ts',
+      'platform/runtime/clock.ts',
       'operator/api/',
       'operator/kube/',
       'operator/resources/',
@@ -225,14 +230,14 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   },
   // The rest of operator/ assembles the parts.
   'operator/': {
-    allowed: ['node/runtime/', 'operator/', 'client/', 'node/process/', 'node/text/', 'node/formats/'],
+    allowed: ['platform/runtime/', 'operator/', 'client/', 'platform/process/', 'platform/text/', 'node/formats/'],
   },
   // This module may access a running member only through the client.
   'backup/': {
     allowed: [
       'node/formats/',
-      'node/process/',
-      'node/runtime/',
+      'platform/process/',
+      'platform/runtime/',
       'client/',
       'node/raft/types.ts',
       'node/data-directory/',
@@ -242,7 +247,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'standby/': {
     allowed: [
       'node/formats/',
-      'node/runtime/clock.ts',
+      'platform/runtime/clock.ts',
       'client/',
       'node/etcd/grpc/',
       'node/etcd/proto/',
@@ -258,18 +263,18 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'cli/': {
     allowed: [
       'cli/fixture/protocol.ts',
-      'node/runtime/',
+      'platform/runtime/',
       'backup/',
       'client/',
       'standby/',
       'node/config/',
       'node/migration/snapshot-file/',
-      'node/process/',
+      'platform/process/',
       'node/startup/check-start.ts',
       'node/main.ts',
       'node/restore/restore-snapshot.ts',
       'node/restore/salvage/salvage.ts',
-      'node/text/',
+      'platform/text/',
       'node/restore/download-snapshot.ts',
       'node/data-directory/directory-lock.ts',
       'node/data-directory/snapshot-format/',
@@ -282,16 +287,16 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   // The plugin runs the operator's observation and decision logic on the user's machine.
   'kubectl/': {
     allowed: [
-      'node/runtime/',
+      'platform/runtime/',
       'client/',
       'cli/consent.ts',
       'cli/diagnostics/',
       'cli/drill/report/',
       'cli/snapshot/',
       'cli/terminal/',
-      'node/text/',
+      'platform/text/',
       'node/formats/',
-      'node/process/',
+      'platform/process/',
       'operator/actions/merge-patch.ts',
       'operator/api/',
       'operator/decide/',
@@ -314,7 +319,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/config/',
       'node/admission/limit-table.ts',
       'node/server/health/policy.ts',
-      'node/process/memory-limit.ts',
+      'platform/process/memory-limit.ts',
       'node/metrics/metrics.ts',
       'node/metrics/etcd/metrics.ts',
       'monitoring/',

@@ -1,7 +1,7 @@
 /** Decides how many processes the checks and tests run at once. A container may report all of its host's cores. */
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { findCgroups, memoryLimit, readOptionalFile } from '../node/process/memory-limit.ts';
+import { findCgroups, memoryLimit, readOptionalFile } from '../platform/process/memory-limit.ts';
 
 export type Capacity = { readonly cores: number; readonly memoryBytes: number };
 

@@ -4,7 +4,7 @@ import { createReadStream, existsSync } from 'node:fs';
 import { link, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { systemDisk } from '../../node/data-directory/system-disk.ts';
-import { syncFile } from '../../node/process/sync-file.ts';
+import { syncFile } from '../../platform/process/sync-file.ts';
 import { BackupError } from '../error.ts';
 import { ifDiskIsFull } from '../full-disk.ts';
 import { type Destination, ObjectExists, ObjectMissing } from './types.ts';

@@ -1,4 +1,4 @@
-import { memoryLimit } from '../../node/process/memory-limit.ts';
+import { memoryLimit } from '../../platform/process/memory-limit.ts';
 
 const MIB = 1 << 20;
 const MIN_PART_BYTES = 16 * MIB;

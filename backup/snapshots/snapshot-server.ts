@@ -8,14 +8,14 @@ import { once } from 'node:events';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { isExemptFromProxy } from '../../node/runtime/proxy/choose-proxy.ts';
-import { directFetch } from '../../node/runtime/proxy/direct-fetch.ts';
+import { isExemptFromProxy } from '../../platform/runtime/proxy/choose-proxy.ts';
+import { directFetch } from '../../platform/runtime/proxy/direct-fetch.ts';
 import {
   explainFileError,
   explainRequestError,
   explainStatus,
   formatFailure,
-} from '../../node/runtime/source-failure.ts';
+} from '../../platform/runtime/source-failure.ts';
 import { pack, unpack } from '../archive/archive.ts';
 import { type ArchiveKeys, KeyMissing } from '../archive/encryption.ts';
 import { BackupError } from '../error.ts';

@@ -3,7 +3,7 @@
 import { Catalog, clustersAt } from '../../backup/catalog/catalog.ts';
 import { openDestination } from '../../backup/destination/open.ts';
 import { readTimelines, type Timeline, timelineNumbers } from '../../backup/timelines/timelines.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { readKeys, type StoredOptions } from './options.ts';
 import { retryForTenMinutes } from './retry-policies.ts';
 

@@ -1,7 +1,7 @@
 /** `quorate backup follow` */
 import { openDestination } from '../../backup/destination/open.ts';
 import { archiveLog } from '../../backup/log/archiver.ts';
-import { installDnsFallback } from '../../node/runtime/dns-fallback.ts';
+import { installDnsFallback } from '../../platform/runtime/dns-fallback.ts';
 import { interruption } from '../interruption.ts';
 import { printMessage } from '../terminal/output.ts';
 import type { BackupOptions } from './options.ts';

@@ -1,5 +1,5 @@
 import type { RetryPolicy } from '../../backup/destination/types.ts';
-import { writeStandardError } from '../../node/process/journal.ts';
+import { writeStandardError } from '../../platform/process/journal.ts';
 
 /** Retries for ten minutes if the object store becomes unavailable during a transfer, and prints the reason. */
 export const retryForTenMinutes: RetryPolicy = {

@@ -5,7 +5,7 @@ import { Catalog } from '../../backup/catalog/catalog.ts';
 import type { BackupRecord } from '../../backup/catalog/record.ts';
 import { pruneBackups } from '../../backup/snapshots/prune.ts';
 import { reportOf } from '../../backup/snapshots/report.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { Progress, printJson } from '../terminal/output.ts';
 import { formatBytes } from '../terminal/table.ts';
 import type { BackupOptions } from './options.ts';

@@ -1,6 +1,5 @@
 /** A CA, and the certificates that it issues to members and users. */
 import { X509Certificate } from 'node:crypto';
-import { UserError } from '../../node/text/user-error.ts';
 import { checked, privateKeyIn, readPem } from '../../node/transport/pem-files.ts';
 import {
   issueAdminCertificate,
@@ -9,6 +8,7 @@ import {
   issueClientCertificate,
   type KeyPair,
 } from '../../operator/certificates/issue.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import type { Holder } from './holders.ts';
 import type { CaName, Entry } from './ledger.ts';
 

@@ -1,6 +1,6 @@
 /** The members and users that certificates are issued to, and how the command line names them. */
 import { isIP } from 'node:net';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 
 export type Member = {
   readonly kind: 'member';

@@ -1,7 +1,7 @@
 /** The record of every certificate that a directory's CAs have issued. Renewals and revocation lists derive from it. */
 import * as z from 'zod';
-import { UserError } from '../../node/text/user-error.ts';
 import type { Revocation } from '../../operator/certificates/issue.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { type Holder, type Member, NAME } from './holders.ts';
 
 export const CA_NAMES = ['peer', 'client'] as const;

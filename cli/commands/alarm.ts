@@ -3,7 +3,7 @@ import { Argument, type Command } from 'commander';
 import type { ApiMember } from '../../client/api/membership.ts';
 import { createClient } from '../../client/client.ts';
 import { type Alarm, AlarmApi } from '../../client/gateway/alarm-api.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, clientOptions } from '../connection.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { renderTable } from '../terminal/table.ts';

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { QuorateError } from '../../client/errors.ts';
 import type { AuthApi } from '../../client/gateway/auth-api.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { printOutcome, printWarning } from '../terminal/output.ts';
 import { connectToUsers } from '../users.ts';

@@ -1,6 +1,6 @@
 /** `quorate blame` */
 import type { Command } from 'commander';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { authorOf, shownValue, timeOf } from '../blame/cells.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines } from '../terminal/output.ts';

@@ -1,6 +1,6 @@
 /** `quorate drill` */
 import { type Command, InvalidArgumentError } from 'commander';
-import { durationMs } from '../../node/text/values.ts';
+import { durationMs } from '../../platform/text/values.ts';
 import { addConnectionOptions, type ConnectionOptions, clientOptions } from '../connection.ts';
 import { linesOf } from '../drill/report/events.ts';
 import { fileNameOf, writeReport } from '../drill/report/report-file.ts';

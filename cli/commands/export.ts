@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { Command } from 'commander';
 import { jsonField } from '../../client/bytes.ts';
 import { CompactedError } from '../../client/errors.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { EXPORT_BEGIN, EXPORT_END } from '../import/entries.ts';
 import { Progress } from '../terminal/output.ts';

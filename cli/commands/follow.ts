@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
-import { writeStandardError } from '../../node/process/journal.ts';
-import { commandClock } from '../../node/runtime/clock.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { writeStandardError } from '../../platform/process/journal.ts';
+import { commandClock } from '../../platform/runtime/clock.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import type { Source } from '../../standby/source.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { isConsentTyped } from '../consent.ts';
@@ -179,7 +179,7 @@ async function withSource(
   use: (source: Source) => Promise<void>,
 ): Promise<void> {
   const { grpcSource } = await import('../../standby/grpc-source.ts');
-  (await import('../../node/runtime/dns-fallback.ts')).installDnsFallback();
+  (await import('../../platform/runtime/dns-fallback.ts')).installDnsFallback();
   const access = await sourceAccessOf(options);
   const admin = await connect(connectionTo(endpoints, options.timeout, access));
   const directory = await mkdtemp(join(tmpdir(), 'quorate-follow-'));

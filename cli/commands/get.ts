@@ -1,7 +1,7 @@
 /** `quorate get` */
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines, printValue } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';

@@ -1,6 +1,6 @@
 /** `quorate import` */
 import { type Command, Option } from 'commander';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { addConnectionOptions } from '../connection.ts';
 import { EntryFailure } from '../import/batches.ts';
 import type { Entry, Warn } from '../import/entry.ts';

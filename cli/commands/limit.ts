@@ -1,7 +1,7 @@
 /** `quorate limit` */
 import type { Command } from 'commander';
 import type { ApiLimitedPrefix } from '../../client/api/quotas.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines, printOutcome } from '../terminal/output.ts';
 import { formatBytes, renderTable } from '../terminal/table.ts';

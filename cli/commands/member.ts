@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { JoinProgress } from '../../client/cluster/join.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { memberId, nameOf } from '../terminal/members.ts';
 import { Progress, printJson, printLines, printWarning } from '../terminal/output.ts';

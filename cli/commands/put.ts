@@ -1,7 +1,7 @@
 /** `quorate put` */
 import { existsSync, fstatSync } from 'node:fs';
 import { type Command, Option } from 'commander';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { readInput } from '../terminal/input.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
 import type { ApiStatus } from '../../client/api/status.ts';
 import { createClient } from '../../client/client.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, clientOptions } from '../connection.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { warnIfUnknown } from '../unknown-outcome.ts';

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
 import { CompactedError } from '../../client/errors.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { addBackupSourceOptions, type TimelineOptions } from '../backup/options.ts';
 import { addConnectionOptions } from '../connection.ts';
 import { mergeStates, type Pair, type Wanted } from '../key-sync/changes.ts';

@@ -5,9 +5,9 @@ import { ifDiskIsFull } from '../../backup/full-disk.ts';
 import { compressionOf, decompress } from '../../node/migration/snapshot-file/compressed.ts';
 import { isOfEtcd, withEtcdSnapshot } from '../../node/migration/snapshot-file/etcd-snapshot.ts';
 import type { ConversionSummary } from '../../node/migration/snapshot-file/load-database.ts';
-import { withTemporary } from '../../node/process/atomic-files.ts';
 import type { SnapshotSummary } from '../../node/restore/restore-snapshot.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { withTemporary } from '../../platform/process/atomic-files.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { formatBytes } from '../terminal/table.ts';
 
 /** The default of --max-request-size. */

@@ -1,9 +1,9 @@
 /** `quorate snapshot salvage` */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { createAtomically, withTemporary } from '../../node/process/atomic-files.ts';
 import { CannotSalvage, type Loss, salvage } from '../../node/restore/salvage/salvage.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { createAtomically, withTemporary } from '../../platform/process/atomic-files.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { printLines } from '../terminal/output.ts';
 
 export async function salvageSnapshot(file: string, dataDirectory: string): Promise<void> {

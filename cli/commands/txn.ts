@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { ApiTxn } from '../../client/api/keys.ts';
 import type { TxnResponse, TxnResult } from '../../client/keys/transaction.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { readDocument } from '../terminal/input.ts';
 import { printJson, printLines } from '../terminal/output.ts';

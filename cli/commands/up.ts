@@ -1,6 +1,6 @@
 /** `quorate up` */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { hostNames } from '../../node/text/values.ts';
+import { hostNames } from '../../platform/text/values.ts';
 import { parseDataDirectory, parsePositive, parseWhole } from '../terminal/values.ts';
 import type { UpOptions } from '../up/up.ts';
 

@@ -1,6 +1,6 @@
 /** `quorate user` */
 import type { Command } from 'commander';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { describeKeys } from '../granted-keys.ts';
 import { askPassword, readNewPassword } from '../password.ts';

@@ -1,7 +1,7 @@
 /** `quorate version` */
 import type { Command } from 'commander';
 import { QuorateError } from '../../client/errors.ts';
-import { VERSION } from '../../node/process/version.ts';
+import { VERSION } from '../../platform/process/version.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 

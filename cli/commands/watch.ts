@@ -1,7 +1,7 @@
 /** `quorate watch` */
 import type { Command } from 'commander';
 import type { WatchEvent } from '../../client/watches/watch.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { interruption } from '../interruption.ts';
 import { printJson, printLines } from '../terminal/output.ts';

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import type { Command } from 'commander';
-import { createAtomically } from '../../node/process/atomic-files.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { createAtomically } from '../../platform/process/atomic-files.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { parsePositive } from '../terminal/values.ts';

@@ -1,7 +1,7 @@
 /** The options and behavior that `quorate top` and `kubectl quorate top` share. */
 import { type Command, Option } from 'commander';
 import { QuorateError } from '../../client/errors.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { parsePositive } from '../terminal/values.ts';

@@ -5,7 +5,7 @@ import { isTransientError } from '../../client/calls/retry.ts';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { waitMs } from '../../client/wait.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { viewMembers } from '../members-view.ts';
 
 export type WaitOptions = {

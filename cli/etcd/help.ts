@@ -1,7 +1,7 @@
 /** The texts of `--help` and `--version`. */
 
 import { type EtcdFlag, etcdFlags, type FlagName, flagNames } from '../../node/config/etcd/flag-table.ts';
-import { VERSION } from '../../node/process/version.ts';
+import { VERSION } from '../../platform/process/version.ts';
 
 /** Tools parse the first line, which must have nothing after the version. */
 export const versionText = `etcd Version: ${VERSION.etcdserver}

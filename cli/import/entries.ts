@@ -1,5 +1,5 @@
 /** Converts the JSON records of Quorate, etcdctl and Consul to the keys and values to import. Pure. */
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
 import { type Appearance, classifyValue, decodeBase64, judgeAppearance, type ValueEncoding } from './base64.ts';
 import { type Entry, FORMAT_ADVICE, type Warn } from './entry.ts';

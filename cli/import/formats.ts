@@ -1,5 +1,5 @@
 /** Recognizes the format of the input, and chooses its reader. */
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { beginsEntries, readEntries } from './entries.ts';
 import { type Entry, FORMAT_ADVICE, type Warn } from './entry.ts';
 import { parseEnvFile } from './env-file.ts';

@@ -1,6 +1,6 @@
 /** Checks and writes the entries of an import. It looks up each key, so its cost does not depend on the other keys. */
 import { jsonField } from '../../client/bytes.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { failOnClosedOutput } from '../key-sync/closed-output.ts';
 import type { Connection } from '../key-sync/connect-runner.ts';
 import { printChange } from '../key-sync/print-change.ts';

@@ -4,7 +4,7 @@ import { isTransientError } from '../../client/calls/retry.ts';
 import type { Client } from '../../client/client.ts';
 import { QuorateError, ReadOnlyUserError } from '../../client/errors.ts';
 import { compare, operation } from '../../client/keys/transaction.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { countRequestBytes } from '../key-sync/run-step.ts';
 import { batchesOf, EntryFailure, queryBatch, readExisting } from './batches.ts';
 import type { Entry, Warn } from './entry.ts';

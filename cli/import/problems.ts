@@ -1,5 +1,5 @@
 /** Collects the mistakes in an input, so that one run reports them all. Pure. */
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 
 /** About one screen. */
 export const MAX_PROBLEMS = 20;

@@ -1,6 +1,6 @@
 /** Reads a .properties file as Java does. Java accepts almost any text, so likely mistakes cause a warning. Pure. */
 import { Comment, Pair, parseLines } from 'dot-properties';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Entry, Warn } from './entry.ts';
 import { Problems } from './problems.ts';

@@ -1,6 +1,6 @@
 /** `quorate import --prune`: makes a prefix equal to a file. */
 import type { Client } from '../../client/client.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import type { Pair } from '../key-sync/changes.ts';
 import { assertExclusionsApply, isExcluded, type Scope } from '../key-sync/scope.ts';
 import type { Source } from '../key-sync/sync-keys.ts';

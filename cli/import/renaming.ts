@@ -1,5 +1,5 @@
 /** Applies `--from-prefix` and `--to-prefix`. Pure. */
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Entry, Warn } from './entry.ts';
 

@@ -3,8 +3,8 @@ import { createReadStream, existsSync } from 'node:fs';
 import { type FileHandle, mkdtemp, open, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { reasonOf } from '../../node/text/file-error-reason.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { reasonOf } from '../../platform/text/file-error-reason.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { standardInput } from '../terminal/input.ts';
 
 const CHUNK_BYTES = 64 * 1024;

@@ -3,7 +3,7 @@
 import { isTransientError } from '../../client/calls/retry.ts';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
 import { EntryFailure } from './batches.ts';
 import type { Warn } from './entry.ts';

@@ -1,12 +1,12 @@
 /** Decodes the input as a stream, and names the line of an encoding error. */
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import {
   type DocumentDecoder,
   type DocumentOptions,
   documentDecoder,
   encodingOf,
   NotUtf8,
-} from '../../node/text/utf8.ts';
+} from '../../platform/text/utf8.ts';
 
 /**
  * Yields text whose lines end with `\n`.

@@ -1,5 +1,5 @@
 /** A closed pipe, as with `head`, ends the process with exit code 0. That is wrong while keys remain to be written. */
-import { writeStandardError } from '../../node/process/journal.ts';
+import { writeStandardError } from '../../platform/process/journal.ts';
 
 export async function failOnClosedOutput(work: () => Promise<void>): Promise<void> {
   const fail = ({ code }: NodeJS.ErrnoException): void => {

@@ -2,7 +2,7 @@
 
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
 import { warnIfUnknown } from '../unknown-outcome.ts';
 import { fitsTransaction, type Step, transactionOf, type Write } from './steps.ts';

@@ -2,7 +2,7 @@
 import { InvalidArgumentError } from 'commander';
 import { rangeOfKey } from '../../client/keys/reads.ts';
 import type { RangeOptions } from '../../client/options.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
 
 export type Scope = {

@@ -1,7 +1,7 @@
 /** Makes keys equal to a wanted state: compares, previews, asks, and writes with guarded transactions. */
 import { jsonField } from '../../client/bytes.ts';
 import type { Client } from '../../client/client.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { isConsentTyped } from '../consent.ts';
 import { Progress, printJson, printLines } from '../terminal/output.ts';
 import { type Change, changesOf, isWrite, type Pair, shrinkingFirst } from './changes.ts';

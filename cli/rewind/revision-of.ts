@@ -1,7 +1,7 @@
 /** Finds the revision at a time. The leader only samples its clock, so the changes between two samples need a closer look. */
 import type { Client } from '../../client/client.ts';
 import type { KeyChange } from '../../client/keys/history.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { isExcluded, type Scope } from '../key-sync/scope.ts';
 import { printable } from '../terminal/printable.ts';
 

@@ -1,9 +1,9 @@
 /** Applies the proxy variables to one download. Each redirect may take another route. */
 import http from 'node:http';
 import { Agent, type Dispatcher, fetch, getGlobalDispatcher, type RequestInit } from 'undici';
-import { chooseProxy } from '../../node/runtime/proxy/choose-proxy.ts';
-import { PROXY_URL_ADVICE } from '../../node/runtime/proxy/variables.ts';
-import { RequestError } from '../../node/runtime/request-error.ts';
+import { chooseProxy } from '../../platform/runtime/proxy/choose-proxy.ts';
+import { PROXY_URL_ADVICE } from '../../platform/runtime/proxy/variables.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 
 export class ProxyRouter {
   readonly #direct = new Agent();

@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { SnapshotSummary } from '../../node/data-directory/snapshot-format/snapshot-chain.ts';
 import { verifiedChunks } from '../../node/data-directory/snapshot-format/verified-chunks.ts';
-import { createAtomically } from '../../node/process/atomic-files.ts';
-import { syncFile } from '../../node/process/sync-file.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { createAtomically } from '../../platform/process/atomic-files.ts';
+import { syncFile } from '../../platform/process/sync-file.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 
 type Received = AsyncIterable<Uint8Array>;
 type Write = (chunk: Uint8Array) => Promise<void>;

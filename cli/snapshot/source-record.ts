@@ -6,9 +6,9 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import * as z from 'zod';
-import { createAtomically, writeAtomically } from '../../node/process/atomic-files.ts';
-import { syncFile } from '../../node/process/sync-file.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { createAtomically, writeAtomically } from '../../platform/process/atomic-files.ts';
+import { syncFile } from '../../platform/process/sync-file.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { readDocument } from '../terminal/input.ts';
 import { verifyNativeSnapshot } from './verify.ts';
 

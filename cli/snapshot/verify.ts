@@ -1,6 +1,6 @@
 /** Verifies a snapshot file in Quorate's format. */
 import type { SnapshotSummary } from '../../node/restore/restore-snapshot.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 
 export async function verifyNativeSnapshot(file: string): Promise<SnapshotSummary> {
   const { verifySnapshot } = await import('../../node/restore/restore-snapshot.ts');

@@ -2,7 +2,7 @@
  * Exits the process when the command is done, even if a handle was left open. A forgotten socket could otherwise block
  * a script or cron job for minutes.
  */
-import { writeStandardError } from '../../node/process/journal.ts';
+import { writeStandardError } from '../../platform/process/journal.ts';
 
 /** How long remaining handles may take to close after the command is done. */
 const GRACE_MS = 1_000;

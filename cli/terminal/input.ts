@@ -1,9 +1,9 @@
 /** Reads the input of commands: a file, or standard input under the name `-`. */
 import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
-import { reasonOf } from '../../node/text/file-error-reason.ts';
-import { UserError } from '../../node/text/user-error.ts';
-import { documentText, NotUtf8 } from '../../node/text/utf8.ts';
+import { reasonOf } from '../../platform/text/file-error-reason.ts';
+import { UserError } from '../../platform/text/user-error.ts';
+import { documentText, NotUtf8 } from '../../platform/text/utf8.ts';
 
 export async function readInput(file: string): Promise<Buffer> {
   if (file === '-') return buffer(standardInput());

@@ -1,6 +1,6 @@
 /** Finds members by ID or name. */
 import type { ApiCluster, ApiMember } from '../../client/api/membership.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 
 export function memberId(cluster: ApiCluster, idOrName: string): number {
   const member =

@@ -2,8 +2,8 @@
 
 import { isUtf8 } from 'node:buffer';
 import type { Bytes } from '../../client/bytes.ts';
-import { writeLines, writeStandardError } from '../../node/process/journal.ts';
-import type { LogLevel } from '../../node/runtime/log.ts';
+import { writeLines, writeStandardError } from '../../platform/process/journal.ts';
+import type { LogLevel } from '../../platform/runtime/log.ts';
 import { escapeHidden, printable } from './printable.ts';
 
 /** Each element stays one line, whatever text it quotes. Use `printable` for fields that must also be distinct. */

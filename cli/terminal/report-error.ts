@@ -1,9 +1,9 @@
 /** Prints an error, as one line if the user can fix it, and sets the exit code. */
 import { CommanderError } from 'commander';
-import { writeStandardError } from '../../node/process/journal.ts';
-import { hideCredentials } from '../../node/runtime/url-secrets.ts';
-import { reasonOf } from '../../node/text/file-error-reason.ts';
-import { ownerHint } from '../../node/text/file-owner-hint.ts';
+import { writeStandardError } from '../../platform/process/journal.ts';
+import { hideCredentials } from '../../platform/runtime/url-secrets.ts';
+import { reasonOf } from '../../platform/text/file-error-reason.ts';
+import { ownerHint } from '../../platform/text/file-owner-hint.ts';
 import { escapeHidden } from './printable.ts';
 
 export type ErrorTexts = {

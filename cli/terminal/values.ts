@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { InvalidArgumentError } from 'commander';
-import { parseDuration } from '../../node/text/duration.ts';
-import { readSize } from '../../node/text/size.ts';
-import { unexpandedPathProblem } from '../../node/text/unexpanded-path.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { parseDuration } from '../../platform/text/duration.ts';
+import { readSize } from '../../platform/text/size.ts';
+import { unexpandedPathProblem } from '../../platform/text/unexpanded-path.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 
 /** Parses a duration of up to one minute, such as `500ms` or `5s`, into milliseconds. */
 export function parseDurationMs(text: string): number {

@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { connect, createServer } from 'node:net';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 
 export const HOST = '127.0.0.1';
 /** Above the ports that `fetch` blocks, and below the ephemeral range, from which outgoing connections take theirs. */

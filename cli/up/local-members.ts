@@ -1,7 +1,7 @@
 /** Bootstraps and observes the members of a local cluster. */
 import { type Client, createClient } from '../../client/client.ts';
 import { formCluster } from '../../client/cluster/bootstrap.ts';
-import { directFetch } from '../../node/runtime/proxy/direct-fetch.ts';
+import { directFetch } from '../../platform/runtime/proxy/direct-fetch.ts';
 import { type MemberView, viewEndpoints } from '../members-view.ts';
 import type { PlannedMember } from './plan.ts';
 

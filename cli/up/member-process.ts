@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, renameSync } from 'node:fs';
 import { extname, join } from 'node:path';
-import { backoffMs } from '../../node/runtime/backoff.ts';
+import { backoffMs } from '../../platform/runtime/backoff.ts';
 import { listChildMemberFlags, memberEnvironment } from '../memory-flags.ts';
 import { endOfFile } from './end-of-file.ts';
 import { exitReasonIn } from './exit-reason.ts';

@@ -2,7 +2,7 @@
  * Decides the members and ports of a local cluster. The plan is stored in the data directory and reused at every start.
  */
 import * as z from 'zod';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { HOST } from './free-ports.ts';
 
 export type PlannedMember = {

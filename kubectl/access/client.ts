@@ -1,8 +1,8 @@
 /** Creates a client for a RaftCluster, for requests that any member can serve. */
 
 import { type Client, createClient } from '../../client/client.ts';
-import { UserError } from '../../node/text/user-error.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { warn } from '../common-options.ts';
 import type { Kubernetes } from './kubernetes.ts';
 import { openMembers } from './members.ts';

@@ -2,8 +2,8 @@
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { documentText } from '../../node/text/utf8.ts';
 import type { PluginPolicy } from '../../operator/kube/exec-credential.ts';
+import { documentText } from '../../platform/text/utf8.ts';
 
 type Preference = {
   readonly kind?: string;

@@ -2,12 +2,12 @@
  * Connects to the API server that the user's kubeconfig names. The kubeconfig and context are selected as in kubectl.
  */
 import { existsSync } from 'node:fs';
-import { VERSION } from '../../node/process/version.ts';
-import { commandClock } from '../../node/runtime/clock.ts';
-import { UserError } from '../../node/text/user-error.ts';
 import type { HttpKubeApi } from '../../operator/kube/api.ts';
 import type { ApiServer } from '../../operator/kube/api-server.ts';
 import type { Requests } from '../../operator/kube/requests.ts';
+import { VERSION } from '../../platform/process/version.ts';
+import { commandClock } from '../../platform/runtime/clock.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 
 export type KubernetesOptions = {
   readonly kubeconfig?: string;

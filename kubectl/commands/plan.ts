@@ -2,10 +2,10 @@
 import type { Command } from 'commander';
 import { printJson, printLines } from '../../cli/terminal/output.ts';
 import { parseWhole } from '../../cli/terminal/values.ts';
-import { UserError } from '../../node/text/user-error.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import type { Stored } from '../../operator/kube/types.ts';
 import { type RaftClusterObject, raftClusterKind, readCluster } from '../../operator/observe/cluster-kind.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { type Kubernetes, openKubernetes } from '../access/kubernetes.ts';
 import { openMembers } from '../access/members.ts';
 import { type OperatorPresence, operatorPresence } from '../access/operator-presence.ts';

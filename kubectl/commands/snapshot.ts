@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { saveToFile, saveToOutput } from '../../cli/snapshot/save.ts';
 import { Progress, printJson } from '../../cli/terminal/output.ts';
 import { formatBytes } from '../../cli/terminal/table.ts';
-import { UserError } from '../../node/text/user-error.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { withClient } from '../access/client.ts';
 import { openKubernetes } from '../access/kubernetes.ts';
 import { chooseCluster } from '../clusters.ts';

@@ -1,8 +1,8 @@
 /** The report of a drill (a fault injection test) on a RaftCluster. A drill that fails also produces a report. */
 import type { Report } from '../../cli/drill/report/events.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { UserError } from '../../node/text/user-error.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { type DrillInJob, drillInJob } from './drill-in-job.ts';
 import type { FaultResult } from './inject-faults.ts';
 

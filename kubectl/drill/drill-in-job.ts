@@ -4,11 +4,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Report } from '../../cli/drill/report/events.ts';
-import { UserError } from '../../node/text/user-error.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { jobKind, type Pod } from '../../operator/kube/kinds.ts';
 import type { Stored } from '../../operator/kube/types.ts';
 import { type DrillRequest, drillJob, restoringContainers } from '../../operator/resources/drill-job.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import { warn } from '../common-options.ts';
 import type { Target } from './faults.ts';

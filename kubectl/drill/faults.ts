@@ -1,6 +1,5 @@
 /** The faults that `kubectl quorate drill` injects, in order. Each is a routine administrative operation. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { UserError } from '../../node/text/user-error.ts';
 import { podSelector } from '../../operator/api/names.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
@@ -8,6 +7,7 @@ import { type Pod, podKind } from '../../operator/kube/kinds.ts';
 import type { KubeApi, Stored } from '../../operator/kube/types.ts';
 import { raftClusterKind, readCluster } from '../../operator/observe/cluster-kind.ts';
 import { podView } from '../../operator/observe/pod-view.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { ignoreTransient } from '../access/transient-errors.ts';
 import { whyNotSteady } from './preconditions.ts';
 

@@ -1,12 +1,12 @@
 /** Waits for the pod of a Job and reads the output of its containers. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { UserError } from '../../node/text/user-error.ts';
 import { commandContainer } from '../../operator/api/names.ts';
 import { type Pod, podKind } from '../../operator/kube/kinds.ts';
 import type { KubeApi, ObjectName, Stored } from '../../operator/kube/types.ts';
 import { says } from '../../operator/observe/message-patterns.ts';
 import { Warnings } from '../../operator/observe/warning-events.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import { podLog } from '../access/pod-logs.ts';
 import { ignoreTransient } from '../access/transient-errors.ts';

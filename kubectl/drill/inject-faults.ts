@@ -4,9 +4,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Gap } from '../../cli/drill/report/gaps.ts';
-import { UserError } from '../../node/text/user-error.ts';
 import type { Pod } from '../../operator/kube/kinds.ts';
 import type { Stored } from '../../operator/kube/types.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { isTransient } from '../access/transient-errors.ts';
 import { type Fault, faults, type Target, unhealed } from './faults.ts';
 import type { WorkloadProgress } from './workload-progress.ts';

@@ -5,7 +5,6 @@
 
 import { parseAllDocuments } from 'yaml';
 import { readDocument } from '../../cli/terminal/input.ts';
-import { UserError } from '../../node/text/user-error.ts';
 import { mergePatch } from '../../operator/actions/merge-patch.ts';
 import { apiVersion, kind } from '../../operator/api/types.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
@@ -13,6 +12,7 @@ import { collectionPath, objectPath } from '../../operator/kube/paths.ts';
 import type { Stored } from '../../operator/kube/types.ts';
 import { type RaftClusterObject, raftClusterKind } from '../../operator/observe/cluster-kind.ts';
 import { says } from '../../operator/observe/message-patterns.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

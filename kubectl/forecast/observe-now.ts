@@ -1,7 +1,6 @@
 /** Observes a RaftCluster once, as a reconciliation would, optionally with a different spec. */
 
 import { NEWEST_FORMAT } from '../../node/formats/data-formats.ts';
-import { VERSION } from '../../node/process/version.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import { nodeKind, persistentVolumeKind, storageClassKind } from '../../operator/kube/kinds.ts';
@@ -13,6 +12,7 @@ import { clustersOf, type Found, ownObjects, type Source } from '../../operator/
 import type { Observed } from '../../operator/observe/types.ts';
 import { Warnings } from '../../operator/observe/warning-events.ts';
 import { templateHash } from '../../operator/resources/pod-template.ts';
+import { VERSION } from '../../platform/process/version.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import { findOperatorPods, imageOf } from '../access/operator-pods.ts';
 import type { TemplateHashes } from './forecast.ts';

@@ -1,8 +1,8 @@
 /** Performs a confirmed plan: observes, decides one step, takes it, and repeats. */
 import { isTransientError } from '../../client/calls/retry.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { UserError } from '../../node/text/user-error.ts';
 import { isKubeError, isStaleView } from '../../operator/kube/errors.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import { isTransient } from '../access/transient-errors.ts';
 import { describeOperatorPlan, nextStep, type Progress, type Step, type Write } from './next-step.ts';
 import type { Plan } from './plan.ts';

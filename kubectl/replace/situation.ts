@@ -1,5 +1,5 @@
 /** The input of every decision of `kubectl quorate replace`, and how it is read. Nothing comes from a cache. */
-import { UserError } from '../../node/text/user-error.ts';
+
 import { podSelector, type SetName, setName } from '../../operator/api/names.ts';
 import { quantityValue } from '../../operator/api/quantity.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
@@ -21,6 +21,7 @@ import {
   NO_PROVISIONER,
   type Storage,
 } from '../../operator/observe/spare-volumes.ts';
+import { UserError } from '../../platform/text/user-error.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import type { MemberAccess } from '../access/members.ts';
 import { type OperatorPresence, operatorPresence } from '../access/operator-presence.ts';

@@ -2,7 +2,7 @@
  * Finds possible secrets in Kubernetes objects, so that `kubectl quorate report` can also redact them from logs and
  * messages. Pure.
  */
-import { findPasswordFragments } from '../../node/runtime/url-secrets.ts';
+import { findPasswordFragments } from '../../platform/runtime/url-secrets.ts';
 
 /** Environment variables whose values are not secret, and which a useful report needs. */
 const PLAIN_VARIABLES: ReadonlySet<string> = new Set(['POD_NAME', 'POD_NAMESPACE', 'MALLOC_ARENA_MAX']);

@@ -1,6 +1,6 @@
 /** Divides a member's memory and CPU time among its clients. docs/reference/limits.md lists the limits. */
 
-import type { Clock } from '../runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import type { AdmissionLimits } from './admission-limits.ts';
 import type { Client } from './client.ts';
 import { ClientRequest } from './client-request.ts';

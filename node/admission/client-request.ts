@@ -1,6 +1,6 @@
 /** One request or stream of a client: what it costs, and what it holds until it ends. */
-import type { Clock } from '../runtime/clock.ts';
-import { RequestError } from '../runtime/request-error.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import type { Client } from './client.ts';
 import type { FairQueue } from './fair-queue.ts';
 import { overloaded } from './limit-error.ts';

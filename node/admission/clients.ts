@@ -3,7 +3,7 @@
  * administrator, so it is never refused. Above the limit it is a *guest*, which may send requests but open no lasting
  * stream, and which gives way to newer guests.
  */
-import type { Clock } from '../runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import { Client, Host, throwUncaught } from './client.ts';
 import { overloaded } from './limit-error.ts';
 import type { Limits } from './limits.ts';

@@ -2,7 +2,7 @@
  * A semaphore for expensive work, which clients acquire in turns. Queued work starts in a later iteration of the event
  * loop, so that heartbeats, keep-alives, probes and watch events, which skip it, come first.
  */
-import type { Clock } from '../runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import type { Client } from './client.ts';
 import { RoundRobin } from './round-robin.ts';
 

@@ -1,4 +1,4 @@
-import { RequestError } from '../runtime/request-error.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import type { LimitName } from './limit-table.ts';
 
 /** A refusal whose message names a limit of this member. The etcd API passes the message on to the client. */

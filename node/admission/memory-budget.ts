@@ -5,7 +5,7 @@
  * One reservation at a time may be *oversized*, and then does not count toward the limit. This lets a request succeed
  * that is larger than the budget, and it keeps half-finished reads from waiting for each other forever.
  */
-import type { Clock, Timer } from '../runtime/clock.ts';
+import type { Clock, Timer } from '../../platform/runtime/clock.ts';
 import type { Client } from './client.ts';
 import { LimitError, overloaded } from './limit-error.ts';
 import type { Limits } from './limits.ts';

@@ -2,7 +2,7 @@
  * Compares the process's resident memory with its limit. The budget counts only what clients hold. It sees neither the
  * garbage that they leave behind nor fragmentation, and V8 does not know the limit when it schedules collections.
  */
-import type { Clock, Timer } from '../runtime/clock.ts';
+import type { Clock, Timer } from '../../platform/runtime/clock.ts';
 
 export type ProcessMemory = {
   residentBytes(): number;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { systemClock } from '../../platform/runtime/clock.ts';
 import fc from '../../test/fast-check.ts';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
-import { systemClock } from '../runtime/clock.ts';
 import type { Client } from './client.ts';
 import { type ApplyProgress, Scheduler, type WorkClass } from './scheduler.ts';
 import { testAdmission, testClient } from './testing/test-admission.ts';

@@ -17,7 +17,7 @@
  * - Pause. While the member is behind with applying entries, the classes that add load run one round per `PAUSE_MS`.
  * - Accepting. During a burst of connections, half of the time is reserved for accepting them (`recordAccept`).
  */
-import type { Clock } from '../runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import type { Client } from './client.ts';
 import { RoundRobin } from './round-robin.ts';
 

@@ -1,6 +1,6 @@
 /** Sends a response whose pages are read only when the client is ready for them (store/reads/deferred-pages.ts). */
-import type { Clock } from '../runtime/clock.ts';
-import { RequestError } from '../runtime/request-error.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import type { Chunk } from './chunk.ts';
 import type { ClientRequest } from './client-request.ts';
 import { LimitError } from './limit-error.ts';

@@ -7,9 +7,9 @@ import { createClient } from '../../client/client.ts';
 import { formCluster } from '../../client/cluster/bootstrap.ts';
 import { type JoinProgress, joinCluster } from '../../client/cluster/join.ts';
 import { QuorateError } from '../../client/errors.ts';
+import { ConfigError } from '../../platform/process/configuration.ts';
+import type { Log } from '../../platform/runtime/log.ts';
 import type { BootstrapMode } from '../config/config.ts';
-import { ConfigError } from '../process/configuration.ts';
-import type { Log } from '../runtime/log.ts';
 
 export type AutoBootstrapOptions = {
   readonly bootstrapMode: BootstrapMode;

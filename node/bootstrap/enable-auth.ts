@@ -2,11 +2,11 @@
 
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ConfigError } from '../../platform/process/configuration.ts';
+import type { Log } from '../../platform/runtime/log.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import type { Config } from '../config/config.ts';
 import { hashPassword } from '../etcd/services/auth/password.ts';
-import { ConfigError } from '../process/configuration.ts';
-import type { Log } from '../runtime/log.ts';
-import { RequestError } from '../runtime/request-error.ts';
 import type { LocalMember } from '../server/member.ts';
 import { ANONYMOUS } from '../store/auth/proposer.ts';
 import { type AuthChange, ROOT } from '../store/auth/state.ts';

@@ -1,7 +1,7 @@
 /** Ends the process, as etcd does, when the member stops participating in its cluster (the `Parked` state). */
 
-import { ConfigError } from '../process/configuration.ts';
-import type { Log } from '../runtime/log.ts';
+import { ConfigError } from '../../platform/process/configuration.ts';
+import type { Log } from '../../platform/runtime/log.ts';
 import type { LocalMember } from '../server/member.ts';
 
 const REJOIN =

@@ -4,9 +4,9 @@
  */
 import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { ConfigError } from '../../platform/process/configuration.ts';
 import { readDirectoryRecord } from '../data-directory/directory-record.ts';
 import { systemDisk } from '../data-directory/system-disk.ts';
-import { ConfigError } from '../process/configuration.ts';
 
 /** A restore into DIRECTORY/NEW creates DIRECTORY/NEW/MEMBER. */
 const MAX_DEPTH = 2;

@@ -1,6 +1,6 @@
 /** Parses `--auth-token` in etcd's syntax: the token type, followed by its options. */
 import * as z from 'zod';
-import { durationMs, type TextType } from '../text/values.ts';
+import { durationMs, type TextType } from '../../platform/text/values.ts';
 
 const signMethods = [
   ...(['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512'] as const),

@@ -1,6 +1,6 @@
 /** Exposes the settings as command-line options. */
 import { type Command, Option } from 'commander';
-import type { Flags } from '../process/configuration.ts';
+import type { Flags } from '../../platform/process/configuration.ts';
 import { etcdSettingAdvice } from './etcd/node-advice.ts';
 import { type About, aboutSetting, configFile, settingNames, variableOf } from './settings.ts';
 

@@ -1,6 +1,6 @@
 /** Builds the member's configuration from the settings: groups related ones and rejects conflicting ones. */
 import type { z } from 'zod';
-import type { NamedUrl } from '../text/values.ts';
+import type { NamedUrl } from '../../platform/text/values.ts';
 import {
   type ApiPolicies,
   type AutoCompaction,

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { Command } from 'commander';
-import { ConfigError, type Environment, type Flags } from '../process/configuration.ts';
+import { ConfigError, type Environment, type Flags } from '../../platform/process/configuration.ts';
 import { addSettings, settingsGiven } from './command.ts';
 import type { Config } from './config.ts';
 import { parseConfig } from './parse-config.ts';

@@ -3,9 +3,9 @@
  */
 
 import type { z } from 'zod';
-import { ConfigError, type Environment, type Flags } from '../process/configuration.ts';
-import { reasonOf } from '../text/file-error-reason.ts';
-import { unexpandedPathProblem } from '../text/unexpanded-path.ts';
+import { ConfigError, type Environment, type Flags } from '../../platform/process/configuration.ts';
+import { reasonOf } from '../../platform/text/file-error-reason.ts';
+import { unexpandedPathProblem } from '../../platform/text/unexpanded-path.ts';
 import { type Config, configSchema } from './config.ts';
 import { etcdSettingAdvice } from './etcd/node-advice.ts';
 import { aboutSetting, configFile, type SettingName, settingNames, settingVariables, variableOf } from './settings.ts';

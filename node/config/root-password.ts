@@ -1,7 +1,7 @@
 /** The root password in the variables of Bitnami's etcd image. */
 
-import { ConfigError, type Environment } from '../process/configuration.ts';
-import { reasonOf } from '../text/file-error-reason.ts';
+import { ConfigError, type Environment } from '../../platform/process/configuration.ts';
+import { reasonOf } from '../../platform/text/file-error-reason.ts';
 
 /** @throws ConfigError if the password's file is unreadable or empty */
 export function readRootPassword(env: Environment, readFile: (file: string) => string): string | null {

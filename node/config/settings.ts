@@ -3,7 +3,6 @@
  * docs/reference/configuration.md are all generated from this schema.
  */
 import * as z from 'zod';
-import { MAX_TXN_OPERATIONS } from '../store/txn-size.ts';
 import {
   bool,
   durationMs,
@@ -20,7 +19,8 @@ import {
   textMatching,
   url,
   urls,
-} from '../text/values.ts';
+} from '../../platform/text/values.ts';
+import { MAX_TXN_OPERATIONS } from '../store/txn-size.ts';
 import { authToken } from './auth-token-setting.ts';
 
 export type About = {

@@ -13,8 +13,8 @@
  */
 
 import { dirname, join } from 'node:path';
+import { Mutex } from '../../platform/runtime/mutex.ts';
 import type { Entry, HardState } from '../raft/types.ts';
-import { Mutex } from '../runtime/mutex.ts';
 import type { Engine, EngineReader, EngineSnapshot } from '../store/engine.ts';
 import { DamagedRecord } from '../store/errors.ts';
 import { allRows } from './all-rows.ts';

@@ -3,7 +3,7 @@
  * which earlier releases ignore and an administrator can delete.
  */
 import { join } from 'node:path';
-import { Mutex } from '../runtime/mutex.ts';
+import { Mutex } from '../../platform/runtime/mutex.ts';
 import type { Disk } from './disk.ts';
 import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from './record-file.ts';
 import type { LocalRecord } from './types.ts';

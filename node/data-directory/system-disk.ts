@@ -2,9 +2,9 @@
 
 import { type FileHandle, mkdir, open, readdir, rename, rm, unlink } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { diskSizeOf } from '../process/disk-size.ts';
-import { isOutOfFiles } from '../process/out-of-files.ts';
-import { syncFile, syncFileData } from '../process/sync-file.ts';
+import { diskSizeOf } from '../../platform/process/disk-size.ts';
+import { isOutOfFiles } from '../../platform/process/out-of-files.ts';
+import { syncFile, syncFileData } from '../../platform/process/sync-file.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { SyncThread } from './sync-thread.ts';
 

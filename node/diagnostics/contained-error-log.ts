@@ -1,7 +1,8 @@
 /** Logs the errors that `Client.contain` keeps from ending the member. Any client could repeat them at any rate. */
+
+import type { Log } from '../../platform/runtime/log.ts';
+import { RateLimitedLog } from '../../platform/runtime/rate-limited-log.ts';
 import type { Admission } from '../admission/admission.ts';
-import type { Log } from '../runtime/log.ts';
-import { RateLimitedLog } from '../runtime/rate-limited-log.ts';
 
 const LINES_PER_HOST_AND_MINUTE = 3;
 

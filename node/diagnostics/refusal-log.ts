@@ -1,8 +1,9 @@
 /** Logs the first refusal of each limit in every minute. */
+
+import type { Log } from '../../platform/runtime/log.ts';
+import { RateLimitedLog } from '../../platform/runtime/rate-limited-log.ts';
 import type { Admission } from '../admission/admission.ts';
 import { LIMITS } from '../admission/limit-table.ts';
-import type { Log } from '../runtime/log.ts';
-import { RateLimitedLog } from '../runtime/rate-limited-log.ts';
 import { displayUser } from './display-text.ts';
 
 export function logRefusals({ limits, clock }: Admission, log: Log): void {

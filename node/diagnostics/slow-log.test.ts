@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { systemClock } from '../../platform/runtime/clock.ts';
+import type { Log } from '../../platform/runtime/log.ts';
 import type { ClientRequest } from '../admission/client-request.ts';
 import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
-import { systemClock } from '../runtime/clock.ts';
-import type { Log } from '../runtime/log.ts';
 import { silentObserver } from '../server/observer.ts';
 import { ANONYMOUS } from '../store/auth/proposer.ts';
 import type { Command, Put } from '../store/types.ts';

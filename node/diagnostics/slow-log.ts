@@ -1,8 +1,9 @@
 /** Logs slow requests and slow batches of log entries. These are the only log lines that contain keys. */
+
+import type { Clock } from '../../platform/runtime/clock.ts';
+import type { Log } from '../../platform/runtime/log.ts';
+import { RateLimitedLog } from '../../platform/runtime/rate-limited-log.ts';
 import type { Admission } from '../admission/admission.ts';
-import type { Clock } from '../runtime/clock.ts';
-import type { Log } from '../runtime/log.ts';
-import { RateLimitedLog } from '../runtime/rate-limited-log.ts';
 import type { Observer } from '../server/observer.ts';
 import { mainRangeOf } from '../store/main-range.ts';
 import { describeRequest, isOpenEnded } from './describe-request.ts';

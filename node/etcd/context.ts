@@ -1,9 +1,9 @@
 /** The context shared by all etcd services: the member, limits and common checks. */
 
+import type { Log } from '../../platform/runtime/log.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import { LIMITS } from '../admission/limit-table.ts';
 import type { ClientMover } from '../http2/client-mover.ts';
-import type { Log } from '../runtime/log.ts';
-import { RequestError } from '../runtime/request-error.ts';
 import { type AdminCredentials, AuthorizedMember } from '../server/auth/authorized-member.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
 import { type FailedCheck, listFailedChecks } from '../server/health/effects.ts';

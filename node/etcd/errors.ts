@@ -1,9 +1,9 @@
 /** Maps errors to etcd's status codes and messages. Clients match on both. */
 
 import type { ApiErrorCode } from '../../client/api/errors.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import { LimitError } from '../admission/limit-error.ts';
 import { LIMIT_OF_CODE, type LimitName } from '../admission/limit-table.ts';
-import { RequestError } from '../runtime/request-error.ts';
 import type { StoreErrorCode } from '../store/types.ts';
 import type { Call } from './grpc/call.ts';
 import { Code, deadlineExceeded, GrpcError } from './grpc/status.ts';

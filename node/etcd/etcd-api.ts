@@ -6,7 +6,7 @@
  *     await startHttpServer({ …, http2: new Http2Server({ service: grpc, … }) });
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import { RateLimitedLog } from '../runtime/rate-limited-log.ts';
+import { RateLimitedLog } from '../../platform/runtime/rate-limited-log.ts';
 import { EtcdContext, type EtcdOptions } from './context.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { Gateway } from './gateway/gateway.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import { until } from '../../test/harness/until.ts';
 import { testMemberOn } from '../http-api/testing/test-member.ts';
-import { RequestError } from '../runtime/request-error.ts';
 import { PATIENT, startWithFollower } from '../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../store/auth/proposer.ts';
 import type { Message } from './testing/grpc-client.ts';

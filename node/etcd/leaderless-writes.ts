@@ -3,7 +3,7 @@
  * deadline, but never repeats a put after `no leader`. Members therefore return etcd's error for writes over gRPC. The
  * gateway keeps `no leader`, after which Quorate's client tries another member.
  */
-import { RequestError } from '../runtime/request-error.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import type { Call } from './grpc/call.ts';
 import { requiresLeader } from './leader-monitor.ts';
 

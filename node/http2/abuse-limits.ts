@@ -3,7 +3,7 @@
  * to process.
  */
 
-import { TokenBucket } from '../runtime/token-bucket.ts';
+import { TokenBucket } from '../../platform/runtime/token-bucket.ts';
 import { ConnectionError } from './errors.ts';
 import { ErrorCode } from './protocol.ts';
 

@@ -7,8 +7,8 @@
  * 3. The watches, keep-alives and waiting lock calls of that connection end. All other calls finish normally.
  */
 import type { Duplex } from 'node:stream';
-import type { Clock } from '../runtime/clock.ts';
-import type { Log } from '../runtime/log.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
+import type { Log } from '../../platform/runtime/log.ts';
 import type { Connection } from './connection.ts';
 import type { Move, MovePolicy } from './move-policy.ts';
 

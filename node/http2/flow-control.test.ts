@@ -1,9 +1,9 @@
 /** Flow control in both directions (RFC 9113, section 5.2). */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { systemClock } from '../../platform/runtime/clock.ts';
 import { spinUntil } from '../../test/harness/spin-until.ts';
 import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
-import { systemClock } from '../runtime/clock.ts';
 import { encodeHeaders } from './hpack/encode.ts';
 import { ErrorCode, Flag, FrameType, Setting } from './protocol.ts';
 import { encodeSettings } from './settings.ts';

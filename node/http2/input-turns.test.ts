@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { systemClock } from '../../platform/runtime/clock.ts';
 import { until } from '../../test/harness/until.ts';
 import { testAdmission } from '../admission/testing/test-admission.ts';
-import { systemClock } from '../runtime/clock.ts';
 import { Flag, FrameType, PREFACE } from './protocol.ts';
 import { EMPTY, frameOf, RawClient, serve } from './testing/raw-client.ts';
 

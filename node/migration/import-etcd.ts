@@ -11,6 +11,7 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { ConfigError } from '../../platform/process/configuration.ts';
 import { openDirectory } from '../bootstrap/open-data-directory.ts';
 import { FINGERPRINT_NAME, memberDirectoryIn } from '../config/etcd/data-layout.ts';
 import { RECORD_NAME, readDirectoryRecord } from '../data-directory/directory-record.ts';
@@ -18,7 +19,6 @@ import { DataDamaged, isDiskFull, NewerFormat, SnapshotDamaged } from '../data-d
 import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from '../data-directory/record-file.ts';
 import { systemDisk } from '../data-directory/system-disk.ts';
 import { MalformedMessage } from '../etcd/proto/reader.ts';
-import { ConfigError } from '../process/configuration.ts';
 import { digestBackend } from './etcd-directory/backend.ts';
 import { fenceEtcd } from './etcd-directory/fence.ts';
 import { type Fingerprint, fingerprintOf, isUnchanged } from './etcd-directory/fingerprint.ts';

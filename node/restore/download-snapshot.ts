@@ -2,10 +2,15 @@
 import { open } from 'node:fs/promises';
 import querystring from 'node:querystring';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Log } from '../runtime/log.ts';
-import { RequestError } from '../runtime/request-error.ts';
-import { explainRequestError, explainStatus, formatFailure, type SourceFailure } from '../runtime/source-failure.ts';
-import { parseHttpUrl } from '../runtime/url-secrets.ts';
+import type { Log } from '../../platform/runtime/log.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
+import {
+  explainRequestError,
+  explainStatus,
+  formatFailure,
+  type SourceFailure,
+} from '../../platform/runtime/source-failure.ts';
+import { parseHttpUrl } from '../../platform/runtime/url-secrets.ts';
 
 export type DownloadOptions = {
   /** An HTTP or HTTPS URL. A user and password in it are sent as basic authentication. */

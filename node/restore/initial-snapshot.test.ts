@@ -8,11 +8,11 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import { withoutSecrets } from '../../platform/runtime/url-secrets.ts';
 import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { verifySnapshotFile } from '../data-directory/snapshot-file.ts';
 import { systemDisk } from '../data-directory/system-disk.ts';
 import { zipOf } from '../migration/snapshot-file/testing/zip.ts';
-import { withoutSecrets } from '../runtime/url-secrets.ts';
 import type { InitialSnapshot } from '../server/types.ts';
 import { initialSnapshot, refusalOf } from './initial-snapshot.ts';
 

@@ -6,14 +6,14 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
+import type { Log } from '../../platform/runtime/log.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
+import { explainFileError, formatFailure } from '../../platform/runtime/source-failure.ts';
+import { isUrl } from '../../platform/runtime/url-secrets.ts';
 import { isDiskFull, SnapshotDamaged } from '../data-directory/errors.ts';
 import { compressionOf, decompress } from '../migration/snapshot-file/compressed.ts';
 import { isOfEtcd } from '../migration/snapshot-file/etcd-snapshot.ts';
 import { convertEtcdSnapshot } from '../migration/snapshot-file/from-etcd.ts';
-import type { Log } from '../runtime/log.ts';
-import { RequestError } from '../runtime/request-error.ts';
-import { explainFileError, formatFailure } from '../runtime/source-failure.ts';
-import { isUrl } from '../runtime/url-secrets.ts';
 import type { InitialSnapshot } from '../server/types.ts';
 import { downloadSnapshot } from './download-snapshot.ts';
 

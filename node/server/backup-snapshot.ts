@@ -1,9 +1,9 @@
 /** Opens the snapshots that clients request. Snapshots between members do not pass through here. */
 
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import { allRows } from '../data-directory/all-rows.ts';
 import { RowChunks } from '../data-directory/snapshot-source.ts';
 import type { SnapshotSource } from '../data-directory/types.ts';
-import { RequestError } from '../runtime/request-error.ts';
 import { redactRows } from '../store/backup-redaction.ts';
 import { readReplication } from '../store/layout/replication-rows.ts';
 import { REFUSAL_PHRASES } from '../store/replication/refusal-phrases.ts';

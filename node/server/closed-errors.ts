@@ -1,5 +1,5 @@
 /** The errors that a member returns once it no longer serves requests. */
-import { RequestError } from '../runtime/request-error.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 
 export type ClosedReason = 'Removed' | 'Stopping';
 

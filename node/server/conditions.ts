@@ -1,5 +1,5 @@
 /** Waits for conditions to become true. Code that changes the state that a condition reads must call `changed`. */
-import type { Clock } from '../runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 
 type Waiter = {
   readonly holds: () => boolean;

@@ -5,6 +5,10 @@
  */
 
 import type { ParkedReason } from '../../client/api/status.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
+import { Mutex } from '../../platform/runtime/mutex.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
+import { withoutSecrets } from '../../platform/runtime/url-secrets.ts';
 import type { Scheduler } from '../admission/scheduler.ts';
 import { DataDamaged, GrantConflict, NewerFormat, SnapshotDamaged } from '../data-directory/errors.ts';
 import { clusterIdOf } from '../data-directory/grants.ts';
@@ -18,10 +22,6 @@ import type {
 } from '../data-directory/types.ts';
 import { EntriesLost, HistoryDiverged } from '../raft/invariant.ts';
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
-import type { Clock } from '../runtime/clock.ts';
-import { Mutex } from '../runtime/mutex.ts';
-import { RequestError } from '../runtime/request-error.ts';
-import { withoutSecrets } from '../runtime/url-secrets.ts';
 import { UnknownEntry } from '../store/errors.ts';
 import type { Network } from '../transport/types.ts';
 import { ancestryOf } from './forks/ancestry.ts';

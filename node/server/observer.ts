@@ -1,6 +1,7 @@
 /** The events that a member reports. Metrics and logs are built on this interface, so the member depends on neither. */
+
+import type { Log } from '../../platform/runtime/log.ts';
 import type { RaftEvent, Refusal } from '../raft/types.ts';
-import type { Log } from '../runtime/log.ts';
 import type { CommittedEntry, Result } from '../store/types.ts';
 
 export type ProposalRefusal = Refusal | 'NoLeader' | 'NoSpace' | 'Overloaded' | 'Stopping';

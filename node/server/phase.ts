@@ -1,6 +1,6 @@
 /** The state of a member: parked (not participating in a cluster, with a reason), joining, or a full member. */
 import type { ParkedReason } from '../../client/api/status.ts';
-import { RequestError } from '../runtime/request-error.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import { closed } from './closed-errors.ts';
 import type { Replica } from './replica.ts';
 

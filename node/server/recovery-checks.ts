@@ -2,10 +2,11 @@
  * The preconditions for recovering a cluster that has lost its quorum. They are checked before the replica is halted,
  * because a halted replica can continue only in a new cluster.
  */
+
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import { GrantConflict } from '../data-directory/errors.ts';
 import { grantRecovery } from '../data-directory/grants.ts';
 import type { Identity, RecoveryRecord } from '../data-directory/types.ts';
-import { RequestError } from '../runtime/request-error.ts';
 import type { Replica } from './replica.ts';
 
 /** @throws RequestError when this member may not recover its cluster with this record */

@@ -1,5 +1,5 @@
 /** A cluster that another one has replaced refuses every call whose result would pass for current data. */
-import { RequestError } from '../runtime/request-error.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import { type ReplicatedState, successorOf } from '../store/replication/replaced.ts';
 import type { Range } from '../store/types.ts';
 

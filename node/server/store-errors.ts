@@ -1,6 +1,7 @@
 /** Converts store errors to request errors. */
+
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import { DataDamaged } from '../data-directory/errors.ts';
-import { RequestError } from '../runtime/request-error.ts';
 import { StoreError } from '../store/errors.ts';
 import type { Failed } from '../store/types.ts';
 

@@ -2,7 +2,7 @@
  * Generates ticks for the Raft core. Ticks missed during a pause are skipped, so that the messages that arrived
  * meanwhile are processed first.
  */
-import type { Clock, Timer } from '../runtime/clock.ts';
+import type { Clock, Timer } from '../../platform/runtime/clock.ts';
 
 export class Ticker {
   readonly #clock: Clock;

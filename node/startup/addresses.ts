@@ -1,8 +1,9 @@
 /** Expands the address templates in the settings for the local machine, and derives the peer endpoints. */
+
+import { ConfigError } from '../../platform/process/configuration.ts';
 import type { BootstrapMode, Config } from '../config/config.ts';
 import type { Listener, Listeners, NetworkConfig } from '../config/listeners.ts';
 import { aboutSetting, type SettingName } from '../config/settings.ts';
-import { ConfigError } from '../process/configuration.ts';
 import { type HostPort, parseAddress } from '../transport/address.ts';
 import { expandAddress, type Machine } from '../transport/address-template.ts';
 import type { TcpNetworkOptions } from '../transport/options.ts';

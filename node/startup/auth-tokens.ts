@@ -1,15 +1,15 @@
 /** Creates the token provider that `--auth-token` selects, and loads its keys from files. */
 import { createPublicKey, createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { ConfigError } from '../../platform/process/configuration.ts';
+import type { Log } from '../../platform/runtime/log.ts';
+import { reasonOf } from '../../platform/text/file-error-reason.ts';
 import type { AuthTokenSetting } from '../config/auth-token-setting.ts';
-import { ConfigError } from '../process/configuration.ts';
-import type { Log } from '../runtime/log.ts';
 import { type JwtMethodName, jwtMethods } from '../server/auth/jwt-method.ts';
 import { JwtTokens } from '../server/auth/jwt-tokens.ts';
 import { RekeyingTokens } from '../server/auth/rekeying-tokens.ts';
 import { SimpleTokens, type Tokens } from '../server/auth/user-tokens.ts';
 import type { LocalMember } from '../server/member.ts';
-import { reasonOf } from '../text/file-error-reason.ts';
 import { pemText } from '../transport/pem-certificates.ts';
 import { privateKeyIn } from '../transport/pem-files.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Flags } from '../../platform/process/configuration.ts';
 import { parseConfig } from '../config/parse-config.ts';
-import type { Flags } from '../process/configuration.ts';
 import { resolveAddresses } from './addresses.ts';
 import { bootstrapAdvice } from './bootstrap-advice.ts';
 

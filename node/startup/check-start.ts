@@ -3,6 +3,8 @@ import { accessSync, constants, readFileSync, statSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { ConfigError, type Environment } from '../../platform/process/configuration.ts';
+import { documentText } from '../../platform/text/utf8.ts';
 import type { Config } from '../config/config.ts';
 import { nearestExisting, volumeOf } from '../config/etcd/machine.ts';
 import { readRootPassword } from '../config/root-password.ts';
@@ -14,8 +16,6 @@ import { IMPORT_BYTES_PER_SECOND, importSpaceBytes, importSpaceProblem, mebibyte
 import { assertImportable, assertNotCorrupt, inspectEtcdData } from '../migration/import/inspect.ts';
 import type { ImportSettings } from '../migration/import/options.ts';
 import { hasStartedBefore, reasonOf } from '../migration/import-etcd.ts';
-import { ConfigError, type Environment } from '../process/configuration.ts';
-import { documentText } from '../text/utf8.ts';
 import { resolveAddresses } from './addresses.ts';
 import { authTokens } from './auth-tokens.ts';
 import { importSettings } from './import-settings.ts';

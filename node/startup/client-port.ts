@@ -5,6 +5,10 @@
 
 import type { RequestListener } from 'node:http';
 import { resolve } from 'node:path';
+import { diskSizeOf, freshUnlessHung, lastMeasured } from '../../platform/process/disk-size.ts';
+import { VERSION } from '../../platform/process/version.ts';
+import { systemClock } from '../../platform/runtime/clock.ts';
+import type { Log } from '../../platform/runtime/log.ts';
 import type { Config } from '../config/config.ts';
 import { logContainedErrors } from '../diagnostics/contained-error-log.ts';
 import { logRefusals } from '../diagnostics/refusal-log.ts';
@@ -27,10 +31,6 @@ import { Http2Server, type Http2Service, http2Limits } from '../http2/server.ts'
 import type { Metrics } from '../metrics/metrics.ts';
 import { grpcMetrics, httpMetrics } from '../metrics/request-metrics.ts';
 import { etcdSnapshotOf } from '../migration/snapshot-file/to-etcd.ts';
-import { diskSizeOf, freshUnlessHung, lastMeasured } from '../process/disk-size.ts';
-import { VERSION } from '../process/version.ts';
-import { systemClock } from '../runtime/clock.ts';
-import type { Log } from '../runtime/log.ts';
 import { logAuthFailures } from '../server/auth/failure-log.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
 import { findMove, passesProbe } from '../server/health/effects.ts';

@@ -1,6 +1,7 @@
 /** etcd's access rules for HTTP requests. They also cover Quorate's own API, so that it is no more open than etcd's. */
 import type { IncomingHttpHeaders, IncomingMessage, RequestListener } from 'node:http';
 import { TLSSocket } from 'node:tls';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import type { EtcdAccess } from '../config/listeners.ts';
 import { sendText, serveProbe } from '../etcd/probes.ts';
 import type { Authorize } from '../http-api/http-api.ts';
@@ -8,7 +9,6 @@ import type { Route } from '../http-api/routes.ts';
 import type { Exchange } from '../http-api/server/exchange.ts';
 import { assertSameOrigin } from '../http-api/server/same-origin.ts';
 import { clientConnectionOf } from '../http2/port-sharing.ts';
-import { RequestError } from '../runtime/request-error.ts';
 import type { Member } from '../server/types.ts';
 
 export type EtcdRules = {

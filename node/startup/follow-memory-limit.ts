@@ -1,16 +1,16 @@
 /** Keeps a running member within its memory limit, which changes when its container is resized. */
 
+import { warnOfOverriddenHeap } from '../../platform/process/heap-size.ts';
+import { type MemoryLimit, memoryLimit } from '../../platform/process/memory-limit.ts';
+import { isOutOfFiles } from '../../platform/process/out-of-files.ts';
+import type { Timer } from '../../platform/runtime/clock.ts';
+import type { Log } from '../../platform/runtime/log.ts';
 import type { Admission } from '../admission/admission.ts';
 import { admissionLimits } from '../admission/admission-limits.ts';
 import { watchMemoryPressure } from '../admission/memory-pressure.ts';
 import type { Config } from '../config/config.ts';
-import { warnOfOverriddenHeap } from '../process/heap-size.ts';
-import { type MemoryLimit, memoryLimit } from '../process/memory-limit.ts';
-import { isOutOfFiles } from '../process/out-of-files.ts';
-import { processMemory } from '../process/process-memory.ts';
-import { processResources } from '../process/resources.ts';
-import type { Timer } from '../runtime/clock.ts';
-import type { Log } from '../runtime/log.ts';
+import { processMemory } from './process-memory.ts';
+import { processResources } from './process-resources.ts';
 
 /** @param root as in `memoryLimit` */
 export function followMemoryLimit(

@@ -4,11 +4,11 @@
  * otherwise continue with the next member, and take the quorum from a running etcd.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Log } from '../../platform/runtime/log.ts';
 import type { Listeners } from '../config/listeners.ts';
 import { sendText } from '../etcd/probes.ts';
 import { type HttpServer, type ServerTls, startHttpServer } from '../http-api/server/http-server.ts';
 import type { Http2Acceptor } from '../http2/port-sharing.ts';
-import type { Log } from '../runtime/log.ts';
 import type { HostPort } from '../transport/address.ts';
 
 const REASON = "the member is importing etcd's data";

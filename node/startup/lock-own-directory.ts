@@ -1,12 +1,12 @@
 /** Locks the data directory, unless it belongs to another command or holds etcd data that would be ignored. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { ConfigError } from '../../platform/process/configuration.ts';
+import { chooseDirectoryRemedy } from '../../platform/text/directory-remedy.ts';
+import { ownerHint } from '../../platform/text/file-owner-hint.ts';
 import type { Config } from '../config/config.ts';
 import { etcdDataProblem, FINGERPRINT_NAME, hasEtcdData } from '../config/etcd/data-layout.ts';
 import { type DirectoryLock, lockDataDirectory } from '../data-directory/directory-lock.ts';
-import { ConfigError } from '../process/configuration.ts';
-import { chooseDirectoryRemedy } from '../text/directory-remedy.ts';
-import { ownerHint } from '../text/file-owner-hint.ts';
 
 /** @throws DataDirectoryInUse, ConfigError */
 export async function lockOwnDirectory(directory: string, { etcdImport }: Config): Promise<DirectoryLock> {

@@ -1,13 +1,13 @@
 /** Builds a member's options from the user's configuration. */
 
 import { hash } from 'node:crypto';
+import { memoryLimit } from '../../platform/process/memory-limit.ts';
 import { admissionLimits } from '../admission/admission-limits.ts';
 import type { Config } from '../config/config.ts';
-import { memoryLimit } from '../process/memory-limit.ts';
-import { processResources } from '../process/resources.ts';
 import type { MemberOptions } from '../server/options.ts';
 import type { Addresses } from './addresses.ts';
 import { bootstrapAdvice } from './bootstrap-advice.ts';
+import { processResources } from './process-resources.ts';
 
 /**
  * Raft ticks per heartbeat. More ticks give finer timeouts, but each one wakes the CPU, which is most of an idle

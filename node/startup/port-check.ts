@@ -5,7 +5,7 @@
  */
 import { lstat, unlink } from 'node:fs/promises';
 import net, { connect, createServer, isIP, type Server } from 'node:net';
-import { ConfigError } from '../process/configuration.ts';
+import { ConfigError } from '../../platform/process/configuration.ts';
 import { formatAddress, type HostPort } from '../transport/address.ts';
 import type { Addresses } from './addresses.ts';
 

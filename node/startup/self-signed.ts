@@ -10,8 +10,8 @@ import {
   SubjectAlternativeNameExtension,
   X509CertificateGenerator,
 } from '@peculiar/x509';
+import { writeAtomically } from '../../platform/process/atomic-files.ts';
 import type { TlsSettings } from '../config/listeners.ts';
-import { writeAtomically } from '../process/atomic-files.ts';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 const YEAR_MS = 365 * 24 * 60 * 60_000;

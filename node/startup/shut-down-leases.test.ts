@@ -1,8 +1,8 @@
 /** What a graceful stop does to leases while it waits for a list. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import { until } from '../../test/harness/until.ts';
-import { RequestError } from '../runtime/request-error.ts';
 import type { LocalMember } from '../server/member.ts';
 import { PATIENT, startTestCluster, type TestMachine } from '../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../store/auth/proposer.ts';

@@ -31,7 +31,7 @@ async function startWithPausedList(t: TestContext) {
 
 test('the process stays alive while a stopping member waits only for its clock', () => {
   const script = `
-    import { systemClock } from '../runtime/clock.ts';
+    import { systemClock } from '../../platform/runtime/clock.ts';
     import { shutDown } from './shut-down.ts';
     const stop = () => new Promise((resolve) => systemClock.after(100, resolve));
     await shutDown({ replica: null, stop }, null, 0);

@@ -1,6 +1,10 @@
 /** The two ways to start a member, `quorate node` and `quorate etcd`, and what differs between them. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { ConfigError } from '../../platform/process/configuration.ts';
+import type { Log } from '../../platform/runtime/log.ts';
+import { directFetch } from '../../platform/runtime/proxy/direct-fetch.ts';
+import { documentText } from '../../platform/text/utf8.ts';
 import { hasJoinMarker, removeJoinMarker, writeJoinMarker } from '../bootstrap/join-marker.ts';
 import { openDirectory } from '../bootstrap/open-data-directory.ts';
 import { publishMember } from '../bootstrap/publish-member.ts';
@@ -10,11 +14,7 @@ import { memberDirectoryIn } from '../config/etcd/data-layout.ts';
 import type { PeerBootstrap } from '../config/membership.ts';
 import { readDirectoryRecord } from '../data-directory/directory-record.ts';
 import { systemDisk } from '../data-directory/system-disk.ts';
-import { ConfigError } from '../process/configuration.ts';
-import type { Log } from '../runtime/log.ts';
-import { directFetch } from '../runtime/proxy/direct-fetch.ts';
 import type { LocalMember } from '../server/member.ts';
-import { documentText } from '../text/utf8.ts';
 import type { InquiryHandler, TcpNetworkOptions } from '../transport/options.ts';
 import type { Addresses } from './addresses.ts';
 import { clientCredentials, type MemberTls } from './tls-files.ts';

@@ -1,10 +1,10 @@
 /** Loads the configured certificates, for this member's ports and for its calls to other members. */
 import { existsSync } from 'node:fs';
+import { ConfigError } from '../../platform/process/configuration.ts';
+import { systemClock, type Timer } from '../../platform/runtime/clock.ts';
+import type { Log } from '../../platform/runtime/log.ts';
+import { reasonOf } from '../../platform/text/file-error-reason.ts';
 import type { NetworkConfig, TlsSettings } from '../config/listeners.ts';
-import { ConfigError } from '../process/configuration.ts';
-import { systemClock, type Timer } from '../runtime/clock.ts';
-import type { Log } from '../runtime/log.ts';
-import { reasonOf } from '../text/file-error-reason.ts';
 import { TlsFileError } from '../transport/pem-files.ts';
 import type { Expectations } from '../transport/renewal-checks.ts';
 import { RevocationList } from '../transport/revocation-list.ts';

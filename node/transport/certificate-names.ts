@@ -2,8 +2,8 @@
 import type { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { systemClock } from '../runtime/clock.ts';
-import { LastAnswers } from '../runtime/last-answers.ts';
+import { systemClock } from '../../platform/runtime/clock.ts';
+import { LastAnswers } from '../../platform/runtime/last-answers.ts';
 import { reverseNames } from './reverse-names.ts';
 
 export type AllowedNames = { readonly by: 'CommonName' | 'Hostname'; readonly names: readonly string[] };

@@ -1,5 +1,5 @@
 /** Checks TLS files for changes on behalf of new connections, which must not hang with the file system. */
-import { systemClock } from '../runtime/clock.ts';
+import { systemClock } from '../../platform/runtime/clock.ts';
 
 /** All checks run in sequence, because each hanging read occupies a thread of the pool that the Raft log needs. */
 let queue: Promise<void> = Promise.resolve();

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { test } from 'node:test';
+import { systemClock } from '../../platform/runtime/clock.ts';
 import { until } from '../../test/harness/until.ts';
-import { systemClock } from '../runtime/clock.ts';
 import { parseAddress } from './address.ts';
 import { Connection } from './connection.ts';
 import { FrameType } from './frame-types.ts';

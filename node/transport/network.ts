@@ -3,8 +3,8 @@
  * (node/server).
  */
 
+import { TokenBucket } from '../../platform/runtime/token-bucket.ts';
 import type { MemberId } from '../raft/types.ts';
-import { TokenBucket } from '../runtime/token-bucket.ts';
 import type { Connection } from './connection.ts';
 import { type DialAttempt, dial } from './dial.ts';
 import { type Roster, refuseCaller } from './handshake.ts';

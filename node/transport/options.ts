@@ -1,7 +1,7 @@
 /** Options and dependencies of the peer network. */
 
-import type { Clock } from '../runtime/clock.ts';
-import type { Log } from '../runtime/log.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
+import type { Log } from '../../platform/runtime/log.ts';
 import type { HostPort } from './address.ts';
 import type { ReloadingTls } from './tls.ts';
 

@@ -1,6 +1,6 @@
 /** A member's certificate, key and CAs, which follow their files unless a change would lock the member out. */
 import type { SecureContextOptions } from 'node:tls';
-import type { Log } from '../runtime/log.ts';
+import type { Log } from '../../platform/runtime/log.ts';
 import { FileCheck } from './file-check.ts';
 import {
   type LoadedFiles,

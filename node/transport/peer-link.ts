@@ -1,5 +1,5 @@
 /** The link to one peer: the outgoing stream, the incoming stream, and their traffic counters. */
-import { RateLimitedLog } from '../runtime/rate-limited-log.ts';
+import { RateLimitedLog } from '../../platform/runtime/rate-limited-log.ts';
 import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
 import { writeFrame } from './frames.ts';
 import { IncomingStream } from './incoming-stream.ts';

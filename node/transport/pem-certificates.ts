@@ -3,7 +3,7 @@
  * as where two files were concatenated without a newline, and silently ignores the rest.
  */
 import { X509Certificate } from 'node:crypto';
-import { decodeDocument } from '../text/utf8.ts';
+import { decodeDocument } from '../../platform/text/utf8.ts';
 
 type PemCertificate = { readonly pem: string; readonly certificate: X509Certificate };
 

@@ -7,7 +7,7 @@ import { type BigIntStats, readFileSync, statSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { createSecureContext, getCACertificates, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
-import { reasonOf } from '../text/file-error-reason.ts';
+import { reasonOf } from '../../platform/text/file-error-reason.ts';
 import { certificatesIn, joined, pemText, trusted } from './pem-certificates.ts';
 import { TrustedCas } from './x509/verify-chain.ts';
 

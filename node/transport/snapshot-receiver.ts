@@ -1,6 +1,7 @@
 /** Receives snapshots from peers, one at a time per peer. See snapshot-protocol.ts. */
+
+import type { Log } from '../../platform/runtime/log.ts';
 import type { MemberId } from '../raft/types.ts';
-import type { Log } from '../runtime/log.ts';
 import type { Connection, Traffic } from './connection.ts';
 import { FrameQueue } from './frame-queue.ts';
 import { FrameType } from './frame-types.ts';

@@ -1,6 +1,6 @@
 /** Sends one snapshot to one peer, reconnecting and resuming as needed. See snapshot-protocol.ts. */
-import { backoffMs } from '../runtime/backoff.ts';
-import type { TokenBucket } from '../runtime/token-bucket.ts';
+import { backoffMs } from '../../platform/runtime/backoff.ts';
+import type { TokenBucket } from '../../platform/runtime/token-bucket.ts';
 import { BodyReader } from './body-reader.ts';
 import type { Connection, Traffic } from './connection.ts';
 import { dial } from './dial.ts';

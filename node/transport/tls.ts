@@ -22,7 +22,7 @@ import {
   type TlsOptions,
 } from 'node:tls';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
-import type { Log } from '../runtime/log.ts';
+import type { Log } from '../../platform/runtime/log.ts';
 import { allowedNamesProblem, callerAddressProblem, dialedHostProblem } from './certificate-names.ts';
 import { OwnCertificate } from './own-certificate.ts';
 import type { LoadedFiles, Material, TlsPaths } from './pem-files.ts';

@@ -1,6 +1,6 @@
 /** Restricts the writes of a reconciliation to the period in which this process is guaranteed to be the leader. */
 
-import type { Clock } from '../../node/runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Leadership } from '../kube/types.ts';
 

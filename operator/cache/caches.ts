@@ -1,6 +1,6 @@
 /** The caches of all objects that the operator reads, and the mapping from changes to the affected RaftClusters. */
 
-import type { Clock } from '../../node/runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import { labels } from '../api/names.ts';
 import { type CacheObserver, type CacheOptions, startCache } from '../kube/cache.ts';
 import { isKubeError } from '../kube/errors.ts';

@@ -4,7 +4,7 @@ import { isIP, type Socket } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
-import { decodeDocument } from '../../node/text/utf8.ts';
+import { decodeDocument } from '../../platform/text/utf8.ts';
 
 /** Options for `tls.connect`. */
 export interface Tls {

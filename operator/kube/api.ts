@@ -1,7 +1,7 @@
 /** The Kubernetes API over HTTP. */
 
-import type { Clock } from '../../node/runtime/clock.ts';
-import { type Rate, TokenBucket } from '../../node/runtime/token-bucket.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
+import { type Rate, TokenBucket } from '../../platform/runtime/token-bucket.ts';
 import type { ApiServer } from './api-server.ts';
 import { isKubeError, KubeError } from './errors.ts';
 import { podKind } from './kinds.ts';

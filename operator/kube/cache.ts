@@ -2,8 +2,8 @@
  * Caches all objects of one kind by listing and then watching, with unlimited retries. The informer in client-node
  * stops at the first error other than 410, and hangs on a connection whose peer died without closing it.
  */
-import { backoffMs } from '../../node/runtime/backoff.ts';
-import { type Clock, pause } from '../../node/runtime/clock.ts';
+import { backoffMs } from '../../platform/runtime/backoff.ts';
+import { type Clock, pause } from '../../platform/runtime/clock.ts';
 import { isKubeError, KubeError } from './errors.ts';
 import { isOlder } from './resource-version.ts';
 import { Store } from './store.ts';

@@ -3,9 +3,9 @@
  * limited per subject, and memory is bounded. These limits keep a runaway loop from filling etcd or suppressing other
  * events.
  */
-import { type BackoffBounds, backoffMs } from '../../node/runtime/backoff.ts';
-import { type Clock, pause } from '../../node/runtime/clock.ts';
-import { TokenBucket } from '../../node/runtime/token-bucket.ts';
+import { type BackoffBounds, backoffMs } from '../../platform/runtime/backoff.ts';
+import { type Clock, pause } from '../../platform/runtime/clock.ts';
+import { TokenBucket } from '../../platform/runtime/token-bucket.ts';
 import { isKubeError, type KubeError } from './errors.ts';
 import { type Event, eventKind } from './kinds.ts';
 import { microTime } from './micro-time.ts';

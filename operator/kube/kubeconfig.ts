@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node';
 import { parse } from 'yaml';
-import { documentText } from '../../node/text/utf8.ts';
+import { documentText } from '../../platform/text/utf8.ts';
 import { type ApiServer, apiServerOf } from './api-server.ts';
 import { type ExecPlugin, execCredentials, type PluginPolicy } from './exec-credential.ts';
 import { impersonationHeaders } from './impersonation.ts';

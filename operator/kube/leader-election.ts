@@ -8,7 +8,7 @@
  * durations lets the old leader's in-flight writes finish before a new leader acts.
  */
 
-import { type Clock, pause, type Timer } from '../../node/runtime/clock.ts';
+import { type Clock, pause, type Timer } from '../../platform/runtime/clock.ts';
 import { isKubeError, isStaleView, type KubeError } from './errors.ts';
 import { type Lease, leaseKind } from './kinds.ts';
 import { microTime } from './micro-time.ts';

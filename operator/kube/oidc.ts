@@ -9,8 +9,8 @@ import * as openid from 'openid-client';
 import { Agent, fetch } from 'undici';
 import { parseDocument } from 'yaml';
 import { outgoingTlsOptions } from '../../client/tls-options.ts';
-import { writeAtomically } from '../../node/process/atomic-files.ts';
-import { documentText } from '../../node/text/utf8.ts';
+import { writeAtomically } from '../../platform/process/atomic-files.ts';
+import { documentText } from '../../platform/text/utf8.ts';
 import { utf8Pem } from './api-server.ts';
 
 type OidcConfig = Readonly<Record<string, string | undefined>>;

@@ -4,8 +4,8 @@
  */
 import { addAbortListener } from 'node:events';
 import type { Middleware, ResponseContext } from '@kubernetes/client-node';
-import { type Clock, pause } from '../../node/runtime/clock.ts';
-import type { TokenBucket } from '../../node/runtime/token-bucket.ts';
+import { type Clock, pause } from '../../platform/runtime/clock.ts';
+import type { TokenBucket } from '../../platform/runtime/token-bucket.ts';
 import { KubeError } from './errors.ts';
 import { errorFromRefusal } from './status.ts';
 import type { HttpRequest, Transport } from './transport.ts';

@@ -2,8 +2,8 @@
  * A queue of keys and its workers, like client-go's rate-limiting queue. At most one worker processes a key at a time,
  * duplicate keys are coalesced, and failures are retried with exponential backoff.
  */
-import { type BackoffBounds, backoffMs } from '../../node/runtime/backoff.ts';
-import type { Clock, Timer } from '../../node/runtime/clock.ts';
+import { type BackoffBounds, backoffMs } from '../../platform/runtime/backoff.ts';
+import type { Clock, Timer } from '../../platform/runtime/clock.ts';
 import type { Random } from './types.ts';
 
 export interface Work {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PROXY_URL_ADVICE } from '../../node/runtime/proxy/variables.ts';
-import { explainRequestError, explainStatus, formatFailure } from '../../node/runtime/source-failure.ts';
+import { PROXY_URL_ADVICE } from '../../platform/runtime/proxy/variables.ts';
+import { explainRequestError, explainStatus, formatFailure } from '../../platform/runtime/source-failure.ts';
 import { annotations } from '../api/names.ts';
 import { fetchContainer, urlDigest } from '../api/restore.ts';
 import { podView } from './pod-view.ts';

@@ -1,5 +1,5 @@
 /** Extracts the error of `quorate snapshot fetch` in an initial member's pod, which may run another Quorate version. */
-import { redactUrls } from '../../node/runtime/url-secrets.ts';
+import { redactUrls } from '../../platform/runtime/url-secrets.ts';
 import { annotations } from '../api/names.ts';
 import { fetchContainer, isUrlDigest, urlDigest } from '../api/restore.ts';
 import { stableMessage } from '../api/stable-message.ts';

@@ -1,7 +1,7 @@
 /** Reads the state of one RaftCluster into a frozen value, from either the caches or the API server. */
 
 import type { ApiCluster } from '../../client/api/membership.ts';
-import type { Clock } from '../../node/runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import { isImportPending } from '../api/etcd-import.ts';
 import { podName, restorer as restorerName, type SetName, setName, volumeName } from '../api/names.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';

@@ -4,7 +4,7 @@
  * demand per object.
  */
 
-import type { Clock } from '../../node/runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import { stableMessage } from '../api/stable-message.ts';
 import { isKubeError } from '../kube/errors.ts';
 import { type Event, eventKind } from '../kube/kinds.ts';

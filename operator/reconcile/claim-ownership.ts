@@ -3,7 +3,7 @@
  * owner, this one stands by.
  */
 
-import type { Clock } from '../../node/runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import type { Fence } from '../actions/fence.ts';
 import { writeStatus } from '../actions/write-status.ts';
 import type { OperatorCaches } from '../cache/caches.ts';

@@ -3,7 +3,7 @@
  * it with extra requests. Durable state belongs in the status.
  */
 
-import { backoffMs } from '../../node/runtime/backoff.ts';
+import { backoffMs } from '../../platform/runtime/backoff.ts';
 import { contentOf, objectOf, type ResourceWrite } from '../actions/resource-writes.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
 import type { RaftClusterStatus } from '../api/types.ts';

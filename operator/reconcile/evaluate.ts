@@ -1,6 +1,6 @@
 /** Evaluates one RaftCluster: observes it, decides, and computes the pending writes. Changes no object. */
 
-import type { Clock } from '../../node/runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import { type ResourceWrite, roleLabels } from '../actions/resource-writes.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
 import type { Action, Decision } from '../decide/types.ts';

@@ -1,6 +1,6 @@
 /** Provides access to the members of each RaftCluster, using addresses, certificates and the token from the caches. */
 
-import type { Clock } from '../../node/runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import { adminTokenSecret, labels, peerService, tlsSecret } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../cache/caches.ts';

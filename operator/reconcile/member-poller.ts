@@ -1,6 +1,6 @@
 /** Runs a task against the members of every cluster each second, for work that cannot wait for a reconciliation. */
 
-import type { Clock, Timer } from '../../node/runtime/clock.ts';
+import type { Clock, Timer } from '../../platform/runtime/clock.ts';
 import { labels } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { Pod } from '../kube/kinds.ts';

@@ -1,6 +1,6 @@
 /** Finds the Secrets of a RaftCluster that must be issued: missing ones and expiring certificates. */
 
-import type { Clock } from '../../node/runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import { expiringCaEvent } from '../actions/resource-events.ts';
 import { checkSecrets, type DueSecrets, secretNames } from '../actions/secrets.ts';
 import { restoreUrlSecret } from '../api/names.ts';

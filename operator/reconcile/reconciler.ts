@@ -4,7 +4,7 @@
  * again.
  */
 import { randomUUID } from 'node:crypto';
-import { Mutex } from '../../node/runtime/mutex.ts';
+import { Mutex } from '../../platform/runtime/mutex.ts';
 import { doneEvent } from '../actions/action-events.ts';
 import { type Fence, fenceOf } from '../actions/fence.ts';
 import { findTakenSecrets } from '../actions/secrets.ts';

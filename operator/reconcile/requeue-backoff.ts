@@ -2,7 +2,7 @@
  * Prevents hot loops when an action has no effect, or when reconciliations keep ending with a stale view. A stale view
  * is a write that the API server rejects because the operator's copy of the object is outdated.
  */
-import { backoffMs } from '../../node/runtime/backoff.ts';
+import { backoffMs } from '../../platform/runtime/backoff.ts';
 import type { Action } from '../decide/types.ts';
 
 const BACKOFF = { minMs: 250, maxMs: 10_000 };

@@ -1,6 +1,6 @@
 /** Performs the action of a reconciliation and reports the outcome. */
 
-import type { Clock } from '../../node/runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import { doneEvent, failedEvent, refusedEvent, taskOf } from '../actions/action-events.ts';
 import type { Fence } from '../actions/fence.ts';
 import { perform } from '../actions/perform.ts';

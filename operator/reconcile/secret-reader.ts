@@ -1,6 +1,6 @@
 /** Reads the generated Secrets of one RaftCluster, including those that the cache lacks because they have no label. */
 
-import type { Clock } from '../../node/runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import { labels } from '../api/names.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
 import { type Secret, secretKind } from '../kube/kinds.ts';

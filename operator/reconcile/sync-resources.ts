@@ -3,7 +3,7 @@
  * rules see the refusal and decide what must wait for it.
  */
 
-import type { Clock } from '../../node/runtime/clock.ts';
+import type { Clock } from '../../platform/runtime/clock.ts';
 import { type ChildWrite, hadNoEffect, mutatedFields } from '../actions/children.ts';
 import type { Fence } from '../actions/fence.ts';
 import { mutatedEvent, refusedWriteEvent, writeEvents } from '../actions/resource-events.ts';

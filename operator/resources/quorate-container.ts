@@ -1,5 +1,5 @@
 /** The settings shared by all containers that run `quorate`, whether as a member or for one command. */
-import { heapMiB } from '../../node/process/heap-size.ts';
+import { heapMiB } from '../../platform/process/heap-size.ts';
 import { quantityValue } from '../api/quantity.ts';
 import type { RaftCluster, RaftClusterSpec } from '../api/types.ts';
 import type { Container } from '../kube/kinds.ts';

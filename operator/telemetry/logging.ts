@@ -3,7 +3,7 @@
  * Secret data is never logged.
  */
 import type { Logger as PinoLogger } from 'pino';
-import { type LoggerOptions, openLines } from '../../node/process/logging.ts';
+import { type LoggerOptions, openLines } from '../../platform/process/logging.ts';
 
 export type Level = 'debug' | 'info' | 'warn' | 'error';
 

@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from '../../node/runtime/clock.ts';
+import { type Clock, systemClock } from '../../platform/runtime/clock.ts';
 
 /** A clock whose timers fire without a delay. `onSkip` receives the delay just before. */
 export function skippingClock(onSkip: (delayMs: number) => void = () => {}): Clock {

@@ -10,7 +10,6 @@ import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { parse } from 'yaml';
 import { ControlPlane, isServed } from '../../bench/operator/control-plane.ts';
-import { systemClock } from '../../node/runtime/clock.ts';
 import { requireSameObject } from '../../operator/actions/preconditions.ts';
 import { type OperatorCaches, onClusterChange, startCaches } from '../../operator/cache/caches.ts';
 import type { HttpKubeApi } from '../../operator/kube/api.ts';
@@ -24,6 +23,7 @@ import {
 } from '../../operator/kube/kinds.ts';
 import type { KubeApi } from '../../operator/kube/types.ts';
 import { type RaftClusterObject, raftClusterKind } from '../../operator/observe/cluster-kind.ts';
+import { systemClock } from '../../platform/runtime/clock.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { until } from '../harness/until.ts';
 

@@ -6,7 +6,6 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { after, before } from 'node:test';
 import { parse } from 'yaml';
-import { systemClock } from '../../node/runtime/clock.ts';
 import type { RaftClusterSpec, RaftClusterStatus } from '../../operator/api/types.ts';
 import { HttpKubeApi } from '../../operator/kube/api.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
@@ -17,6 +16,7 @@ import {
 } from '../../operator/kube/kinds.ts';
 import { kubeconfigApiServer, kubeconfigFiles } from '../../operator/kube/kubeconfig.ts';
 import type { Kind, KubeObject, Stored } from '../../operator/kube/types.ts';
+import { systemClock } from '../../platform/runtime/clock.ts';
 import { backupCrdFile } from '../../tools/backup-crd.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { userCrdFile } from '../../tools/user-crd.ts';

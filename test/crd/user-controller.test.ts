@@ -9,7 +9,6 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { ControlPlane, isServed } from '../../bench/operator/control-plane.ts';
 import { startTestEtcd } from '../../node/etcd/testing/start-test-etcd.ts';
-import { systemClock } from '../../node/runtime/clock.ts';
 import { raftUserSpec } from '../../operator/api/user.ts';
 import { startCaches } from '../../operator/cache/caches.ts';
 import { viewOf } from '../../operator/decide/view/cluster-view.ts';
@@ -28,6 +27,7 @@ import { clusterOf, decisionOf, observedOf } from '../../operator/status/testing
 import { createLog } from '../../operator/telemetry/logging.ts';
 import { UserController } from '../../operator/users/controller/user-controller.ts';
 import { decodeSecretData } from '../../operator/users/controller/user-secret.ts';
+import { systemClock } from '../../platform/runtime/clock.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { userCrdFile } from '../../tools/user-crd.ts';
 import { until } from '../harness/until.ts';

@@ -3,10 +3,10 @@
  * overload a small machine.
  */
 import { text } from 'node:stream/consumers';
-import { systemClock } from '../../node/runtime/clock.ts';
 import { HttpKubeApi } from '../../operator/kube/api.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import { kubeconfigApiServer, kubeconfigFiles } from '../../operator/kube/kubeconfig.ts';
+import { systemClock } from '../../platform/runtime/clock.ts';
 
 const DEADLINE_MS = 30_000;
 

@@ -8,7 +8,7 @@ import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { notifySystemd } from '../../node/process/systemd.ts';
+import { notifySystemd } from '../../platform/process/systemd.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { listen } from './notify-socket.ts';

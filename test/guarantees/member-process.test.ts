@@ -11,7 +11,6 @@ import type { Config } from '../../node/config/config.ts';
 import { Code } from '../../node/etcd/grpc/status.ts';
 import { key } from '../../node/etcd/testing/every-call.ts';
 import { runConfiguredMember } from '../../node/main.ts';
-import { systemClock } from '../../node/runtime/clock.ts';
 import { SimpleTokens } from '../../node/server/auth/user-tokens.ts';
 import { LocalMember } from '../../node/server/member.ts';
 import { startTestCluster } from '../../node/server/testing/test-cluster.ts';
@@ -19,6 +18,7 @@ import { changeAuth, ENABLE, rootUser } from '../../node/server/testing/test-use
 import { randomTokenKey } from '../../node/store/auth/token-key.ts';
 import { Store } from '../../node/store/store.ts';
 import { type Ca, issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
+import { systemClock } from '../../platform/runtime/clock.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { withDeadline } from '../harness/with-deadline.ts';

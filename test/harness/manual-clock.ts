@@ -1,5 +1,5 @@
 /** A clock that stands still until a test advances it. */
-import type { Clock, Timer } from '../../node/runtime/clock.ts';
+import type { Clock, Timer } from '../../platform/runtime/clock.ts';
 
 type PendingTimer = { readonly atMs: number; readonly callback: () => void };
 

@@ -1,7 +1,7 @@
 /** A TCP relay on loopback that injects network faults: latency, low bandwidth, partitions, resets and silent packet loss. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { type Clock, systemClock } from '../../node/runtime/clock.ts';
+import { type Clock, systemClock } from '../../platform/runtime/clock.ts';
 
 export type RelayOptions = {
   /** The port to listen on. Default: any free port. */

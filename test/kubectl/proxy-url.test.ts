@@ -10,12 +10,12 @@ import { type TestContext, test } from 'node:test';
 import { createServer as createTlsServer } from 'node:tls';
 import { CoreV1Api, KubeConfig } from '@kubernetes/client-node';
 import { openPodStream } from '../../kubectl/access/pod-stream.ts';
-import { systemClock } from '../../node/runtime/clock.ts';
 import { issueCa, issueCertificate } from '../../operator/certificates/issue.ts';
 import { HttpKubeApi } from '../../operator/kube/api.ts';
 import type { ApiServer } from '../../operator/kube/api-server.ts';
 import { podKind } from '../../operator/kube/kinds.ts';
 import { kubeconfigApiServer } from '../../operator/kube/kubeconfig.ts';
+import { systemClock } from '../../platform/runtime/clock.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { FakeApiServer } from './fake-api-server.ts';
 

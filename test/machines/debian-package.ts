@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { VERSION } from '../../node/process/version.ts';
+import { VERSION } from '../../platform/process/version.ts';
 import { hostPlatform } from '../../tools/image/platforms.ts';
 import { root } from '../docs/console-lines.ts';
 import type { Placeholders } from './manual.ts';

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
-import { VERSION } from '../../node/process/version.ts';
+import { VERSION } from '../../platform/process/version.ts';
 import { lastRelease } from '../../tools/release/releases.ts';
 import { runCommand } from '../../tools/run-command.ts';
 import { root } from '../docs/console-lines.ts';

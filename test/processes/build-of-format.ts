@@ -5,7 +5,7 @@ import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const SOURCES = ['backup', 'bin', 'node', 'client', 'cli', 'package.json'];
+const SOURCES = ['backup', 'bin', 'node', 'platform', 'client', 'cli', 'package.json'];
 
 export type Build = AsyncDisposable & {
   /** The Node script for the `quorate` command. */

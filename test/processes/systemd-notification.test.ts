@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { VERSION } from '../../node/process/version.ts';
+import { VERSION } from '../../platform/process/version.ts';
 import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 import { listen } from '../etcd/notify-socket.ts';
 import { endProcess } from '../harness/end-process.ts';

@@ -1,5 +1,5 @@
 /** One run of `quorate follow`: its clock, and its unreliable network. After a crash it sees nothing more, but its requests can still arrive. */
-import { type Clock, pause } from '../../node/runtime/clock.ts';
+import { type Clock, pause } from '../../platform/runtime/clock.ts';
 import type { Site } from './site.ts';
 import type { World } from './world.ts';
 

@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url';
 import type { Config } from '../../node/config/config.ts';
 import { parseConfig } from '../../node/config/parse-config.ts';
 import { variableOf } from '../../node/config/settings.ts';
-import type { Environment, Flags } from '../../node/process/configuration.ts';
+import type { Environment, Flags } from '../../platform/process/configuration.ts';
 import { lastRelease } from '../../tools/release/releases.ts';
 import { releasedTree } from './released-tree.ts';
 

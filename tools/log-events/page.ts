@@ -13,11 +13,11 @@ The tables list the main fields of each event. Frequent warnings are rate-limite
 
 ## Members
 
-${table(eventsIn('{node,cli}'), memberMeanings)}
+${table(eventsIn('{node,platform,cli}'), memberMeanings)}
 
 ## Operator
 
-${table(eventsIn('operator', 'node/process/heap-size.ts'), operatorMeanings)}
+${table(eventsIn('operator', 'platform/process/heap-size.ts'), operatorMeanings)}
 
 ## Other programs
 

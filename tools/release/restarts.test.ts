@@ -9,7 +9,7 @@ const root = path.join(import.meta.dirname, '../..');
 
 test('members restart only if the operator generates a different pod template', async (t) => {
   const copy = createTestDirectory(t);
-  const parts = ['operator', 'node/process', 'client', 'monitoring', 'charts', 'examples', 'package.json'];
+  const parts = ['operator', 'platform/process', 'client', 'monitoring', 'charts', 'examples', 'package.json'];
   for (const part of parts) cpSync(path.join(root, part), path.join(copy, part), { recursive: true });
   symlinkSync(path.join(root, 'node_modules'), path.join(copy, 'node_modules'));
   assert.equal(await haveOtherTemplates(root, root), false);

@@ -2,7 +2,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type { BlobDownloadResponseParsed, BlockBlobClient, ContainerClient, RestError } from '@azure/storage-blob';
-import { describeFailedRequest, findProxyProblem } from '../../../node/runtime/proxy/variables.ts';
+import { describeFailedRequest, findProxyProblem } from '../../../platform/runtime/proxy/variables.ts';
 import { BackupError } from '../../error.ts';
 import { inParts } from '../../streams/in-parts.ts';
 import { partBytesFor } from '../part-size.ts';

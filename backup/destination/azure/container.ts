@@ -3,7 +3,7 @@
  * workload identity.
  */
 import { BlobServiceClient, type ContainerClient, StorageSharedKeyCredential } from '@azure/storage-blob';
-import { findProxyProblem } from '../../../node/runtime/proxy/variables.ts';
+import { findProxyProblem } from '../../../platform/runtime/proxy/variables.ts';
 import { PermanentError } from '../../error.ts';
 import { bypassOptions, readProxy } from './proxy.ts';
 

@@ -1,8 +1,8 @@
 /** The SDK applies the proxy variables itself, but misses most forms of `NO_PROXY`. */
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
-import { chooseProxy, isExemptFromProxy } from '../../../node/runtime/proxy/choose-proxy.ts';
-import { readFirstVariable } from '../../../node/runtime/proxy/variables.ts';
+import { chooseProxy, isExemptFromProxy } from '../../../platform/runtime/proxy/choose-proxy.ts';
+import { readFirstVariable } from '../../../platform/runtime/proxy/variables.ts';
 
 /** The SDK's variables, in the SDK's order. */
 const VARIABLES = ['HTTPS_PROXY', 'https_proxy', 'ALL_PROXY', 'all_proxy', 'HTTP_PROXY', 'http_proxy'];

@@ -1,6 +1,6 @@
 /** Configures the SDK's client for S3-compatible stores and for HTTP proxies. */
 import { S3Client } from '@aws-sdk/client-s3';
-import { hasProxyVariable } from '../../../node/runtime/proxy/variables.ts';
+import { hasProxyVariable } from '../../../platform/runtime/proxy/variables.ts';
 import { codeOf, toBackupError } from './errors.ts';
 import { createProxyHandler, needsProxyHandler } from './proxy.ts';
 

@@ -1,6 +1,6 @@
 /** Translates SDK errors, which name neither the object nor the setting to change. */
 import { STATUS_CODES } from 'node:http';
-import { describeFailedRequest, findProxyProblem } from '../../../node/runtime/proxy/variables.ts';
+import { describeFailedRequest, findProxyProblem } from '../../../platform/runtime/proxy/variables.ts';
 import { BackupError, PermanentError } from '../../error.ts';
 import { ObjectExists, ObjectMissing, ObjectOffline, StoreUnavailable } from '../types.ts';
 import { ignoredProxyOf, proxyOf } from './proxy.ts';

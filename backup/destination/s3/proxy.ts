@@ -1,7 +1,7 @@
 /** Sends each request of the SDK directly or through the proxy. Credential providers use the same handler. */
 import { S3Client } from '@aws-sdk/client-s3';
-import { chooseProxy, isExemptFromProxy } from '../../../node/runtime/proxy/choose-proxy.ts';
-import { hasProxyVariable, PROXY_URL_ADVICE, readFirstVariable } from '../../../node/runtime/proxy/variables.ts';
+import { chooseProxy, isExemptFromProxy } from '../../../platform/runtime/proxy/choose-proxy.ts';
+import { hasProxyVariable, PROXY_URL_ADVICE, readFirstVariable } from '../../../platform/runtime/proxy/variables.ts';
 
 type Handler = S3Client['config']['requestHandler'];
 type Target = { readonly protocol: string; readonly hostname: string; readonly port?: number };

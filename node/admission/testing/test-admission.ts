@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from '../../runtime/clock.ts';
+import { type Clock, systemClock } from '../../../platform/runtime/clock.ts';
 import { Admission } from '../admission.ts';
 import type { AdmissionLimits } from '../admission-limits.ts';
 import type { Client } from '../client.ts';

@@ -1,7 +1,7 @@
 /** Reads etcd's flags from its YAML configuration file. */
 
-import { reasonOf } from '../../text/file-error-reason.ts';
-import { UserError } from '../../text/user-error.ts';
+import { reasonOf } from '../../../platform/text/file-error-reason.ts';
+import { UserError } from '../../../platform/text/user-error.ts';
 import { parseSettingsYaml } from '../settings-yaml.ts';
 import { suggestName } from '../suggest-name.ts';
 import { etcdFlags, type FlagName, spellings } from './flag-table.ts';

@@ -1,7 +1,7 @@
 /** Recognizes an etcd data directory, which must not be mistaken for an empty one. */
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { NamedAddress } from '../../text/values.ts';
+import type { NamedAddress } from '../../../platform/text/values.ts';
 
 /** Makes the member import the data that etcd left. `quorate etcd` always sets it. */
 export type EtcdImport = {

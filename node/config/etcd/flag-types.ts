@@ -1,5 +1,5 @@
 /** The value types of etcd's flags, with the syntax of Go's `flag` package. */
-import { parseDuration } from '../../text/duration.ts';
+import { parseDuration } from '../../../platform/text/duration.ts';
 
 export type FlagType<T> = {
   /**

@@ -1,5 +1,5 @@
 /** The flags that the user set, from whichever source. */
-import { UserError } from '../../text/user-error.ts';
+import { UserError } from '../../../platform/text/user-error.ts';
 import { etcdFlags, type FlagName, type FlagValues, flagNames } from './flag-table.ts';
 
 export type Given = {

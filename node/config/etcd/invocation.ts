@@ -1,7 +1,7 @@
 /** Reads etcd's command line, variables and configuration file, with etcd's precedence. */
 
-import type { Environment } from '../../process/configuration.ts';
-import { UserError } from '../../text/user-error.ts';
+import type { Environment } from '../../../platform/process/configuration.ts';
+import { UserError } from '../../../platform/text/user-error.ts';
 import { suggestName } from '../suggest-name.ts';
 import { readConfigFile } from './config-file.ts';
 import { etcdFlags, spellings } from './flag-table.ts';

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { diskSizeIn } from '../../process/disk-size.ts';
+import { diskSizeIn } from '../../../platform/process/disk-size.ts';
 import { hasEtcdData } from './data-layout.ts';
 import type { Machine } from './translate.ts';
 

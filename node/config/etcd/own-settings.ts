@@ -1,7 +1,7 @@
 /** The `QUORATE_*` variables that `quorate etcd` accepts: only those for settings that have no etcd flag. */
 
-import type { Environment } from '../../process/configuration.ts';
-import { UserError } from '../../text/user-error.ts';
+import type { Environment } from '../../../platform/process/configuration.ts';
+import { UserError } from '../../../platform/text/user-error.ts';
 import type { Config } from '../config.ts';
 import { parseConfig } from '../parse-config.ts';
 import { aboutSetting, configFile, type SettingName, variableOf } from '../settings.ts';

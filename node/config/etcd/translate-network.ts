@@ -1,6 +1,6 @@
 /** Translates etcd's listen and advertise URLs. */
 import { isIP } from 'node:net';
-import { UserError } from '../../text/user-error.ts';
+import { UserError } from '../../../platform/text/user-error.ts';
 import type { ClientListener, Listener, NetworkConfig, PeerScheme, TlsSettings } from '../listeners.ts';
 import type { Flags, Warning } from './given-flags.ts';
 import { restrictionsOf, tlsProtocol, translateTls } from './translate-tls.ts';

@@ -1,8 +1,8 @@
 /** Translates etcd's flags into a member's configuration. It does no I/O itself. */
 import { isAbsolute, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { Environment } from '../../process/configuration.ts';
-import { UserError } from '../../text/user-error.ts';
+import type { Environment } from '../../../platform/process/configuration.ts';
+import { UserError } from '../../../platform/text/user-error.ts';
 import { type AutoCompaction, etcdAutoCompaction, etcdBackendQuota } from '../api-policies.ts';
 import { authToken } from '../auth-token-setting.ts';
 import type { Config } from '../config.ts';

@@ -6,7 +6,7 @@
  * dirty pages and report the next fsync as successful.
  */
 
-import { isOutOfFiles } from '../../process/out-of-files.ts';
+import { isOutOfFiles } from '../../../platform/process/out-of-files.ts';
 import type { Entry, HardState } from '../../raft/types.ts';
 import { LogFailed } from '../errors.ts';
 import type { DurableConfiguration, LogBatch, LogPosition, RaftLog } from '../types.ts';

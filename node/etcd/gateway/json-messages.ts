@@ -4,7 +4,7 @@
  */
 
 import protobuf from 'protobufjs';
-import { bytesOfBase64 } from '../../text/base64.ts';
+import { bytesOfBase64 } from '../../../platform/text/base64.ts';
 import { Code, GrpcError } from '../grpc/status.ts';
 import { protoRoot } from '../proto/reflected.ts';
 import { longIntegerOf } from './json-documents.ts';

@@ -3,8 +3,8 @@ import type { Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { systemClock } from '../../../platform/runtime/clock.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
-import { systemClock } from '../../runtime/clock.ts';
 import { PacedSocket } from './paced-socket.ts';
 
 test('during a slow batch, a flooded socket pauses while another one is read', async () => {

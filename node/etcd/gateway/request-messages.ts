@@ -1,14 +1,14 @@
 /** Reads the requests of a gateway call, and converts each to protobuf only when the call's method needs it. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { pullEach } from '../../../platform/runtime/async-iteration.ts';
+import { decodeDocument } from '../../../platform/text/utf8.ts';
 import { BodyChunks } from '../../admission/body-chunks.ts';
 import { creditBody } from '../../admission/body-pace.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
 import { type JsonDocument, parseWithinBudget } from '../../admission/json-cost.ts';
 import { Upload } from '../../admission/upload.ts';
 import { reserveBody } from '../../http2/port-sharing.ts';
-import { pullEach } from '../../runtime/async-iteration.ts';
-import { decodeDocument } from '../../text/utf8.ts';
 import { etcdError } from '../errors.ts';
 import { Code, GrpcError } from '../grpc/status.ts';
 import { parseDocument, splitDocuments } from './json-documents.ts';

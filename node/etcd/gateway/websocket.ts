@@ -3,9 +3,9 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
+import { pullEach } from '../../../platform/runtime/async-iteration.ts';
 import type { Scheduler } from '../../admission/scheduler.ts';
 import { Transfer } from '../../admission/transfer.ts';
-import { pullEach } from '../../runtime/async-iteration.ts';
 import { etcdError } from '../errors.ts';
 import type { Call } from '../grpc/call.ts';
 import { Code, GrpcError } from '../grpc/status.ts';

@@ -2,9 +2,9 @@
 
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { systemClock, type Timer } from '../../../platform/runtime/clock.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
 import { clientConnectionOf } from '../../http2/port-sharing.ts';
-import { systemClock, type Timer } from '../../runtime/clock.ts';
 import { certificateNameOf } from '../../server/auth/certificate-name.ts';
 import type { Encoding } from './message-reader.ts';
 import { Code, deadlineExceeded, GrpcError } from './status.ts';

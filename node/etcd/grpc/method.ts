@@ -6,8 +6,8 @@
  * The server never sees message types: a `Method` takes and returns bytes.
  */
 
+import { mapEach } from '../../../platform/runtime/async-iteration.ts';
 import type { Chunk } from '../../admission/chunk.ts';
-import { mapEach } from '../../runtime/async-iteration.ts';
 import { ProtoWriter } from '../proto/writer.ts';
 import type { Call } from './call.ts';
 import { Code, GrpcError } from './status.ts';

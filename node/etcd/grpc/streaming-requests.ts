@@ -4,8 +4,8 @@
  */
 
 import { setImmediate } from 'node:timers/promises';
+import { pullEach } from '../../../platform/runtime/async-iteration.ts';
 import type { Receiver, Stream } from '../../http2/stream.ts';
-import { pullEach } from '../../runtime/async-iteration.ts';
 import type { Call } from './call.ts';
 import type { MessageReader } from './message-reader.ts';
 

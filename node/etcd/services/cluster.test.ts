@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { WITH_LEARNER } from '../../http-api/testing/test-member.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import type { EtcdOptions } from '../context.ts';
 import { startTestEtcd } from '../testing/start-test-etcd.ts';
 

@@ -7,7 +7,7 @@
  * not started. It is promoted once it has caught up.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { ShownMember, ShownMembership } from '../../server/member-status.ts';
 import { etcdMemberId, ownMemberId } from '../../store/etcd-ids.ts';
 import type { MemberRecord, MembershipChange } from '../../store/types.ts';

@@ -4,11 +4,11 @@
 import assert from 'node:assert/strict';
 import { constants } from 'node:http2';
 import test, { type TestContext } from 'node:test';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { until } from '../../../test/harness/until.ts';
 import { testClient } from '../../admission/testing/test-admission.ts';
 import { Transfer } from '../../admission/transfer.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import { Code } from '../grpc/status.ts';
 import type { Message } from '../testing/grpc-client.ts';
 import { startTestEtcd } from '../testing/start-test-etcd.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import { enableAuth } from '../testing/enable-auth.ts';
 import type { Message } from '../testing/grpc-client.ts';
 import { startTestEtcd, type TestEtcd } from '../testing/start-test-etcd.ts';

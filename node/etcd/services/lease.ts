@@ -1,6 +1,6 @@
 /** `etcdserverpb.Lease`. */
 
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { encodeLeases } from '../../server/reads/paced-encoding.ts';
 import { MAX_LEASE_TTL_SECONDS } from '../../store/execute/validate.ts';
 import type { EtcdContext } from '../context.ts';

@@ -5,11 +5,11 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { ApiTop } from '../../../client/api/load.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { temporaryDirectory } from '../../../test/harness/temporary-directory.ts';
 import { until } from '../../../test/harness/until.ts';
 import { testClient } from '../../admission/testing/test-admission.ts';
 import { bearer, enableAuth } from '../../etcd/testing/enable-auth.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import { startTestApi } from '../testing/start-test-api.ts';
 
 /** Sends an invalid request to each route, so 400 means that the caller was authorized. */

@@ -11,7 +11,7 @@ import type {
   ApiReplayResponse,
   ApiReplicationChange,
 } from '../../../client/api/replication.ts';
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { refusalOf } from '../../server/store-errors.ts';
 import { decodeReplays } from '../../store/codec/replays-codec.ts';
 import { DamagedRecord, UnknownEntry } from '../../store/errors.ts';

@@ -3,7 +3,7 @@
  * hottest path.
  */
 import { apiHeaders } from '../../../client/api/headers.ts';
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { rangeOf } from '../../store/reads/range-of.ts';
 import type { DeleteRange, DeleteRangeResult, Keys, Put, PutResult } from '../../store/types.ts';
 import { deleteToJson, parseLeaseId, putToJson } from '../json/json.ts';

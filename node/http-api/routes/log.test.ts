@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import test from 'node:test';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import { changeAuth, ENABLE, rootUser } from '../../server/testing/test-users.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 

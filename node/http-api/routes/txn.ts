@@ -1,7 +1,7 @@
 /** `POST /v1/txn`: evaluates conditions, then atomically executes one of two operation lists. */
 
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { LimitError } from '../../admission/limit-error.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import { encodeWriteResult } from '../../server/reads/paced-encoding.ts';
 import { refusalOf } from '../../server/store-errors.ts';
 import { validate } from '../../store/execute/validate.ts';

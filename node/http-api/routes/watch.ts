@@ -1,8 +1,8 @@
 /** `GET /v1/watch`: changes as Server-Sent Events. A browser's EventSource can resume without gaps or duplicates. */
 
 import { apiHeaders } from '../../../client/api/headers.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { clientConnectionOf } from '../../http2/port-sharing.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import type { WatchBatch } from '../../server/types.ts';
 import { DeliveryLoop } from '../../store/watch/delivery-loop.ts';
 import { nextBatch } from '../../store/watch/next-batch.ts';

@@ -7,14 +7,14 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { PeerCertificate } from 'node:tls';
 import { PLACEHOLDER_TOKEN } from '../../../client/api/placeholder-token.ts';
+import type { Log } from '../../../platform/runtime/log.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
+import { documentText } from '../../../platform/text/utf8.ts';
 import { clientConnectionOf } from '../../http2/port-sharing.ts';
-import type { Log } from '../../runtime/log.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import type { AdminCredentials } from '../../server/auth/authorized-member.ts';
 import { isRoot } from '../../store/auth/authorization.ts';
 import type { AuthState } from '../../store/auth/state.ts';
 import { REFUSAL_PHRASES } from '../../store/replication/refusal-phrases.ts';
-import { documentText } from '../../text/utf8.ts';
 import { commonNames, isOfUser, shownCertificate } from './client-certificate.ts';
 
 export type AdminAuth = {

@@ -4,13 +4,13 @@
  */
 
 import type { z } from 'zod';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
+import { decodeDocument, NotUtf8 } from '../../../platform/text/utf8.ts';
 import { BodyChunks } from '../../admission/body-chunks.ts';
 import { creditBody } from '../../admission/body-pace.ts';
 import { parseWithinBudget, scanDocument } from '../../admission/json-cost.ts';
 import { Upload } from '../../admission/upload.ts';
 import { reserveBody } from '../../http2/port-sharing.ts';
-import { RequestError } from '../../runtime/request-error.ts';
-import { decodeDocument, NotUtf8 } from '../../text/utf8.ts';
 import { ClientGone, invalid } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import { DRAINABLE_BYTES, sendContinue } from './unread-body.ts';

@@ -1,10 +1,10 @@
 /** The dependencies of the route handlers: the member, limits, metrics and admission control. */
 
 import type { ApiStatus, ApiVersion } from '../../../client/api/status.ts';
+import type { Log } from '../../../platform/runtime/log.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
 import type { LoadSampler } from '../../diagnostics/load-sampler.ts';
 import type { ClientMover } from '../../http2/client-mover.ts';
-import type { Log } from '../../runtime/log.ts';
 import type { AuthorizedMember, Credentials } from '../../server/auth/authorized-member.ts';
 import type { Tokens } from '../../server/auth/user-tokens.ts';
 import type { Member, MemberInfo } from '../../server/types.ts';

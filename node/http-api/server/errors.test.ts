@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'node:test';
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { routes } from '../routes.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 import { errorTable } from './errors.ts';

@@ -1,6 +1,6 @@
 /** The table of all API errors, with their HTTP status and documentation. */
 import type { ApiErrorBody, ApiErrorCode } from '../../../client/api/errors.ts';
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 
 type ErrorEntry = { readonly status: number; readonly meaning: string };
 

@@ -1,9 +1,9 @@
 /** One open stream of Server-Sent Events. */
 
 import type { ServerResponse } from 'node:http';
+import type { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
-import type { RequestError } from '../../runtime/request-error.ts';
 import { ClientGone, errorBody } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import type { OpenStream } from './open-streams.ts';

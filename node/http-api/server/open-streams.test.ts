@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import { OpenStreams } from './open-streams.ts';
 
 test('ending thousands of streams after a leader loss yields to the event loop', async () => {

@@ -3,7 +3,7 @@
  * loses its leader.
  */
 import { setImmediate } from 'node:timers/promises';
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 
 export type OpenStream = {
   heartbeat?(): void;

@@ -2,8 +2,8 @@
  * Parses a request's query string. Unknown and repeated parameters are rejected: ignoring a misspelled `prefx` could
  * delete more than intended.
  */
-import { bytesOfBase64 } from '../../text/base64.ts';
-import { decodeUtf8, NotUtf8 } from '../../text/utf8.ts';
+import { bytesOfBase64 } from '../../../platform/text/base64.ts';
+import { decodeUtf8, NotUtf8 } from '../../../platform/text/utf8.ts';
 import { invalid } from './errors.ts';
 import { decodeQueryValue } from './percent-encoding.ts';
 

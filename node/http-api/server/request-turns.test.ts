@@ -4,10 +4,10 @@ import { readFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import test, { type TestContext } from 'node:test';
+import { systemClock } from '../../../platform/runtime/clock.ts';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { until } from '../../../test/harness/until.ts';
 import { testAdmission } from '../../admission/testing/test-admission.ts';
-import { systemClock } from '../../runtime/clock.ts';
 import { startTestApi } from '../testing/start-test-api.ts';
 import { startHttpServer } from './http-server.ts';
 

@@ -3,7 +3,7 @@
  * browser. Only browsers send these headers, and pages cannot forge them.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 
 export function assertSameOrigin(headers: IncomingHttpHeaders): void {
   const { origin } = headers;

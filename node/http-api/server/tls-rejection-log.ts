@@ -6,8 +6,8 @@
 import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { systemClock } from '../../runtime/clock.ts';
-import { RateLimitedLog } from '../../runtime/rate-limited-log.ts';
+import { systemClock } from '../../../platform/runtime/clock.ts';
+import { RateLimitedLog } from '../../../platform/runtime/rate-limited-log.ts';
 import { refusalOf, shownCertificate } from './client-certificate.ts';
 
 export type Refusal = { readonly address: string; readonly reason: string };

@@ -1,5 +1,5 @@
 /** A `ClientMover` for one fault at a time. By default, it uses the real clock and logs nothing. */
-import { type Clock, systemClock } from '../../runtime/clock.ts';
+import { type Clock, systemClock } from '../../../platform/runtime/clock.ts';
 import { findMove } from '../../server/health/effects.ts';
 import type { FaultKind } from '../../server/health/policy.ts';
 import { ClientMover, type ClientMoverOptions } from '../client-mover.ts';

@@ -1,9 +1,9 @@
 /** Counts etcd API calls and their bytes, over gRPC and the JSON gateway. */
 
+import { mapEach } from '../../../platform/runtime/async-iteration.ts';
 import type { Chunk } from '../../admission/chunk.ts';
 import type { CallMeter, Method, Methods, Send } from '../../etcd/grpc/method.ts';
 import { Code, codeName } from '../../etcd/grpc/status.ts';
-import { mapEach } from '../../runtime/async-iteration.ts';
 import type { CountSeries } from '../fast-counter.ts';
 import type { TimingSeries } from '../fast-histogram.ts';
 import { series } from '../series-cache.ts';

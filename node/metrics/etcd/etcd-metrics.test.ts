@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
+import { VERSION } from '../../../platform/process/version.ts';
 import { until } from '../../../test/harness/until.ts';
 import type { EtcdLimits } from '../../etcd/context.ts';
 import { startTestEtcd } from '../../etcd/testing/start-test-etcd.ts';
-import { VERSION } from '../../process/version.ts';
 import type { RunningStatus } from '../../server/member-status.ts';
 import { silentObserver } from '../../server/observer.ts';
 import type { MemberSample } from '../types.ts';

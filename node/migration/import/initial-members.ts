@@ -1,8 +1,8 @@
 /** Pure functions that turn etcd's members into the initial members of the new cluster. */
 
+import type { NamedAddress } from '../../../platform/text/values.ts';
 import { peerAddressesOf } from '../../bootstrap/peer-steps.ts';
 import type { InitialMember } from '../../data-directory/types.ts';
-import type { NamedAddress } from '../../text/values.ts';
 import { ImportRefused } from '../etcd-directory/import-refused.ts';
 import type { EtcdMember } from '../etcd-directory/members.ts';
 import type { ImportPlan } from '../etcd-directory/plan.ts';

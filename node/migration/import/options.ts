@@ -1,7 +1,8 @@
 /** The settings and dependencies of an import. */
+
+import type { Log } from '../../../platform/runtime/log.ts';
 import type { EtcdImport } from '../../config/etcd/data-layout.ts';
 import type { PeerBootstrap } from '../../config/membership.ts';
-import type { Log } from '../../runtime/log.ts';
 import type { NewMember } from '../../server/snapshots/restore-data-directories.ts';
 import type { TcpNetworkOptions } from '../../transport/options.ts';
 

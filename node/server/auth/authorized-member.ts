@@ -4,8 +4,8 @@
  * `--require-auth` is set.
  */
 
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import {
   ANY_USER,
   isReadOnly,

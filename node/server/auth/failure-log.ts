@@ -1,8 +1,8 @@
 /** Logs failed logins, rejected tokens and certificates without a user. A line never contains a password or a token. */
 import { PLACEHOLDER_TOKEN } from '../../../client/api/placeholder-token.ts';
+import type { Log } from '../../../platform/runtime/log.ts';
+import { RateLimitedLog } from '../../../platform/runtime/rate-limited-log.ts';
 import type { Admission } from '../../admission/admission.ts';
-import type { Log } from '../../runtime/log.ts';
-import { RateLimitedLog } from '../../runtime/rate-limited-log.ts';
 
 const LINES_PER_HOST = 5;
 const MAX_NAME_CHARACTERS = 128;

@@ -3,7 +3,7 @@
  * other holder of the private key. Each token carries the auth revision at which it was issued.
  */
 import type { KeyObject } from 'node:crypto';
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { AuthState, User } from '../../store/auth/state.ts';
 import { type JwtMethodName, jwtMethods } from './jwt-method.ts';
 import { type Claims, encodeJson, invalidToken, type Tokens } from './user-tokens.ts';

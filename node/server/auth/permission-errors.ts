@@ -1,6 +1,6 @@
 /** The `permission_denied` errors, which name the user, the missing permission and the keys. */
 
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { Need } from '../../store/auth/authorization.ts';
 import { coversAllKeys, isOpenEnded, prefixOf } from '../../store/key-range.ts';
 import { textOfPrefix } from '../../store/quotas/prefix-quotas.ts';

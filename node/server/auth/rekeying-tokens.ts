@@ -6,8 +6,8 @@
  * - An unmarked key is in the backups of earlier releases. Their members would also put the next key into backups, so
  *   the key stays in use until the last of them is upgraded.
  */
-import type { Clock } from '../../runtime/clock.ts';
-import type { Log } from '../../runtime/log.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
+import type { Log } from '../../../platform/runtime/log.ts';
 import { clientIn } from '../../store/auth/proposer.ts';
 import type { AuthState, User } from '../../store/auth/state.ts';
 import { hasPrivateKey, hasStandInKey, mayHaveDerivedKey, replacementKey } from '../../store/auth/token-key.ts';

@@ -4,7 +4,7 @@
  * programs log in once and run for years, and a member cannot know whether a token is still in use on another member.
  */
 import { createHash, createSecretKey, type KeyObject } from 'node:crypto';
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { AuthState, User } from '../../store/auth/state.ts';
 import { IdleTokens } from './idle-tokens.ts';
 import { jwtMethods } from './jwt-method.ts';

@@ -3,10 +3,10 @@
  * joins the next write (group commit). Batches therefore grow with the disk's latency.
  */
 
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { DurableConfiguration, LogPosition, RaftLog } from '../../data-directory/types.ts';
 import { invariant } from '../../raft/invariant.ts';
 import type { AppendToken, AppendToLog, Entry, HardState, Message, SnapshotMetadata } from '../../raft/types.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import type { Observer } from '../observer.ts';
 import { DiskStall } from './disk-stall.ts';
 

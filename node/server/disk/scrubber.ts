@@ -7,10 +7,10 @@
  * Every member stores when each check last finished, so neither an election nor a restart postpones one.
  */
 
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Scheduler } from '../../admission/scheduler.ts';
 import { allRows } from '../../data-directory/all-rows.ts';
 import type { DataDirectory, ScrubCheck, ScrubTimes } from '../../data-directory/types.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import type { Engine } from '../../store/engine.ts';
 import type { Observer } from '../observer.ts';
 

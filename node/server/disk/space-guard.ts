@@ -2,9 +2,10 @@
  * Rejects writes that grow the store before a disk fills up. A failed log write terminates the process, so the leader
  * must act earlier, for its own disk and for every voter that reports low space.
  */
+
+import type { Clock } from '../../../platform/runtime/clock.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { MemberId } from '../../raft/types.ts';
-import type { Clock } from '../../runtime/clock.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import type { Observer } from '../observer.ts';
 
 const MEASURE_EVERY_MS = 500;

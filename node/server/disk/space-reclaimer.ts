@@ -7,8 +7,8 @@
  * deletes, whether or not history is compacted.
  */
 
-import type { Clock } from '../../runtime/clock.ts';
-import { RequestError } from '../../runtime/request-error.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { Engine, KeyRange } from '../../store/engine.ts';
 import { CompactionsStopped } from '../../store/errors.ts';
 import { attachmentTable, currentTable } from '../../store/layout/row-keys.ts';

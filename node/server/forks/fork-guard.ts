@@ -1,8 +1,8 @@
 /** Applies the rules of resolve-fork.ts to a running member's handshakes, and stops the member if its side loses. */
 
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Ancestry, DataDirectory, Identity } from '../../data-directory/types.ts';
 import type { MemberId, RaftCore } from '../../raft/types.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import type { Membership } from '../../store/types.ts';
 import type {
   Claim,

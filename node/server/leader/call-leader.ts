@@ -1,7 +1,7 @@
 /** Sends a call to whichever member leads. See leader-calls.ts for the handlers. */
 
-import type { Clock } from '../../runtime/clock.ts';
-import { RequestError } from '../../runtime/request-error.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { Conditions } from '../conditions.ts';
 import { type CallBody, type CallName, type CallResult, isRepeatableLeaderCall } from '../peers/member-calls.ts';
 import type { Replica } from '../replica.ts';

@@ -1,5 +1,5 @@
 /** Measures how long this member's disk and process delay a request, in consecutive rounds. */
-import type { Clock } from '../../runtime/clock.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Delays } from './handover-policy.ts';
 
 /** The number and the duration of all log writes so far. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import type { Command, Lease, Result } from '../../store/types.ts';
 import { LeaseManager } from './lease-manager.ts';
 

@@ -3,8 +3,8 @@
  * creates a manager from the remaining TTLs in the last checkpoints.
  */
 
-import type { Clock } from '../../runtime/clock.ts';
-import { RequestError } from '../../runtime/request-error.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import {
   type Expiry,
   type LeaseCheckpoint,

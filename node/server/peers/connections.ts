@@ -1,9 +1,9 @@
 /** Manages the connections to peers: this member's handshake, and its reaction to broken or refused connections. */
 
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { ClusterId } from '../../data-directory/types.ts';
 import { NEWEST_FORMAT, OLDEST_FORMAT } from '../../formats/data-formats.ts';
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import { etcdMemberId } from '../../store/etcd-ids.ts';
 import type { Membership } from '../../store/types.ts';
 import { addressRemedy, isSameAddress } from '../../transport/address.ts';

@@ -2,9 +2,10 @@
  * Tracks the leader that this member knows, which may be itself: its ID, how long it has been missing, and how to call
  * it.
  */
+
+import type { Clock } from '../../../platform/runtime/clock.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
-import type { Clock } from '../../runtime/clock.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import type { RequestOptions } from '../types.ts';
 import type { Calls } from './calls.ts';
 import type { CallBody, CallName, CallResult } from './member-calls.ts';

@@ -3,7 +3,7 @@
  * indefinitely.
  */
 
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { parseAddress } from '../../transport/address.ts';
 
 const NAME = /^[\w.-]{1,253}$/;

@@ -4,7 +4,7 @@
  * learn of the commit. The member therefore stops only if no peer is connected.
  */
 import type { ParkedReason } from '../../../client/api/status.ts';
-import type { Clock } from '../../runtime/clock.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { RefusedHandshake } from '../../transport/types.ts';
 
 export type RefusedByPeersDependencies = {

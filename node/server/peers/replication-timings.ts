@@ -2,8 +2,9 @@
  * Times the replication of one batch at a time, to a quorum and to each peer. This sampling feeds a histogram at no
  * per-entry cost.
  */
+
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Entry, MemberId } from '../../raft/types.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import type { Observer } from '../observer.ts';
 
 type Sample = { readonly index: number; readonly startedMs: number };

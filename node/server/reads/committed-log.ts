@@ -3,11 +3,11 @@
  * pace: at most one batch is buffered per reader, and later entries stay in the log.
  */
 
+import type { Clock } from '../../../platform/runtime/clock.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { encodeLogChunk } from '../../data-directory/log/chunk-codec.ts';
 import type { RaftLog } from '../../data-directory/types.ts';
 import { type Entry, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
-import type { Clock } from '../../runtime/clock.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import { redactEntry } from '../../store/backup-redaction.ts';
 
 /** The target size of a batch. A single large entry can exceed it. */

@@ -4,7 +4,7 @@
  * rollouts wait for ready members.
  */
 
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { REFUSAL_PHRASES } from '../../store/replication/refusal-phrases.ts';
 import { acceptsWrites, isIncomplete } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';

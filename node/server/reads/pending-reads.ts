@@ -2,7 +2,7 @@
  * Batches linearizable reads (Raft thesis, section 6.4). All reads that arrive in one iteration share one read index,
  * and wait until this member has applied it.
  */
-import type { RequestError } from '../../runtime/request-error.ts';
+import type { RequestError } from '../../../platform/runtime/request-error.ts';
 
 type Waiter = {
   readonly deadlineMs: number;

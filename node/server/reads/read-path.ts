@@ -2,9 +2,10 @@
  * The path of linearizable reads. They request a read index from the leader together, and proceed once this member has
  * applied it.
  */
+
+import type { Clock } from '../../../platform/runtime/clock.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { RaftCore } from '../../raft/types.ts';
-import type { Clock } from '../../runtime/clock.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import { type ClosedReason, closed } from '../closed-errors.ts';
 import type { KnownLeader } from '../peers/known-leader.ts';
 import type { RequestOptions } from '../types.ts';

@@ -3,9 +3,9 @@
  * snapshot is still needed, and the log writer installs it in log order.
  */
 
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { DataDirectory, IncomingSnapshot } from '../../data-directory/types.ts';
 import type { MemberId } from '../../raft/types.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import type { SnapshotOffer, SnapshotReceiver } from '../../transport/types.ts';
 import type { Observer } from '../observer.ts';
 import type { StagedSnapshot } from '../state/applied-state.ts';

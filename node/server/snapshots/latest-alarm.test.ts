@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { systemClock } from '../../../platform/runtime/clock.ts';
 import type { RaftCore } from '../../raft/types.ts';
-import { systemClock } from '../../runtime/clock.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
 import type { AppliedState } from '../state/applied-state.ts';

@@ -2,8 +2,9 @@
  * The CORRUPT alarm as of the end of the leader's log. After a crash, the applied state may lack an alarm or its disarm.
  * A snapshot cannot wait for them to be reapplied, because the leader may need its receiver to commit anything.
  */
+
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { MemberId, RaftCore } from '../../raft/types.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import { decodeUnlessKeyOperation } from '../../store/codec/codec.ts';
 import type { AppliedState } from '../state/applied-state.ts';
 

@@ -3,9 +3,9 @@
  * large snapshot takes longer than the timeout of a call, so a repeated request waits for the attempt in progress.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
+import { withoutSecrets } from '../../../platform/runtime/url-secrets.ts';
 import type { BootstrapRecord } from '../../data-directory/types.ts';
-import { RequestError } from '../../runtime/request-error.ts';
-import { withoutSecrets } from '../../runtime/url-secrets.ts';
 import type { InitialSnapshot } from '../types.ts';
 
 /** Fetches a snapshot into a local file. */

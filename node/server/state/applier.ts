@@ -3,9 +3,9 @@
  * it must be durable before it is used or acknowledged.
  */
 
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import { invariant } from '../../raft/invariant.ts';
 import { type Entry, EntryKind, type Position } from '../../raft/types.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import { decodeProposal } from '../../store/codec/codec.ts';
 import type { WaitingClients } from '../../store/execute/responses.ts';
 import type { Store } from '../../store/store.ts';

@@ -1,6 +1,6 @@
 /** Writes applied changes to the storage engine (RocksDB), and detects when the engine stalls. */
 
-import type { Clock } from '../../runtime/clock.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Store } from '../../store/store.ts';
 import type { Observer } from '../observer.ts';
 

@@ -1,7 +1,7 @@
 /** Connects members in one process. Frames arrive in order, in a later event loop iteration. */
 
+import { systemClock } from '../../../platform/runtime/clock.ts';
 import type { Message } from '../../raft/types.ts';
-import { systemClock } from '../../runtime/clock.ts';
 import type { Hello, Network, NetworkEvents, PeerFrame, PeerState, RefusedHandshake } from '../../transport/types.ts';
 
 type Endpoint = { readonly hello: Hello; readonly events: NetworkEvents };

@@ -2,7 +2,7 @@
  * Decides when a leader announces a new commit index that no follower is waiting for. Under frequent writes, the index
  * is piggybacked on the next entries. If no entries follow shortly, it is sent in its own message.
  */
-import type { Clock, Timer } from '../../runtime/clock.ts';
+import type { Clock, Timer } from '../../../platform/runtime/clock.ts';
 
 /** The maximum delay of a commit notification. It also delays events for watchers on followers. */
 const MAX_WAIT_MS = 1;

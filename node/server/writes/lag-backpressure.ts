@@ -5,10 +5,11 @@
  * The lagging voter reports to all members, which then delay the end of each turn in their write queues (write-cost.ts).
  * That limits throughput, but adds no latency unless a queue is full.
  */
+
+import type { Clock } from '../../../platform/runtime/clock.ts';
+import type { Log } from '../../../platform/runtime/log.ts';
+import { RateLimitedLog } from '../../../platform/runtime/rate-limited-log.ts';
 import type { MemberId } from '../../raft/types.ts';
-import type { Clock } from '../../runtime/clock.ts';
-import type { Log } from '../../runtime/log.ts';
-import { RateLimitedLog } from '../../runtime/rate-limited-log.ts';
 
 type LagBackpressureDependencies = {
   readonly clock: Clock;

@@ -4,7 +4,7 @@
  * far ahead would freeze the store's time until the other clocks caught up, and no idempotency key would expire
  * meanwhile.
  */
-import type { Clock } from '../../runtime/clock.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
 
 export class LeaderTime {
   readonly #clock: Clock;

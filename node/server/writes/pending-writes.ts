@@ -9,8 +9,8 @@
  * while other writes make progress.
  */
 
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { LimitError } from '../../admission/limit-error.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import type { UnreadResponse, WaitingClients } from '../../store/execute/responses.ts';
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
 import type { WriteOptions } from '../types.ts';

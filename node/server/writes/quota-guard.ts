@@ -6,7 +6,7 @@
  * - writes that a member accepts after startup, while it is still counting the usage.
  */
 
-import { RequestError } from '../../runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { namesKeys } from '../../store/commands.ts';
 import { flattenTxn } from '../../store/flatten-txn.ts';
 import type { Version } from '../../store/layout/row-values.ts';

@@ -1,6 +1,7 @@
 /** The errors that clients get when the Raft core refuses a write or a disk is nearly full. */
+
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { Refusal } from '../../raft/types.ts';
-import { RequestError } from '../../runtime/request-error.ts';
 import type { ProposalRefusal } from '../observer.ts';
 
 /** The error for the client, or null for a transient refusal, after which the proposal is resubmitted. */

@@ -22,7 +22,7 @@
  * docs/internals/large-deletes.md describes the other ways to delete many keys.
  */
 
-import { Mutex } from '../../runtime/mutex.ts';
+import { Mutex } from '../../../platform/runtime/mutex.ts';
 import type { AppliedBatch } from '../applied-batch.ts';
 import type { KeyBlocks } from '../counts/key-blocks.ts';
 import type { EngineOperation } from '../engine.ts';

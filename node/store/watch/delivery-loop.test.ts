@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { systemClock } from '../../../platform/runtime/clock.ts';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
-import { systemClock } from '../../runtime/clock.ts';
 import type { Watch } from '../types.ts';
 import { DeliveryLoop } from './delivery-loop.ts';
 

@@ -5,12 +5,12 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { type Clock, systemClock } from '../../../platform/runtime/clock.ts';
 import fc from '../../../test/fast-check.ts';
 import { collectGarbage } from '../../../test/harness/collect-garbage.ts';
 import { until } from '../../../test/harness/until.ts';
 import type { Admission } from '../../admission/admission.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
-import { type Clock, systemClock } from '../../runtime/clock.ts';
 import { del, pull, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import type { Command, Watch, WatchOptions } from '../types.ts';
 import { nextBatch } from './next-batch.ts';

@@ -3,7 +3,7 @@
  * an unavailable bucket never delays work on the members.
  */
 
-import type { Clock } from '../../../node/runtime/clock.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import { createJob } from '../../actions/create-job.ts';
 import { type Fence, fenceOf } from '../../actions/fence.ts';
 import { NameTaken } from '../../actions/ownership-proof.ts';

@@ -3,7 +3,7 @@
  * response is delivered, so an abandoned request may still take effect.
  */
 
-import type { Clock } from '../../../node/runtime/clock.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import { KubeError } from '../errors.ts';
 import type { Lease } from '../kinds.ts';
 import type { KubeApi, Preconditions, RequestOptions, Stored } from '../types.ts';

@@ -1,6 +1,6 @@
 /** Reads and changes the users of one cluster during one reconciliation. */
 
-import type { Clock } from '../../../node/runtime/clock.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Fence } from '../../actions/fence.ts';
 import { ROOT, type StoredUsers, type UserChange, type Users } from '../../members/users.ts';
 import type { Log } from '../../telemetry/logging.ts';

@@ -2,7 +2,7 @@
  * Ends a long reconciliation of users once a spec that it has read is edited or deleted. Its length depends on the
  * members, so it could otherwise delay a revocation, or hold a worker for a deleted RaftCluster, without a limit.
  */
-import type { Clock } from '../../../node/runtime/clock.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Fence } from '../../actions/fence.ts';
 import { KubeError } from '../../kube/errors.ts';
 

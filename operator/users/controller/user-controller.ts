@@ -8,7 +8,7 @@
  * the Quorate users that a deleted RaftUser has left behind.
  */
 import { QuorateError } from '../../../client/errors.ts';
-import type { Clock } from '../../../node/runtime/clock.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import { type Fence, fenceOf } from '../../actions/fence.ts';
 import { wholeSentence } from '../../api/sentence.ts';
 import { stableMessage } from '../../api/stable-message.ts';

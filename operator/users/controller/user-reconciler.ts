@@ -5,7 +5,7 @@
 
 import { QuorateError } from '../../../client/errors.ts';
 import { isReleaseTooOld, OLDEST_PEER_RELEASE } from '../../../node/formats/peer-releases.ts';
-import type { Clock } from '../../../node/runtime/clock.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Fence } from '../../actions/fence.ts';
 import { isOurs } from '../../actions/ownership-proof.ts';
 import { caSecret, labels, operatorName, userSecret } from '../../api/names.ts';

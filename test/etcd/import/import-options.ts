@@ -1,7 +1,7 @@
 import { systemDisk } from '../../../node/data-directory/system-disk.ts';
 import type { ImportOptions } from '../../../node/migration/import/options.ts';
-import { systemClock } from '../../../node/runtime/clock.ts';
 import { timing } from '../../../node/transport/testing/members.ts';
+import { systemClock } from '../../../platform/runtime/clock.ts';
 import type { Host } from './host.ts';
 
 /** Options for importing a host's data in the test's own process. */

@@ -8,11 +8,11 @@ import { type Result, type Run, runPlan } from '../../../kubectl/replace/run-pla
 import { readSituation, type Situation } from '../../../kubectl/replace/situation.ts';
 import type { Selection } from '../../../kubectl/replace/targets.ts';
 import { send } from '../../../kubectl/replace/writes.ts';
-import { UserError } from '../../../node/text/user-error.ts';
 import type { RaftCluster } from '../../../operator/api/types.ts';
 import { KubeError } from '../../../operator/kube/errors.ts';
 import type { Ask } from '../../../operator/kube/requests.ts';
 import { raftClusterKind, readCluster } from '../../../operator/observe/cluster-kind.ts';
+import { UserError } from '../../../platform/text/user-error.ts';
 import type { AdminStage } from './administrator/stage.ts';
 import { classOf, storageClass } from './disk-growth.ts';
 import { type DiskKind, oneNodePerZone } from './infrastructure.ts';

@@ -1,8 +1,8 @@
 /** A request to a member, as an external client sees it over a connection. */
 
 import { DataDamaged, LogFailed } from '../../../node/data-directory/errors.ts';
-import { RequestError } from '../../../node/runtime/request-error.ts';
 import type { LocalMember } from '../../../node/server/member.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { World } from '../world.ts';
 

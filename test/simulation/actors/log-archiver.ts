@@ -2,7 +2,7 @@
 
 import { readLogChunks } from '../../../node/data-directory/log/chunk-codec.ts';
 import type { Entry } from '../../../node/raft/types.ts';
-import { RequestError } from '../../../node/runtime/request-error.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';
 import { call, type Reply, sleep } from './calls.ts';

@@ -9,6 +9,7 @@ export type Mutation = Pick<Bug, 'name' | 'file' | 'find' | 'replace'>;
 const TREE = resolve(import.meta.dirname, '../../..');
 const COPIED = [
   'node',
+  'platform',
   'client',
   'backup',
   'standby',

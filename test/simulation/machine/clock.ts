@@ -1,5 +1,5 @@
 /** A member's clock, which runs a little fast or slow. */
-import type { Clock } from '../../../node/runtime/clock.ts';
+import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Random } from '../random.ts';
 import type { Scheduler } from '../scheduler.ts';
 import type { Life } from './life.ts';

@@ -1,7 +1,7 @@
 /** A `Lock` or `Campaign` call: it writes its queue entry, and waits until no older entry remains. */
 
-import { systemClock } from '../../../runtime/clock.ts';
-import { RequestError } from '../../../runtime/request-error.ts';
+import { systemClock } from '../../../../platform/runtime/clock.ts';
+import { RequestError } from '../../../../platform/runtime/request-error.ts';
 import { rangeOf } from '../../../store/reads/range-of.ts';
 import type { KeyValue, LeaseId, Txn, TxnResult } from '../../../store/types.ts';
 import { nextBatch } from '../../../store/watch/next-batch.ts';

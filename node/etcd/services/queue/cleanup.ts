@@ -8,7 +8,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RequestError } from '../../../runtime/request-error.ts';
+import { RequestError } from '../../../../platform/runtime/request-error.ts';
 import { rangeOf } from '../../../store/reads/range-of.ts';
 import type { Range } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';

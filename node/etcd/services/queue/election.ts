@@ -2,8 +2,8 @@
  * `v3electionpb.Election`: the client at the head of the queue is the leader, and its key holds the proclaimed value.
  */
 
+import { RequestError } from '../../../../platform/runtime/request-error.ts';
 import type { WatchAccount } from '../../../admission/watch-account.ts';
-import { RequestError } from '../../../runtime/request-error.ts';
 import type { KeyValue, LeaseId, Txn, TxnResult, Watch } from '../../../store/types.ts';
 import { DeliveryLoop } from '../../../store/watch/delivery-loop.ts';
 import type { EtcdContext } from '../../context.ts';

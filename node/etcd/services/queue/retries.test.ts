@@ -3,9 +3,9 @@
 /** Clients that repeat `Lock` and `Campaign` with the same lease, while members freeze, stall, stop and are cut off. */
 import assert from 'node:assert/strict';
 import { after, afterEach, mock, test } from 'node:test';
+import { RequestError } from '../../../../platform/runtime/request-error.ts';
 import fc from '../../../../test/fast-check.ts';
 import { until } from '../../../../test/harness/until.ts';
-import { RequestError } from '../../../runtime/request-error.ts';
 import { PATIENT, startTestCluster } from '../../../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../../../store/auth/proposer.ts';
 import { rangeOf } from '../../../store/reads/range-of.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { RequestError } from '../../../../platform/runtime/request-error.ts';
 import { testAdmission, testClient } from '../../../admission/testing/test-admission.ts';
-import { RequestError } from '../../../runtime/request-error.ts';
 import type { WatchBatch, WatchedEvent } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';
 import type { Call } from '../../grpc/call.ts';

@@ -1,10 +1,10 @@
 /** One `Watch` call, which multiplexes many store watches on one stream. */
 
+import { takeWhile } from '../../../../platform/runtime/async-iteration.ts';
+import type { Timer } from '../../../../platform/runtime/clock.ts';
+import { RequestError } from '../../../../platform/runtime/request-error.ts';
 import { LimitError } from '../../../admission/limit-error.ts';
 import type { WatchAccount } from '../../../admission/watch-account.ts';
-import { takeWhile } from '../../../runtime/async-iteration.ts';
-import type { Timer } from '../../../runtime/clock.ts';
-import { RequestError } from '../../../runtime/request-error.ts';
 import { type AuthorizedMember, isRefusal } from '../../../server/auth/authorized-member.ts';
 import type { Watch, WatchBatch, WatchOptions } from '../../../store/types.ts';
 import { DeliveryLoop } from '../../../store/watch/delivery-loop.ts';

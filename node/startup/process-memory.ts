@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { loadFfi } from '../../platform/process/ffi.ts';
 import type { ProcessMemory } from '../admission/memory-pressure.ts';
-import { loadFfi } from './ffi.ts';
 
 let steps: readonly (() => void)[] | null = null;
 

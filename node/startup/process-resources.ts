@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
+import { isOutOfFiles } from '../../platform/process/out-of-files.ts';
 import type { Resources } from '../admission/admission-limits.ts';
-import { isOutOfFiles } from './out-of-files.ts';
 
 /** The resources of this process. */
 export function processResources(memoryBytes: number): Resources {
