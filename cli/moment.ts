@@ -1,7 +1,7 @@
 /** Parses options that name a point in the past. */
 import { InvalidArgumentError } from 'commander';
 import { parseDuration } from '../platform/text/duration.ts';
-import { parseTimeMs } from '../platform/text/time-of-day.ts';
+import { parseTimeMs } from '../platform/text/timestamp.ts';
 import { parsePositive } from './terminal/values.ts';
 
 /** A revision, or a time. */

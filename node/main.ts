@@ -36,7 +36,6 @@ import { SeenClientUrls } from './server/peers/seen-client-urls.ts';
 import { type Addresses, peerEndpoints, resolveAddresses } from './startup/addresses.ts';
 import { authTokens, withRekeying } from './startup/auth-tokens.ts';
 import { type ClientPort, startClientPort } from './startup/client-port.ts';
-import { followMemoryLimit } from './startup/follow-memory-limit.ts';
 import { ImportProbes } from './startup/import-probes.ts';
 import { importSettings } from './startup/import-settings.ts';
 import { lockOwnDirectory } from './startup/lock-own-directory.ts';
@@ -47,6 +46,7 @@ import { describeService } from './startup/service-status.ts';
 import { shutDown } from './startup/shut-down.ts';
 import { type Bootstrap, hasNoData, type StartContext, type StartMode, startModeOf } from './startup/start-mode.ts';
 import { loadTls, type MemberTls, pollTlsFiles } from './startup/tls-files.ts';
+import { trackMemoryLimit } from './startup/track-memory-limit.ts';
 import { createTcpNetwork } from './transport/network.ts';
 import type { TcpNetworkOptions } from './transport/options.ts';
 
@@ -221,7 +221,7 @@ async function serve(site: Site, started: Started, hooks: MemberHooks): Promise<
   const { config, mode, addresses, log, signal, fail, importProbes } = site;
   const { member, bootstrap, network, metrics, rootPassword } = started;
   const { ending } = site.lifetime;
-  const pressure = followMemoryLimit(config, member.admission, log);
+  const pressure = trackMemoryLimit(config, member.admission, log);
   const tokens = withRekeying(started.tokens, member, { timeoutMs: config.requestTimeoutMs, log, signal });
   let port: ClientPort | null = null;
   try {

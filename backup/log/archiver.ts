@@ -23,7 +23,7 @@ const NEXT_MEMBER_MS = 1000;
 /** The two tasks that must succeed: archiving the log, and taking a base backup when one is needed. */
 export type ArchiverTask = 'log' | 'backup';
 
-export type FollowOptions = {
+export type ArchiverOptions = {
   readonly client: ArchivedCluster;
   readonly destination: Destination;
   readonly keys: ArchiveKeys;
@@ -41,13 +41,13 @@ export type FollowOptions = {
  * Resolves when the signal is aborted.
  * @throws permanent errors of the cluster, the destination or the key
  */
-export async function archiveLog(options: FollowOptions): Promise<void> {
+export async function archiveLog(options: ArchiverOptions): Promise<void> {
   const { takeBackup, signal } = options;
   const failing = new AbortController();
   const either = AbortSignal.any([signal, failing.signal]);
   let lastMessage = '';
   // Suppress repeats, as when a member ends its log stream again and again.
-  const onMessage: FollowOptions['onMessage'] = (message, level) => {
+  const onMessage: ArchiverOptions['onMessage'] = (message, level) => {
     if (message !== lastMessage) options.onMessage(message, level);
     lastMessage = message;
   };

@@ -12,7 +12,7 @@ import type { ApiReadiness } from '../../client/api/status.ts';
  */
 const PROGRESS_WITHIN_MS = 30_000;
 
-export class FollowReadiness {
+export class ArchiverReadiness {
   #progressAtMs = Number.NEGATIVE_INFINITY;
   #timeline: TimelineStatus | null = null;
   readonly #problems = new Map<ArchiverTask, string | null>([

@@ -1,7 +1,7 @@
 /** `quorate backup` */
 import { type Command, Option } from 'commander';
+import type { ArchiveOptions } from '../backup/archive.ts';
 import type { BlameOptions } from '../backup/blame.ts';
-import type { FollowOptions } from '../backup/follow.ts';
 import { addBackupOptions, addStoredOptions, KEY_FILE, type StoredOptions, TIMELINE } from '../backup/options.ts';
 import type { RestoreOptions } from '../backup/restore.ts';
 import type { RunOptions } from '../backup/run.ts';
@@ -53,7 +53,7 @@ Verification and restore unpack the backup in TMPDIR, which needs enough free sp
         'serve /readyz on this port: 200 while archiving works, otherwise 503',
         parsePositive,
       )
-      .action(async (options: FollowOptions) => (await import('../backup/follow.ts')).follow(options)),
+      .action(async (options: ArchiveOptions) => (await import('../backup/archive.ts')).archive(options)),
   );
   addStoredOptions(
     command

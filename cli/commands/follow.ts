@@ -119,8 +119,8 @@ async function follow(
   source: Source,
   endpoints: readonly string[],
 ): Promise<void> {
-  const { follow: followSource } = await import('../../standby/follow.ts');
-  const switched = await followSource({
+  const { replicate } = await import('../../standby/replicate.ts');
+  const switched = await replicate({
     source,
     standby,
     mode: options.writersStopped ? 'SwitchFrozen' : options.switchover ? 'Switch' : 'Follow',

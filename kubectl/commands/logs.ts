@@ -13,9 +13,9 @@ import { chooseCluster } from '../clusters.ts';
 import { type CommonOptions, warn } from '../common-options.ts';
 import { parseSeconds } from '../duration.ts';
 import { untilInterrupted } from '../interrupt.ts';
-import { follow } from '../logs/follow.ts';
 import { compareTimes, concerns, formatLogLine, type LogLine, parseLogLine } from '../logs/log-line.ts';
 import { mergeSorted } from '../logs/merge.ts';
+import { tailPods } from '../logs/tail.ts';
 
 type Options = CommonOptions & {
   follow?: true;
@@ -96,7 +96,7 @@ async function showAll(reading: Reading, pods: readonly Stored<Pod>[]): Promise<
 
 async function showAsWritten(reading: Reading, find: () => Promise<Pods>): Promise<void> {
   const known = new Map<string, Stored<Pod>>();
-  await follow(
+  await tailPods(
     {
       pods: async () => {
         const running = (await find()).pods.filter(({ status }) => status?.phase === 'Running');

@@ -11,10 +11,10 @@ import { openMembers } from '../access/members.ts';
 import { type OperatorPresence, operatorPresence } from '../access/operator-presence.ts';
 import { chooseCluster } from '../clusters.ts';
 import { type CommonOptions, warn } from '../common-options.ts';
-import { readManifest, tryChange, tryCreation } from '../forecast/changed-cluster.ts';
-import { type Forecast, forecast } from '../forecast/forecast.ts';
-import { forecastLines } from '../forecast/forecast-lines.ts';
-import { observeNow } from '../forecast/observe-now.ts';
+import { readManifest, tryChange, tryCreation } from '../plan/changed-cluster.ts';
+import { type Forecast, forecast } from '../plan/forecast.ts';
+import { forecastLines } from '../plan/forecast-lines.ts';
+import { observeNow } from '../plan/observe-now.ts';
 import { clusterLines } from '../status/cluster-lines.ts';
 
 type Options = CommonOptions & { replicas?: number; readReplicas?: number; image?: string; filename?: string };

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeError } from '../../operator/kube/errors.ts';
-import { type FollowedPod, follow } from './follow.ts';
 import { compareTimes, concerns, formatLogLine, type LogLine, parseLogLine } from './log-line.ts';
 import { mergeSorted } from './merge.ts';
+import { type TailedPod, tailPods } from './tail.ts';
 
 test('timestamps sort correctly regardless of omitted trailing zeros', () => {
   const times = [
@@ -57,12 +57,12 @@ test('streams are merged, and closed when the reader stops', async () => {
 test('a pod that starts later is also followed, and a repeated line is shown once', async () => {
   const ending = new AbortController();
   const shown: string[] = [];
-  const runs: readonly FollowedPod[] = [
+  const runs: readonly TailedPod[] = [
     { name: 'db-0', run: 'first', isRunning: false },
     { name: 'db-0', run: 'second', isRunning: true },
   ];
   let looks = 0;
-  await follow(
+  await tailPods(
     {
       pods: async () => runs.slice(0, ++looks),
       read: ({ run }, since) => {
@@ -89,7 +89,7 @@ test('a log that ends is reopened only if its container is still running', async
   const reads = { cut: 0, over: 0 };
   const reported: string[] = [];
   let looks = 0;
-  await follow(
+  await tailPods(
     {
       pods: async () => {
         if (++looks === 2) throw new KubeError('Unreachable', 'no answer');

@@ -25,7 +25,7 @@ import { UserError } from '../../platform/text/user-error.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import type { MemberAccess } from '../access/members.ts';
 import { type OperatorPresence, operatorPresence } from '../access/operator-presence.ts';
-import { observeNow } from '../forecast/observe-now.ts';
+import { observeNow } from '../plan/observe-now.ts';
 
 export type Situation = {
   readonly view: ClusterView;

@@ -84,7 +84,7 @@ function linesWith(
   }));
   const { image, target } = healthy.cluster.status;
   const cluster = hasFormed ? healthy.cluster : { ...healthy.cluster, status: { image: image!, target: target! } };
-  let observed: Observed = { ...healthy, cluster, slots, configuration: null, comparison: { kind: 'NotTold' } };
+  let observed: Observed = { ...healthy, cluster, slots, configuration: null, comparison: { kind: 'Unknown' } };
   for (const nowMs of [healthy.nowMs, healthy.nowMs + minutes * 60_000]) {
     const view = viewOf({ ...observed, nowMs });
     observed = { ...view.observed, cluster: { ...cluster, status: statusOf(view, decide(view), view.status) } };

@@ -217,7 +217,7 @@ export type Replicate = { readonly kind: 'Replicate'; readonly change: Replicati
  * individually, and the compiler cannot check that those lists are complete. To add a limit, search for
  * `writesPerSecond` and `writes_per_second`.
  */
-export type PrefixLimit = {
+export type PrefixQuota = {
   readonly prefix: Buffer;
   readonly keys: number | null;
   /** The size of keys and values, excluding history. */
@@ -229,7 +229,7 @@ export type PrefixLimit = {
  * Replaces the quota of a prefix. Members enforce quotas when they accept a write, not when they apply it, so their
  * usage counts need not agree.
  */
-export type SetLimit = { readonly kind: 'SetLimit' } & PrefixLimit;
+export type SetLimit = { readonly kind: 'SetLimit' } & PrefixQuota;
 
 export type Command =
   | Put
@@ -399,7 +399,7 @@ export type TimeResult = { readonly kind: 'Time'; readonly revision: number };
 /** The result of a Replay or Follow: the store's revision after it. */
 export type FollowResult = { readonly kind: 'Follow'; readonly revision: number };
 /** The result of a SetLimit. */
-export type LimitResult = {
+export type QuotaResult = {
   readonly kind: 'Limit';
   readonly revision: number;
   /** Whether the prefix already had a quota. */
@@ -422,7 +422,7 @@ export type Result =
   | OverQuotaResult
   | TimeResult
   | FollowResult
-  | LimitResult
+  | QuotaResult
   | Failed;
 
 /**

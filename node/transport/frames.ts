@@ -13,7 +13,7 @@ import type { Call, CallReply, ForwardedProposals, ForwardRefused, PeerFrame } f
  */
 const SPLIT_BYTES = 64 * 1024;
 
-/** A frame that is sent on both a stream and its express connection. */
+/** A frame that is sent on both a stream and its urgent connection. */
 export type NumberedFrame = { readonly sequence: number; readonly frame: PeerFrame };
 
 /**

@@ -10,6 +10,7 @@ import { jsonText, readJson } from './json-frame.ts';
 import { ProtocolError } from './protocol-error.ts';
 import type { Expected, Hello, RefusedHandshake, SnapshotOffer } from './types.ts';
 
+/** `Express` opens an urgent connection. */
 export type Purpose = 'Stream' | 'Snapshot' | 'Express';
 export type Opening = { readonly purpose: Purpose; readonly hello: Hello; readonly expected: Expected };
 export type Goodbye = { readonly reason: string; readonly refusal: RefusedHandshake | null };

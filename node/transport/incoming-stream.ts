@@ -1,13 +1,13 @@
-/** Receives the frames of one stream from a peer, and their copies from its express connection. */
+/** Receives the frames of one stream from a peer, and their copies from its urgent connection. */
 import type { MemberId } from '../raft/types.ts';
 import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
-import { ExpressMerge } from './express-merge.ts';
 import { FrameType } from './frame-types.ts';
 import { readFrame, readNumberedFrame } from './frames.ts';
 import type { Goodbye } from './handshake-frames.ts';
 import type { Arrival } from './messages.ts';
 import { PayloadSlab } from './payload-slab.ts';
 import type { Hello, PeerFrame } from './types.ts';
+import { UrgentMerge } from './urgent-merge.ts';
 
 type IncomingHandler = {
   readonly frame: (frame: PeerFrame) => void;
@@ -20,8 +20,8 @@ export class IncomingStream {
   readonly #connection: Connection;
   readonly #traffic: Traffic;
   readonly #copied: Arrival;
-  readonly #merge: ExpressMerge<PeerFrame>;
-  #express: Connection | null = null;
+  readonly #merge: UrgentMerge<PeerFrame>;
+  #urgentConnection: Connection | null = null;
 
   constructor(connection: Connection, hello: Hello, self: MemberId, traffic: Traffic, handler: IncomingHandler) {
     const slab = new PayloadSlab();
@@ -31,7 +31,7 @@ export class IncomingStream {
     this.#connection = connection;
     this.#traffic = traffic;
     this.#copied = { ...route, keep: (view) => slab.keep(view) };
-    this.#merge = new ExpressMerge(handler.frame);
+    this.#merge = new UrgentMerge(handler.frame);
     connection.established(
       {
         frame: (body, isOwned) => {
@@ -46,7 +46,7 @@ export class IncomingStream {
           this.#merge.releaseCopies();
         },
         ended: (end) => {
-          this.#express?.close({ reason: 'its stream has ended', refusal: null });
+          this.#urgentConnection?.close({ reason: 'its stream has ended', refusal: null });
           handler.ended(end);
         },
       },
@@ -55,9 +55,9 @@ export class IncomingStream {
     );
   }
 
-  acceptExpress(connection: Connection): void {
-    this.#express?.close({ reason: 'replaced by a newer connection', refusal: null });
-    this.#express = connection;
+  acceptUrgent(connection: Connection): void {
+    this.#urgentConnection?.close({ reason: 'replaced by a newer connection', refusal: null });
+    this.#urgentConnection = connection;
     connection.established(
       {
         frame: (body) => {
@@ -65,7 +65,7 @@ export class IncomingStream {
           this.#merge.receiveCopy(sequence, frame);
         },
         ended: () => {
-          this.#express = null;
+          this.#urgentConnection = null;
         },
       },
       this.#traffic,
@@ -75,12 +75,12 @@ export class IncomingStream {
 
   tick(): void {
     this.#connection.tick();
-    this.#express?.tick();
+    this.#urgentConnection?.tick();
   }
 
   /** Resolves when the stream's socket is closed. */
   close(goodbye: Goodbye): Promise<void> {
-    this.#express?.close(goodbye);
+    this.#urgentConnection?.close(goodbye);
     this.#connection.close(goodbye);
     return this.#connection.closed;
   }

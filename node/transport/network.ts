@@ -207,7 +207,7 @@ class SocketNetwork implements TcpNetwork {
       return;
     }
     if (purpose === 'Express') {
-      if (!link?.acceptExpress(connection, theirs)) connection.close({ reason: 'its stream has ended', refusal: null });
+      if (!link?.acceptUrgent(connection, theirs)) connection.close({ reason: 'its stream has ended', refusal: null });
       return;
     }
     if (link === undefined) {

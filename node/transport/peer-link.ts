@@ -106,9 +106,9 @@ export class PeerLink {
   }
 
   /** Returns false if the calling process has no stream, to which its sequence numbers would refer. */
-  acceptExpress(connection: Connection, hello: Hello): boolean {
+  acceptUrgent(connection: Connection, hello: Hello): boolean {
     if (this.#incoming === null || this.#incoming.hello.runId !== hello.runId) return false;
-    this.#incoming.acceptExpress(connection);
+    this.#incoming.acceptUrgent(connection);
     return true;
   }
 
@@ -127,7 +127,7 @@ export class PeerLink {
   tick(): void {
     this.#incoming?.tick();
     this.#outgoing.connection?.tick();
-    this.#outgoing.express?.tick();
+    this.#outgoing.urgentSender?.tick();
     const skewMs = this.#outgoing.connection?.clockSkewMs ?? 0;
     if (Math.abs(skewMs) > MAX_CLOCK_SKEW_MS) {
       this.#skewLog.log('', () => ({ peer: this.#peer.id, peer_ahead_ms: Math.round(skewMs) }));
@@ -155,7 +155,8 @@ export class PeerLink {
   #writeByUrgency(connection: Connection, frame: PeerFrame, isUrgent: boolean): number {
     const { urgent, ordered } = splitByUrgency(frame, isUrgent);
     let leftOut = 0;
-    if (urgent !== null) leftOut += writeFrame(connection.urgentWriter, urgent, this.#outgoing.express?.copy(urgent));
+    if (urgent !== null)
+      leftOut += writeFrame(connection.urgentWriter, urgent, this.#outgoing.urgentSender?.copy(urgent));
     if (ordered !== null) leftOut += writeFrame(connection.writer, ordered);
     return leftOut;
   }

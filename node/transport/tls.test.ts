@@ -28,7 +28,7 @@ test('members with certificates from the same CA connect', async (t) => {
   assert.ok(frame.kind === 'ForwardedProposals' && data.equals(frame.proposals[0]!.data));
 });
 
-test('an express connection uses TLS, like its stream', async (t) => {
+test('an urgent connection uses TLS, like its stream', async (t) => {
   const issuingCa = await makeCa('quorate test');
   const [one, two] = [await secureMember(t, 1, issuingCa), await secureMember(t, 2, issuingCa)];
   await linkAll([one.member, two.member]);

@@ -5,7 +5,7 @@ import { jobKind, serviceKind, statefulSetKind } from '../kube/kinds.ts';
 import type { KubeObject, Stored } from '../kube/types.ts';
 import type { ChildObject } from '../resources/types.ts';
 import { type ChildWrite, childWrites, hadNoEffect, mutatedFields, writeChild } from './children.ts';
-import { fenceOf } from './fence.ts';
+import { leaseDeadlineOf } from './lease-deadline.ts';
 import { NameTaken } from './ownership-proof.ts';
 import { MemoryApi } from './testing/memory-api.ts';
 
@@ -16,7 +16,7 @@ const set = (replicas: number): ChildObject => ({
   kind: statefulSetKind,
   object: { metadata, spec: { replicas, template: { spec: { containers: [{ name: 'member' }] } } } } as KubeObject,
 });
-const fence = fenceOf({ isLeader: true, validUntilMs: 1000 }, { nowMs: () => 0 });
+const deadline = leaseDeadlineOf({ isLeader: true, validUntilMs: 1000 }, { nowMs: () => 0 });
 
 /** The object as the API server stores it after the write. */
 function written(write: ChildWrite, change: object = {}): Stored<KubeObject> {
@@ -59,7 +59,7 @@ test('obsolete objects are deleted by UID and resourceVersion, unless already te
   );
   const api = new MemoryApi();
   api.put('Service', live);
-  await writeChild(deletions[0]!, api, fence);
+  await writeChild(deletions[0]!, api, deadline);
   assert.deepEqual(api.writes[0]?.options, { uid: 'x', resourceVersion: '1', notAfterMs: 1000 });
   const going = { ...live, metadata: { ...live.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } };
   assert.deepEqual(
@@ -80,26 +80,26 @@ test('a StatefulSet is not applied if only its size differs', () => {
 test('a StatefulSet is applied at the version that was read, and created only if it is missing', async () => {
   const api = new MemoryApi();
   const [creation] = childWrites([set(1)], [], () => null);
-  assert.equal((await writeChild(creation!, api, fence))?.isNew, true);
+  assert.equal((await writeChild(creation!, api, deadline))?.isNew, true);
   assert.deepEqual(api.writes[0]?.options, { notAfterMs: 1000 });
   api.put('StatefulSet', { ...written(creation!), metadata: { ...metadata, uid: 'x', resourceVersion: '2' } });
-  await assert.rejects(writeChild(creation!, api, fence), { code: 'AlreadyExists' });
+  await assert.rejects(writeChild(creation!, api, deadline), { code: 'AlreadyExists' });
   const stale = { ...written(creation!), spec: {} };
   const [apply] = childWrites([set(1)], [], () => stale);
   assert.equal(apply?.verb, 'PutBack');
-  await assert.rejects(writeChild(apply!, api, fence), { code: 'Conflict' });
+  await assert.rejects(writeChild(apply!, api, deadline), { code: 'Conflict' });
 });
 
 test('an object of the same name with another owner is not modified', async () => {
   const api = new MemoryApi();
   api.put('Service', { metadata: { name: 'db', uid: 'x', resourceVersion: '1' } });
   const [creation] = childWrites([service], [], () => null);
-  await assert.rejects(writeChild(creation!, api, fence), NameTaken);
+  await assert.rejects(writeChild(creation!, api, deadline), NameTaken);
   const [fromStaleCache] = childWrites([service], [], () => written(creation!, { spec: {} }));
-  await assert.rejects(writeChild(fromStaleCache!, api, fence), NameTaken);
+  await assert.rejects(writeChild(fromStaleCache!, api, deadline), NameTaken);
   const former = { ...metadata, ownerReferences: [{ ...owner, uid: 'former' }], uid: 'x', resourceVersion: '1' };
   api.put('Service', { metadata: former });
-  await assert.rejects(writeChild(creation!, api, fence), {
+  await assert.rejects(writeChild(creation!, api, deadline), {
     name: 'NameTaken',
     message: 'NameTaken: Service db still belongs to a deleted RaftCluster',
   });
@@ -111,7 +111,7 @@ test('a removed cluster label is restored', async () => {
   const [write] = childWrites([service], [], () => null);
   const live = written(write!);
   api.put('Service', { ...live, metadata: { ...live.metadata, labels: {} } });
-  await writeChild(write!, api, fence);
+  await writeChild(write!, api, deadline);
   assert.equal(api.writes[0]?.verb, 'apply');
 });
 
@@ -132,7 +132,7 @@ test('fields set when a StatefulSet is created can be removed by a later apply',
   const managed = { ...live, spec: {}, metadata: { ...live.metadata, managedFields: [...others, applied, created] } };
   api.put('StatefulSet', managed);
   const [apply] = childWrites([set(1)], [], () => managed as unknown as Stored<KubeObject>);
-  await writeChild(apply!, api, fence);
+  await writeChild(apply!, api, deadline);
   const options = { uid: 'x', resourceVersion: '1', notAfterMs: 1000 };
   const managedFields = [...others, { ...created, operation: 'Apply' }];
   assert.deepEqual(api.writes, [
@@ -144,7 +144,7 @@ test('fields set when a StatefulSet is created can be removed by a later apply',
 test('a Job is created instead of applied, because the operator may not patch Jobs', async () => {
   const api = new MemoryApi();
   const [write] = childWrites([{ kind: jobKind, object: { metadata } }], [], () => null);
-  assert.equal((await writeChild(write!, api, fence))?.isNew, true);
+  assert.equal((await writeChild(write!, api, deadline))?.isNew, true);
   assert.equal(api.writes[0]?.verb, 'create');
 });
 
@@ -165,7 +165,7 @@ test('a selector key or an owner that survives the apply is removed by a patch o
     const api = new MemoryApi();
     api.put('Service', live);
     t.mock.method(api, 'apply', async () => live);
-    await writeChild(childWrites([child], [], () => live)[0]!, api, fence);
+    await writeChild(childWrites([child], [], () => live)[0]!, api, deadline);
     const options = { uid: 'x', resourceVersion: '1', notAfterMs: 1000 };
     assert.deepEqual(api.writes, [{ verb: 'patch', object: 'Service/db', options, body: patch }]);
   }

@@ -18,9 +18,9 @@ import { hashOf } from '../resources/hash.ts';
 import type { ChildObject } from '../resources/types.ts';
 import type { ActionContext } from './context.ts';
 import { createJob } from './create-job.ts';
-import type { Fence } from './fence.ts';
 import { upgradeManagedFields } from './field-ownership.ts';
-import { differences, holds, partNamedBy, withoutAdditions } from './object-diff.ts';
+import type { LeaseDeadline } from './lease-deadline.ts';
+import { differences, matchesDesired, partNamedBy, withoutAdditions } from './object-diff.ts';
 import { isOurs, NameTaken } from './ownership-proof.ts';
 import { requireSameObject, requireUnchanged } from './preconditions.ts';
 
@@ -83,28 +83,28 @@ export function childWrites(
 export async function writeChild(
   write: ChildWrite,
   api: KubeApi,
-  fence: Fence,
+  deadline: LeaseDeadline,
 ): Promise<{ readonly stored: Stored<KubeObject>; readonly isNew: boolean } | null> {
   const { kind, object, live } = write;
   const { name, namespace = '' } = object.metadata;
   if (write.verb === 'Delete') {
-    await api.delete(kind, { namespace, name }, { ...requireUnchanged(live!.metadata), ...fence.options });
+    await api.delete(kind, { namespace, name }, { ...requireUnchanged(live!.metadata), ...deadline.options });
     return null;
   }
-  if (kind.kind === jobKind.kind) return { stored: await createJob(object as Job, api, fence), isNew: true };
+  if (kind.kind === jobKind.kind) return { stored: await createJob(object as Job, api, deadline), isNew: true };
   // Except for a StatefulSet, `live` comes from a cache, and another object may have replaced it.
   const present = isSized(kind) && live !== null ? live : await api.get(kind, { namespace, name });
   if (present !== null && !isOurs(present.metadata, object.metadata))
     throw new NameTaken(kind.kind, present.metadata, object.metadata);
   // A StatefulSet is applied with the replica count that was read, so the write must fail if the object has changed.
   // Otherwise a delayed apply request could undo scaling, or reset an existing cluster to its initial size.
-  if (isSized(kind) && live === null) return { stored: await api.create(kind, object, fence.options), isNew: true };
+  if (isSized(kind) && live === null) return { stored: await api.create(kind, object, deadline.options), isNew: true };
   const asRead =
     isSized(kind) && live !== null
-      ? requireUnchanged((await upgradeManagedFields(kind, live, api, fence)).metadata)
+      ? requireUnchanged((await upgradeManagedFields(kind, live, api, deadline)).metadata)
       : requireSameObject(present);
-  const applied = await api.apply(kind, object, { ...asRead, ...fence.options });
-  return { stored: await undoAdditions(kind, object, applied, api, fence), isNew: present === null };
+  const applied = await api.apply(kind, object, { ...asRead, ...deadline.options });
+  return { stored: await undoAdditions(kind, object, applied, api, deadline), isNew: present === null };
 }
 
 /** Replaces the owner reference with annotations; see resources/deletion-protection.ts. @throws KubeError */
@@ -112,11 +112,16 @@ export function detachChild<T extends KubeObject>(
   cluster: RaftCluster,
   { kind, object }: { readonly kind: Kind<T>; readonly object: Stored<T> },
   api: KubeApi,
-  fence: Fence,
+  deadline: LeaseDeadline,
 ): Promise<Stored<T>> {
   const { name, namespace = '', annotations: present } = object.metadata;
   const metadata = { ownerReferences: null, annotations: detachedAnnotations(cluster, present) };
-  return api.patch(kind, { namespace, name }, { metadata }, { ...requireUnchanged(object.metadata), ...fence.options });
+  return api.patch(
+    kind,
+    { namespace, name },
+    { metadata },
+    { ...requireUnchanged(object.metadata), ...deadline.options },
+  );
 }
 
 /** The fields that a mutating admission webhook changed during the write. */
@@ -145,7 +150,7 @@ async function undoAdditions(
   object: KubeObject,
   applied: Stored<KubeObject>,
   api: KubeApi,
-  fence: Fence,
+  deadline: LeaseDeadline,
 ): Promise<Stored<KubeObject>> {
   if (isAsWanted(kind, applied, object)) return applied;
   const { name, namespace = '' } = applied.metadata;
@@ -154,11 +159,11 @@ async function undoAdditions(
     ...(withoutAdditions(applied, content) as Record<string, unknown>),
     ...(hasUnwantedOwner(applied, object) ? { metadata: { ownerReferences: null } } : {}),
   };
-  return api.patch(kind, { namespace, name }, patch, { ...requireUnchanged(applied.metadata), ...fence.options });
+  return api.patch(kind, { namespace, name }, patch, { ...requireUnchanged(applied.metadata), ...deadline.options });
 }
 
 function isAsWanted(kind: Kind<KubeObject>, live: Stored<KubeObject>, wanted: KubeObject): boolean {
-  return isApplied(live, wanted) && holds(live, withoutSize(kind, wanted)) && !hasUnwantedOwner(live, wanted);
+  return isApplied(live, wanted) && matchesDesired(live, withoutSize(kind, wanted)) && !hasUnwantedOwner(live, wanted);
 }
 
 /** An apply does not remove an owner reference that another field manager has also set. */
@@ -214,13 +219,17 @@ export async function attachChildren(cluster: RaftCluster, context: ActionContex
   }
 }
 
-async function attachAll(kind: Kind<KubeObject>, cluster: RaftCluster, { api, fence }: ActionContext): Promise<void> {
+async function attachAll(
+  kind: Kind<KubeObject>,
+  cluster: RaftCluster,
+  { api, deadline }: ActionContext,
+): Promise<void> {
   const { namespace } = cluster.metadata;
   const { items } = await api.list(kind, { namespace, labelSelector: `${labels.cluster}=${cluster.metadata.name}` });
   for (const { metadata } of items) {
     if (!isDetachedFrom(cluster, metadata)) continue;
     const { name, uid, resourceVersion } = metadata;
     const patch = { metadata: { ownerReferences: childMeta(cluster, name).ownerReferences } };
-    await api.patch(kind, { namespace, name }, patch, { uid, resourceVersion, ...fence.options });
+    await api.patch(kind, { namespace, name }, patch, { uid, resourceVersion, ...deadline.options });
   }
 }

@@ -1,9 +1,9 @@
 /** The dependencies and possible outcomes of actions. */
 import type { KubeApi } from '../kube/types.ts';
 import type { Members } from '../members/types.ts';
-import type { Fence } from './fence.ts';
+import type { LeaseDeadline } from './lease-deadline.ts';
 
-export type ActionContext = { readonly api: KubeApi; readonly members: Members; readonly fence: Fence };
+export type ActionContext = { readonly api: KubeApi; readonly members: Members; readonly deadline: LeaseDeadline };
 
 export type Outcome =
   | { readonly kind: 'Done' }

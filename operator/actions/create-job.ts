@@ -1,7 +1,7 @@
 import { isKubeError } from '../kube/errors.ts';
 import { type Job, jobKind } from '../kube/kinds.ts';
 import type { KubeApi, Stored } from '../kube/types.ts';
-import type { Fence } from './fence.ts';
+import type { LeaseDeadline } from './lease-deadline.ts';
 import { isOurs, NameTaken } from './ownership-proof.ts';
 
 /**
@@ -9,9 +9,9 @@ import { isOurs, NameTaken } from './ownership-proof.ts';
  *
  * @throws NameTaken, KubeError; `AlreadyExists` if the Job is the operator's, but is not in the cache yet
  */
-export async function createJob(job: Job, api: KubeApi, fence: Fence): Promise<Stored<Job>> {
+export async function createJob(job: Job, api: KubeApi, deadline: LeaseDeadline): Promise<Stored<Job>> {
   try {
-    return await api.create(jobKind, job, fence.options);
+    return await api.create(jobKind, job, deadline.options);
   } catch (error) {
     if (!isKubeError(error, 'AlreadyExists')) throw error;
     const wanted = job.metadata!;

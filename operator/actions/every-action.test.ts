@@ -6,7 +6,7 @@ import { finalizer, foregroundFinalizer } from '../api/types.ts';
 import { bootstrappedMark } from '../observe/origin.ts';
 import { childMeta } from '../resources/child-meta.ts';
 import { podOf, votersSet } from '../status/testing/healthy.ts';
-import { fenceOf } from './fence.ts';
+import { leaseDeadlineOf } from './lease-deadline.ts';
 import { type ExternalAction, perform } from './perform.ts';
 import { MemoryApi, type Write } from './testing/memory-api.ts';
 import { clusterId, observedCluster, recordingMembers } from './testing/observed.ts';
@@ -236,8 +236,8 @@ function setUp(nowMs: number, change: object = {}) {
   put('StatefulSet', { ...readers, annotations: { [annotations.ownerUid]: 'earlier' } });
   const calls: unknown[][] = [];
   const members = recordingMembers(calls, { cluster: () => observed.configuration });
-  const fence = fenceOf({ isLeader: true, validUntilMs: notAfterMs }, { nowMs: () => nowMs });
-  return { api, calls, run: (action: ExternalAction) => perform(action, observed, { api, members, fence }) };
+  const deadline = leaseDeadlineOf({ isLeader: true, validUntilMs: notAfterMs }, { nowMs: () => nowMs });
+  return { api, calls, run: (action: ExternalAction) => perform(action, observed, { api, members, deadline }) };
 }
 
 for (const [kind, variants] of Object.entries<readonly Case<ExternalAction>[]>(cases)) {

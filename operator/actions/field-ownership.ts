@@ -5,7 +5,7 @@
  */
 import { operatorName } from '../api/names.ts';
 import type { Kind, KubeApi, KubeObject, Stored } from '../kube/types.ts';
-import type { Fence } from './fence.ts';
+import type { LeaseDeadline } from './lease-deadline.ts';
 
 /**
  * Converts the object's `managedFields` entry. Call it before the first apply.
@@ -16,7 +16,7 @@ export async function upgradeManagedFields<T extends KubeObject>(
   kind: Kind<T>,
   object: Stored<T>,
   api: KubeApi,
-  fence: Fence,
+  deadline: LeaseDeadline,
 ): Promise<Stored<T>> {
   const entries = object.metadata.managedFields ?? [];
   const created = entries.find(
@@ -32,7 +32,7 @@ export async function upgradeManagedFields<T extends KubeObject>(
     kind,
     { namespace, name },
     { metadata: { managedFields } },
-    { uid, resourceVersion, ...fence.options },
+    { uid, resourceVersion, ...deadline.options },
   );
 }
 

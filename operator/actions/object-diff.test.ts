@@ -1,49 +1,55 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { differences, holds, partNamedBy, withoutAdditions } from './object-diff.ts';
+import { differences, matchesDesired, partNamedBy, withoutAdditions } from './object-diff.ts';
 
 test('fields added by the API server are ignored', () => {
   const wanted = { spec: { ports: [{ port: 1 }], selector: { a: 'b' } } };
   assert.equal(
-    holds({ spec: { ports: [{ port: 1, protocol: 'TCP' }], selector: { a: 'b' }, type: 'ClusterIP' } }, wanted),
+    matchesDesired(
+      { spec: { ports: [{ port: 1, protocol: 'TCP' }], selector: { a: 'b' }, type: 'ClusterIP' } },
+      wanted,
+    ),
     true,
   );
 });
 
 test('a changed or missing field is a difference', () => {
-  assert.equal(holds({ spec: { type: 'NodePort' } }, { spec: { type: 'ClusterIP' } }), false);
-  assert.equal(holds({ spec: {} }, { spec: { type: 'ClusterIP' } }), false);
-  assert.equal(holds({}, { spec: { type: 'ClusterIP' } }), false);
+  assert.equal(matchesDesired({ spec: { type: 'NodePort' } }, { spec: { type: 'ClusterIP' } }), false);
+  assert.equal(matchesDesired({ spec: {} }, { spec: { type: 'ClusterIP' } }), false);
+  assert.equal(matchesDesired({}, { spec: { type: 'ClusterIP' } }), false);
 });
 
 test('an extra list entry is a difference', () => {
-  assert.equal(holds({ env: [{ name: 'A' }, { name: 'B' }] }, { env: [{ name: 'A' }] }), false);
+  assert.equal(matchesDesired({ env: [{ name: 'A' }, { name: 'B' }] }, { env: [{ name: 'A' }] }), false);
 });
 
 test('quantities are compared by value, and other strings literally', () => {
-  assert.equal(holds({ limits: { memory: '1Gi', cpu: 1 } }, { limits: { memory: '1024Mi', cpu: '1000m' } }), true);
-  assert.equal(holds({ limits: { memory: '1Gi' } }, { limits: { memory: '2Gi' } }), false);
-  assert.equal(holds({ limits: { memory: 'much' } }, { limits: { memory: 'little' } }), false);
-  assert.equal(holds({ label: '1000m' }, { label: '1' }), false);
+  assert.equal(
+    matchesDesired({ limits: { memory: '1Gi', cpu: 1 } }, { limits: { memory: '1024Mi', cpu: '1000m' } }),
+    true,
+  );
+  assert.equal(matchesDesired({ limits: { memory: '1Gi' } }, { limits: { memory: '2Gi' } }), false);
+  assert.equal(matchesDesired({ limits: { memory: 'much' } }, { limits: { memory: 'little' } }), false);
+  assert.equal(matchesDesired({ label: '1000m' }, { label: '1' }), false);
 });
 
 test('empty values may be omitted', () => {
-  assert.equal(holds({}, { endpoints: [], annotations: {}, paused: false, value: '' }), true);
-  assert.equal(holds({ endpoints: [{ addresses: ['10.0.0.1'] }] }, { endpoints: [] }), false);
-  assert.equal(holds({}, { start: 0 }), true);
-  assert.equal(holds({ a: 1, b: 1 }, { a: null, b: undefined }), true);
-  assert.equal(holds({}, { replicas: 1 }), false);
-  assert.equal(holds({ paused: true }, { paused: false }), false);
+  assert.equal(matchesDesired({}, { endpoints: [], annotations: {}, paused: false, value: '' }), true);
+  assert.equal(matchesDesired({ endpoints: [{ addresses: ['10.0.0.1'] }] }, { endpoints: [] }), false);
+  assert.equal(matchesDesired({}, { start: 0 }), true);
+  assert.equal(matchesDesired({ a: 1, b: 1 }, { a: null, b: undefined }), true);
+  assert.equal(matchesDesired({}, { replicas: 1 }), false);
+  assert.equal(matchesDesired({ paused: true }, { paused: false }), false);
 });
 
 test('an extra selector key is detected and removed, but a field added by the API server is not', () => {
   const wanted = { spec: { selector: { cluster: 'db' }, ports: [{ port: 1 }] } };
   const actual = { spec: { selector: { cluster: 'db', app: 'x' }, ports: [{ port: 1 }], clusterIP: '10.0.0.1' } };
-  assert.equal(holds(actual, wanted), false);
+  assert.equal(matchesDesired(actual, wanted), false);
   assert.deepEqual(withoutAdditions(actual, wanted), {
     spec: { selector: { cluster: 'db', app: null }, ports: [{ port: 1 }] },
   });
-  assert.equal(holds({ spec: { ...actual.spec, selector: { cluster: 'db' } } }, wanted), true);
+  assert.equal(matchesDesired({ spec: { ...actual.spec, selector: { cluster: 'db' } } }, wanted), true);
 });
 
 test('differing fields are reported by path', () => {

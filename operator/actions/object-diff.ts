@@ -5,7 +5,7 @@
 import { quantityValue } from '../api/quantity.ts';
 import { isFields } from './fields.ts';
 
-export function holds(actual: unknown, wanted: unknown): boolean {
+export function matchesDesired(actual: unknown, wanted: unknown): boolean {
   return differences(actual, wanted).length === 0;
 }
 

@@ -6,7 +6,7 @@ import { annotations } from '../api/names.ts';
 import type { Action } from '../decide/types.ts';
 import { KubeError } from '../kube/errors.ts';
 import { podOf } from '../status/testing/healthy.ts';
-import { fenceOf } from './fence.ts';
+import { leaseDeadlineOf } from './lease-deadline.ts';
 import { type ExternalAction, perform } from './perform.ts';
 import { MemoryApi } from './testing/memory-api.ts';
 import { clusterId, observedCluster, recordingMembers } from './testing/observed.ts';
@@ -18,8 +18,8 @@ function setUp(responses: Parameters<typeof recordingMembers>[1] = {}, observed 
   const api = new MemoryApi();
   const calls: unknown[][] = [];
   const members = recordingMembers(calls, responses);
-  const fence = fenceOf({ isLeader: true, validUntilMs: 1000 }, { nowMs: () => 500 });
-  const run = (action: ExternalAction) => perform(action, observed, { api, members, fence });
+  const deadline = leaseDeadlineOf({ isLeader: true, validUntilMs: 1000 }, { nowMs: () => 500 });
+  const run = (action: ExternalAction) => perform(action, observed, { api, members, deadline });
   return { api, calls, run };
 }
 

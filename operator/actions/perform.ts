@@ -58,13 +58,13 @@ async function attempt(
   observed: Observed,
   context: ActionContext,
 ): Promise<Outcome | undefined> {
-  const { api, members, fence } = context;
+  const { api, members, deadline } = context;
   const { namespace, name } = observed.cluster.metadata;
   switch (action.kind) {
     case 'Bootstrap':
       return bootstrap(action, context);
     case 'AddLearner':
-      fence.check('add a member');
+      deadline.check('add a member');
       await members.addMember(reachableMembers(observed), {
         name: action.slot,
         peer_address: action.peerAddress,
@@ -73,36 +73,36 @@ async function attempt(
       });
       return;
     case 'Join':
-      fence.check('tell a member to join');
+      deadline.check('tell a member to join');
       await members.join(action.slot, action.record);
       return;
     case 'Promote':
-      fence.check('promote a member');
+      deadline.check('promote a member');
       await members.promote(reachableMembers(observed), action.memberId, {
         expected_config_index: action.expectedConfigIndex,
       });
       return;
     case 'SetVoters':
-      fence.check('change the voters');
+      deadline.check('change the voters');
       await members.replaceVoters(reachableMembers(observed), {
         voters: [...action.voters],
         expected_config_index: action.expectedConfigIndex,
       });
       return;
     case 'TransferLeader':
-      fence.check('transfer leadership');
+      deadline.check('transfer leadership');
       await members.transferLeader(reachableMembers(observed), action.to);
       return;
     case 'SetAuthentication':
-      fence.check('set authentication');
+      deadline.check('set authentication');
       await members.users(reachableMembers(observed)).setAuthentication(action.isEnabled);
       return;
     case 'RaiseRevision':
-      fence.check('raise the revision');
+      deadline.check('raise the revision');
       await members.raiseRevision(reachableMembers(observed), action.revision);
       return;
     case 'RemoveMember':
-      fence.check('remove a member');
+      deadline.check('remove a member');
       await members.remove(reachableMembers(observed), action.memberId, {
         expected_config_index: action.expectedConfigIndex,
       });
@@ -125,7 +125,7 @@ async function attempt(
         statefulSetKind,
         set,
         { spec: { replicas: action.replicas, ordinals: { start: action.start } } },
-        { ...preconditions, ...fence.options },
+        { ...preconditions, ...deadline.options },
       );
       return;
     }
@@ -134,19 +134,19 @@ async function attempt(
       // checks preconditions. If a precondition fails, the budget recovers only minutes later, and drains are blocked
       // until then. A resourceVersion precondition would cause this after any label change.
       const { uid } = action.pod;
-      const eviction = await api.evict({ namespace, name: action.pod.name }, { uid, ...fence.options });
+      const eviction = await api.evict({ namespace, name: action.pod.name }, { uid, ...deadline.options });
       return eviction.outcome === 'Refused' ? { kind: 'Refused', why: eviction.message } : undefined;
     }
     case 'DeletePod': {
       await api.delete(
         podKind,
         { namespace, name: action.pod.name },
-        { ...requireUnchanged(action.pod), ...fence.options, ...(action.isForced && { gracePeriodSeconds: 0 }) },
+        { ...requireUnchanged(action.pod), ...deadline.options, ...(action.isForced && { gracePeriodSeconds: 0 }) },
       );
       return;
     }
     case 'RecoverQuorum':
-      fence.check('recover the quorum');
+      deadline.check('recover the quorum');
       await members.recover(action.slot, { cluster_id: action.clusterId, nonce: action.nonce });
       return;
     case 'DisposeVolume':
@@ -155,7 +155,7 @@ async function attempt(
       await letStop(action.slots, context);
       return;
     case 'LeaveServices':
-      fence.check('remove a member from the Services');
+      deadline.check('remove a member from the Services');
       await members.leaveServices(action.slot);
       return;
     case 'AddFinalizer':
@@ -163,7 +163,10 @@ async function attempt(
     case 'MarkCluster': {
       const { metadata } = observed.cluster;
       const patch = { metadata: { annotations: { [annotations.bootstrapped]: bootstrappedMark(metadata) } } };
-      await api.patch(raftClusterKind, { namespace, name }, patch, { ...requireUnchanged(metadata), ...fence.options });
+      await api.patch(raftClusterKind, { namespace, name }, patch, {
+        ...requireUnchanged(metadata),
+        ...deadline.options,
+      });
       return;
     }
     case 'StopCascade':
@@ -192,8 +195,8 @@ async function removeFinalizer(
  * depends on it, so without the notification the last members would wait for the others to return. This is best effort:
  * a member that misses the notification waits only for a bounded time.
  */
-async function letStop(slots: readonly string[], { members, fence }: ActionContext): Promise<void> {
-  fence.check('let the members stop together');
+async function letStop(slots: readonly string[], { members, deadline }: ActionContext): Promise<void> {
+  deadline.check('let the members stop together');
   await Promise.allSettled(slots.map(async (name) => members.stopTogether(name)));
 }
 
@@ -207,10 +210,10 @@ function running({ slots }: Observed): readonly string[] {
  */
 async function bootstrap(
   action: Extract<Action, { kind: 'Bootstrap' }>,
-  { members, fence }: ActionContext,
+  { members, deadline }: ActionContext,
 ): Promise<undefined> {
   const sendRecord = (slot: string, record: ApiBootstrap): Promise<ApiBootstrap> => {
-    fence.check('bootstrap the cluster');
+    deadline.check('bootstrap the cluster');
     return members.bootstrap(slot, record);
   };
   let { record, slots } = action;
@@ -225,12 +228,12 @@ async function bootstrap(
 
 async function setFinalizers(
   { cluster }: Observed,
-  { api, fence }: ActionContext,
+  { api, deadline }: ActionContext,
   change: (present: readonly string[]) => readonly string[],
 ): Promise<undefined> {
   const { namespace, name, uid, resourceVersion, finalizers = [] } = cluster.metadata;
   const patch = { metadata: { finalizers: change(finalizers) } };
-  await api.patch(raftClusterKind, { namespace, name }, patch, { uid, resourceVersion, ...fence.options });
+  await api.patch(raftClusterKind, { namespace, name }, patch, { uid, resourceVersion, ...deadline.options });
 }
 
 function isOther(name: string): boolean {

@@ -7,7 +7,7 @@ import type { KubeObject, Stored } from '../kube/types.ts';
 import { childMeta } from '../resources/child-meta.ts';
 import { clusterOf, observedOf, podOf, slotOf } from '../status/testing/healthy.ts';
 import { childWrites } from './children.ts';
-import { fenceOf } from './fence.ts';
+import { leaseDeadlineOf } from './lease-deadline.ts';
 import { NameTaken } from './ownership-proof.ts';
 import {
   applyResourceWrite,
@@ -20,7 +20,7 @@ import {
 import { MemoryApi } from './testing/memory-api.ts';
 
 const cluster = clusterOf();
-const fence = fenceOf({ isLeader: true, validUntilMs: 1000 }, { nowMs: () => 0 });
+const deadline = leaseDeadlineOf({ isLeader: true, validUntilMs: 1000 }, { nowMs: () => 0 });
 const around = { nowMs: 0, clusterDomain: 'cluster.local' };
 const version = { uid: 'u', resourceVersion: '1' };
 const object = { metadata: { ...childMeta(cluster, 'db'), ...version } } as Stored<KubeObject>;
@@ -63,7 +63,7 @@ function setUp() {
   const api = new MemoryApi();
   api.put('Service', object);
   api.put('Pod', { metadata: pod });
-  return { api, run: (write: ResourceWrite) => applyResourceWrite(write, cluster, { api, fence, around }) };
+  return { api, run: (write: ResourceWrite) => applyResourceWrite(write, cluster, { api, deadline, around }) };
 }
 
 for (const [write, request, preconditions, body] of Object.values(cases)) {

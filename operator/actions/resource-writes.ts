@@ -13,7 +13,7 @@ import type { KubeApi } from '../kube/types.ts';
 import type { Observed } from '../observe/types.ts';
 import type { MetadataPatch } from '../resources/user-metadata.ts';
 import { appliedHash, type ChildWrite, detachChild, type KeptChild, type OwnedChild, writeChild } from './children.ts';
-import type { Fence } from './fence.ts';
+import type { LeaseDeadline } from './lease-deadline.ts';
 import { adviceOn } from './refusal.ts';
 import { type DueSecrets, type Environment, writeSecrets } from './secrets.ts';
 
@@ -54,16 +54,16 @@ export function roleLabels({ slots }: Observed, desired: Pick<DesiredState, 'rol
 export async function applyResourceWrite(
   write: ResourceWrite,
   cluster: RaftCluster,
-  { api, fence, around }: { readonly api: KubeApi; readonly fence: Fence; readonly around: Environment },
+  { api, deadline, around }: { readonly api: KubeApi; readonly deadline: LeaseDeadline; readonly around: Environment },
 ): Promise<{ readonly completed: CompletedWrite; readonly kept?: KeptChild }> {
   switch (write.verb) {
     case 'Issue': {
-      const names = await writeSecrets(cluster, write.group, around, api, fence);
+      const names = await writeSecrets(cluster, write.group, around, api, deadline);
       if (names.length > 0) return { completed: { ...write, names } };
       return { completed: { verb: 'Reuse', kind: secretKind.kind, names: write.names } };
     }
     case 'Detach':
-      await detachChild(cluster, write, api, fence);
+      await detachChild(cluster, write, api, deadline);
       return { completed: write };
     case 'Annotate': {
       const { name, namespace = '', uid, resourceVersion } = write.object.metadata;
@@ -71,7 +71,7 @@ export async function applyResourceWrite(
         write.kind,
         { namespace, name },
         { metadata: write.patch },
-        { uid, resourceVersion, ...fence.options },
+        { uid, resourceVersion, ...deadline.options },
       );
       return { completed: write };
     }
@@ -79,14 +79,14 @@ export async function applyResourceWrite(
       const { name, uid, resourceVersion } = write.pod;
       const patch = { metadata: { labels: { [labels.role]: write.role } } };
       const pod = { namespace: cluster.metadata.namespace, name };
-      await api.patch(podKind, pod, patch, { uid, resourceVersion, ...fence.options });
+      await api.patch(podKind, pod, patch, { uid, resourceVersion, ...deadline.options });
       return { completed: write };
     }
     case 'Create':
     case 'Change':
     case 'PutBack':
     case 'Delete': {
-      const result = await writeChild(write, api, fence);
+      const result = await writeChild(write, api, deadline);
       if (result === null) return { completed: write };
       const kept = { write, stored: result.stored };
       if (write.verb !== 'Create' || result.isNew) return { completed: write, kept };

@@ -9,11 +9,11 @@ import { KubeError } from '../kube/errors.ts';
 import { secretKind } from '../kube/kinds.ts';
 import { childMeta } from '../resources/child-meta.ts';
 import { clusterOf } from '../resources/testing/specs.ts';
-import { fenceOf } from './fence.ts';
+import { leaseDeadlineOf } from './lease-deadline.ts';
 import { checkSecrets, findTakenSecrets, type ReadSecret, secretNames, writeSecrets } from './secrets.ts';
 import { MemoryApi } from './testing/memory-api.ts';
 
-const fence = fenceOf({ isLeader: true, validUntilMs: 1000 }, { nowMs: () => 500 });
+const deadline = leaseDeadlineOf({ isLeader: true, validUntilMs: 1000 }, { nowMs: () => 500 });
 const DAY_MS = 86_400_000;
 const clusterDomain = 'k8s.example';
 const all = ['db-admin-token', 'db-peer-ca', 'db-peer-tls', 'db-client-ca', 'db-client-tls'];
@@ -25,7 +25,7 @@ function dueOf(cluster: RaftCluster, read: ReadSecret, nowMs: number): readonly 
 async function writeAll(cluster: RaftCluster, nowMs: number, api: MemoryApi): Promise<void> {
   for (const group of ['token', 'peer', 'client'] as const) {
     if (group !== 'client' || cluster.spec.tls.client.mode === 'OperatorManaged') {
-      await writeSecrets(cluster, group, { nowMs, clusterDomain }, api, fence);
+      await writeSecrets(cluster, group, { nowMs, clusterDomain }, api, deadline);
     }
   }
 }
@@ -61,7 +61,7 @@ test('due Secrets are issued once and stay valid until renewal', async () => {
     })),
   );
   assert.deepEqual(
-    await writeSecrets(cluster, 'peer', { nowMs, clusterDomain }, new MemoryApi(), fence),
+    await writeSecrets(cluster, 'peer', { nowMs, clusterDomain }, new MemoryApi(), deadline),
     all.slice(1, 3),
   );
   await writeAll(cluster, nowMs, api);
@@ -154,7 +154,7 @@ test('a refused change of the owner is reported, but does not block a renewal', 
   );
   const { length } = api.writes;
   const around = { nowMs: nowMs + 61 * DAY_MS, clusterDomain };
-  await assert.rejects(writeSecrets(clusterOf({ deletionProtection: true }), 'peer', around, api, fence), refusal);
+  await assert.rejects(writeSecrets(clusterOf({ deletionProtection: true }), 'peer', around, api, deadline), refusal);
   assert.deepEqual(
     api.writes.slice(length).map(({ object, body }) => [object, Object.keys(body as object)]),
     [['Secret/db-peer-tls', ['data']]],
@@ -175,8 +175,8 @@ test('the refusal of an unlabeled CA says why the operator cannot sign with it',
   ] as const) {
     const api = new MemoryApi();
     const data = { 'ca.crt': btoa(certificatePem), 'ca.key': btoa(keyPem) };
-    await api.create(secretKind, { metadata: { namespace: 'apps', name: 'db-peer-ca' }, data }, fence.options);
-    await assert.rejects(writeSecrets(clusterOf(), 'peer', { nowMs, clusterDomain }, api, fence), cause);
+    await api.create(secretKind, { metadata: { namespace: 'apps', name: 'db-peer-ca' }, data }, deadline.options);
+    await assert.rejects(writeSecrets(clusterOf(), 'peer', { nowMs, clusterDomain }, api, deadline), cause);
     assert.equal(api.writes.length, 1);
   }
 });
@@ -228,7 +228,7 @@ test('deletion protection replaces the owner of a Secret with annotations, and i
   const [unprotected, protectedCluster] = [clusterOf(), clusterOf({ deletionProtection: true })];
   const marks = { ...argoCdProtection, [annotations.ownerUid]: unprotected.metadata.uid };
   const attached = await issued(unprotected);
-  await writeSecrets(protectedCluster, 'token', attached.around, attached.api, fence);
+  await writeSecrets(protectedCluster, 'token', attached.around, attached.api, deadline);
   assert.deepEqual(attached.api.writes, [
     attached.patchOf('db-admin-token', { metadata: { ownerReferences: null, annotations: marks } }),
   ]);
@@ -238,14 +238,14 @@ test('deletion protection replaces the owner of a Secret with annotations, and i
   for (const name of all.slice(0, 3)) assert.equal(read(name)!.metadata.ownerReferences, undefined);
   const { ownerReferences } = childMeta(unprotected, '');
   const removals = Object.fromEntries(Object.keys(marks).map((key) => [key, null]));
-  await writeSecrets(unprotected, 'token', around, api, fence);
+  await writeSecrets(unprotected, 'token', around, api, deadline);
   // The user's own options for Argo CD stay.
   const edited = Object.fromEntries(Object.keys(argoCdProtection).map((key) => [key, 'theirs']));
   edit('db-admin-token', { annotations: { ...marks, ...edited } });
-  await writeSecrets(unprotected, 'token', around, api, fence);
+  await writeSecrets(unprotected, 'token', around, api, deadline);
   edit('db-admin-token', { annotations: undefined });
   assert.deepEqual(dueOf(protectedCluster, await secretsIn(api), nowMs), ['db-admin-token']);
-  await writeSecrets(unprotected, 'token', around, api, fence);
+  await writeSecrets(unprotected, 'token', around, api, deadline);
   assert.deepEqual(
     api.writes,
     [{ annotations: removals }, { annotations: { [annotations.ownerUid]: null } }, {}].map((metadata) =>
@@ -301,7 +301,7 @@ test('an unusable Secret of another application is reported as taken, and nothin
     api.put('Secret', { metadata: { name }, data });
     assert.deepEqual(await findTakenSecrets(clusterOf(), other.around, api), [name]);
     assert.deepEqual(checkSecrets(clusterOf(), await secretsIn(api), other.around).due, [{ group, names: [name] }]);
-    await assert.rejects(writeSecrets(clusterOf(), group, other.around, api, fence), { name: 'NameTaken' });
+    await assert.rejects(writeSecrets(clusterOf(), group, other.around, api, deadline), { name: 'NameTaken' });
     assert.deepEqual(api.writes, []);
   }
 });
@@ -311,7 +311,7 @@ test('a renewal replaces the data of the version that was read, and does not wai
   edit('db-peer-tls', {}, { ...read('db-peer-tls')!.data, obsolete: 'eA==' });
   const cluster = clusterOf({ secretTemplate: { labels: { team: 'shop' } } });
   const later = { nowMs: nowMs + 61 * DAY_MS, clusterDomain };
-  assert.deepEqual(await writeSecrets(cluster, 'peer', later, api, fence), ['db-peer-tls']);
+  assert.deepEqual(await writeSecrets(cluster, 'peer', later, api, deadline), ['db-peer-tls']);
   const { data } = api.writes[0]!.body as { data: Record<string, string | null> };
   assert.deepEqual(api.writes, [patchOf('db-peer-tls', { data })]);
   assert.deepEqual(
@@ -320,7 +320,7 @@ test('a renewal replaces the data of the version that was read, and does not wai
   );
 
   api.writes.length = 0;
-  assert.deepEqual(await writeSecrets(cluster, 'token', later, api, fence), []);
+  assert.deepEqual(await writeSecrets(cluster, 'token', later, api, deadline), []);
   assert.deepEqual(api.writes, [patchOf('db-admin-token', api.writes[0]!.body as object)]);
 });
 
@@ -328,7 +328,7 @@ test('a failure other than a refusal ends the writes', async (t) => {
   const { nowMs, api } = await issued();
   const { mock } = t.mock.method(api, 'patch', () => Promise.reject(new KubeError('Conflict', 'changed')));
   const later = { nowMs: nowMs + 61 * DAY_MS, clusterDomain };
-  await assert.rejects(writeSecrets(clusterOf({ deletionProtection: true }), 'peer', later, api, fence), KubeError);
+  await assert.rejects(writeSecrets(clusterOf({ deletionProtection: true }), 'peer', later, api, deadline), KubeError);
   assert.equal(mock.callCount(), 1);
 });
 
@@ -337,7 +337,7 @@ test('the Secret with the restore URL follows the spec, and is emptied once noth
   const [api, nowMs, url] = [new MemoryApi(), Date.now(), 'https://a'];
   const around = { nowMs, clusterDomain };
   assert.ok(!dueOf(restoring(url, true), () => null, nowMs).includes('db-restore-url'));
-  await writeSecrets(restoring(url), 'restoreUrl', around, api, fence);
+  await writeSecrets(restoring(url), 'restoreUrl', around, api, deadline);
   const secret = (await api.get(secretKind, { namespace: 'apps', name: 'db-restore-url' }))!;
   assert.deepEqual(secret.data, { [urlDigest(url)]: btoa(url) });
   const isDue = (cluster: RaftCluster, stored = secret): boolean =>
@@ -349,7 +349,7 @@ test('the Secret with the restore URL follows the spec, and is emptied once noth
     [clusterOf(), {}],
   ] as const) {
     assert.equal(isDue(cluster), true);
-    await writeSecrets(cluster, 'restoreUrl', around, api, fence);
+    await writeSecrets(cluster, 'restoreUrl', around, api, deadline);
     assert.deepEqual(api.writes.at(-1)!.body, { data: { ...added, [urlDigest(url)]: null } });
     assert.equal(isDue(cluster, { ...secret, data: added }), false);
   }
@@ -362,5 +362,5 @@ test("a user's Secret with the name for the restore URL is never written", async
   const read: ReadSecret = (name) => (name === metadata.name ? secret : null);
   assert.ok(!dueOf(clusterOf(), read, Date.now()).includes(metadata.name));
   const cluster = clusterOf({ bootstrap: { restore: { url: 'https://a' } } }, {});
-  await assert.rejects(writeSecrets(cluster, 'restoreUrl', { nowMs: 0, clusterDomain }, api, fence), /NameTaken/);
+  await assert.rejects(writeSecrets(cluster, 'restoreUrl', { nowMs: 0, clusterDomain }, api, deadline), /NameTaken/);
 });

@@ -39,7 +39,7 @@ import { childMeta } from '../resources/child-meta.ts';
 import { detachedAnnotations, detachedIfProtected } from '../resources/deletion-protection.ts';
 import { type MetadataPatch, metadataPatch, secretMetadata, withCommonMetadata } from '../resources/user-metadata.ts';
 import { detachChild } from './children.ts';
-import type { Fence } from './fence.ts';
+import type { LeaseDeadline } from './lease-deadline.ts';
 import { isOurSecret, NameTaken } from './ownership-proof.ts';
 import { isRefusal } from './refusal.ts';
 
@@ -150,7 +150,7 @@ export async function writeSecrets(
   group: SecretGroup,
   around: Environment,
   api: KubeApi,
-  fence: Fence,
+  deadline: LeaseDeadline,
 ): Promise<readonly string[]> {
   const { name, namespace } = cluster.metadata;
   const present = await readSecrets(namespace, namesOf(cluster, group), api);
@@ -169,8 +169,8 @@ export async function writeSecrets(
   let refusal: Error | undefined;
   for (let secret of own) {
     try {
-      if (lacksLabel(cluster, secret)) secret = await setLabel(cluster, secret, api, fence);
-      if (hasWrongOwner(cluster, secret)) secret = await setOwner(cluster, secret, api, fence);
+      if (lacksLabel(cluster, secret)) secret = await setLabel(cluster, secret, api, deadline);
+      if (hasWrongOwner(cluster, secret)) secret = await setOwner(cluster, secret, api, deadline);
     } catch (error) {
       if (!isRefusal(error)) throw error;
       refusal ??= error as Error;
@@ -178,9 +178,9 @@ export async function writeSecrets(
     present.set(secret.metadata.name, secret);
   }
   const writable = own.map(({ metadata }) => present.get(metadata.name)!);
-  const issued = await writeContents(cluster, group, read, around, api, fence);
+  const issued = await writeContents(cluster, group, read, around, api, deadline);
   // Apply `spec.secretTemplate` in a separate write, so that an invalid label never blocks a renewal.
-  if (issued.length === 0) await applyTemplate(cluster, writable, api, fence);
+  if (issued.length === 0) await applyTemplate(cluster, writable, api, deadline);
   if (refusal !== undefined) throw refusal;
   return issued;
 }
@@ -192,7 +192,7 @@ async function writeContents(
   read: ReadSecret,
   around: Environment,
   api: KubeApi,
-  fence: Fence,
+  deadline: LeaseDeadline,
 ): Promise<readonly string[]> {
   const { name } = cluster.metadata;
   if (group === 'token') {
@@ -201,13 +201,13 @@ async function writeContents(
     await api.create(
       secretKind,
       withCommonMetadata(cluster, detachedIfProtected(cluster, adminTokenSecretOf(cluster, token))),
-      fence.options,
+      deadline.options,
     );
     return [adminTokenSecret(name)];
   }
   if (group === 'restoreUrl') {
     if (!hasOtherUrl(cluster, read)) return [];
-    await write(cluster, restoreUrlSecret(name), 'Opaque', restoreUrlData(cluster), read, api, fence);
+    await write(cluster, restoreUrlSecret(name), 'Opaque', restoreUrlData(cluster), read, api, deadline);
     return needsRestoreUrl(cluster) ? [restoreUrlSecret(name)] : [];
   }
   const { ca, certificate, isCaChanged, isCertificateChanged } = await freshCertificates(
@@ -216,9 +216,9 @@ async function writeContents(
   );
   // Write the CA first. Otherwise a crash between the two writes would lose the CA of a certificate that is in use, and
   // the certificate could not be renewed.
-  if (isCaChanged) await write(cluster, caSecret(name, group), 'Opaque', ca, read, api, fence);
+  if (isCaChanged) await write(cluster, caSecret(name, group), 'Opaque', ca, read, api, deadline);
   if (isCertificateChanged) {
-    await write(cluster, tlsSecret(name, group), 'kubernetes.io/tls', certificate, read, api, fence);
+    await write(cluster, tlsSecret(name, group), 'kubernetes.io/tls', certificate, read, api, deadline);
   }
   return [...(isCaChanged ? [caSecret(name, group)] : []), ...(isCertificateChanged ? [tlsSecret(name, group)] : [])];
 }
@@ -257,10 +257,15 @@ function lacksLabel(cluster: RaftCluster, { metadata }: Stored<Secret>): boolean
 }
 
 /** The label puts the Secret into the cache, and remains as proof of ownership if the CA is replaced. */
-function setLabel(cluster: RaftCluster, secret: Stored<Secret>, api: KubeApi, fence: Fence): Promise<Stored<Secret>> {
+function setLabel(
+  cluster: RaftCluster,
+  secret: Stored<Secret>,
+  api: KubeApi,
+  deadline: LeaseDeadline,
+): Promise<Stored<Secret>> {
   const { name, namespace = '', uid, resourceVersion } = secret.metadata;
   const metadata = { labels: { [labels.cluster]: cluster.metadata.name } };
-  return api.patch(secretKind, { namespace, name }, { metadata }, { uid, resourceVersion, ...fence.options });
+  return api.patch(secretKind, { namespace, name }, { metadata }, { uid, resourceVersion, ...deadline.options });
 }
 
 /**
@@ -274,8 +279,13 @@ function hasWrongOwner(cluster: RaftCluster, secret: Stored<Secret>): boolean {
   return owner === undefined ? !isDetachedFrom(cluster, secret.metadata) : owner.uid === cluster.metadata.uid;
 }
 
-function setOwner(cluster: RaftCluster, secret: Stored<Secret>, api: KubeApi, fence: Fence): Promise<Stored<Secret>> {
-  if (cluster.spec.deletionProtection) return detachChild(cluster, { kind: secretKind, object: secret }, api, fence);
+function setOwner(
+  cluster: RaftCluster,
+  secret: Stored<Secret>,
+  api: KubeApi,
+  deadline: LeaseDeadline,
+): Promise<Stored<Secret>> {
+  if (cluster.spec.deletionProtection) return detachChild(cluster, { kind: secretKind, object: secret }, api, deadline);
   const { name, namespace = '', uid, resourceVersion } = secret.metadata;
   const removals = Object.entries(detachedAnnotations(cluster))
     .filter(([key, value]) => secret.metadata.annotations?.[key] === value)
@@ -284,7 +294,7 @@ function setOwner(cluster: RaftCluster, secret: Stored<Secret>, api: KubeApi, fe
     ownerReferences: childMeta(cluster, name).ownerReferences,
     ...(isDetachedFrom(cluster, secret.metadata) ? { annotations: Object.fromEntries(removals) } : {}),
   };
-  const version = { uid, resourceVersion, ...fence.options };
+  const version = { uid, resourceVersion, ...deadline.options };
   return api.patch(secretKind, { namespace, name }, { metadata: owner }, version);
 }
 
@@ -300,13 +310,13 @@ async function applyTemplate(
   cluster: RaftCluster,
   secrets: Iterable<Stored<Secret>>,
   api: KubeApi,
-  fence: Fence,
+  deadline: LeaseDeadline,
 ): Promise<void> {
   for (const secret of secrets) {
     const metadata = templatePatch(cluster, secret);
     if (metadata === null) continue;
     const { name, namespace = '', uid, resourceVersion } = secret.metadata;
-    await api.patch(secretKind, { namespace, name }, { metadata }, { uid, resourceVersion, ...fence.options });
+    await api.patch(secretKind, { namespace, name }, { metadata }, { uid, resourceVersion, ...deadline.options });
   }
 }
 
@@ -382,7 +392,7 @@ async function write(
   texts: CaSecret | CertificateSecret | Readonly<Record<string, string>>,
   read: ReadSecret,
   api: KubeApi,
-  fence: Fence,
+  deadline: LeaseDeadline,
 ): Promise<void> {
   const data = Object.fromEntries(
     Object.entries(texts).map(([key, text]) => [key, Buffer.from(text as string, 'utf8').toString('base64')]),
@@ -390,7 +400,7 @@ async function write(
   const present = read(name);
   if (present === null) {
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: childMeta(cluster, name), type, data };
-    await api.create(secretKind, withCommonMetadata(cluster, detachedIfProtected(cluster, secret)), fence.options);
+    await api.create(secretKind, withCommonMetadata(cluster, detachedIfProtected(cluster, secret)), deadline.options);
     return;
   }
   const { uid, resourceVersion } = present.metadata;
@@ -400,6 +410,6 @@ async function write(
   await api.patch(secretKind, { namespace: cluster.metadata.namespace, name }, patch, {
     uid,
     resourceVersion,
-    ...fence.options,
+    ...deadline.options,
   });
 }

@@ -14,7 +14,7 @@ type Of<Kind extends Action['kind']> = Extract<Action, { kind: Kind }>;
 export async function markVolume(
   action: Of<'MarkVolume'>,
   observed: Observed,
-  { api, fence }: ActionContext,
+  { api, deadline }: ActionContext,
 ): Promise<undefined> {
   const marks = {
     [annotations.incarnation]: action.incarnation,
@@ -33,7 +33,7 @@ export async function markVolume(
   const patch = { metadata: { annotations: marks } };
   await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, {
     ...requireUnchanged(action.volume),
-    ...fence.options,
+    ...deadline.options,
   });
 }
 
@@ -44,7 +44,7 @@ export async function markVolume(
 export async function deleteVolume(
   action: Of<'DeleteVolume'>,
   observed: Observed,
-  { api, members, fence }: ActionContext,
+  { api, members, deadline }: ActionContext,
 ): Promise<Outcome | undefined> {
   const claim = await readClaim(action, observed, api);
   if (claim === null) return { kind: 'Superseded', why: `volume ${action.volume.name} was deleted or replaced` };
@@ -59,7 +59,7 @@ export async function deleteVolume(
     return { kind: 'Superseded', why: `volume ${action.volume.name} belongs to a current member` };
   }
   const { uid, resourceVersion } = claim.metadata;
-  await api.delete(persistentVolumeClaimKind, nameOf(action, observed), { uid, resourceVersion, ...fence.options });
+  await api.delete(persistentVolumeClaimKind, nameOf(action, observed), { uid, resourceVersion, ...deadline.options });
   return;
 }
 
@@ -67,7 +67,7 @@ export async function deleteVolume(
 export async function disposeVolume(
   action: Of<'DisposeVolume'>,
   observed: Observed,
-  { api, fence }: ActionContext,
+  { api, deadline }: ActionContext,
 ): Promise<Outcome | undefined> {
   const claim = await readClaim(action, observed, api);
   if (claim === null) return { kind: 'Superseded', why: `volume ${action.volume.name} was deleted or replaced` };
@@ -76,7 +76,7 @@ export async function disposeVolume(
   }
   await api.delete(persistentVolumeClaimKind, nameOf(action, observed), {
     ...requireUnchanged(action.volume),
-    ...fence.options,
+    ...deadline.options,
   });
   return;
 }
@@ -84,25 +84,25 @@ export async function disposeVolume(
 export async function releaseVolume(
   action: Of<'ReleaseVolume'>,
   observed: Observed,
-  { api, fence }: ActionContext,
+  { api, deadline }: ActionContext,
 ): Promise<undefined> {
   const patch = { metadata: { annotations: { [annotations.released]: 'true' } } };
   await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, {
     ...requireUnchanged(action.volume),
-    ...fence.options,
+    ...deadline.options,
   });
 }
 
 export async function protectFromPruning(
   { volumes }: Of<'ShieldVolumes'>,
   observed: Observed,
-  { api, fence }: ActionContext,
+  { api, deadline }: ActionContext,
 ): Promise<undefined> {
   const patch = { metadata: { annotations: argoCdProtection } };
   for (const volume of volumes) {
     await api.patch(persistentVolumeClaimKind, nameOf({ volume }, observed), patch, {
       ...requireUnchanged(volume),
-      ...fence.options,
+      ...deadline.options,
     });
   }
 }
@@ -128,12 +128,12 @@ export async function protectWhereAllowed(
 export async function expandVolume(
   action: Of<'GrowVolume'>,
   observed: Observed,
-  { api, fence }: ActionContext,
+  { api, deadline }: ActionContext,
 ): Promise<undefined> {
   const patch = { spec: { resources: { requests: { storage: action.size } } } };
   await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, {
     ...requireUnchanged(action.volume),
-    ...fence.options,
+    ...deadline.options,
   });
 }
 

@@ -2,19 +2,19 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterStatus } from '../api/types.ts';
 import { clusterOf } from '../resources/testing/specs.ts';
-import { fenceOf } from './fence.ts';
+import { leaseDeadlineOf } from './lease-deadline.ts';
 import { MemoryApi } from './testing/memory-api.ts';
 import { differs, fieldsNotKept, writeStatus } from './write-status.ts';
 
-const fence = fenceOf({ isLeader: true, validUntilMs: 1000 }, { nowMs: () => 0 });
+const deadline = leaseDeadlineOf({ isLeader: true, validUntilMs: 1000 }, { nowMs: () => 0 });
 
 test('only changed fields are written, to the version that was read, and the next write uses the result', async (t) => {
   const cluster = clusterOf({}, { clusterID: 'c1', leader: 'db-0' });
   const api = new MemoryApi();
   const stored = { metadata: { resourceVersion: '8' }, status: { clusterID: 'c1' } };
   const { mock } = t.mock.method(api, 'patch', async () => stored);
-  assert.equal(await writeStatus(cluster, { ...cluster.status }, api, fence), null);
-  const written = await writeStatus(cluster, { clusterID: 'c1', image: 'pruned' }, api, fence);
+  assert.equal(await writeStatus(cluster, { ...cluster.status }, api, deadline), null);
+  const written = await writeStatus(cluster, { clusterID: 'c1', image: 'pruned' }, api, deadline);
   assert.deepEqual(
     mock.calls.map(({ arguments: [, ...request] }) => request),
     [

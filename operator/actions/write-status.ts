@@ -2,8 +2,8 @@
 import type { RaftCluster, RaftClusterStatus } from '../api/types.ts';
 import type { KubeApi } from '../kube/types.ts';
 import { raftClusterKind } from '../observe/cluster-kind.ts';
-import type { Fence } from './fence.ts';
 import { type Fields, isFields } from './fields.ts';
+import type { LeaseDeadline } from './lease-deadline.ts';
 import { mergePatch } from './merge-patch.ts';
 
 /**
@@ -14,12 +14,12 @@ export async function writeStatus(
   cluster: RaftCluster,
   status: RaftClusterStatus,
   api: KubeApi,
-  fence: Fence,
+  deadline: LeaseDeadline,
 ): Promise<RaftCluster | null> {
   if (!differs(cluster.status, status)) return null;
   const { namespace, name, uid, resourceVersion } = cluster.metadata;
   const patch = { status: mergePatch(cluster.status, status) };
-  const options = { subresource: 'status', uid, resourceVersion, ...fence.options } as const;
+  const options = { subresource: 'status', uid, resourceVersion, ...deadline.options } as const;
   const written = await api.patch(raftClusterKind, { namespace, name }, patch, options);
   return {
     ...cluster,

@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import fc from '../../test/fast-check.ts';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
 import { until } from '../../test/harness/until.ts';
-import { fenceOf } from '../actions/fence.ts';
+import { leaseDeadlineOf } from '../actions/lease-deadline.ts';
 import { LeaderElection, defaultLeaderElectionTimes as times } from './leader-election.ts';
 import { LeaseServer } from './testing/lease-server.ts';
 
@@ -97,18 +97,18 @@ test('a suspended leader loses leadership when it resumes and finds a successor'
   assert.equal(server.holder, 'two');
 });
 
-test('a fence stays open while the lease is renewed, and closed after a loss even if the lease becomes free', async () => {
+test('the deadline advances while the lease is renewed, and stays expired after a loss even if the lease becomes free', async () => {
   const server = new LeaseServer();
   const one = startProcess(server, 'one');
   await settle(server);
-  const fence = fenceOf(one.election, one.clock);
+  const deadline = leaseDeadlineOf(one.election, one.clock);
   await advance(server, 30_000, one);
-  fence.check('write');
+  deadline.check('write');
   const two = startProcess(server, 'two');
   await advance(server, 20_000, two);
   await advance(server, 60_000, one);
-  assert.throws(() => fence.check('write'), { code: 'TooLate' });
-  assert.equal(fence.options.notAfterMs, Number.NEGATIVE_INFINITY);
+  assert.throws(() => deadline.check('write'), { code: 'TooLate' });
+  assert.equal(deadline.options.notAfterMs, Number.NEGATIVE_INFINITY);
 });
 
 test('a partitioned leader steps down exactly at its deadline, even if a request hangs', async () => {

@@ -7,7 +7,7 @@ import { AuthApi } from '../../client/gateway/auth-api.ts';
 import type { ClientOptions } from '../../client/options.ts';
 import type { Fetch } from './connections.ts';
 import { CALL_LIMITS, type PodLimits, podFetch, type Send, USER_LIST_LIMITS } from './pod-fetch.ts';
-import { type Permission, type PrefixLimit, ROOT, type StoredUsers, type UserChange, type Users } from './users.ts';
+import { type Permission, type PrefixQuota, ROOT, type StoredUsers, type UserChange, type Users } from './users.ts';
 
 /** The number of users or roles that are read concurrently. */
 const CONCURRENT_READS = 16;
@@ -51,7 +51,7 @@ function connect(options: ClientOptions): Users {
         isAuthEnabled: enabled,
         users: await mapOf(users.filter(hasPrefix), rolesOf),
         roles: await mapOf(roles.filter(hasPrefix), permissionsOf),
-        limits: await readLimits(client),
+        limits: await readQuotas(client),
       };
     },
     change: async (change) => {
@@ -79,7 +79,7 @@ function connect(options: ClientOptions): Users {
   };
 }
 
-async function readLimits(client: Client): Promise<readonly PrefixLimit[]> {
+async function readQuotas(client: Client): Promise<readonly PrefixQuota[]> {
   return (await client.limits()).flatMap(
     ({ prefix, keys = null, bytes = null, writes_per_second: writesPerSecond = null }) =>
       prefix === undefined ? [] : { prefix, keys, bytes, writesPerSecond },
@@ -96,7 +96,7 @@ async function mapOf<T>(names: readonly string[], read: (name: string) => Promis
   return found;
 }
 
-function messageOfLimit({ keys, bytes, writesPerSecond }: PrefixLimit): ApiPrefixLimits {
+function messageOfLimit({ keys, bytes, writesPerSecond }: PrefixQuota): ApiPrefixLimits {
   return {
     ...(keys === null ? {} : { keys }),
     ...(bytes === null ? {} : { bytes }),

@@ -11,7 +11,7 @@ export type Permission = {
 };
 
 /** The quota of a prefix; null means unlimited. */
-export type PrefixLimit = {
+export type PrefixQuota = {
   readonly prefix: string;
   readonly keys: number | null;
   readonly bytes: number | null;
@@ -25,7 +25,7 @@ export type StoredUsers = {
   /** The permissions of each role. */
   readonly roles: ReadonlyMap<string, readonly Permission[]>;
   /** The quotas of all UTF-8 prefixes. */
-  readonly limits: readonly PrefixLimit[];
+  readonly limits: readonly PrefixQuota[];
 };
 
 export type UserChange =
@@ -40,7 +40,7 @@ export type UserChange =
   | { readonly kind: 'GiveRole'; readonly user: string; readonly role: string }
   | { readonly kind: 'DeleteUser'; readonly user: string }
   /** Replaces an existing quota for the same prefix. */
-  | { readonly kind: 'SetLimit'; readonly limit: PrefixLimit }
+  | { readonly kind: 'SetLimit'; readonly limit: PrefixQuota }
   | { readonly kind: 'RemoveLimit'; readonly prefix: string };
 
 /** All methods throw the client's `QuorateError`. */

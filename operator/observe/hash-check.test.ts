@@ -39,7 +39,7 @@ test('parked members, members of other clusters and older versions are ignored',
     {},
   ];
   for (const change of silent) {
-    assert.deepEqual(comparisonIn(change), { kind: 'NotTold' });
+    assert.deepEqual(comparisonIn(change), { kind: 'Unknown' });
   }
 });
 

@@ -24,7 +24,7 @@ export function comparisonOf(
       : [],
   );
   const [newest] = reports.sort((a, b) => (b.applied ?? 0) - (a.applied ?? 0));
-  if (newest?.corrupt_members === undefined) return { kind: 'NotTold' };
+  if (newest?.corrupt_members === undefined) return { kind: 'Unknown' };
   const marks = newest.corrupt_members;
   if (marks.length === 0) return { kind: 'Equal' };
   const known = [...(configuration?.members ?? []), ...(newest.members ?? [])];

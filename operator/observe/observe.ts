@@ -267,14 +267,14 @@ async function findCriticalNode(
   const voters = slots.filter(({ name }) => members.some((member) => member.name === name && member.role === 'Voter'));
   const taken = new Set(voters.flatMap(({ pod }) => pod?.node?.name ?? []));
   const nodes = await source.nodes();
-  const ways = crowded.voters.map(async (name) => {
+  const candidateNodes = crowded.voters.map(async (name) => {
     const volume = claims.find(({ metadata }) => metadata.name === volumeName(name))?.spec?.volumeName;
     const disk = volume === undefined ? 'Absent' : await source.persistentVolume(volume);
     return [name, nodesFor(spec, nodes, taken, disk === 'Absent' || disk === 'NotKnown' ? null : disk)] as const;
   });
   return {
     ...crowded,
-    ways: Object.fromEntries(await Promise.all(ways)),
+    candidateNodes: Object.fromEntries(await Promise.all(candidateNodes)),
     lacksNodes: lacksNodes(spec, nodes, taken, voters.length),
   };
 }

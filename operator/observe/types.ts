@@ -148,7 +148,7 @@ export type BlockedAction = {
  */
 export type Comparison =
   /** No member responds, or their version has no consistency check. */
-  | { readonly kind: 'NotTold' }
+  | { readonly kind: 'Unknown' }
   /** No member has an alarm. */
   | { readonly kind: 'Equal' }
   | {
@@ -385,7 +385,7 @@ export type CriticalNode = {
   /** The names of the voters on this node. */
   readonly voters: readonly string[];
   /** For each voter, the nodes that could run it if they have capacity. */
-  readonly ways: Readonly<Record<string, readonly string[]>>;
+  readonly candidateNodes: Readonly<Record<string, readonly string[]>>;
   /** Set if there are too few nodes for any placement to survive the loss of one. */
   readonly lacksNodes?: boolean;
 };
@@ -480,7 +480,7 @@ export type VolumeView = {
   readonly diskName?: string;
   /**
    * The identity of the volume's data, from its annotations. The operator checks it before deleting the volume. See
-   * docs/internals/operator-contract.md, "Deleting a member's data".
+   * docs/internals/membership-protocol.md, "Deleting a member's data".
    */
   readonly incarnation: string | null;
   readonly clusterId: string | null;

@@ -4,7 +4,7 @@
  */
 
 import type { Clock } from '../../platform/runtime/clock.ts';
-import type { Fence } from '../actions/fence.ts';
+import type { LeaseDeadline } from '../actions/lease-deadline.ts';
 import { writeStatus } from '../actions/write-status.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
 import type { KubeApi, ObjectName, Stored } from '../kube/types.ts';
@@ -21,7 +21,7 @@ export type OwnershipParts = {
   /** The operator's name, shared by all its processes: the namespace and name of its Lease. */
   readonly operatorName: string;
   readonly memory: Pick<ClusterMemory, 'soleOperator'>;
-  readonly fence: Fence;
+  readonly deadline: LeaseDeadline;
   readonly log: Log;
 };
 
@@ -31,7 +31,7 @@ export type OwnershipParts = {
  */
 export async function claimOwnership(
   name: ObjectName,
-  { api, caches, clock, operatorName, memory: { soleOperator }, fence, log }: OwnershipParts,
+  { api, caches, clock, operatorName, memory: { soleOperator }, deadline, log }: OwnershipParts,
 ): Promise<Work | null> {
   const ownershipOf = ({ status }: Stored<RaftClusterObject>): Ownership =>
     soleOperator.ownershipOf(status?.operator, operatorName, clock.nowMs());
@@ -44,7 +44,7 @@ export async function claimOwnership(
     ownership = ownershipOf(fresh);
     if (ownership.write !== null) {
       const cluster = readCluster(fresh);
-      const written = await writeStatus(cluster, { ...cluster.status, operator: ownership.write }, api, fence);
+      const written = await writeStatus(cluster, { ...cluster.status, operator: ownership.write }, api, deadline);
       if (written !== null) soleOperator.noteWritten(written.status.operator, clock.nowMs());
     }
   }

@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { Mutex } from '../../platform/runtime/mutex.ts';
 import { doneEvent } from '../actions/action-events.ts';
-import { type Fence, fenceOf } from '../actions/fence.ts';
+import { type LeaseDeadline, leaseDeadlineOf } from '../actions/lease-deadline.ts';
 import { findTakenSecrets } from '../actions/secrets.ts';
 import { differs } from '../actions/write-status.ts';
 import { sentence } from '../api/sentence.ts';
@@ -59,7 +59,7 @@ const RESYNC_MS = 10_000;
 type ReconcileContext = {
   readonly name: ObjectName;
   readonly memory: ClusterMemory;
-  readonly fence: Fence;
+  readonly deadline: LeaseDeadline;
   readonly log: Log;
   readonly reporter: Reporter;
 };
@@ -100,13 +100,13 @@ export class Reconciler {
   async reconcile(key: string): Promise<Work> {
     const { leadership, clock, memories } = this.#parts;
     if (!leadership.isLeader) return {};
-    const fence = fenceOf(leadership, clock);
+    const deadline = leaseDeadlineOf(leadership, clock);
     const log = this.#parts.log.child({ cluster: key, pass: randomUUID().slice(0, 8) });
     const memory = memories.of(key);
     const [namespace = '', name = ''] = key.split('/');
-    const reporter = new Reporter(this.#parts, memory, fence, log);
+    const reporter = new Reporter(this.#parts, memory, deadline, log);
     try {
-      const work = await this.#reconcile({ name: { namespace, name }, memory, fence, log, reporter });
+      const work = await this.#reconcile({ name: { namespace, name }, memory, deadline, log, reporter });
       memory.requeueBackoff.completed();
       if (work === 'Gone') this.#parts.forget(key);
       return work === 'Gone' ? {} : work;

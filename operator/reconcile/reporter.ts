@@ -1,6 +1,6 @@
 /** Reports the findings and actions of a reconciliation through the RaftCluster's status and events. */
 import { blockedPlan } from '../actions/blocked-plan.ts';
-import type { Fence } from '../actions/fence.ts';
+import type { LeaseDeadline } from '../actions/lease-deadline.ts';
 import { leaderEvent, stalledEvent } from '../actions/resource-events.ts';
 import { writeStatus } from '../actions/write-status.ts';
 import type { RaftCluster, RaftClusterStatus } from '../api/types.ts';
@@ -27,18 +27,18 @@ type EventSubject = Parameters<typeof clusterEventSubject>[0];
 export class Reporter {
   readonly #parts: ReporterParts;
   readonly #memory: Pick<ClusterMemory, 'blockedActions' | 'goodSecrets'>;
-  readonly #fence: Fence;
+  readonly #deadline: LeaseDeadline;
   readonly #log: Log;
 
   constructor(
     parts: ReporterParts,
     memory: Pick<ClusterMemory, 'blockedActions' | 'goodSecrets'>,
-    fence: Fence,
+    deadline: LeaseDeadline,
     log: Log,
   ) {
     this.#parts = parts;
     this.#memory = memory;
-    this.#fence = fence;
+    this.#deadline = deadline;
     this.#log = log;
   }
 
@@ -58,7 +58,7 @@ export class Reporter {
 
   /** @returns the cluster with its resulting status */
   async writeStatus(cluster: RaftCluster, status: RaftClusterStatus): Promise<RaftCluster> {
-    const written = await writeStatus(cluster, status, this.#parts.api, this.#fence);
+    const written = await writeStatus(cluster, status, this.#parts.api, this.#deadline);
     if (written === null) return cluster;
     this.#parts.metrics.statusWrites.inc();
     this.#log.write('debug', 'status_written');

@@ -24,7 +24,7 @@ function expanding(patch: () => Promise<unknown>) {
     observer: { membersOf: async () => ({}) },
     reporter: { emit: () => undefined, showProblem: async () => undefined },
     queriedAtMs: 0,
-    fence: { options: {} },
+    deadline: { options: {} },
     log: createLog('silent'),
   } as unknown as RunActionParts;
   const next = () => decideAgain(observed, memory, { decide, clock });

@@ -2,7 +2,7 @@
 
 import type { Clock } from '../../platform/runtime/clock.ts';
 import { doneEvent, failedEvent, refusedEvent, taskOf } from '../actions/action-events.ts';
-import type { Fence } from '../actions/fence.ts';
+import type { LeaseDeadline } from '../actions/lease-deadline.ts';
 import { perform } from '../actions/perform.ts';
 import { adviceOn } from '../actions/refusal.ts';
 import { fieldsNotKept } from '../actions/write-status.ts';
@@ -45,7 +45,7 @@ export type RunActionParts = {
   readonly observer: Pick<ObserverParts, 'membersOf'>;
   readonly memory: Pick<ClusterMemory, 'blockedActions' | 'requeueBackoff'>;
   readonly reporter: Reporter;
-  readonly fence: Fence;
+  readonly deadline: LeaseDeadline;
   readonly log: Log;
   /** The monotonic time at which the members were queried for the decision. */
   readonly queriedAtMs: number;
@@ -59,7 +59,7 @@ export async function runAction(
   action: Action,
   decidedView: DecidedView,
   cluster: RaftCluster,
-  { api, clock, metrics, observer, memory, reporter, fence, log, queriedAtMs }: RunActionParts,
+  { api, clock, metrics, observer, memory, reporter, deadline, log, queriedAtMs }: RunActionParts,
 ): Promise<Work> {
   const { view, decision } = decidedView;
   const { blockedActions, requeueBackoff } = memory;
@@ -103,7 +103,7 @@ export async function runAction(
       log.write('info', 'act_superseded', { kind: action.kind, why });
       return { againAfterMs: STALE_VIEW_MS };
     }
-    outcome = await perform(action, { ...view.observed, cluster }, { api, members, fence });
+    outcome = await perform(action, { ...view.observed, cluster }, { api, members, deadline });
   } catch (error) {
     metrics.actions.inc({ kind: action.kind, outcome: 'Failed' });
     if (!isKubeError(error, 'TooLate')) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { childWrites } from '../actions/children.ts';
-import { fenceOf } from '../actions/fence.ts';
+import { leaseDeadlineOf } from '../actions/lease-deadline.ts';
 import type { ResourceWrite } from '../actions/resource-writes.ts';
 import { MemoryApi } from '../actions/testing/memory-api.ts';
 import type { ActionEvent } from '../decide/types.ts';
@@ -43,7 +43,7 @@ function setUp() {
     clusterDomain: 'cluster.local',
     metrics,
     memory: new ClusterMemory(() => 1),
-    fence: fenceOf({ isLeader: true, validUntilMs: 1000 }, clock),
+    deadline: leaseDeadlineOf({ isLeader: true, validUntilMs: 1000 }, clock),
     log: createLog('silent'),
     emit: (note) => reported.push(note),
   };

@@ -5,7 +5,7 @@
 
 import type { Clock } from '../../platform/runtime/clock.ts';
 import { type ChildWrite, hadNoEffect, mutatedFields } from '../actions/children.ts';
-import type { Fence } from '../actions/fence.ts';
+import type { LeaseDeadline } from '../actions/lease-deadline.ts';
 import { mutatedEvent, refusedWriteEvent, writeEvents } from '../actions/resource-events.ts';
 import {
   applyResourceWrite,
@@ -30,7 +30,7 @@ export type SyncParts = {
   readonly clusterDomain: string;
   readonly metrics: OperatorMetrics;
   readonly memory: Pick<ClusterMemory, 'refusals' | 'mutations'>;
-  readonly fence: Fence;
+  readonly deadline: LeaseDeadline;
   readonly log: Log;
   readonly emit: (note: ActionEvent) => void;
 };
@@ -42,7 +42,7 @@ export type SyncParts = {
 export async function syncResources(
   cluster: RaftCluster,
   writes: readonly ResourceWrite[],
-  { api, clock, clusterDomain, metrics, memory: { refusals, mutations }, fence, log, emit }: SyncParts,
+  { api, clock, clusterDomain, metrics, memory: { refusals, mutations }, deadline, log, emit }: SyncParts,
 ): Promise<'Allowed' | 'Refused' | null> {
   const done: CompletedWrite[] = [];
   const altered: ChildWrite[] = [];
@@ -65,7 +65,7 @@ export async function syncResources(
       try {
         const { completed, kept } = await applyResourceWrite(one, cluster, {
           api,
-          fence,
+          deadline,
           around: { nowMs: clock.wallMs(), clusterDomain },
         });
         if (kept === undefined || !hadNoEffect(kept)) done.push(completed);

@@ -634,7 +634,7 @@ test('no member is blamed if no majority agrees', () => {
 
 test('the last consistency result holds until a member reports a new one', () => {
   const dataMismatch = { members: ['db-1'], isDecided: true, since: 's' };
-  const silent = observedOf({ comparison: { kind: 'NotTold' } });
+  const silent = observedOf({ comparison: { kind: 'Unknown' } });
   const reasonIn = (observed: Observed, previous: RaftClusterStatus): string =>
     conditionIn(statusOf(viewOf(observed), decisionOf(), previous), 'DataConsistent').reason;
   assert.equal(reasonIn(silent, { ...formed, dataMismatch }), 'MembersDiffer');

@@ -6,7 +6,7 @@
  * rotation. All logins of a RaftUser share one role. All certificates of a RaftUser share one login.
  */
 import { hash } from 'node:crypto';
-import type { PrefixLimit } from '../members/users.ts';
+import type { PrefixQuota } from '../members/users.ts';
 
 export const userPrefix = 'raftuser/';
 
@@ -58,7 +58,7 @@ export function isLoginOf(id: string, name: string): boolean {
  * no owner field. The name's format must never change, or the operator would no longer recognize its own quotas and
  * would never remove them.
  */
-export function limitMarkerOf(id: string, { prefix, keys, bytes, writesPerSecond }: PrefixLimit): string {
+export function limitMarkerOf(id: string, { prefix, keys, bytes, writesPerSecond }: PrefixQuota): string {
   return `${limitMarkerPrefix(id)}${keys ?? '-'}/${bytes ?? '-'}/${writesPerSecond ?? '-'}/${prefix}`;
 }
 export const limitMarkerPrefix = (id: string): string => `${roleOf(id)}/limit/`;

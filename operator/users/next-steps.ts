@@ -6,10 +6,10 @@
  */
 import type { UserPermission } from '../api/user.ts';
 import type { StoredUsers, UserChange } from '../members/users.ts';
-import { limitChanges } from './limits.ts';
 import { findPreviousLogin, type LoginState, type PreviousLogin, storedLogins, validLogins } from './logins.ts';
 import { firstLogin, loginOf, nextLogin, ownerOf, roleOf } from './names.ts';
 import { permissionsOf, roleChanges, withdrawsAccess } from './permissions.ts';
+import { quotaChanges } from './quotas.ts';
 import {
   type ClientCertificate,
   type Connection,
@@ -153,7 +153,7 @@ export function fullRemoval(id: string, stored: StoredUsers): readonly UserChang
   const role = roleOf(id);
   return [
     ...loginRemoval(id, stored),
-    ...limitChanges(id, [], stored),
+    ...quotaChanges(id, [], stored),
     ...(stored.roles.has(role) ? [{ kind: 'DeleteRole', role } as const] : []),
   ];
 }

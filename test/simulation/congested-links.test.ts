@@ -1,6 +1,6 @@
 // @test {"suite": "core"}
 
-/** Tests members whose streams are narrow or stalled, beside their express connections. */
+/** Tests members whose streams are narrow or stalled, beside their urgent connections. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
@@ -43,10 +43,10 @@ test('reads and renewals through every member overtake a large write', () =>
     assert.equal(write.isDone, false);
   }));
 
-test('a stalled express connection fails no read and causes no election', () =>
+test('a stalled urgent connection fails no read and causes no election', () =>
   scenario(SIZE, async (scene) => {
     await scene.sleep(ELECTION_TIMEOUT_MS);
-    await startBulkWrite(scene, 'ExpressStalled');
+    await startBulkWrite(scene, 'UrgentStalled');
     await Promise.all(scene.cluster.machines.map((machine) => assertReads(scene, machine)));
     assert.equal(scene.cluster.world.counts.get('SteppedDown'), undefined);
   }));

@@ -51,7 +51,7 @@ const EXERCISED = [
   'leases expired',
   'leases kept alive',
   'linearizable reads',
-  'link ExpressStalled',
+  'link UrgentStalled',
   'link Narrow',
   'link StreamStalled',
   'many keys deleted at once',

@@ -4,7 +4,7 @@ import { QuorateError } from '../../client/errors.ts';
 import { allowRecopy } from '../../standby/allow-recopy.ts';
 import { FollowError } from '../../standby/error.ts';
 import { failOver } from '../../standby/failover.ts';
-import { type FollowOptions, follow } from '../../standby/follow.ts';
+import { type ReplicationOptions, replicate } from '../../standby/replicate.ts';
 import type { Tuning } from '../../standby/session.ts';
 import { sourceAt } from './grpc-api.ts';
 import { httpApi } from './http-api.ts';
@@ -29,10 +29,10 @@ export class Commands {
     this.#tuning = tuning;
   }
 
-  follow(source: Site, standby: Site, mode: FollowOptions['mode']): Run {
+  follow(source: Site, standby: Site, mode: ReplicationOptions['mode']): Run {
     return this.#start(`${mode} ${source.name} to ${standby.name}`, source, standby, async (common) => {
       const startMs = this.#world.wallMs;
-      const switched = await follow({
+      const switched = await replicate({
         ...common,
         mode,
         connectTimeoutMs: 20_000,
@@ -75,7 +75,9 @@ export class Commands {
     title: string,
     source: Site,
     standby: Site,
-    main: (common: Pick<FollowOptions, 'source' | 'standby' | 'clock' | 'signal' | 'onMessage'>) => Promise<unknown>,
+    main: (
+      common: Pick<ReplicationOptions, 'source' | 'standby' | 'clock' | 'signal' | 'onMessage'>,
+    ) => Promise<unknown>,
   ): Run {
     const world = this.#world;
     const process = new Process(world, `p${++this.#count}`);

@@ -1,6 +1,6 @@
 /** `GET /v1/revision`: the store's revision at a wall-clock time. */
 import type { ApiRevisionAt } from '../../../client/api/keys.ts';
-import { parseTimeMs } from '../../../platform/text/time-of-day.ts';
+import { parseTimeMs } from '../../../platform/text/timestamp.ts';
 import { invalid } from '../server/errors.ts';
 import type { Exchange } from '../server/exchange.ts';
 import { readOptions, readParameters } from '../server/request-options.ts';

@@ -2,15 +2,15 @@
 
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import type { Conditions } from '../conditions.ts';
 import { type CallBody, type CallName, type CallResult, isRepeatableLeaderCall } from '../peers/member-calls.ts';
 import type { Replica } from '../replica.ts';
 import type { RequestOptions } from '../types.ts';
+import type { Waiters } from '../waiters.ts';
 
 type Dependencies = {
   /** @throws RequestError while this member is not serving */
   readonly serving: () => Replica;
-  readonly conditions: Conditions;
+  readonly waiters: Waiters;
   readonly clock: Clock;
   readonly timing: { readonly heartbeatIntervalMs: number; readonly electionTimeoutMs: number };
 };
@@ -20,7 +20,7 @@ type Dependencies = {
  * is retried.
  */
 export async function callLeader<N extends CallName>(
-  { serving, conditions, clock, timing }: Dependencies,
+  { serving, waiters, clock, timing }: Dependencies,
   name: N,
   body: CallBody<N>,
   options: RequestOptions,
@@ -30,7 +30,7 @@ export async function callLeader<N extends CallName>(
   const leftMs = (): number => Math.max(0, deadlineMs - clock.nowMs());
   const isRepeatable = isRepeatableLeaderCall(name);
   for (let refusal: RequestError | null = null; ; ) {
-    await conditions.until(() => leader.isKnown, leftMs());
+    await waiters.until(() => leader.isKnown, leftMs());
     const { id, term } = leader;
     try {
       return await leader.ask(name, body, { ...options, timeoutMs: leftMs() });
@@ -42,8 +42,8 @@ export async function callLeader<N extends CallName>(
       const attemptMs = leader.isSelf ? timing.electionTimeoutMs : 0;
       // A busy leader can fail to confirm its quorum within an election timeout, and still remain the leader.
       const mayRepeat = isRepeatable && leftMs() > timing.heartbeatIntervalMs + attemptMs;
-      if (mayRepeat) await conditions.until(hasMoved, timing.heartbeatIntervalMs);
-      else if (!(await conditions.until(hasMoved, leftMs()))) throw refusal;
+      if (mayRepeat) await waiters.until(hasMoved, timing.heartbeatIntervalMs);
+      else if (!(await waiters.until(hasMoved, leftMs()))) throw refusal;
     }
   }
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { del, put, StoreUnderTest } from '../../store/testing/store-under-test.ts';
-import type { Command, PrefixLimit } from '../../store/types.ts';
+import type { Command, PrefixQuota } from '../../store/types.ts';
 import { QuotaGuard } from './quota-guard.ts';
 
 /** A store with a quota on the prefix `t/`, and a guard in front of it. */
-async function setUp(limits: Partial<PrefixLimit>) {
+async function setUp(limits: Partial<PrefixQuota>) {
   const subject = await StoreUnderTest.create();
   const prefix = Buffer.from('t/');
   await subject.apply({ kind: 'SetLimit', prefix, keys: null, bytes: null, writesPerSecond: null, ...limits });

@@ -13,7 +13,7 @@ import type { Version } from '../../store/layout/row-values.ts';
 import type { CountedPrefix, Usage } from '../../store/quotas/counted-prefix.ts';
 import { textOfPrefix } from '../../store/quotas/prefix-quotas.ts';
 import type { PrefixUsage } from '../../store/quotas/prefix-usage.ts';
-import type { Command, PrefixLimit, Put } from '../../store/types.ts';
+import type { Command, PrefixQuota, Put } from '../../store/types.ts';
 
 export type GuardedStore = {
   readonly usage: PrefixUsage;
@@ -22,7 +22,7 @@ export type GuardedStore = {
 
 /** The status of a prefix on this member. `usage` is null until all keys are counted. */
 export type PrefixStatus = {
-  readonly limit: PrefixLimit;
+  readonly limit: PrefixQuota;
   readonly usage: Usage | null;
   readonly puts: number;
   /** The number of writes that this member has rejected. */
@@ -165,7 +165,7 @@ function valueBytes({ value }: Put): number {
   return value === 'Keep' ? 0 : value.length;
 }
 
-function full({ prefix }: PrefixLimit, used: string): RequestError {
+function full({ prefix }: PrefixQuota, used: string): RequestError {
   return new RequestError(
     'limit_reached',
     `'${textOfPrefix(prefix)}' has ${used}: delete keys, or raise the quota (in the RaftUser, or with quorate ` +
@@ -173,7 +173,7 @@ function full({ prefix }: PrefixLimit, used: string): RequestError {
   );
 }
 
-function tooFast({ prefix, writesPerSecond }: PrefixLimit): RequestError {
+function tooFast({ prefix, writesPerSecond }: PrefixQuota): RequestError {
   return new RequestError(
     'rate_limited',
     `'${textOfPrefix(prefix)}' is limited to ${writesPerSecond} writes per second: retry shortly, or raise the ` +

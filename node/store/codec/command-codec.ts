@@ -25,7 +25,7 @@ import { decodeAuth, decodeAuthChange, encodeAuthChange } from './auth-codec.ts'
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 import { readDetails, writeDetails } from './membership-codec.ts';
-import { readLimit, writeLimit } from './quota-codec.ts';
+import { readQuota, writeQuota } from './quota-codec.ts';
 
 const Kind = {
   Put: 1,
@@ -141,7 +141,7 @@ export function writeCommand(writer: ByteWriter, command: Command): void {
       writer.text(JSON.stringify(command.change));
       return;
     case 'SetLimit':
-      writeLimit(writer, command);
+      writeQuota(writer, command);
       return;
     default:
       command satisfies never;
@@ -208,7 +208,7 @@ export function readCommand(reader: ByteReader, kind: number = reader.u8()): Com
     case Kind.RaiseRevision:
       return { kind: 'RaiseRevision', revision: reader.varint() };
     case Kind.SetLimit:
-      return { kind: 'SetLimit', ...readLimit(reader) };
+      return { kind: 'SetLimit', ...readQuota(reader) };
     default:
       throw new UnknownEntry('command kind', kind);
   }

@@ -32,12 +32,12 @@ export class StoredBlocks {
   /**
    * The current round of repeating blocks. It began at row `since`, and has stored all blocks before the key `next`.
    */
-  #again: { readonly since: number; readonly next: string };
+  #rotation: { readonly since: number; readonly next: string };
 
   private constructor(blocks: KeyBlocks, list: List | null) {
     this.blocks = blocks;
     this.#list = list;
-    this.#again = { since: list?.next ?? 1, next: '' };
+    this.#rotation = { since: list?.next ?? 1, next: '' };
   }
 
   static async open(reader: EngineReader, applied: Applied, sizes?: BlockSizes): Promise<StoredBlocks> {
@@ -65,7 +65,7 @@ export class StoredBlocks {
   #append(operations: EngineOperation[], changed: ReadonlyMap<string, number | null>): void {
     const { blocks } = this.blocks.counts;
     const { first, next: number } = this.#list ?? { first: 1, next: 1 };
-    const start = firstBlockFrom(blocks, this.#again.next);
+    const start = firstBlockFrom(blocks, this.#rotation.next);
     const end = start + (this.#list === null ? blocks.length : Math.max(AGAIN_PER_ROW, changed.size));
     const row = new Map(changed);
     for (const { from, count } of blocks.slice(start, end)) row.set(from, count);
@@ -73,13 +73,13 @@ export class StoredBlocks {
     const next = blocks[end];
     if (next !== undefined) {
       this.#list = { first, next: number + 1 };
-      this.#again = { ...this.#again, next: next.from };
+      this.#rotation = { ...this.#rotation, next: next.from };
       return;
     }
-    const { since } = this.#again;
+    const { since } = this.#rotation;
     for (let old = first; old < since; old += 1) operations.push({ kind: 'Delete', key: blocksKey(old) });
     this.#list = { first: since, next: number + 1 };
-    this.#again = { since: number + 1, next: '' };
+    this.#rotation = { since: number + 1, next: '' };
   }
 }
 

@@ -47,7 +47,7 @@ export function validate(command: Command, maxTxnOperations: number = DEFAULT_TX
         ? null
         : invalid('a revision must be a non-negative integer');
     case 'SetLimit':
-      return validateLimit(command);
+      return validateQuota(command);
     case 'LeaseExpire':
     case 'LeaseCheckpoint':
     case 'ChangeMembership':
@@ -134,7 +134,7 @@ function validateGrant(id: LeaseId, ttlSeconds: number): Failed | null {
   return invalid(`a lease TTL must be from 1 to ${MAX_LEASE_TTL_SECONDS} seconds`);
 }
 
-function validateLimit({ prefix, keys, bytes, writesPerSecond }: SetLimit): Failed | null {
+function validateQuota({ prefix, keys, bytes, writesPerSecond }: SetLimit): Failed | null {
   if (prefix.length === 0 || prefix.length > MAX_PREFIX_BYTES)
     return invalid(`the prefix of a quota must have 1 to ${MAX_PREFIX_BYTES} bytes`);
   const limits = [keys, bytes, writesPerSecond];

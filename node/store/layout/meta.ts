@@ -11,11 +11,11 @@ import { readMembership, writeMembership } from '../codec/membership-codec.ts';
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { DamagedRecord } from '../errors.ts';
 import type { Replication } from '../replication/state.ts';
-import type { Membership, PrefixLimit } from '../types.ts';
+import type { Membership, PrefixQuota } from '../types.ts';
 import { putAlarm, readAlarms } from './alarms.ts';
 import { putAuth, readAuth } from './auth-row.ts';
 import { IDENTITY_ROW, putIdentity, withIdentity } from './identity-row.ts';
-import { putLimits, readLimits } from './quotas-row.ts';
+import { putQuotas, readQuotas } from './quotas-row.ts';
 import { putReplication, readReplication } from './replication-rows.ts';
 import { newestRecordedTime, type RecordedTime } from './revision-times.ts';
 import { metaKey } from './row-keys.ts';
@@ -50,7 +50,7 @@ export type Meta = {
   /** The last recorded wall-clock time. */
   readonly noted: RecordedTime | null;
   /** Sorted by prefix. */
-  readonly limits: readonly PrefixLimit[];
+  readonly limits: readonly PrefixQuota[];
 };
 
 const VERSION = 1;
@@ -77,7 +77,7 @@ export async function readMeta(engine: EngineReader): Promise<Meta> {
     ...(await readAlarms(engine)),
     replication: await readReplication(engine),
     noted: await newestRecordedTime(engine),
-    limits: await readLimits(engine),
+    limits: await readQuotas(engine),
   };
 }
 
@@ -92,7 +92,7 @@ export function changedMetaRows(
   if (corrupt !== before.corrupt) rows.push(putAlarm('corrupt', corrupt));
   if (overQuota !== before.overQuota) rows.push(putAlarm('over-quota', overQuota));
   if (replication !== before.replication) rows.push(...putReplication(replication));
-  if (limits !== before.limits) rows.push(putLimits(limits));
+  if (limits !== before.limits) rows.push(putQuotas(limits));
   return rows;
 }
 

@@ -3,7 +3,7 @@ import type { AppliedEvent } from '../applied-batch.ts';
 import { isInSpan, type TextSpan, textSpan } from '../caches/text-span.ts';
 import { keysWithPrefix } from '../key-range.ts';
 import type { Version } from '../layout/row-values.ts';
-import type { Keys, PrefixLimit } from '../types.ts';
+import type { Keys, PrefixQuota } from '../types.ts';
 
 export type Usage = {
   readonly keys: number;
@@ -21,7 +21,7 @@ export class CountedPrefix {
   readonly span: TextSpan;
   /** The number of puts since this member started counting. */
   puts = 0;
-  #limit: PrefixLimit;
+  #limit: PrefixQuota;
   #keys = 0;
   #bytes = 0;
   /** The first key that is not counted yet, or null if all are counted. */
@@ -30,7 +30,7 @@ export class CountedPrefix {
   /** A token bucket: the puts allowed as of `atMs`, a log entry's timestamp. Negative after a burst above the limit. */
   #putsLeft: { readonly count: number; readonly atMs: number };
 
-  constructor(limit: PrefixLimit, timeMs: number) {
+  constructor(limit: PrefixQuota, timeMs: number) {
     this.range = keysWithPrefix(limit.prefix);
     this.span = textSpan(this.range);
     this.#limit = limit;
@@ -38,12 +38,12 @@ export class CountedPrefix {
     this.#putsLeft = { count: limit.writesPerSecond ?? 0, atMs: timeMs };
   }
 
-  get limit(): PrefixLimit {
+  get limit(): PrefixQuota {
     return this.#limit;
   }
 
   /** Changes the prefix's limits and keeps the counts. */
-  setLimit(limit: PrefixLimit, timeMs: number): void {
+  setLimit(limit: PrefixQuota, timeMs: number): void {
     if (limit.writesPerSecond !== this.#limit.writesPerSecond)
       this.#putsLeft = { count: limit.writesPerSecond ?? 0, atMs: timeMs };
     this.#limit = limit;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { PrefixLimit } from '../types.ts';
-import { withLimit } from './prefix-quotas.ts';
+import type { PrefixQuota } from '../types.ts';
+import { withQuota } from './prefix-quotas.ts';
 
-const limit = (prefix: string, keys: number | null): PrefixLimit => ({
+const limit = (prefix: string, keys: number | null): PrefixQuota => ({
   prefix: Buffer.from(prefix),
   keys,
   bytes: null,
@@ -12,11 +12,11 @@ const limit = (prefix: string, keys: number | null): PrefixLimit => ({
 
 test('a quota can be replaced or removed, and quotas cannot overlap', () => {
   const limits = [limit('a/', 1), limit('c/', 3)];
-  assert.deepEqual(withLimit(limits, limit('b/', 2)), [limit('a/', 1), limit('b/', 2), limit('c/', 3)]);
-  assert.deepEqual(withLimit(limits, limit('c/', 4)), [limit('a/', 1), limit('c/', 4)]);
-  assert.deepEqual(withLimit(limits, limit('c/', null)), [limit('a/', 1)]);
+  assert.deepEqual(withQuota(limits, limit('b/', 2)), [limit('a/', 1), limit('b/', 2), limit('c/', 3)]);
+  assert.deepEqual(withQuota(limits, limit('c/', 4)), [limit('a/', 1), limit('c/', 4)]);
+  assert.deepEqual(withQuota(limits, limit('c/', null)), [limit('a/', 1)]);
   for (const prefix of ['a/b', 'a', 'c/\xff']) {
-    const refused = withLimit(limits, limit(prefix, 1));
+    const refused = withQuota(limits, limit(prefix, 1));
     assert.ok('kind' in refused && refused.code === 'invalid_request', prefix);
     assert.match(refused.message, /overlap/);
   }

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { rangeOf } from '../reads/range-of.ts';
-import { keyCommands, prefixLimits } from '../testing/arbitraries.ts';
+import { keyCommands, prefixQuotas } from '../testing/arbitraries.ts';
 import { STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
 import type { Command } from '../types.ts';
 
-const limits: fc.Arbitrary<Command> = prefixLimits.map((limit) => ({ kind: 'SetLimit', ...limit }));
+const limits: fc.Arbitrary<Command> = prefixQuotas.map((limit) => ({ kind: 'SetLimit', ...limit }));
 const batches = fc.array(fc.oneof({ weight: 9, arbitrary: keyCommands }, { weight: 1, arbitrary: limits }), {
   minLength: 1,
   maxLength: 8,

@@ -7,15 +7,15 @@ import { keyAfter } from '../key-range.ts';
 import { partitionPoint } from '../partition-point.ts';
 import { firstPage } from '../sources/row-source.ts';
 import type { ReadView } from '../store-view.ts';
-import type { PrefixLimit } from '../types.ts';
+import type { PrefixQuota } from '../types.ts';
 import { CountedPrefix } from './counted-prefix.ts';
 
 export class PrefixUsage {
   /** Sorted by prefix. */
   #prefixes: readonly CountedPrefix[] = [];
-  #limits: readonly PrefixLimit[] = [];
+  #limits: readonly PrefixQuota[] = [];
 
-  constructor(limits: readonly PrefixLimit[], timeMs: number) {
+  constructor(limits: readonly PrefixQuota[], timeMs: number) {
     this.#setLimits(limits, timeMs);
   }
 
@@ -23,7 +23,7 @@ export class PrefixUsage {
     return this.#prefixes;
   }
 
-  #setLimits(limits: readonly PrefixLimit[], timeMs: number): void {
+  #setLimits(limits: readonly PrefixQuota[], timeMs: number): void {
     this.#limits = limits;
     this.#prefixes = limits.map((limit) => {
       const known = this.prefixOf(limit.prefix.toString('latin1'));

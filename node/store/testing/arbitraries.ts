@@ -12,7 +12,7 @@ import type {
   Keys,
   Membership,
   MembershipChange,
-  PrefixLimit,
+  PrefixQuota,
   Proposal,
   Proposer,
   Range,
@@ -244,7 +244,7 @@ const replays: fc.Arbitrary<Command> = record({
 });
 
 const maybePositive = fc.option(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }));
-export const prefixLimits: fc.Arbitrary<PrefixLimit> = record({
+export const prefixQuotas: fc.Arbitrary<PrefixQuota> = record({
   prefix: keys,
   keys: maybePositive,
   bytes: maybePositive,
@@ -277,7 +277,7 @@ const plainProposals: fc.Arbitrary<Omit<Proposal, 'proposer'>> = record({
       mayLack: fc.boolean(),
       auth: fc.constantFrom(null, NO_AUTH),
     }),
-    prefixLimits.map((limit) => ({ kind: 'SetLimit' as const, ...limit })),
+    prefixQuotas.map((limit) => ({ kind: 'SetLimit' as const, ...limit })),
   ),
 });
 

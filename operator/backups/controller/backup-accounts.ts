@@ -1,5 +1,5 @@
 /** Maintains the default ServiceAccount of backup pods if they use it. A foreign one is used unchanged. */
-import type { Fence } from '../../actions/fence.ts';
+import type { LeaseDeadline } from '../../actions/lease-deadline.ts';
 import { isOurs } from '../../actions/ownership-proof.ts';
 import { requireSameObject } from '../../actions/preconditions.ts';
 import { isRefusal } from '../../actions/refusal.ts';
@@ -22,15 +22,15 @@ export class BackupAccounts {
   }
 
   /** @throws KubeError */
-  async sync(cluster: RaftCluster, fence: Fence): Promise<void> {
+  async sync(cluster: RaftCluster, deadline: LeaseDeadline): Promise<void> {
     const { metadata, spec } = cluster;
     const account = backupAccount(cluster);
     const { name } = account.metadata!;
     if (spec.backup === undefined || backupAccountOf(cluster, spec.backup) !== name) return;
     try {
-      const present = await this.#read({ namespace: metadata.namespace, name }, fence);
+      const present = await this.#read({ namespace: metadata.namespace, name }, deadline);
       if (present === null || isOurs(present.metadata, account.metadata!))
-        await this.#api.apply(serviceAccountKind, account, { ...requireSameObject(present), ...fence.options });
+        await this.#api.apply(serviceAccountKind, account, { ...requireSameObject(present), ...deadline.options });
     } catch (error) {
       if (!isRefusal(error)) throw error;
       // The account may exist, so the backup continues. Its status reports a missing account.
@@ -41,11 +41,11 @@ export class BackupAccounts {
   }
 
   /** An edit can move the log archiver and drills to the default account long before the next backup. */
-  async syncAfterEdit(cluster: RaftCluster, fence: Fence): Promise<void> {
+  async syncAfterEdit(cluster: RaftCluster, deadline: LeaseDeadline): Promise<void> {
     const { metadata, spec, status } = cluster;
     const isActive = status.hasFormed === true && !spec.paused && metadata.deletionTimestamp === undefined;
     const isEdited = this.#generations.get(keyOf(metadata)) !== metadata.generation;
-    if (isActive && isEdited && status.backup?.lastProved !== undefined) await this.sync(cluster, fence);
+    if (isActive && isEdited && status.backup?.lastProved !== undefined) await this.sync(cluster, deadline);
   }
 
   forget(cluster: ObjectName): void {
@@ -53,9 +53,9 @@ export class BackupAccounts {
   }
 
   /** Installed roles grant `patch` but not `get`. An empty patch changes nothing, and returns the object. */
-  async #read(name: ObjectName, fence: Fence): Promise<Stored<ServiceAccount> | null> {
+  async #read(name: ObjectName, deadline: LeaseDeadline): Promise<Stored<ServiceAccount> | null> {
     try {
-      return await this.#api.patch(serviceAccountKind, name, {}, fence.options);
+      return await this.#api.patch(serviceAccountKind, name, {}, deadline.options);
     } catch (error) {
       if (isKubeError(error, 'NotFound')) return null;
       throw error;

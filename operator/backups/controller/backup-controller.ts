@@ -5,7 +5,7 @@
 
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import { createJob } from '../../actions/create-job.ts';
-import { type Fence, fenceOf } from '../../actions/fence.ts';
+import { type LeaseDeadline, leaseDeadlineOf } from '../../actions/lease-deadline.ts';
 import { NameTaken } from '../../actions/ownership-proof.ts';
 import { isRefusal } from '../../actions/refusal.ts';
 import { writeStatus } from '../../actions/write-status.ts';
@@ -90,7 +90,7 @@ export class BackupController {
     if (!leadership.isLeader) return {};
     const [namespace = '', name = ''] = key.split('/');
     try {
-      return await this.#reconcile({ namespace, name }, fenceOf(leadership, clock));
+      return await this.#reconcile({ namespace, name }, leaseDeadlineOf(leadership, clock));
     } catch (error) {
       if (isStaleView(error) || isKubeError(error, 'TooLate')) return { againAfterMs: STALE_VIEW_MS };
       // The main reconciler reports an unparsable spec.
@@ -99,7 +99,7 @@ export class BackupController {
     }
   }
 
-  async #reconcile({ namespace, name }: ObjectName, fence: Fence): Promise<Work> {
+  async #reconcile({ namespace, name }: ObjectName, deadline: LeaseDeadline): Promise<Work> {
     const { clusters, backups, clock, operatorName } = this.#parts;
     const object = clusters.get(namespace, name);
     if (isOfAnother(object, operatorName)) return {};
@@ -110,25 +110,26 @@ export class BackupController {
         cluster,
         withBackup(cluster, { failure: { name: '', message: KIND_MISSING } }),
         this.#parts.api,
-        fence,
+        deadline,
       );
       return {};
     }
     const runs = await this.#runsOf({ namespace, name }, backups);
     if (cluster === null) {
       this.#accounts.forget({ namespace, name });
-      for (const event of decideOrphans(name, runs, clock.wallMs())) await this.#updateStatus(namespace, event, fence);
+      for (const event of decideOrphans(name, runs, clock.wallMs()))
+        await this.#updateStatus(namespace, event, deadline);
       return {};
     }
     if (cluster.spec.backup === undefined && cluster.status.backup === undefined && runs.length === 0) return {};
     const { steps, summary, againAfterMs } = decideBackups(cluster, runs, clock.wallMs());
-    for (const step of steps) await this.#run(step, cluster, fence);
-    await this.#accounts.syncAfterEdit(cluster, fence);
+    for (const step of steps) await this.#run(step, cluster, deadline);
+    await this.#accounts.syncAfterEdit(cluster, deadline);
     const backupStatus =
       summary === undefined
         ? undefined
         : withArchive(summary, await logArchiveStatus(cluster, this.#parts, this.#warnings.of));
-    await writeStatus(cluster, withBackup(cluster, backupStatus), this.#parts.api, fence);
+    await writeStatus(cluster, withBackup(cluster, backupStatus), this.#parts.api, deadline);
     for (const eventOf of [timelineEvent, pruneEvent]) {
       const event = eventOf(cluster.status.backup, backupStatus);
       if (event !== null) this.#record(cluster, event);
@@ -171,19 +172,19 @@ export class BackupController {
     return (await this.#parts.api.list(podKind, { namespace, labelSelector: `${labels.backup}=${run}` })).items;
   }
 
-  async #run(step: BackupStep, cluster: RaftCluster, fence: Fence): Promise<void> {
+  async #run(step: BackupStep, cluster: RaftCluster, deadline: LeaseDeadline): Promise<void> {
     const { api, log } = this.#parts;
     const { namespace } = cluster.metadata;
     const name = step.kind === 'Schedule' ? step.name : step.run.name;
     log.write('info', 'backup_step', { cluster: `${namespace}/${cluster.metadata.name}`, kind: step.kind, name });
     switch (step.kind) {
       case 'Schedule':
-        await api.create(raftBackupKind, scheduledBackup(cluster, name, step.dueMs), fence.options);
+        await api.create(raftBackupKind, scheduledBackup(cluster, name, step.dueMs), deadline.options);
         return;
       case 'Start':
-        return this.#start(step.run, step.known, cluster, fence);
+        return this.#start(step.run, step.known, cluster, deadline);
       case 'UpdateStatus': {
-        await this.#updateStatus(namespace, step, fence);
+        await this.#updateStatus(namespace, step, deadline);
         const { event } = step;
         if (event === null) return;
         this.#record(cluster, event);
@@ -197,14 +198,19 @@ export class BackupController {
       case 'RecordResult': {
         const { uid, resourceVersion } = step.run;
         const metadata = { annotations: { [annotations.backupResult]: encodeBackupResult(step.run) } };
-        await api.patch(raftBackupKind, { namespace, name }, { metadata }, { uid, resourceVersion, ...fence.options });
+        await api.patch(
+          raftBackupKind,
+          { namespace, name },
+          { metadata },
+          { uid, resourceVersion, ...deadline.options },
+        );
         return;
       }
       case 'GiveUp':
-        await api.delete(jobKind, { namespace, name }, { uid: step.run.job!.uid, ...fence.options });
+        await api.delete(jobKind, { namespace, name }, { uid: step.run.job!.uid, ...deadline.options });
         return;
       case 'Forget':
-        await api.delete(raftBackupKind, { namespace, name }, { uid: step.run.uid, ...fence.options });
+        await api.delete(raftBackupKind, { namespace, name }, { uid: step.run.uid, ...deadline.options });
     }
   }
 
@@ -212,19 +218,19 @@ export class BackupController {
    * Creates the Job. If a user created the RaftBackup, first makes the RaftCluster its owner, so that the RaftBackup is
    * deleted with the RaftCluster.
    */
-  async #start(run: BackupRun, known: KnownBackups, cluster: RaftCluster, fence: Fence): Promise<void> {
+  async #start(run: BackupRun, known: KnownBackups, cluster: RaftCluster, deadline: LeaseDeadline): Promise<void> {
     const { api, image } = this.#parts;
     const { name, uid, resourceVersion } = run;
     const { namespace } = cluster.metadata;
     if (!run.isOwned) {
       const { ownerReferences } = childMeta(cluster, name);
-      const version = { uid, resourceVersion, ...fence.options };
+      const version = { uid, resourceVersion, ...deadline.options };
       await api.patch(raftBackupKind, { namespace, name }, { metadata: { ownerReferences } }, version);
     }
     const ownImage = cluster.status.image ?? cluster.spec.image ?? image;
-    await this.#accounts.sync(cluster, fence);
+    await this.#accounts.sync(cluster, deadline);
     try {
-      await createJob(backupJob(cluster, cluster.spec.backup!, ownImage, { name, uid }, known), api, fence);
+      await createJob(backupJob(cluster, cluster.spec.backup!, ownImage, { name, uid }, known), api, deadline);
     } catch (error) {
       if (!isRefusal(error)) throw error;
       const refusal = {
@@ -239,9 +245,9 @@ export class BackupController {
     this.#record(cluster, { type: 'Normal', reason: 'BackupStarted', message: `Started backup ${name}.` });
   }
 
-  async #updateStatus(namespace: string, { run, status }: BackupEvent, fence: Fence): Promise<void> {
+  async #updateStatus(namespace: string, { run, status }: BackupEvent, deadline: LeaseDeadline): Promise<void> {
     const { name, uid, resourceVersion } = run;
-    const options = { subresource: 'status', uid, resourceVersion, ...fence.options } as const;
+    const options = { subresource: 'status', uid, resourceVersion, ...deadline.options } as const;
     await this.#parts.api.patch(raftBackupKind, { namespace, name }, { status }, options);
   }
 

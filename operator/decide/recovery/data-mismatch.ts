@@ -17,7 +17,7 @@ type Differs = Extract<Comparison, { kind: 'Differs' }>;
 export const handleDataMismatch: Rule<ConfiguredView> = (view) => {
   const { comparison } = view.observed;
   switch (comparison.kind) {
-    case 'NotTold':
+    case 'Unknown':
       return skip;
     case 'Equal':
       return view.status.dataMismatch === undefined ? skip : over(view);

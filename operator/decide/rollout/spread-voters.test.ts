@@ -16,7 +16,7 @@ import { decide } from '../decide.ts';
 import { viewOf } from '../view/cluster-view.ts';
 
 const calm: Partial<PodView> = { readyChangedMs: 0 };
-const shared: CriticalNode = { name: 'b', voters: ['db-0', 'db-1'], ways: { 'db-0': ['c'], 'db-1': ['c'] } };
+const shared: CriticalNode = { name: 'b', voters: ['db-0', 'db-1'], candidateNodes: { 'db-0': ['c'], 'db-1': ['c'] } };
 
 function sharing(status: RaftClusterStatus = {}, criticalNode = shared, pod = calm, spec: RaftClusterSpecInput = {}) {
   const slots = ledSlots(...[0, 1, 2].map((n): [number, { pod: PodView }] => [n, { pod: podOf(n, pod) }]));
@@ -33,18 +33,18 @@ test('a follower is evicted after its candidate nodes are recorded', () => {
 });
 
 test('leadership is transferred first if only the leader can move', () => {
-  const ways = { 'db-0': ['c'], 'db-1': [] };
-  const action = sharing({}, { ...shared, ways });
+  const candidateNodes = { 'db-0': ['c'], 'db-1': [] };
+  const action = sharing({}, { ...shared, candidateNodes });
   assert.ok(action?.kind === 'Record' && action.status.lastMove?.name === 'db-0');
-  assert.equal(sharing({ lastMove: action.status.lastMove }, { ...shared, ways })?.kind, 'TransferLeader');
+  assert.equal(sharing({ lastMove: action.status.lastMove }, { ...shared, candidateNodes })?.kind, 'TransferLeader');
 });
 
 test('no voter moves without a candidate node, or again after the scheduler chose the same node', () => {
-  assert.equal(sharing({}, { ...shared, ways: {} }), null);
+  assert.equal(sharing({}, { ...shared, candidateNodes: {} }), null);
   const lastMove = { name: 'db-1', podUID: 'before', nodes: ['c'], at: new Date(startMs - 3_600_000).toISOString() };
   assert.equal(sharing({ lastMove }), null);
   const another = { 'db-0': [], 'db-1': ['c', 'd'] };
-  assert.equal(sharing({ lastMove }, { ...shared, ways: another })?.kind, 'Record');
+  assert.equal(sharing({ lastMove }, { ...shared, candidateNodes: another })?.kind, 'Record');
   const old = { ...lastMove, at: new Date(startMs - 90_000_000).toISOString() };
   assert.equal(sharing({ lastMove: old })?.kind, 'Record');
 });
@@ -57,7 +57,7 @@ test('no voter moves right after pods became ready, or if the user restarts pods
 test('a recorded move is not performed once no other node can run the voter', () => {
   const lastMove = { name: 'db-1', podUID: 'pod-1', nodes: ['c'], at: new Date(0).toISOString() };
   assert.equal(sharing({ lastMove })?.kind, 'EvictPod');
-  assert.equal(sharing({ lastMove }, { ...shared, ways: { 'db-0': [], 'db-1': [] } }), null);
+  assert.equal(sharing({ lastMove }, { ...shared, candidateNodes: { 'db-0': [], 'db-1': [] } }), null);
 });
 
 test('a volume retained after a scale-down does not prevent a move', () => {

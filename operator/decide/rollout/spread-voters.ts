@@ -26,7 +26,7 @@ export const spreadVoters: Rule<ConfiguredView> = (view) => {
   if (view.sets.Voters === null) return skip;
   const { lastMove } = view.status;
   const moving = lastMove === undefined ? null : instanceNamed(view, lastMove.name);
-  const canMove = moving !== null && (criticalNode.ways[moving.name] ?? []).length > 0;
+  const canMove = moving !== null && (criticalNode.candidateNodes[moving.name] ?? []).length > 0;
   if (canMove && moving.pod?.uid === lastMove?.podUID && criticalNode.voters.includes(moving.name)) {
     return restart(view, moving, `losing node ${criticalNode.name} would lose quorum`);
   }
@@ -35,7 +35,7 @@ export const spreadVoters: Rule<ConfiguredView> = (view) => {
 
 function begin(
   view: ClusterView,
-  { name: node, voters, ways }: NonNullable<ClusterView['observed']['criticalNode']>,
+  { name: node, voters, candidateNodes }: NonNullable<ClusterView['observed']['criticalNode']>,
 ): Outcome {
   const { lastMove } = view.status;
   const isRecent = lastMove !== undefined && view.nowMs - Date.parse(lastMove.at) < DAY_MS;
@@ -44,15 +44,15 @@ function begin(
     .map((name) => instanceNamed(view, name))
     .filter(
       (instance): instance is Instance =>
-        instance !== null && (ways[instance.name] ?? []).some((one) => !tried.includes(one)),
+        instance !== null && (candidateNodes[instance.name] ?? []).some((one) => !tried.includes(one)),
     );
   // Prefer to move a follower, which avoids a leader change.
   const next = movable.find(({ name }) => name !== view.leader?.name) ?? movable[0];
   if (next === undefined || next.pod === null) return skip;
-  const nodes = [...new Set([...tried, ...(ways[next.name] ?? [])])];
+  const nodes = [...new Set([...tried, ...(candidateNodes[next.name] ?? [])])];
   const message =
     `${voters.join(', ')} run on node ${node}, whose loss would lose quorum: moving ${next.name} to ` +
-    `${(ways[next.name] ?? []).join(' or ')} if there is capacity`;
+    `${(candidateNodes[next.name] ?? []).join(' or ')} if there is capacity`;
   const move = { name: next.name, podUID: next.pod.uid, nodes, at: isoTime(view.nowMs) };
   return record({ lastMove: move }, 'Normal', 'Spreading', message, next.name);
 }

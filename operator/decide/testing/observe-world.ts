@@ -89,7 +89,7 @@ function comparisonIn({ rafts }: World, slots: readonly Slot[], id: string | und
   const isNotified = slots.some(
     ({ report }) => report?.kind === 'Answered' && report.status.state === 'Member' && report.status.cluster_id === id,
   );
-  if (raft === undefined || !isNotified) return { kind: 'NotTold' };
+  if (raft === undefined || !isNotified) return { kind: 'Unknown' };
   if (raft.alarms.length === 0) return { kind: 'Equal' };
   const members = raft.members.filter((member) => raft.alarms.includes(member.id)).map(({ name }) => name);
   return { kind: 'Differs', members, isDecided: !raft.alarms.includes(0) };

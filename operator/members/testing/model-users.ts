@@ -1,6 +1,6 @@
 /** In-memory users, roles and quotas that reject the same changes as the members. Writes can be made to fail. */
 import { QuorateError } from '../../../client/errors.ts';
-import type { Permission, PrefixLimit, StoredUsers, UserChange, Users } from '../users.ts';
+import type { Permission, PrefixQuota, StoredUsers, UserChange, Users } from '../users.ts';
 
 type ModelUser = { readonly password: string | null; readonly roles: readonly string[] };
 
@@ -8,7 +8,7 @@ export class ModelUsers implements Users {
   isAuthEnabled = false;
   users = new Map<string, ModelUser>();
   roles = new Map<string, readonly Permission[]>();
-  limits: readonly PrefixLimit[] = [];
+  limits: readonly PrefixQuota[] = [];
   /** Why quotas are rejected; null if they are accepted. */
   limitRefusal: string | null = null;
   readonly #write: (write: () => void) => Promise<void>;
@@ -108,7 +108,7 @@ export class ModelUsers implements Users {
     }
   }
 
-  #limitsBut(prefix: string): readonly PrefixLimit[] {
+  #limitsBut(prefix: string): readonly PrefixQuota[] {
     return this.limits.filter((one) => one.prefix !== prefix);
   }
 

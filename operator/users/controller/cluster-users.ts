@@ -1,7 +1,7 @@
 /** Reads and changes the users of one cluster during one reconciliation. */
 
 import type { Clock } from '../../../platform/runtime/clock.ts';
-import type { Fence } from '../../actions/fence.ts';
+import type { LeaseDeadline } from '../../actions/lease-deadline.ts';
 import { ROOT, type StoredUsers, type UserChange, type Users } from '../../members/users.ts';
 import type { Log } from '../../telemetry/logging.ts';
 import { userPrefix } from '../names.ts';
@@ -11,7 +11,7 @@ import type { VerifiedPasswords } from '../verified-passwords.ts';
 type ClusterUsersParts = {
   readonly users: Users;
   readonly verified: VerifiedPasswords;
-  readonly fence: Fence;
+  readonly deadline: LeaseDeadline;
   readonly clock: Pick<Clock, 'nowMs'>;
   readonly log: Log;
   /** The namespace of the RaftCluster. */
@@ -46,8 +46,8 @@ export class ClusterUsers {
 
   /** @param owner the RaftUser ID, for the log */
   async change(owner: string, change: UserChange): Promise<void> {
-    const { users, verified, fence, clock, log, namespace } = this.#parts;
-    fence.check('change users');
+    const { users, verified, deadline, clock, log, namespace } = this.#parts;
+    deadline.check('change users');
     log.write('info', 'user_step', { namespace, user: owner, kind: change.kind });
     this.#hasChanged = true;
     const isCredential = change.kind === 'AddUser' || change.kind === 'SetPassword';

@@ -9,7 +9,7 @@
  */
 import { QuorateError } from '../../../client/errors.ts';
 import type { Clock } from '../../../platform/runtime/clock.ts';
-import { type Fence, fenceOf } from '../../actions/fence.ts';
+import { type LeaseDeadline, leaseDeadlineOf } from '../../actions/lease-deadline.ts';
 import { wholeSentence } from '../../api/sentence.ts';
 import { stableMessage } from '../../api/stable-message.ts';
 import type { RaftCluster } from '../../api/types.ts';
@@ -42,7 +42,7 @@ import {
 } from '../readiness.ts';
 import { VerifiedPasswords } from '../verified-passwords.ts';
 import { ClusterUsers } from './cluster-users.ts';
-import { untilEdited } from './edit-fence.ts';
+import { untilEdited } from './until-edited.ts';
 import { missingPassword, readPassword, type UserContext, UserReconciler } from './user-reconciler.ts';
 
 export type UserControllerParts = {
@@ -92,13 +92,13 @@ const RESYNC_MS = 600_000;
 /** One reconciliation. It keeps the failure of one RaftUser from blocking others, and tracks when to run again. */
 class Reconciliation {
   readonly key: string;
-  readonly fence: Fence;
+  readonly deadline: LeaseDeadline;
   readonly #log: Log;
   againAfterMs: number = RESYNC_MS;
 
-  constructor(key: string, fence: Fence, log: Log) {
+  constructor(key: string, deadline: LeaseDeadline, log: Log) {
     this.key = key;
-    this.fence = fence;
+    this.deadline = deadline;
     this.#log = log;
   }
 
@@ -111,7 +111,7 @@ class Reconciliation {
    * concurrently, which is not worth reporting.
    */
   async attempt<T>(task: () => Promise<T>): Promise<T | Readiness | 'Stale'> {
-    this.fence.check('reconcile users');
+    this.deadline.check('reconcile users');
     try {
       return await task();
     } catch (error) {
@@ -139,8 +139,8 @@ export class UserController {
   async reconcile(key: string): Promise<Work> {
     const { leadership, clock, log } = this.#parts;
     if (!leadership.isLeader) return {};
-    const fence = untilEdited(fenceOf(leadership, clock), () => this.#specVersions(key), clock);
-    const run = new Reconciliation(key, fence, log);
+    const deadline = untilEdited(leaseDeadlineOf(leadership, clock), () => this.#specVersions(key), clock);
+    const run = new Reconciliation(key, deadline, log);
     try {
       const needsResync = await this.#reconcile(run);
       return needsResync || run.againAfterMs < RESYNC_MS ? { againAfterMs: run.againAfterMs } : {};
@@ -211,7 +211,7 @@ export class UserController {
     { verified }: ClusterMemory,
   ): Promise<UserContext | Readiness> {
     const { caches, clock, log, membersOf } = this.#parts;
-    const { fence } = run;
+    const { deadline } = run;
     const unavailable = (why: string): Readiness => ({
       reason: 'ClusterUnavailable',
       message: wholeSentence(`The operator cannot manage the cluster's users: ${why}`),
@@ -224,8 +224,8 @@ export class UserController {
       const members = await membersOf(cluster);
       const { namespace } = cluster.metadata;
       const users = members.users(voters);
-      const clusterUsers = await ClusterUsers.read({ users, verified, fence, clock, log, namespace });
-      return { ...this.#parts, secrets: caches.secrets, fence, cluster, members, clusterUsers };
+      const clusterUsers = await ClusterUsers.read({ users, verified, deadline, clock, log, namespace });
+      return { ...this.#parts, secrets: caches.secrets, deadline, cluster, members, clusterUsers };
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
       run.repeatWithin(FAILED_MS);
@@ -335,7 +335,7 @@ export class UserController {
     const status = statusPatch(user, readiness, isOnStandby, clock.wallMs());
     if (status === null) return;
     const { namespace, name, uid, resourceVersion } = user;
-    const options = { subresource: 'status', uid, resourceVersion, ...run.fence.options } as const;
+    const options = { subresource: 'status', uid, resourceVersion, ...run.deadline.options } as const;
     await run.attempt(() => api.patch(raftUserKind, { namespace, name }, { status }, options));
   }
 }

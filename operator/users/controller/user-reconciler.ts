@@ -6,7 +6,7 @@
 import { QuorateError } from '../../../client/errors.ts';
 import { isReleaseTooOld, OLDEST_PEER_RELEASE } from '../../../node/formats/peer-releases.ts';
 import type { Clock } from '../../../platform/runtime/clock.ts';
-import type { Fence } from '../../actions/fence.ts';
+import type { LeaseDeadline } from '../../actions/lease-deadline.ts';
 import { isOurs } from '../../actions/ownership-proof.ts';
 import { caSecret, labels, operatorName, userSecret } from '../../api/names.ts';
 import { wholeSentence } from '../../api/sentence.ts';
@@ -21,7 +21,6 @@ import type { Members } from '../../members/types.ts';
 import { raftUserKind } from '../../observe/user-kind.ts';
 import { metadataPatch } from '../../resources/user-metadata.ts';
 import type { Log } from '../../telemetry/logging.ts';
-import { limitChanges, limitProblem, limitsOf } from '../limits.ts';
 import type { PreviousLogin } from '../logins.ts';
 import { firstLogin } from '../names.ts';
 import {
@@ -33,6 +32,7 @@ import {
   type UserState,
   type UserStep,
 } from '../next-steps.ts';
+import { limitProblem, quotaChanges, quotasOf } from '../quotas.ts';
 import { allowedPermissions, type RaftUser, readUser } from '../raft-user.ts';
 import { authenticationBlocker, deniedPermission, provisioned, type Readiness } from '../readiness.ts';
 import { type Connection, hasCredentialsOf, type SecretTexts, type UserSecret } from '../secret-data.ts';
@@ -48,7 +48,7 @@ export type UserContext = {
   readonly log: Log;
   readonly events: EventRecorder;
   readonly newPassword: () => string;
-  readonly fence: Fence;
+  readonly deadline: LeaseDeadline;
   readonly cluster: RaftCluster;
   readonly members: Members;
   readonly clusterUsers: ClusterUsers;
@@ -220,9 +220,9 @@ export class UserReconciler {
   async #setLimits(): Promise<Readiness | null> {
     const { cluster, clusterUsers } = this.#context;
     const { id } = this.#user;
-    const wanted = limitsOf(allowedPermissions(cluster, this.#user));
+    const wanted = quotasOf(allowedPermissions(cluster, this.#user));
     try {
-      for (const change of limitChanges(id, wanted, clusterUsers.stored)) await clusterUsers.change(id, change);
+      for (const change of quotaChanges(id, wanted, clusterUsers.stored)) await clusterUsers.change(id, change);
     } catch (error) {
       if (!(error instanceof QuorateError) || error.code !== 'invalid_request') throw error;
       const message = wholeSentence(`The cluster rejected the limits: ${stableMessage(error)}`);
@@ -244,30 +244,30 @@ export class UserReconciler {
   }
 
   async #recordLogins(logins: readonly string[], previous: PreviousLogin | null): Promise<void> {
-    const { api, fence } = this.#context;
+    const { api, deadline } = this.#context;
     const { namespace, name, uid, resourceVersion } = this.#user;
     const previousLogin = previous && { name: previous.name, expiresAt: previous.expiresAt ?? null };
     const status = { logins, previousLogin, awaitsSwitchover: null };
-    const options = { subresource: 'status', uid, resourceVersion, ...fence.options } as const;
+    const options = { subresource: 'status', uid, resourceVersion, ...deadline.options } as const;
     const written = await api.patch(raftUserKind, { namespace, name }, { status }, options);
     this.#user = { ...this.#user, resourceVersion: written.metadata.resourceVersion, status: written.status ?? {} };
   }
 
   async #writeSecret(texts: SecretTexts): Promise<void> {
-    const { api, log, events, fence, cluster } = this.#context;
+    const { api, log, events, deadline, cluster } = this.#context;
     const { id, namespace, name, uid } = this.#user;
     log.write('info', 'user_step', { namespace: cluster.metadata.namespace, user: id, kind: 'WriteSecret' });
     const wanted = userSecretMeta(cluster, this.#user);
     const data = encodeSecretData(texts);
     if (this.#secret === null) {
       const secret = { apiVersion: 'v1', kind: 'Secret', metadata: wanted, type: 'Opaque', data };
-      this.#secret = await api.create(secretKind, secret, fence.options);
+      this.#secret = await api.create(secretKind, secret, deadline.options);
     } else {
       const present = this.#secret.metadata;
       const ownerReferences = [...(present.ownerReferences ?? []), ...wanted.ownerReferences!];
       const adoption = controllerOf(present) === undefined ? { ownerReferences } : {};
       const patch = { metadata: { ...metadataPatch(present, wanted), ...adoption }, data };
-      const options = { uid: present.uid, resourceVersion: present.resourceVersion, ...fence.options };
+      const options = { uid: present.uid, resourceVersion: present.resourceVersion, ...deadline.options };
       this.#secret = await api.patch(secretKind, { namespace, name: wanted.name }, patch, options);
     }
     events.record(

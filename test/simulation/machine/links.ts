@@ -23,11 +23,11 @@ export function longestDelayMs({ mostDelayMs }: LinkSettings): number {
 /**
  * A fault of the two connections in one direction. New connections open normally, and have the same fault.
  *
- * - `Narrow`: the stream has little bandwidth, so the copies on its express connection overtake it.
- * - `ExpressStalled`: the stream is narrow, and its express connection delivers nothing.
- * - `StreamStalled`: only the express connection works, as with a wrong MTU.
+ * - `Narrow`: the stream has little bandwidth, so the copies on its urgent connection overtake it.
+ * - `UrgentStalled`: the stream is narrow, and its urgent connection delivers nothing.
+ * - `StreamStalled`: only the urgent connection works, as with a wrong MTU.
  */
-export const CONGESTIONS = ['Narrow', 'ExpressStalled', 'StreamStalled'] as const;
+export const CONGESTIONS = ['Narrow', 'UrgentStalled', 'StreamStalled'] as const;
 export type Congestion = (typeof CONGESTIONS)[number];
 
 export class Links {

@@ -13,7 +13,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'resumes without verifying the history of a restored source',
-    file: 'standby/follow.ts',
+    file: 'standby/replicate.ts',
     find: 'await verifyHistory(session, verdict);',
     replace: 'await connection.range({ from: Buffer.from([0]), to: null, limit: 1, keysOnly: true, revision });',
     finds: /never had these keys|lacks keys/,
@@ -22,7 +22,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'reports a resumed copy as in sync without comparing it',
-    file: 'standby/follow.ts',
+    file: 'standby/replicate.ts',
     find: 'await verifyHistory(session, verdict);',
     replace:
       "await (state === 'Copying' ? connection.range({ from: Buffer.from([0]), to: null, limit: 1, keysOnly: true, revision }) : verifyHistory(session, verdict));",
@@ -77,7 +77,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'fails back because the revisions are equal',
-    file: 'standby/follow.ts',
+    file: 'standby/replicate.ts',
     find: 'await verifyFailback(session, fenced)',
     replace: 'false',
     finds: /erases acknowledged writes/,
@@ -149,7 +149,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'leaves the source unmarked after a crash at the promotion',
-    file: 'standby/follow.ts',
+    file: 'standby/replicate.ts',
     find: 'promotion === undefined ||',
     replace: 'true ||',
     finds: /still serves its keys as current/,

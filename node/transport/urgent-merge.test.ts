@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../../test/fast-check.ts';
-import { ExpressMerge } from './express-merge.ts';
+import { UrgentMerge } from './urgent-merge.ts';
 
 test('a copy overtakes its original, but only once the stream has made progress', () => {
   const delivered: string[] = [];
-  const merge = new ExpressMerge<string>((frame) => delivered.push(frame));
+  const merge = new UrgentMerge<string>((frame) => delivered.push(frame));
   merge.receiveCopy(1, 'copy');
   assert.equal(delivered.length, 0);
   merge.releaseCopies();
@@ -18,7 +18,7 @@ test('each frame is delivered exactly once, however its copy is delayed or lost'
   fc.assert(
     fc.property(steps, (drawn) => {
       const delivered: number[] = [];
-      const merge = new ExpressMerge<number>((frame) => delivered.push(frame));
+      const merge = new UrgentMerge<number>((frame) => delivered.push(frame));
       let [original, copy] = [0, 0];
       for (const step of drawn) {
         if (step === 'Original') merge.receiveOriginal(++original, original);

@@ -1,4 +1,4 @@
-/** Tests the express connection with real sockets. */
+/** Tests the urgent connection with real sockets. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
@@ -27,7 +27,7 @@ async function congest(t: TestContext) {
   one.network.send(2, call(1, 'x'.repeat(BULK_BYTES)));
   await until('several chunks in the relay', () => relay.chunkCount > chunkCount + 5);
   relay.uploadBytesPerMs = Number.POSITIVE_INFINITY;
-  assert.equal(relay.connectionCount, 1, 'only an urgent frame on a congested stream opens an express connection');
+  assert.equal(relay.connectionCount, 1, 'only an urgent frame on a congested stream opens an urgent connection');
   const receivedBytes = (): number => two.network.peers()[0]!.bytesReceived;
   /** Resolves when the call's copy has reached the peer's process. */
   const sendUrgent = async (id: number): Promise<void> => {
@@ -54,7 +54,7 @@ test('an urgent call overtakes data that has left the process, unless the stream
   assert.deepEqual(await drain(), [0, 3, 1, 2, 9]);
 });
 
-test('a dead stream times out beside a working express connection, and the next stream gets a new one', async (t) => {
+test('a dead stream times out beside a working urgent connection, and the next stream gets a new one', async (t) => {
   const { one, two, relay, clock, sendUrgent } = await congest(t);
   await spinUntil(
     () => one.disconnected.length > 0,

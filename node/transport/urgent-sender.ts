@@ -1,5 +1,5 @@
 /**
- * The express connection of one outgoing stream. Nothing can overtake the data in a kernel's buffer, so urgent frames
+ * The urgent connection of one outgoing stream. Nothing can overtake the data in a kernel's buffer, so urgent frames
  * are also sent on a second connection while the stream is congested. It carries only copies, so its failure loses
  * nothing and needs no event. It opens on first use, and ends with its stream.
  */
@@ -17,7 +17,7 @@ type State =
 /** Limits the copies that wait for the handshake. */
 const MAX_WAITING_COPIES = 1024;
 
-export class ExpressSender {
+export class UrgentSender {
   readonly #dial: (handler: DialHandler) => DialAttempt;
   readonly #traffic: Traffic;
   #state: State = { kind: 'Idle' };

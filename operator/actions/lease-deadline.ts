@@ -4,7 +4,7 @@ import type { Clock } from '../../platform/runtime/clock.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Leadership } from '../kube/types.ts';
 
-export type Fence = {
+export type LeaseDeadline = {
   /** Options to spread into every Kubernetes API write. */
   readonly options: { readonly notAfterMs: number };
   /**
@@ -19,7 +19,7 @@ export type Fence = {
  * Reads the Lease's validity at each write, so that a slow reconciliation completes while the Lease is being renewed. A
  * decision from before a lost Lease is never written, because a lost `Leadership` is never regained.
  */
-export function fenceOf(leadership: Leadership, clock: Pick<Clock, 'nowMs'>): Fence {
+export function leaseDeadlineOf(leadership: Leadership, clock: Pick<Clock, 'nowMs'>): LeaseDeadline {
   return {
     get options() {
       return { notAfterMs: leadership.validUntilMs };

@@ -6,7 +6,7 @@ import test from 'node:test';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
 import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { testAdmission } from '../admission/testing/test-admission.ts';
-import { followMemoryLimit } from './follow-memory-limit.ts';
+import { trackMemoryLimit } from './track-memory-limit.ts';
 
 test('the budget follows a resized container, and each limit is logged once with its origin', (t) => {
   const root = createTestDirectory(t);
@@ -18,7 +18,7 @@ test('the budget follows a resized container, and each limit is logged once with
   const logged: unknown[] = [];
   const log = (_level: string, event: string, fields: Record<string, unknown> = {}): void =>
     void logged.push([event, fields['limit_bytes'], fields['origin']]);
-  followMemoryLimit({ memoryLimitBytes: null, clientTls: null }, admission, log, root);
+  trackMemoryLimit({ memoryLimitBytes: null, clientTls: null }, admission, log, root);
   assert.equal(admission.memory.limitBytes, 128 << 20);
   writeFileSync(origin, `${512 << 20}\n`);
   clock.advance(5000);
@@ -37,12 +37,12 @@ test('a member without free file descriptors keeps running, and keeps its limit'
     import { closeSync, openSync, writeFileSync } from 'node:fs';
     import { ManualClock } from '../../test/harness/manual-clock.ts';
     import { testAdmission } from '../admission/testing/test-admission.ts';
-    import { followMemoryLimit } from './follow-memory-limit.ts';
+    import { trackMemoryLimit } from './track-memory-limit.ts';
     const root = process.argv[1];
     const clock = new ManualClock();
     const limits = [];
     const log = (level, event, fields) => limits.push(fields.limit_bytes);
-    followMemoryLimit({ memoryLimitBytes: null, clientTls: null }, testAdmission({}, clock), log, root);
+    trackMemoryLimit({ memoryLimitBytes: null, clientTls: null }, testAdmission({}, clock), log, root);
     const files = [];
     try {
       for (;;) files.push(openSync('/dev/null'));

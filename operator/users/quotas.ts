@@ -8,10 +8,10 @@
  */
 import { quantityValue } from '../api/quantity.ts';
 import type { UserPermission } from '../api/user.ts';
-import type { PrefixLimit, StoredUsers, UserChange } from '../members/users.ts';
+import type { PrefixQuota, StoredUsers, UserChange } from '../members/users.ts';
 import { limitMarkerOf, limitMarkerPrefix } from './names.ts';
 
-export function limitsOf(permissions: readonly UserPermission[]): readonly PrefixLimit[] {
+export function quotasOf(permissions: readonly UserPermission[]): readonly PrefixQuota[] {
   return permissions.flatMap(({ prefix, limits }) => {
     if (prefix === undefined || limits === undefined) return [];
     const { keys = null, size, writesPerSecond = null } = limits;
@@ -21,17 +21,17 @@ export function limitsOf(permissions: readonly UserPermission[]): readonly Prefi
 }
 
 /** Why some of the quotas cannot be set, or null. Overlapping quotas conflict, because a key can have only one. */
-export function limitProblem(id: string, wanted: readonly PrefixLimit[], stored: StoredUsers): string | null {
+export function limitProblem(id: string, wanted: readonly PrefixQuota[], stored: StoredUsers): string | null {
   if (wanted.length === 0) return null;
-  const foreign = foreignLimits(id, stored).find((limit) => wanted.some((one) => overlap(one, limit)));
+  const foreign = foreignQuotas(id, stored).find((limit) => wanted.some((one) => overlap(one, limit)));
   if (foreign === undefined) return null;
   return `The prefix ${foreign.prefix} has a quota that this RaftUser did not set. Remove it with quorate limit remove, or remove the limits from spec.permissions.`;
 }
 
 /** The changes that give the RaftUser exactly these quotas, except those that overlap a quota that it does not own. */
-export function limitChanges(id: string, wanted: readonly PrefixLimit[], stored: StoredUsers): readonly UserChange[] {
+export function quotaChanges(id: string, wanted: readonly PrefixQuota[], stored: StoredUsers): readonly UserChange[] {
   const { limits, roles } = stored;
-  const foreign = foreignLimits(id, stored);
+  const foreign = foreignQuotas(id, stored);
   const own = limits.filter((limit) => !foreign.includes(limit));
   const present = new Set(own.map((limit) => limitMarkerOf(id, limit)));
   const wantedMarkers = new Set(wanted.map((limit) => limitMarkerOf(id, limit)));
@@ -53,10 +53,10 @@ export function limitChanges(id: string, wanted: readonly PrefixLimit[], stored:
   ];
 }
 
-function foreignLimits(id: string, { limits, roles }: StoredUsers): readonly PrefixLimit[] {
+function foreignQuotas(id: string, { limits, roles }: StoredUsers): readonly PrefixQuota[] {
   return limits.filter((limit) => !roles.has(limitMarkerOf(id, limit)));
 }
 
-function overlap({ prefix: a }: PrefixLimit, { prefix: b }: PrefixLimit): boolean {
+function overlap({ prefix: a }: PrefixQuota, { prefix: b }: PrefixQuota): boolean {
   return a.startsWith(b) || b.startsWith(a);
 }

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeError } from '../../operator/kube/errors.ts';
 import { compareTimes, type LogLine } from './log-line.ts';
 
-export type FollowedPod = {
+export type TailedPod = {
   readonly name: string;
   /** An ID of the container instance. It changes on each restart, while the pod name stays the same. */
   readonly run: string;
@@ -14,17 +14,17 @@ export type FollowedPod = {
   readonly isRunning: boolean;
 };
 
-export type Followed = {
+export type Tailed = {
   /** Lists the current pods. */
-  readonly pods: () => Promise<readonly FollowedPod[]>;
+  readonly pods: () => Promise<readonly TailedPod[]>;
   /**
    * Reads a pod's log until its container exits or the API server loses the connection to its node.
    * @param since the time of the last line read from this pod, or null if there is none
    */
-  readonly read: (pod: FollowedPod, since: string | null) => AsyncIterable<LogLine>;
+  readonly read: (pod: TailedPod, since: string | null) => AsyncIterable<LogLine>;
   readonly show: (lines: readonly LogLine[]) => void;
   /** Called once when a log cannot be read, with the reason. */
-  readonly refused: (pod: FollowedPod, error: KubeError) => void;
+  readonly refused: (pod: TailedPod, error: KubeError) => void;
   /** Called when the pods cannot be listed, once per outage. */
   readonly lost: (error: KubeError) => void;
   /** The interval for listing the pods again. */
@@ -34,15 +34,15 @@ export type Followed = {
 const MOMENT_MS = 250;
 const LOOK_FOR_PODS_MS = 3_000;
 
-export async function follow(
-  { pods, read, show, refused, lost, resyncMs = LOOK_FOR_PODS_MS }: Followed,
+export async function tailPods(
+  { pods, read, show, refused, lost, resyncMs = LOOK_FOR_PODS_MS }: Tailed,
   signal: AbortSignal,
 ): Promise<void> {
   const followed = new Set<string>();
   const ended = new Set<string>();
   const lastTimes = new Map<string, string>();
   let waiting: LogLine[] = [];
-  const followOne = async (pod: FollowedPod): Promise<void> => {
+  const followOne = async (pod: TailedPod): Promise<void> => {
     const since = lastTimes.get(pod.name) ?? null;
     for await (const line of read(pod, since)) {
       // Skip lines that were already read. The API server rounds `since` down to a whole second, so it sends some lines
@@ -54,7 +54,7 @@ export async function follow(
     ended.add(pod.run);
   };
   let isLost = false;
-  const look = async (): Promise<readonly FollowedPod[]> => {
+  const look = async (): Promise<readonly TailedPod[]> => {
     try {
       const found = await pods();
       isLost = false;

@@ -37,7 +37,7 @@ import { SyncRecorder } from './sync-recorder.ts';
 import { verifyHistory } from './verify-history.ts';
 import { Warnings } from './warnings.ts';
 
-export type FollowOptions = {
+export type ReplicationOptions = {
   readonly source: Source;
   readonly standby: Standby;
   /** `SwitchFrozen` switches over without fencing the source, whose writers the user has stopped. */
@@ -52,7 +52,7 @@ export type FollowOptions = {
   readonly signal: AbortSignal;
 };
 
-export type FollowResult = {
+export type ReplicationResult = {
   readonly revision: number;
   /** Null if an earlier, interrupted command had promoted the standby. */
   readonly pauseMs: number | null;
@@ -73,12 +73,12 @@ const MAX_REPORTED_CHARACTERS = 500;
  *
  * @throws FollowError and other permanent errors
  */
-export function follow(options: FollowOptions): Promise<FollowResult | null> {
+export function replicate(options: ReplicationOptions): Promise<ReplicationResult | null> {
   return new Follower(options).run();
 }
 
 class Follower {
-  readonly #options: FollowOptions;
+  readonly #options: ReplicationOptions;
   readonly #context: SessionContext;
   /** The epoch (session number) that this process last requested. Null before its first session. */
   #epoch: number | null = null;
@@ -92,12 +92,12 @@ class Follower {
    */
   #unverified: ConsentRequired | null = null;
 
-  constructor(options: FollowOptions) {
+  constructor(options: ReplicationOptions) {
     this.#options = options;
     this.#context = { ...options, tuning: options.tuning ?? TUNING, warnings: new Warnings(options.onWarning) };
   }
 
-  async run(): Promise<FollowResult | null> {
+  async run(): Promise<ReplicationResult | null> {
     const { clock, signal, connectTimeoutMs, mode, onMessage } = this.#options;
     const deadlineMs = clock.nowMs() + connectTimeoutMs;
     while (!signal.aborted) {
@@ -124,7 +124,7 @@ class Follower {
     return null;
   }
 
-  async #attempt(): Promise<FollowResult> {
+  async #attempt(): Promise<ReplicationResult> {
     const before = await this.#waitForTurn();
     const connection = await this.#options.source.connect();
     this.#hasConnected = true;
@@ -188,7 +188,7 @@ class Follower {
     connection: SourceConnection,
     own: ApiFollowed,
     revision: number,
-  ): Promise<FollowResult | null> {
+  ): Promise<ReplicationResult | null> {
     const { source, standby, signal, onMessage } = this.#options;
     const { promotion } = replicationOf(own);
     if (promotion === undefined || !(await connection.isQuorate()) || !(await lacksMark(connection))) return null;
@@ -362,7 +362,7 @@ async function lacksMark(connection: SourceConnection): Promise<boolean> {
 }
 
 /** Returns null to give up. A switchover does not wait for an administrator, because one is watching it. */
-function chooseRetryDelayMs(error: unknown, mode: FollowOptions['mode']): number | null {
+function chooseRetryDelayMs(error: unknown, mode: ReplicationOptions['mode']): number | null {
   if (isTransient(error) || isSessionOver(error)) return RETRY_MS;
   // Each new session has a higher attempt number, so the source eventually accepts the fence.
   if (error instanceof FenceOutdated) return RETRY_MS;

@@ -13,7 +13,7 @@ import { processMemory } from './process-memory.ts';
 import { processResources } from './process-resources.ts';
 
 /** @param root as in `memoryLimit` */
-export function followMemoryLimit(
+export function trackMemoryLimit(
   config: Pick<Config, 'memoryLimitBytes' | 'clientTls'>,
   admission: Admission,
   log: Log,

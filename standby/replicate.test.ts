@@ -20,9 +20,9 @@ import { until } from '../test/harness/until.ts';
 import { allowRecopy } from './allow-recopy.ts';
 import { SourceIncomplete } from './error.ts';
 import { isFailbackApproved } from './failback-approval.ts';
-import { type FollowOptions, follow } from './follow.ts';
 import { GrpcConnection } from './grpc-connection.ts';
 import { grpcSource } from './grpc-source.ts';
+import { type ReplicationOptions, replicate } from './replicate.ts';
 import { TUNING } from './session.ts';
 import { skippingClock } from './testing/skipping-clock.ts';
 
@@ -54,8 +54,8 @@ async function setUp(t: TestContext) {
   });
   const warnings: string[] = [];
   const messages: string[] = [];
-  const run = (more: Partial<FollowOptions> = {}) =>
-    follow({
+  const run = (more: Partial<ReplicationOptions> = {}) =>
+    replicate({
       source,
       standby: ours,
       mode: 'Switch',
@@ -189,7 +189,7 @@ test('a follower waits beyond the connection timeout for a source that is still 
     if (++attempts === 3) stop.abort();
     return Promise.reject(new SourceIncomplete());
   };
-  const source = { connect } as unknown as FollowOptions['source'];
+  const source = { connect } as unknown as ReplicationOptions['source'];
   const clock = skippingClock();
   assert.equal(await run({ source, clock, connectTimeoutMs: 0, signal: stop.signal }), null);
 });
@@ -217,7 +217,7 @@ for (const [cause, error] of [
   test(`following outlasts ${cause}, but a switchover does not wait for it`, async (t) => {
     const { run } = await setUp(t);
     const stop = new AbortController();
-    const source = { connect: () => Promise.reject(error) } as unknown as FollowOptions['source'];
+    const source = { connect: () => Promise.reject(error) } as unknown as ReplicationOptions['source'];
     const skip = t.mock.fn((_ms: number) => stop.abort());
     assert.equal(await run({ source, mode: 'Follow', clock: skippingClock(skip), signal: stop.signal }), null);
     assert.equal(skip.mock.calls[0]!.arguments[0], 30_000);

@@ -1,16 +1,16 @@
 /**
- * Merges the copies from an express connection (express-sender.ts) into one incoming stream. Each numbered frame is
+ * Merges the copies from an urgent connection (urgent-sender.ts) into one incoming stream. Each numbered frame is
  * delivered once, from the connection that is faster.
  *
  * A copy waits until the stream receives more bytes. A working stream always does, because it still carries the
- * original. A dead stream therefore silences the express connection too, whose heartbeats would otherwise keep a leader
+ * original. A dead stream therefore silences the urgent connection too, whose heartbeats would otherwise keep a leader
  * that cannot replicate.
  */
 
 /** Limits the copies that wait for a stalled stream. Dropping one loses nothing. */
 const MAX_HELD_COPIES = 4096;
 
-export class ExpressMerge<Frame> {
+export class UrgentMerge<Frame> {
   readonly #deliver: (frame: Frame) => void;
   readonly #held = new Map<number, Frame>();
   /** The delivered copies whose originals have not arrived. */

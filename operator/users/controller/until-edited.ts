@@ -3,7 +3,7 @@
  * members, so it could otherwise delay a revocation, or hold a worker for a deleted RaftCluster, without a limit.
  */
 import type { Clock } from '../../../platform/runtime/clock.ts';
-import type { Fence } from '../../actions/fence.ts';
+import type { LeaseDeadline } from '../../actions/lease-deadline.ts';
 import { KubeError } from '../../kube/errors.ts';
 
 /** Counted from the first check, so that a reconciliation makes progress despite slow reads and frequent edits. */
@@ -11,18 +11,18 @@ const COMPARE_INTERVAL_MS = 10_000;
 
 /** @param readSpecVersions returns one string for each spec, which changes with it. New specs end nothing. */
 export function untilEdited(
-  fence: Fence,
+  deadline: LeaseDeadline,
   readSpecVersions: () => ReadonlySet<string>,
   clock: Pick<Clock, 'nowMs'>,
-): Fence {
+): LeaseDeadline {
   const initial = [...readSpecVersions()];
   let comparedAtMs: number | undefined;
   return {
     get options() {
-      return fence.options;
+      return deadline.options;
     },
     check: (what) => {
-      fence.check(what);
+      deadline.check(what);
       comparedAtMs ??= clock.nowMs();
       if (clock.nowMs() - comparedAtMs < COMPARE_INTERVAL_MS) return;
       const current = readSpecVersions();

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ModelUsers } from '../members/testing/model-users.ts';
-import type { PrefixLimit } from '../members/users.ts';
-import { limitChanges, limitProblem, limitsOf } from './limits.ts';
+import type { PrefixQuota } from '../members/users.ts';
+import { limitProblem, quotaChanges, quotasOf } from './quotas.ts';
 
 const NAME = 'orders';
-const limit = (prefix: string, keys: number): PrefixLimit => ({ prefix, keys, bytes: null, writesPerSecond: null });
-const specs: readonly (readonly PrefixLimit[])[] = [
+const limit = (prefix: string, keys: number): PrefixQuota => ({ prefix, keys, bytes: null, writesPerSecond: null });
+const specs: readonly (readonly PrefixQuota[])[] = [
   [],
   [limit('a/', 1)],
   [limit('a/', 2)],
@@ -16,8 +16,8 @@ const specs: readonly (readonly PrefixLimit[])[] = [
 ];
 
 /** Applies the planned changes, and crashes before the one at this index. */
-function reconcile(members: ModelUsers, wanted: readonly PrefixLimit[], crashAt = Number.POSITIVE_INFINITY): void {
-  for (const change of limitChanges(NAME, wanted, members.stored('')).slice(0, crashAt)) members.apply(change);
+function reconcile(members: ModelUsers, wanted: readonly PrefixQuota[], crashAt = Number.POSITIVE_INFINITY): void {
+  for (const change of quotaChanges(NAME, wanted, members.stored('')).slice(0, crashAt)) members.apply(change);
 }
 
 test('after a crash between any two steps, the next reconciliation sets exactly the requested quotas', () => {
@@ -30,7 +30,7 @@ test('after a crash between any two steps, the next reconciliation sets exactly 
           reconcile(members, between, crashAt);
           reconcile(members, after);
           assert.deepEqual(new Set(members.limits), new Set(after));
-          assert.deepEqual(limitChanges(NAME, after, members.stored('')), []);
+          assert.deepEqual(quotaChanges(NAME, after, members.stored('')), []);
           assert.equal(limitProblem(NAME, after, members.stored('')), null);
           reconcile(members, []);
           assert.deepEqual([members.limits, members.roles.size], [[], 0]);
@@ -58,7 +58,7 @@ test('a manually set quota is kept, even if it replaced a quota of the RaftUser'
 test('quotas come from the permissions that have limits, with sizes in bytes', () => {
   const limits = { keys: 5, size: '1.5Ki', writesPerSecond: 7 };
   assert.deepEqual(
-    limitsOf([
+    quotasOf([
       { prefix: 'a/', access: 'ReadWrite', limits },
       { prefix: 'b/', access: 'Read' },
       { key: 'c', access: 'Read' },

@@ -7,7 +7,7 @@ type Waiter = {
   readonly cancel: () => void;
 };
 
-export class Conditions {
+export class Waiters {
   readonly #clock: Clock;
   #waiters: Waiter[] = [];
 

@@ -148,7 +148,7 @@ test('a new cluster bootstraps once all initial members are running, including w
       slots: [],
       configuration: null,
       configurationError: 'no member of the cluster responds',
-      comparison: { kind: 'NotTold' },
+      comparison: { kind: 'Unknown' },
       pdb: null,
     });
     const steps = reported(forecast(created, hashes));

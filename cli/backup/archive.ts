@@ -6,17 +6,17 @@ import { interruption } from '../interruption.ts';
 import { printMessage } from '../terminal/output.ts';
 import type { BackupOptions } from './options.ts';
 import { prepareBackup } from './prepare-backup.ts';
-import { FollowReadiness, serveReadiness } from './readiness.ts';
+import { ArchiverReadiness, serveReadiness } from './readiness.ts';
 import { noRetries } from './retry-policies.ts';
 
-export type FollowOptions = BackupOptions & { healthPort?: number };
+export type ArchiveOptions = BackupOptions & { healthPort?: number };
 
-export async function follow(options: FollowOptions): Promise<void> {
+export async function archive(options: ArchiveOptions): Promise<void> {
   installDnsFallback();
   const { client, keys, take } = await prepareBackup(options);
   const destination = await openDestination(options.to, { ...options, retryPolicy: noRetries });
   const signal = interruption();
-  const readiness = new FollowReadiness();
+  const readiness = new ArchiverReadiness();
   const { healthPort } = options;
   const health =
     healthPort === undefined ? null : await serveReadiness(healthPort, () => readiness.at(performance.now()));
