@@ -141,13 +141,14 @@ for (const [what, elapsedMs, expected] of [
   ['replaces its lease after half of the TTL', 31_000, [GET, GRANT, PUT, GET, REVOKE, GRANT, PUT]],
 ] as const) {
   test(`update ${what}`, async (t) => {
-    let nowMs = 0;
-    t.mock.method(performance, 'now', () => nowMs);
+    let passedMs = 0;
     const { client, requests } = await start(t, async (request, send) => {
-      if (request !== PUT || nowMs > 0) return send();
-      nowMs = elapsedMs;
+      if (request !== PUT || passedMs > 0) return send();
+      passedMs = elapsedMs;
       return refusal(412, 'precondition_failed');
     });
+    const startMs = performance.now();
+    t.mock.method(performance, 'now', () => startMs + passedMs);
     await writes.update(client, {});
     assert.deepEqual(requests, expected);
   });

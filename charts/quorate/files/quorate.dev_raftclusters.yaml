@@ -376,7 +376,7 @@ spec:
                       minimum: 0
                       maximum: 5256000
                     autoCompactionRetentionRevisions:
-                      description: Number of revisions that auto-compaction retains, like etcd's revision mode. It overrides autoCompactionRetentionMinutes, except in images before 0.3.0.
+                      description: Number of revisions that auto-compaction retains, like etcd's revision mode. It overrides autoCompactionRetentionMinutes.
                       type: integer
                       format: int32
                       minimum: 1

@@ -53,9 +53,10 @@ async function start(t: TestContext, hasEtcdFlags: boolean) {
   t.after(() => etcdProbes.close(0));
   const probesUrl = hasEtcdFlags ? `http://127.0.0.1:${etcdProbes.address.port}` : url;
 
-  const requireLeader = async (path: string, body: object): Promise<string | null> => {
-    const response = await post(path, body, { 'grpc-metadata-hasleader': 'true' });
-    return ((await response.json()) as { message?: string }).message ?? null;
+  const requireLeader = async (path: string, request: object): Promise<string | null> => {
+    const response = await post(path, request, { 'grpc-metadata-hasleader': 'true' });
+    const body = (await response.json()) as { message?: string; error?: { message?: string } };
+    return body.message ?? body.error?.message ?? null;
   };
   const paths = ['/health', '/health?serializable=true', '/health?exclude=CORRUPT&exclude=NOSPACE'];
   const consumers: Record<string, Consumer> = {
