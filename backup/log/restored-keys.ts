@@ -1,24 +1,13 @@
 /** Reads a range of keys from a restored state, without writing a snapshot file. */
 import { keysWithPrefix, rangeAfter } from '../../node/store/key-range.ts';
+import { rangeOf } from '../../node/store/reads/range-of.ts';
 import { Store } from '../../node/store/store.ts';
-import type { Keys, Range } from '../../node/store/types.ts';
+import type { Keys } from '../../node/store/types.ts';
 import { type Restored, readRestoredState, type StateOptions } from './restore.ts';
 
 export type RestoredKey = { readonly keyBytes: Buffer; readonly valueBytes: Buffer; readonly lease: string | null };
 
-const PAGE: Omit<Range, keyof Keys> = {
-  kind: 'Range',
-  revision: 0,
-  limit: 1000,
-  maxBytes: 4 << 20,
-  sort: null,
-  keysOnly: false,
-  countOnly: false,
-  minModRevision: 0,
-  maxModRevision: null,
-  minCreateRevision: 0,
-  maxCreateRevision: null,
-};
+const PAGE = { limit: 1000, maxBytes: 4 << 20 } as const;
 
 /**
  * @param use gets a function that yields the keys in order, as often as needed until `use` returns
@@ -42,7 +31,7 @@ export async function withRestoredKeys(
 
 async function* readKeys(store: Store, keys: Keys): AsyncGenerator<RestoredKey> {
   for (let rest = keys; ; ) {
-    const { items, more } = await store.reads.range({ ...PAGE, ...rest });
+    const { items, more } = await store.reads.range({ ...rangeOf(rest), ...PAGE });
     for (const { key, value, lease } of items)
       yield { keyBytes: key, valueBytes: value, lease: lease === 0n ? null : String(lease) };
     if (!more) return;

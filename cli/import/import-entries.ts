@@ -4,6 +4,7 @@ import { UserError } from '../../platform/text/user-error.ts';
 import { failOnClosedOutput } from '../key-sync/closed-output.ts';
 import type { Connection } from '../key-sync/connect-runner.ts';
 import { printChange } from '../key-sync/print-change.ts';
+import { changedSince } from '../key-sync/run-step.ts';
 import { stepsOf, type Write } from '../key-sync/steps.ts';
 import { newestRevision } from '../key-sync/sync-keys.ts';
 import type { SyncOptions } from '../key-sync/sync-options.ts';
@@ -95,15 +96,14 @@ async function preview({ connection, read, survey }: Import, preflight: Prefligh
 }
 
 async function write(job: Import, preflight: Preflight, report: Report): Promise<void> {
-  const { connection, name, read, options, undoFlags, progress } = job;
+  const { connection, name, read, undoFlags, progress } = job;
   const { keys, first, stepCount } = await listWrites(job, preflight);
   if (preflight.failures.length > 0) return;
-  if (first !== null) {
-    const revision = await newestRevision(connection.client, { key: first, isPrefix: false, excluded: [] });
-    if (stepCount > 1) progress.done(`importing ${name} in about ${stepCount} transactions`);
-    progress.done(describeUndo(keys, revision, undoFlags));
-  }
-  for await (const batch of batchesOf(read())) await writeBatch(connection, batch, options, report);
+  const revision =
+    first === null ? 0 : await newestRevision(connection.client, { key: first, isPrefix: false, excluded: [] });
+  if (stepCount > 1) progress.done(`importing ${name} in about ${stepCount} transactions`);
+  if (first !== null) progress.done(describeUndo(keys, revision, undoFlags));
+  for await (const batch of batchesOf(read())) await writeBatch(job, batch, revision, report);
 }
 
 type Writes = { readonly keys: ChangedKeys; readonly first: Buffer | null; readonly stepCount: number };
@@ -127,18 +127,25 @@ function writeOf(entry: Entry, modRevision: number): Entry & Write {
   return { ...entry, modRevision, wanted: { valueBytes: entry.value, lease: null } };
 }
 
-/** Reads the keys again, because they may have changed since the preflight. */
+/**
+ * Reads the keys again, because they may have changed since the preflight.
+ * @param undoRevision a later write is not overwritten, because the undo would not restore it
+ */
 async function writeBatch(
-  { client, runner }: Connection,
+  { connection, survey, options }: Import,
   batch: readonly Entry[],
-  policy: Policy,
+  undoRevision: number,
   report: Report,
 ): Promise<void> {
+  const { client, runner } = connection;
   const changes = [];
   for (const [index, present] of (await readExisting(client, batch)).entries()) {
     const entry = batch[index]!;
     const existing = present?.valueBytes ?? null;
-    const outcome = decideOutcome(entry, existing, policy);
+    const outcome = decideOutcome(entry, existing, options);
+    // The import itself may have written a key that the input repeats.
+    if (outcome === 'overwritten' && present!.modRevision > undoRevision && !survey.mayRepeat(entry.key))
+      throw new EntryFailure(entry, changedSince([entry]));
     report({ entry, outcome, existing });
     if (isWrite(outcome)) changes.push(writeOf(entry, present?.modRevision ?? 0));
   }

@@ -66,7 +66,7 @@ async function putAlone(client: Client, change: Write): Promise<number> {
   }
 }
 
-function changedSince(changes: Step): UserError {
+export function changedSince(changes: readonly Pick<Write, 'key'>[]): UserError {
   const named = changes.slice(0, 5).map(({ key }) => `'${printable(key)}'`);
   const others = changes.length > named.length ? ` and ${changes.length - named.length} more` : '';
   return new UserError(
