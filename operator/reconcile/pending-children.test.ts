@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { objectOf } from '../actions/resource-writes.ts';
+import { annotations, ownLabels } from '../api/names.ts';
 import { finalizer, orphanFinalizer, type RaftClusterSpecInput } from '../api/types.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
 import { trimPod } from '../cache/trim-objects.ts';
-import { type Job, serviceKind } from '../kube/kinds.ts';
+import { type Job, podDisruptionBudgetKind, serviceKind } from '../kube/kinds.ts';
 import { isSourceMarked } from '../observe/source-mark.ts';
 import { childMeta } from '../resources/child-meta.ts';
 import { templateTestJob } from '../resources/template-test-job.ts';
@@ -60,6 +61,23 @@ test('an orphaned test Job is deleted only by a RaftCluster of the same name', (
     .filter(({ verb }) => verb === 'Delete')
     .map(({ object }) => object.metadata.name);
   assert.deepEqual(deleted, ['db-test']);
+});
+
+test("an orphaned PodDisruptionBudget is deleted if the cluster needs none, but a user's stays", () => {
+  const orphan = { name: 'db', labels: ownLabels('db'), annotations: { [annotations.appliedHash]: 'old' } };
+  const budgetWrites = (metadata: object, minAvailable: number | null = null) => {
+    const budgets = { kind: podDisruptionBudgetKind, list: () => [{ metadata: { ...orphan, ...metadata } }] };
+    const caches = { budgets, pods: { get: () => null }, monitoring: [] };
+    const desired = { ...decisionOf().desired, minAvailable };
+    return pendingChildren(observedOf(), desired, [], caches as never, 'quorate-system')
+      .filter(({ kind }) => kind === podDisruptionBudgetKind)
+      .map(({ verb }) => verb);
+  };
+  assert.deepEqual(budgetWrites({}), ['Delete']);
+  assert.deepEqual(budgetWrites({}, 2), ['Change']);
+  assert.deepEqual(budgetWrites({ annotations: {} }), []);
+  assert.deepEqual(budgetWrites({ name: 'copy' }), []);
+  assert.deepEqual(budgetWrites({ ownerReferences: [{ uid: 'other', controller: true }] }), []);
 });
 
 test('a Job that cannot switch over exists while the former source awaits its mark', () => {

@@ -1,7 +1,7 @@
 /** Compares the desired and live child objects of a RaftCluster. */
 
 import { isIP } from 'node:net';
-import { type ChildWrite, childWrites, type OwnedChild } from '../actions/children.ts';
+import { appliedHash, type ChildWrite, childWrites, type OwnedChild } from '../actions/children.ts';
 import type { ResourceWrite } from '../actions/resource-writes.ts';
 import {
   annotations,
@@ -22,12 +22,13 @@ import {
   type Job,
   jobKind,
   networkPolicyKind,
+  podDisruptionBudgetKind,
   type StatefulSet,
   secretKind,
   serviceKind,
   statefulSetKind,
 } from '../kube/kinds.ts';
-import type { Cache, KubeObject, Stored } from '../kube/types.ts';
+import type { Cache, Kind, KubeObject, ObjectMeta, Stored } from '../kube/types.ts';
 import { ownerUidOf } from '../observe/ownership.ts';
 import type { Observed } from '../observe/types.ts';
 import { childObjects } from '../resources/child-objects.ts';
@@ -139,10 +140,9 @@ function wantedChildren(
 /** The RaftCluster's existing objects that are deleted when the spec no longer requires them. */
 function ownedChildren(cluster: RaftCluster, caches: OperatorCaches): readonly OwnedChild[] {
   const { namespace, name, uid } = cluster.metadata;
-  // An orphaned or restored default policy counts too, or it would lock clients out forever.
   const isOwned = ({ kind }: Cache<KubeObject>, { metadata }: Stored<KubeObject>): boolean =>
     metadata.labels?.[labels.cluster] !== undefined &&
-    (ownerUidOf(metadata) === uid || (kind === networkPolicyKind && metadata.name === defaultAccessPolicy(name)));
+    (ownerUidOf(metadata) === uid || isBlockingLeftover(name, kind, metadata));
   const pruned = [
     caches.services,
     caches.endpointSlices,
@@ -158,6 +158,17 @@ function ownedChildren(cluster: RaftCluster, caches: OperatorCaches): readonly O
         .filter((object) => isOwned(cache, object))
         .map((object) => ({ kind: cache.kind, object })) ?? [],
   );
+}
+
+/**
+ * Whether an orphaned or restored object would block clients or evictions forever. Other leftovers stay: a log archiver,
+ * for example, must keep running although the new RaftCluster's status records no backup yet.
+ */
+function isBlockingLeftover(cluster: string, kind: Kind<KubeObject>, metadata: ObjectMeta): boolean {
+  if (kind === networkPolicyKind) return metadata.name === defaultAccessPolicy(cluster);
+  if (kind !== podDisruptionBudgetKind || metadata.name !== cluster) return false;
+  // A user's own budget may have the cluster's name and label.
+  return controllerOf(metadata) === undefined && appliedHash({ metadata }) !== undefined;
 }
 
 function liveSet(cluster: RaftCluster, sets: readonly Stored<StatefulSet>[], set: SetName): LiveSet | null {
