@@ -32,7 +32,15 @@ const LOG = /^\/api\/v1\/namespaces\/[^/]+\/pods\/([^/]+)\/log$/;
 const OBJECTS = /^\/(?:api|apis\/[^/]+)\/v1(?:\/namespaces\/([^/]+))?\/([a-z]+)(?:\/([^/]+))?$/;
 
 /** The known spec fields. Others are dropped unless the request uses strict validation. */
-const FIELDS: ReadonlySet<string> = new Set(['replicas', 'readReplicas', 'image', 'podTemplate', 'bootstrap', 'tls']);
+const FIELDS: ReadonlySet<string> = new Set([
+  'authentication',
+  'replicas',
+  'readReplicas',
+  'image',
+  'podTemplate',
+  'bootstrap',
+  'tls',
+]);
 
 export class FakeApiServer {
   readonly #server: Server;

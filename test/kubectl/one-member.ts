@@ -176,6 +176,7 @@ function raftCluster(clusterID: string, incarnation: string): ObjectJson {
     },
     spec: {
       replicas: 1,
+      authentication: 'Disabled',
       podTemplate: { env: [{ name: 'PASSWORD', value: planted.variable }] },
       bootstrap: { restore },
       tls: { client: { mode: 'OperatorManaged', clientCertificates: 'Required' } },
