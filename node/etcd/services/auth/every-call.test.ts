@@ -138,6 +138,7 @@ async function askGateway(etcd: TestEtcd, path: string, init: RequestInit): Prom
   const { value = '{}' } = await reader.read();
   await reader.cancel();
   if (response.ok) return verdictOfWatch(/"cancel_reason":"([^"]*)"/.exec(value)?.[1]);
-  const { code, message } = JSON.parse(value) as { code: number; message: string };
+  const body = JSON.parse(value);
+  const { code, message } = typeof body.error === 'object' ? body.error : body;
   return verdictOf(code, message);
 }
