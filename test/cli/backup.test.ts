@@ -237,7 +237,10 @@ describe('quorate backup', () => {
 
   test('an interrupted run leaves nothing behind', async () => {
     // A member that starts to send a snapshot and then stalls.
-    const member = createServer((_request, response) => void response.write(Buffer.from('QSNP')));
+    const member = createServer(
+      (_request, response) =>
+        void response.setHeader('content-type', 'application/octet-stream').write(Buffer.from('QSNP')),
+    );
     member.listen(0, '127.0.0.1');
     await once(member, 'listening');
     try {

@@ -24,7 +24,9 @@ test('fetches a snapshot from a server with a private CA once that CA is configu
   const fetchWith = async (env: readonly { name: string; value: string }[]): Promise<string> => {
     const cluster = clusterOf({ bootstrap: { restore: { url } }, podTemplate: { env: [...env] } });
     const container = podTemplate(cluster, desired, 'Voters').spec!.initContainers![0]!;
-    const args = [...container.args!.slice(0, -1), `${directory.path}/fetched`];
+    // Kubernetes expands the variable, whose value comes from a Secret.
+    const expanded = container.args!.map((arg) => arg.replace(/^\$\(\w+\)$/, url));
+    const args = [...expanded.slice(0, -1), `${directory.path}/fetched`];
     const variables = Object.fromEntries((container.env ?? []).map(({ name, value = '' }) => [name, value]));
     return (await run(args, { env: variables })).stderr;
   };
