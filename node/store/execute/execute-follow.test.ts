@@ -4,6 +4,7 @@ import { REVISION_GAP } from '../../formats/revision-clock.ts';
 import { type AuthState, NO_AUTH } from '../auth/state.ts';
 import { certificatesNeedRoot, tokenKeyFrom } from '../auth/token-key.ts';
 import { deletionOf } from '../key-event.ts';
+import { rangeOf } from '../reads/range-of.ts';
 import { sourceOf } from '../replication/state.ts';
 import { replayOf } from '../testing/replays.ts';
 import { del, pull, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
@@ -236,4 +237,15 @@ test('a copy of the users replaces the token key only if the users differ', asyn
   };
   assert.deepEqual(await afterCopying(usersOf('old', 'BB==')), usersOf('old', 'AA=='));
   assert.deepEqual(await afterCopying(usersOf('new', 'BB==')), usersOf('new', 'BB=='));
+});
+
+test('during a copy, a key is absent at the revisions before its first copied version', async () => {
+  const subject = await follower();
+  await subject.apply(replay(1, 4, putEvent('a', 4)));
+  await subject.apply({ ...replay(4, 6, putEvent('b', 6, { createRevision: 2, version: 3 })), compactedRevision: 9 });
+  const all = { key: Buffer.from('a'), rangeEnd: Buffer.from('z') };
+  const keysAt = async (revision: number) =>
+    (await subject.store.reads.range(rangeOf(all, revision))).items.map(({ key }) => key.toString());
+  assert.deepEqual([await keysAt(4), await keysAt(6)], [['a'], ['a', 'b']]);
+  assert.deepEqual((await subject.store.reads.range(rangeOf({ key: Buffer.from('b'), rangeEnd: null }, 4))).items, []);
 });
