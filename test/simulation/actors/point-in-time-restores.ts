@@ -2,6 +2,7 @@
 import { replay } from '../../../backup/log/replay.ts';
 import { loadSnapshot } from '../../../backup/snapshots/scratch-store.ts';
 import { verifiedChunks } from '../../../node/data-directory/snapshot-format/verified-chunks.ts';
+import { decodeProposal } from '../../../node/store/codec/codec.ts';
 import { rangeOf } from '../../../node/store/reads/range-of.ts';
 import { Store } from '../../../node/store/store.ts';
 import { MemoryEngine } from '../../../node/store/testing/memory-engine.ts';
@@ -32,7 +33,8 @@ export async function replayAndCheck(
     const engine = new MemoryEngine();
     await loadSnapshot(verifiedChunks(piecesOf(bytes)), engine);
     const revision = await replay(engine, archive, { revision: wanted });
-    world.check(revision === wanted, () => `a restore to revision ${wanted} ended at ${revision}`);
+    const wasSkipped = revision > wanted && following.some(({ data }) => isRaiseTo(revision, data));
+    world.check(revision === wanted || wasSkipped, () => `a restore to revision ${wanted} ended at ${revision}`);
     const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 });
     oracle.returnedRange(rangeOf(ALL_KEYS), await store.reads.range(rangeOf(ALL_KEYS)), 0);
     store.close();
@@ -42,4 +44,10 @@ export async function replayAndCheck(
 
 async function* piecesOf(bytes: Buffer): AsyncGenerator<Buffer> {
   yield bytes;
+}
+
+/** No restore can reach the revisions that such an entry skips. */
+function isRaiseTo(revision: number, data: Uint8Array): boolean {
+  const command = data.length === 0 ? null : decodeProposal(data).command;
+  return command?.kind === 'RaiseRevision' && command.revision === revision;
 }
