@@ -9,6 +9,7 @@ import {
   USER_SECRET,
   writeCertificate,
 } from '../certificates.ts';
+import type { Live } from '../object-store.ts';
 import { findClaim, memberPods } from '../pods.ts';
 import { NAMESPACE } from '../stored-cluster.ts';
 import type { Obstacle } from './obstacles.ts';
@@ -45,6 +46,10 @@ const advice: Readonly<Record<Obstacle, Advice>> = {
     pattern: /change spec.restartedAt to try it again/,
     follow: ({ spec, editSpec }) =>
       editSpec({ restartedAt: new Date(Date.parse(spec().restartedAt ?? '2030-01-01') + 1000).toISOString() }),
+  },
+  'Failed disk of a new read replica': {
+    pattern: /(\S+) is not replaced: .*if its disk has failed, delete its PersistentVolumeClaim and its pod/,
+    follow: (stage, name) => deleteClaimAndPod(stage, findClaim(stage.store, name)!, name),
   },
   'Deleted claim': {
     pattern: /delete pod (\S+) to move/,
@@ -115,7 +120,8 @@ function revertTemplate(stage: AdminStage): void {
     switchSecret(stage, 'peer', working);
 }
 
-function makeRoom({ store, cluster, checker, spec, nodes, policies, pick, editSpec }: AdminStage, cause: string): void {
+function makeRoom(stage: AdminStage, cause: string): void {
+  const { store, cluster, spec, nodes, policies, pick, editSpec } = stage;
   if (spec().replicas > 3 && pick([true, false])) return editSpec({ replicas: 3 });
   if (cause === 'exceeded quota') return policies.lift();
   if (nodes.restoreCapacity()) return;
@@ -125,9 +131,13 @@ function makeRoom({ store, cluster, checker, spec, nodes, policies, pick, editSp
     /delete PersistentVolumeClaim \S+ and pod ([\w-]+)/.exec(String(cluster.status().plan?.blockers)) ?? [];
   const claim = findClaim(store, name);
   if (claim === null) return nodes.addNodePerZone();
+  deleteClaimAndPod(stage, claim, name);
+}
+
+function deleteClaimAndPod({ store, checker }: AdminStage, claim: Live, pod: string): void {
   checker.allowDeletion(claim);
   store.delete(claim.kind, NAMESPACE, claim.metadata.name);
-  store.delete('Pod', NAMESPACE, name, {}, true);
+  store.delete('Pod', NAMESPACE, pod, {}, true);
 }
 
 async function restoreBackup(stage: AdminStage): Promise<void> {

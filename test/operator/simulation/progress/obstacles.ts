@@ -2,7 +2,8 @@
  * The states that need a person. docs/kubernetes/manual-intervention.md lists the same ones. Each is recognized from the
  * simulated world and the spec, never from the operator's status. In any other state, the operator must finish alone.
  */
-import { annotations, type SetName, setName } from '../../../../operator/api/names.ts';
+import { annotations, parsePodName, type SetName, setName } from '../../../../operator/api/names.ts';
+import { readSavedTemplate } from '../../../../operator/api/saved-template.ts';
 import type { RaftClusterSpec } from '../../../../operator/api/types.ts';
 import { canPeer, hasExpiredCertificate, missingSecretWarning, mountedCertificate } from '../certificates.ts';
 import { BROKEN, CRASHING } from '../images.ts';
@@ -41,6 +42,7 @@ export const obstacles = {
     wasTemplateRejected(situation) &&
     !hasUnusableTemplate(situation) &&
     !lacksCapacity(situation),
+  'Failed disk of a new read replica': hasFailedDiskWithoutProvenTemplate,
   'Deleted claim': ({ store }) => claimHolders(store).length > 0,
   'Conflicting volumes': hasConflictingVolumes,
   'Lost quorum': (world) => countCopies(world) > 0 && !hasQuorumOfData(world),
@@ -116,6 +118,7 @@ function lacksCapacity({ store, members, spec, wantedTemplate, nodes, policies }
     return true;
   // Above the quota, not even a smaller pod is accepted.
   if (memberPods(store).reduce((sum, pod) => sum + requestedMillicores(pod), 0) > policies.quotaMillicores) return true;
+  if (!isTooLarge(template) && requestOfMembers({ store, members }, template) > policies.quotaMillicores) return true;
   const fits = (set: SetName, length: number): boolean =>
     nodes.canPlace(
       Array.from({ length }, (_, ordinal) => `${setName(NAME, set)}-${ordinal}`),
@@ -134,6 +137,37 @@ function lacksCapacity({ store, members, spec, wantedTemplate, nodes, policies }
     voters.every((name) => members.isServing(name)) &&
     !nodes.canPlace([...voters, missing], template);
   return isCrowded || needsSpareNode || !fits('Voters', replicas) || !fits('Readers', readReplicas);
+}
+
+/**
+ * The millicores that the members need before a rollout can lower their requests. It waits for a member whose pod is
+ * rejected, because that pod would take the quota that a restarted voter needs to return to the proven template.
+ */
+function requestOfMembers(world: Pick<World, 'store' | 'members'>, template: Fields): number {
+  const { store, members } = world;
+  const nextTemplate = (name: string): Fields => {
+    if (!hasFailedDisk(world, name)) return template;
+    // A member must also fail with the proven template before it is replaced.
+    const set = store.get('StatefulSet', NAMESPACE, setName(NAME, parsePodName(NAME, name)!.set));
+    return readSavedTemplate(set?.metadata.annotations)?.template ?? template;
+  };
+  return (members.rafts.get(members.clusterId())?.members ?? [])
+    .map(({ name }) => store.get('Pod', NAMESPACE, name) ?? nextTemplate(name))
+    .reduce((sum, pod) => sum + requestedMillicores(pod), 0);
+}
+
+function hasFailedDisk({ store, members }: Pick<World, 'store' | 'members'>, name: string): boolean {
+  return members.directories.get(findClaim(store, name)?.metadata.uid ?? '')?.diskFault !== undefined;
+}
+
+/** No read replica shows that the pod template works, so a crash does not prove that the disk has failed. */
+function hasFailedDiskWithoutProvenTemplate({ store, members }: Situation): boolean {
+  const set = store.get('StatefulSet', NAMESPACE, setName(NAME, 'Readers'));
+  if (set === null || set.metadata.annotations?.[annotations.provenTemplate] !== undefined) return false;
+  const readers = memberPods(store)
+    .map(({ metadata }) => metadata.name)
+    .filter((name) => parsePodName(NAME, name)?.set === 'Readers');
+  return readers.length > 0 && readers.every((name) => hasFailedDisk({ store, members }, name));
 }
 
 function hasUnusableTemplate({ store, members, wantedTemplate }: Situation): boolean {
