@@ -67,7 +67,13 @@ function checkProgress(view: ClusterView, repair: Repair): Outcome {
   const earlierFailures = repair.history.failedRepair?.failures ?? 0;
   if (down.some((instance) => !isOverdue(view, instance, earlierFailures))) return inProgress;
 
-  const [failed] = down;
+  // An additional pod without capacity is not waited for. Its repair has failed nonetheless, and must not repeat at once.
+  const isUnplaced = (instance: Instance): boolean =>
+    repair.members.includes(instance.name) &&
+    instance.isWanted &&
+    runsNewTemplate(view, instance) &&
+    !isNeeded(view, instance);
+  const failed = down[0] ?? view.instances.find(isUnplaced);
   const why = failed === undefined ? tooFewVoters : describeFailure(view, failed);
   const hasRestartedAll = view.instances.every(
     (instance) => down.includes(instance) || !awaitsNewTemplate(view, instance),

@@ -766,3 +766,13 @@ test("a trial continues while a new member's volume resizes online, or after tha
     );
   }
 });
+
+test('a repair fails if its template leaves an additional pod without capacity, so that it does not repeat at once', () => {
+  const { step } = reconcile({
+    spec: { replicas: 4 },
+    slots: { 3: down(3, 'now', 20, unschedulable) },
+    rollout: { trial: { repairing: ['db-3'], since: ago(60) } },
+    set: holdingNew,
+  });
+  assert.equal(step, 'RepairFailed db');
+});
