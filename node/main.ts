@@ -108,10 +108,10 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
   const describe = () => describeService(member?.faults() ?? null);
   // Like etcd, `quorate etcd` reports only its readiness.
   const systemd = new SystemdNotifier(log, mode.etcdFlags === null ? describe : undefined);
-  const completeTls = loadTls(config, log, addresses);
   const lifetime = untilSignal(log);
   const resources = new AsyncDisposableStack();
   try {
+    const completeTls = loadTls(config, log, addresses);
     const site = await prepareSite({ config, mode, addresses, logger, lifetime, systemd }, completeTls, resources);
     const bootstrap = await mode.prepareBootstrap(site);
     const network = await peerNetwork(site, bootstrap, () => member);
@@ -125,7 +125,7 @@ export async function runConfiguredMember(config: Config, hooks: MemberHooks): P
   } finally {
     await resources.disposeAsync();
     if (member !== undefined) log('info', 'stopped', {});
-    logger.flush();
+    await logger.drain();
   }
 }
 

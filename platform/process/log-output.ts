@@ -23,6 +23,8 @@ type Gap = { readonly count: number; readonly reason: string };
 export type Destination = {
   write(lines: string, level: LogLevel): void;
   flushSync?(): void;
+  /** Resolves when no write is running, or after a timeout. A following `flushSync` then keeps the order of the lines. */
+  idle?(): Promise<void>;
   /** The listener is called when an output works again after it has lost lines. */
   onGap?(listener: (gap: Gap) => void): void;
 };
@@ -39,6 +41,9 @@ export function logOutputs(descriptors: readonly number[] = [STANDARD_ERROR]): D
     flushSync: () => {
       for (const output of outputs) output.flushSync();
     },
+    idle: async () => {
+      await Promise.all(outputs.map((output) => output.idle()));
+    },
     onGap: (listener) => {
       for (const output of outputs) output.reportGap = listener;
     },
@@ -52,6 +57,7 @@ class LogOutput {
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
   #isWriting = false;
+  #onIdle: () => void = () => {};
   #gap: Gap | null = null;
   /** Where the written output ends. A line is torn if its rest was dropped. */
   #end: 'LineEnd' | 'MidLine' | 'TornLine' = 'LineEnd';
@@ -68,6 +74,15 @@ class LogOutput {
     this.#isWriting = true;
     // Batch the lines of one event loop iteration. If the process exits first, `flushSync` writes them.
     setImmediate(() => this.#writeWaiting());
+  }
+
+  async idle(): Promise<void> {
+    if (!this.#isWriting) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#onIdle = resolve;
+    const timer = setTimeout(resolve, MAX_FLUSH_MS);
+    await promise;
+    clearTimeout(timer);
   }
 
   /** Writes the buffered lines synchronously, unless the reader has stopped. */
@@ -87,8 +102,10 @@ class LogOutput {
 
   #writeWaiting(): void {
     const bytes = this.#take();
-    if (bytes.length === 0) this.#isWriting = false;
-    else if (isNonblocking(this.#descriptor)) this.#writeDirectly(bytes);
+    if (bytes.length === 0) {
+      this.#isWriting = false;
+      this.#onIdle();
+    } else if (isNonblocking(this.#descriptor)) this.#writeDirectly(bytes);
     else write(this.#descriptor, bytes, (error, written) => this.#wrote(bytes, error, written));
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, constants, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, constants, mkdtempSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
@@ -63,6 +63,32 @@ test('lines logged before an abrupt exit reach standard error', () => {
   const { stderr } = spawnSync(process.execPath, lastWords(1000), { encoding: 'utf8', input: 'now' });
   assert.equal(stderr.trimEnd().split('\n').length, 1000, stderr.slice(0, 500));
   assert.match(stderr, /"line":999,"event":"last_words"\}\n$/);
+});
+
+test('the last lines in a file follow a write that waits for the thread pool', (t) => {
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-log-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const [fifo, file] = [path.join(directory, 'fifo'), path.join(directory, 'log')];
+  spawnSync('mkfifo', [fifo]);
+  // Opening the FIFO occupies the only thread until its other end is opened.
+  const program = `import { open, openSync, writeSync } from 'node:fs';
+    import { createLogger } from ${JSON.stringify(path.join(import.meta.dirname, 'logging.ts'))};
+    const logger = createLogger({ level: 'info', member: 'm1' });
+    open(${JSON.stringify(fifo)}, 'r', () => {});
+    logger.log('info', 'first', {});
+    await new Promise(setImmediate);
+    logger.log('info', 'second', {});
+    const drained = logger.drain();
+    openSync(${JSON.stringify(fifo)}, 'w');
+    await drained;
+    writeSync(2, 'third');`;
+  const output = openSync(file, 'w');
+  spawnSync(process.execPath, ['--input-type=module', '-e', program], {
+    env: { ...process.env, UV_THREADPOOL_SIZE: '1' },
+    stdio: ['ignore', 'ignore', output],
+  });
+  closeSync(output);
+  assert.deepEqual(readFileSync(file, 'utf8').match(/first|second|third/g), ['first', 'second', 'third']);
 });
 
 test('a process exits even if nothing reads its final log lines', async () => {

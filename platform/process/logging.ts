@@ -8,8 +8,10 @@ import { type Destination, logOutputs } from './log-output.ts';
 
 export type Logger = {
   readonly log: Log;
-  /** Synchronously writes buffered lines. Call it before the process exits. */
+  /** Synchronously writes buffered lines, for an abrupt exit. In a file, they can overtake a running write. */
   flush(): void;
+  /** Writes all lines in order. Call it before an orderly exit, whose last message must come last. */
+  drain(): Promise<void>;
 };
 
 export type LoggerOptions = {
@@ -32,7 +34,11 @@ export function createLogger({
   const log: Logger['log'] = (severity, event, fields) =>
     lines[severity](hasEtcdFields ? { ...etcdFields(event), ...fields } : fields, event);
   stream.onGap?.(({ count, reason }) => log('warn', 'log_lines_dropped', { count, reason }));
-  return { log, flush };
+  const drain = async (): Promise<void> => {
+    await stream.idle?.();
+    flush();
+  };
+  return { log, flush, drain };
 }
 
 function etcdFields(event: string): { readonly ts: string; readonly msg: string } {
