@@ -3,15 +3,12 @@
  * release. Unlike a duration, this count varies little between runs. It includes background work, such as
  * heartbeats, which distorts it on an overloaded machine.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { until } from '../test/harness/until.ts';
 import type { EtcdClient } from './client/etcd-client.ts';
 import { cell, median } from './etcd/comparison.ts';
 import { VALUE_BYTES } from './etcd/loads.ts';
 import type { RunningCluster, System } from './etcd/member-process.ts';
 import { quorate, releasedQuorate } from './etcd/quorate.ts';
+import { HeapReports } from './heap-reports.ts';
 import { withClients } from './large/members.ts';
 import { markdownTable } from './markdown-table.ts';
 
@@ -39,9 +36,9 @@ const requests: Readonly<Record<string, Send>> = {
 /** Prints the comparison, and returns a message for each request that allocates too much. */
 export async function compareAllocations(): Promise<readonly string[]> {
   await using resources = new AsyncDisposableStack();
-  const directory = mkdtempSync(join(tmpdir(), 'allocations-'));
+  const reports = new HeapReports();
   const start = async (system: System): Promise<RunningCluster> => {
-    const cluster = await system.start({ nodeFlags: [...STABLE_COUNT_FLAGS, reporterFlag(directory)] });
+    const cluster = await system.start({ nodeFlags: [...STABLE_COUNT_FLAGS, reports.nodeFlag] });
     resources.defer(cluster.stop);
     return cluster;
   };
@@ -50,9 +47,9 @@ export async function compareAllocations(): Promise<readonly string[]> {
   const rows: string[][] = [];
   const regressions: string[] = [];
   for (const [name, send] of Object.entries(requests)) {
-    await measureRound(clusters, directory, send, 'warm-up');
+    await measureRound(clusters, reports, send, 'warm-up');
     const rounds: number[][] = [];
-    while (rounds.length < ROUNDS) rounds.push(await measureRound(clusters, directory, send, `round-${rounds.length}`));
+    while (rounds.length < ROUNDS) rounds.push(await measureRound(clusters, reports, send, `round-${rounds.length}`));
     const [ours, released] = [rounds.map((bytes) => bytes[0]!), rounds.map((bytes) => bytes[1]!)];
     rows.push([name, cell(ours, released, 0, false)]);
     const growthPercent = 100 * (median(ours) / median(released) - 1);
@@ -68,9 +65,8 @@ export async function compareAllocations(): Promise<readonly string[]> {
  * Returns each cluster's bytes per request. The clusters get one request at a time in lockstep, so that neither forms
  * larger batches or sends more heartbeats than the other.
  */
-async function measureRound(clusters: Clusters, directory: string, send: Send, prefix: string): Promise<number[]> {
-  const readAll = (): Promise<number[]> =>
-    Promise.all(clusters.map((cluster) => readAllocatedBytes(cluster, directory)));
+async function measureRound(clusters: Clusters, reports: HeapReports, send: Send, prefix: string): Promise<number[]> {
+  const readAll = (): Promise<number[]> => Promise.all(clusters.map((cluster) => readAllocatedBytes(cluster, reports)));
   const before = await readAll();
   await withClients(clusters[0].members, (ours) =>
     withClients(clusters[1].members, async (released) => {
@@ -82,23 +78,7 @@ async function measureRound(clusters: Clusters, directory: string, send: Send, p
   return (await readAll()).map((bytes, n) => (bytes - before[n]!) / REQUESTS_PER_ROUND);
 }
 
-/** Makes a member of any release write its total to a file when it receives SIGUSR2. */
-function reporterFlag(directory: string): string {
-  const reporter = `
-    import { writeFileSync } from 'node:fs';
-    import { getHeapStatistics } from 'node:v8';
-    const file = ${JSON.stringify(directory)} + '/' + process.pid;
-    process.on('SIGUSR2', () => writeFileSync(file, getHeapStatistics().total_allocated_bytes.toString()));`;
-  return `--import=data:text/javascript,${encodeURIComponent(reporter)}`;
-}
-
-async function readAllocatedBytes({ members }: RunningCluster, directory: string): Promise<number> {
-  const totals = members.map((member) => {
-    const file = join(directory, String(member.process().pid));
-    rmSync(file, { force: true });
-    member.process().kill('SIGUSR2');
-    const read = (): number | false => existsSync(file) && (Number(readFileSync(file, 'utf8')) || false);
-    return until(`${member.endpoint} to report its allocations`, read);
-  });
-  return (await Promise.all(totals)).reduce((sum, bytes) => sum + bytes);
+async function readAllocatedBytes({ members }: RunningCluster, reports: HeapReports): Promise<number> {
+  const all = await Promise.all(members.map((member) => reports.read(member)));
+  return all.reduce((sum, { allocatedBytes }) => sum + allocatedBytes, 0);
 }

@@ -25,6 +25,7 @@ import { titleOf } from './large/run.ts';
 import { measureLinks, parseCases } from './links/measure.ts';
 import { measureLoads, parseSelection } from './loads.ts';
 import { measureOperator } from './operator/measure.ts';
+import { MAX_PROMOTED_BYTES, measurePromotions } from './promotions.ts';
 import { measureRewind } from './rewind.ts';
 import { measureSwitchovers } from './switchover.ts';
 
@@ -80,6 +81,16 @@ program
   .action(async () => {
     for (const regression of await compareAllocations()) {
       console.error(`error: ${regression}, and the limit is ${MAX_GROWTH_PERCENT}%: find the commit with git bisect`);
+      process.exitCode = 1;
+    }
+  });
+
+program
+  .command('promotions')
+  .description(`fail if a put or a get moves over ${MAX_PROMOTED_BYTES} bytes to V8's old generation`)
+  .action(async () => {
+    for (const regression of await measurePromotions()) {
+      console.error(`error: ${regression}, and the limit is ${MAX_PROMOTED_BYTES}: find the commit with git bisect`);
       process.exitCode = 1;
     }
   });

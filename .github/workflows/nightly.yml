@@ -60,6 +60,7 @@ jobs:
           fetch-depth: 0
       - run: npm ci
       - run: npm run bench -- allocations
+      - run: npm run bench -- promotions
 
   soak:
     runs-on: ubuntu-24.04

@@ -1,6 +1,7 @@
 /** Divides a member's memory and CPU time among its clients. docs/reference/limits.md lists the limits. */
 
 import type { Clock } from '../../platform/runtime/clock.ts';
+import { TurnoverMap } from '../../platform/runtime/turnover-map.ts';
 import type { AdmissionLimits } from './admission-limits.ts';
 import type { Client } from './client.ts';
 import { ClientRequest } from './client-request.ts';
@@ -8,7 +9,6 @@ import { type ClientSocket, Clients } from './clients.ts';
 import { FairQueue } from './fair-queue.ts';
 import { Limits } from './limits.ts';
 import { MemoryBudget } from './memory-budget.ts';
-import { RunningRequests } from './running-requests.ts';
 import { type ApplyProgress, Scheduler } from './scheduler.ts';
 import { WatchResources } from './watch-account.ts';
 
@@ -40,10 +40,12 @@ export class Admission {
   readonly scrapes: FairQueue;
   readonly logins: FairQueue;
   readonly writes: FairQueue;
-  readonly requests: RunningRequests = new RunningRequests();
+  /** The running requests, oldest first. */
+  readonly requests: TurnoverMap<ClientRequest> = new TurnoverMap();
   /** The memory limit of the whole process, from which the clients' share is derived. */
   processLimitBytes: number = Number.POSITIVE_INFINITY;
   readonly #listeners: ((request: ClientRequest) => void)[] = [];
+  #lastRequestId = 0;
 
   constructor(limits: AdmissionLimits, clock: Clock, progress: ApplyProgress = UP_TO_DATE) {
     this.clock = clock;
@@ -75,9 +77,9 @@ export class Admission {
 
   /** Registers a request. The caller must end it. */
   begin(client: Client, method: string): ClientRequest {
-    const request = new ClientRequest(this, client, method, this.clock.nowMs());
+    const request = new ClientRequest(this, ++this.#lastRequestId, client, method, this.clock.nowMs());
     client.lastActiveMs = request.startedMs;
-    this.requests.add(request);
+    this.requests.set(request.id, request);
     return request;
   }
 
@@ -87,7 +89,7 @@ export class Admission {
 
   /** Called by `ClientRequest.end`. */
   ended(request: ClientRequest): void {
-    this.requests.delete(request);
+    this.requests.delete(request.id);
     // A refused HTTP watch never becomes a stream.
     if (!request.isStream && request.outcome !== 429) request.client.noteServed(request.startedMs + request.durationMs);
     for (const listener of this.#listeners) listener(request);

@@ -30,6 +30,7 @@ type AuthFailure =
   | { readonly kind: 'Certificate'; readonly user: string };
 
 export class ClientRequest implements Pacer {
+  readonly id: number;
   readonly client: Client;
   /** The gRPC path, or the HTTP method and route. */
   readonly method: string;
@@ -49,9 +50,6 @@ export class ClientRequest implements Pacer {
   queuedMs = 0;
   /** The gRPC code name or the HTTP status. Null until the request ends. */
   outcome: string | number | null = null;
-  /** The links of `RunningRequests`. */
-  older: ClientRequest | null = null;
-  newer: ClientRequest | null = null;
   readonly #owner: RequestOwner;
   #memory: Reservation | null = null;
   #body: Reservation | null = null;
@@ -61,8 +59,9 @@ export class ClientRequest implements Pacer {
   #slices = 0;
   #waits: Set<(error: RequestError) => void> | null = null;
 
-  constructor(owner: RequestOwner, client: Client, method: string, nowMs: number) {
+  constructor(owner: RequestOwner, id: number, client: Client, method: string, nowMs: number) {
     this.#owner = owner;
+    this.id = id;
     this.client = client;
     this.method = method;
     this.startedMs = nowMs;

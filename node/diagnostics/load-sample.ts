@@ -26,7 +26,7 @@ export class LoadSample {
     this.#admission = admission;
     this.#depth = depth;
     this.#startedMs = admission.clock.nowMs();
-    for (const request of admission.requests) this.#earlierWork.set(request, subtract(request, NO_WORK));
+    for (const request of admission.requests.values()) this.#earlierWork.set(request, subtract(request, NO_WORK));
   }
 
   /** Counts a request once: when it ends, or when the interval does. */
@@ -43,7 +43,7 @@ export class LoadSample {
 
   finish(limit: number): SampledLoad {
     const { clients, clock, memory, requests } = this.#admission;
-    for (const request of requests) this.count(request);
+    for (const request of requests.values()) this.count(request);
     const held = new Map<string, { connections: number; memory_bytes: number }>();
     for (const client of clients) {
       const { host } = client;

@@ -2,7 +2,9 @@
  * The sending half of a connection. The frames of one event loop iteration are written together. Data is subject to
  * flow control (RFC 9113, section 5.2) and socket backpressure. Waiting streams are served round-robin, one frame each.
  */
+
 import type { Socket } from 'node:net';
+import { TurnoverMap } from '../../platform/runtime/turnover-map.ts';
 import { LARGE_RESPONSE_BYTES, type Transfer } from '../admission/transfer.ts';
 import { TABLE_SIZE_ZERO } from './hpack/encode.ts';
 import { Output } from './output.ts';
@@ -39,7 +41,7 @@ export class Sender {
   #window = DEFAULT_WINDOW_BYTES;
   #streamWindow = DEFAULT_WINDOW_BYTES;
   /** Streams with queued data and an open stream window. */
-  readonly #ready = new Set<Stream>();
+  readonly #ready = new TurnoverMap<Stream>();
   #waitingBytes = 0;
   #dataChunks = 0;
   #mustSendTableSize = false;
@@ -108,8 +110,8 @@ export class Sender {
   raiseStreamWindow(stream: Stream, by: number): boolean {
     stream.sendWindow += by;
     if (stream.waiting.bytes > 0) {
-      if (stream.sendWindow > 0) this.#ready.add(stream);
-      else this.#ready.delete(stream);
+      if (stream.sendWindow > 0) this.#ready.set(stream.id, stream);
+      else this.#ready.delete(stream.id);
       this.schedule();
     }
     return stream.sendWindow <= MAX_WINDOW_BYTES;
@@ -148,7 +150,7 @@ export class Sender {
     } else {
       stream.hold(chunk);
       this.#waitingBytes += length;
-      if (stream.sendWindow > 0) this.#ready.add(stream);
+      if (stream.sendWindow > 0) this.#ready.set(stream.id, stream);
       // Small responses also count toward the budget when many are queued on one connection.
       if (this.#waitingBytes > LARGE_RESPONSE_BYTES) stream.held ??= this.#hold(stream);
       // This comes last, because it may abort the stream.
@@ -168,7 +170,7 @@ export class Sender {
 
   /** Discards a stream's unsent data. Call it before clearing the stream's queue. */
   forget(stream: Stream): void {
-    this.#ready.delete(stream);
+    this.#ready.delete(stream.id);
     this.#release(stream);
     this.#waitingBytes -= stream.waiting.bytes;
   }
@@ -202,11 +204,11 @@ export class Sender {
     this.#socket.uncork();
   }
 
-  /** Sends one frame per stream, round-robin. A stream that has sent moves to the end of the set. */
+  /** Sends one frame per stream, round-robin. A stream that has sent moves to the end of the queue. */
   #sendRoundRobin(): void {
-    for (const stream of this.#ready) {
+    for (const stream of this.#ready.values()) {
       if (this.#window <= 0 || this.output.bytes >= MAX_WRITE_BYTES) return;
-      this.#ready.delete(stream);
+      this.#ready.delete(stream.id);
       const capacity = Math.min(DEFAULT_MAX_FRAME_BYTES, stream.sendWindow, this.#window);
       const chunk = stream.waiting.take(capacity);
       this.#waitingBytes -= chunk.length;
@@ -215,7 +217,7 @@ export class Sender {
       stream.held?.resize(stream.waiting.heldBytes);
       this.#frame(stream, chunk);
       if (stream.waiting.bytes > 0) {
-        if (stream.sendWindow > 0) this.#ready.add(stream);
+        if (stream.sendWindow > 0) this.#ready.set(stream.id, stream);
         continue;
       }
       this.#release(stream);

@@ -2,6 +2,7 @@
  * Tracks a connection's streams (RFC 9113, section 5.1). Open streams are stored; the state of others is inferred from
  * their IDs.
  */
+import { TurnoverMap } from '../../platform/runtime/turnover-map.ts';
 import { ConnectionError } from './errors.ts';
 import { ErrorCode } from './protocol.ts';
 import type { Stream } from './stream.ts';
@@ -10,7 +11,7 @@ import type { Stream } from './stream.ts';
 const MAX_RESET_IDS = 1024;
 
 export class StreamTable {
-  readonly #open = new Map<number, Stream>();
+  readonly #open = new TurnoverMap<Stream>();
   /** The IDs of streams that were reset while the client may still have been sending, oldest first. */
   readonly #reset = new Set<number>();
   #lastId = 0;

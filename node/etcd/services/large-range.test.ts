@@ -124,7 +124,7 @@ for (const [name, method, request, expected] of [
 
 test('a range whose later pages become unavailable is reset for a retry', async (t) => {
   const { admission, outcome } = await startUnreadCall(t, 'Range', ALL);
-  for (const request of admission.requests) {
+  for (const request of admission.requests.values()) {
     t.mock.method(request, 'releaseAfter', () => Promise.reject(new RequestError('not_ready', 'the store closed')));
   }
   assert.equal(await outcome(), 'Refused');

@@ -97,7 +97,7 @@ test('one profile is recorded at a time, and a canceled one stops', async (t) =>
   const canceled = assert.rejects(request('/v1/profile?seconds=60', { method: 'POST', signal: cancel.signal }), {
     name: 'AbortError',
   });
-  await until('the recording', async () => [...requests].find(({ isStream }) => isStream) ?? null);
+  await until('the recording', async () => [...requests.values()].find(({ isStream }) => isStream) ?? null);
   const record = () => request('/v1/profile?seconds=1', { method: 'POST' });
   assert.equal((await record()).status, 429);
   cancel.abort();

@@ -26,7 +26,7 @@ export async function top(exchange: Exchange): Promise<void> {
   const { member, loadSampler } = exchange.api;
   const load = await loadSampler.measure({ depth, limit }, () => waitFor(exchange, seconds));
   const { clients, clock, limits, memory, requests } = member.admission;
-  const running = [...requests].filter((request) => !isOpenEnded(request));
+  const running = [...requests.values()].filter((request) => !isOpenEnded(request));
   const reply: ApiTop = {
     connections: clients.size,
     memory_bytes: memory.usedBytes,

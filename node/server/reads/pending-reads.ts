@@ -2,7 +2,9 @@
  * Batches linearizable reads (Raft thesis, section 6.4). All reads that arrive in one iteration share one read index,
  * and wait until this member has applied it.
  */
+
 import type { RequestError } from '../../../platform/runtime/request-error.ts';
+import { TurnoverMap } from '../../../platform/runtime/turnover-map.ts';
 
 type Waiter = {
   readonly deadlineMs: number;
@@ -27,7 +29,7 @@ export class PendingReads {
   readonly #retryAfterMs: number;
   #lastRequestId = 0;
   #arrived: Waiter[] = [];
-  readonly #asked = new Map<number, Round>();
+  readonly #asked = new TurnoverMap<Round>();
   #unapplied: Unapplied[] = [];
   /** Until this index is applied, applying is known to be slow. */
   #slowIndex = 0;

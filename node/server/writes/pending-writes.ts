@@ -10,6 +10,7 @@
  */
 
 import { RequestError } from '../../../platform/runtime/request-error.ts';
+import { TurnoverMap } from '../../../platform/runtime/turnover-map.ts';
 import { LimitError } from '../../admission/limit-error.ts';
 import type { UnreadResponse, WaitingClients } from '../../store/execute/responses.ts';
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
@@ -54,7 +55,7 @@ export class PendingWrites implements WaitingClients {
   readonly #maxBytes: number;
   #lastSequence = 0;
   #bytes = 0;
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new TurnoverMap<Pending>();
   #waiting: Pending[] = [];
   #waitingBytes = 0;
   /** Resubmitted writes that an earlier leader may have committed. A refusal does not prove that they had no effect. */
