@@ -69,16 +69,16 @@ test('small puts take turns while their range is being deleted', async () => {
   const countAdmitted = (prefix: string): number => {
     const admission = testAdmission();
     const writes = { pendingCount: 0, submit: () => new Promise<Result>(() => void writes.pendingCount++) };
-    for (let n = 0; n < 50; n += 1) {
+    for (let n = 0; n < 200; n += 1) {
       const command = putKey(`${prefix}${n}`, '');
       const options = { timeoutMs: 1, request: admission.begin(testClient(admission), 'Put'), proposer: BY_MEMBER };
       void submitInTurn(admission.writes, writes, command, withStoreCost(options, command, subject.store));
     }
     return writes.pendingCount;
   };
-  assert.deepEqual([countAdmitted('k'), countAdmitted('m')], [16, 50]);
+  assert.deepEqual([countAdmitted('k'), countAdmitted('m')], [125, 200]);
   await subject.store.settle();
-  assert.equal(countAdmitted('k'), 50);
+  assert.equal(countAdmitted('k'), 200);
 });
 
 test('a range delete costs more the more keys it covers', async () => {

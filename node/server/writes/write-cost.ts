@@ -18,8 +18,13 @@ const RANGE_COST = 64 * OPERATION_COST;
  * of requests makes long. A higher cost would slow bursts of small deletes. It also pays for its keys.
  */
 const RANGE_DELETE_COST = 128 * OPERATION_COST;
-/** A guess for a comparison over a range, and for a put that converts keys of a range tombstone. */
+/** A guess for a comparison over a range. */
 const SCAN_COST = 256 * OPERATION_COST;
+/**
+ * A put under a range tombstone counts the keys before it in its block. The rest of a split is shared by up to 128
+ * puts, which at this cost fill the queue's window.
+ */
+const TOMBSTONED_PUT_COST = 32 * OPERATION_COST;
 /** A large delete leaves a range tombstone, and its keys are removed in the background. */
 const MAX_CHARGED_KEYS = 1024;
 /** A small write skips the queue, unless its client has many requests open and the member has many writes pending. */
@@ -64,7 +69,7 @@ export function submitInTurn(
 export function withStoreCost(options: ProposalOptions, command: Command, store: Store | null): ProposalOptions {
   if (store === null) return options;
   const deletedKeys = Math.min(store.estimateDeletedKeys(command), MAX_CHARGED_KEYS);
-  const cost = deletedKeys * OPERATION_COST + store.countSplits(command) * SCAN_COST;
+  const cost = deletedKeys * OPERATION_COST + store.countTombstonedPuts(command) * TOMBSTONED_PUT_COST;
   return cost === 0 ? options : { ...options, scanCost: (options.scanCost ?? 0) + cost };
 }
 

@@ -3,15 +3,34 @@
  * and its keys are removed later (large-deletes/range-tombstones.ts).
  */
 
+import type { KeyRanges } from '../key-ranges.ts';
+import { MAX_SPLIT_KEYS } from '../large-deletes/range-tombstones.ts';
 import type { CommittedEntry } from '../types.ts';
 import { isLargeDelete } from './execute-follow.ts';
 import { MAX_DELETED_KEY_BYTES } from './large-delete.ts';
 import type { WriteBatch } from './write-batch.ts';
 import { writesOf } from './write-set.ts';
 
-/** The keys that an entry may put, whichever branches its transactions take. */
-export function keysPutBy(entry: CommittedEntry): Buffer[] {
-  return [...writesOfEntry(entry)].flatMap(({ kind, key }) => (kind === 'Put' ? [key] : []));
+/** The keys in `ranges` that an entry may put, whichever branches its transactions take. */
+export function keysPutIn(ranges: KeyRanges, entry: CommittedEntry): Buffer[] {
+  return writesOfEntry(entry)
+    .flatMap(({ kind, key }) => (kind === 'Put' ? [key] : []))
+    .filter((key) => ranges.includes(key));
+}
+
+/**
+ * The tombstoned keys that the first entry may put, and those of the following entries that fit in the same split. If
+ * the first entry puts none, it does not wait for a split.
+ */
+export function keysToSplit(entries: readonly CommittedEntry[], tombstoned: KeyRanges): Buffer[] {
+  const keys = keysPutIn(tombstoned, entries[0]!);
+  if (keys.length === 0) return keys;
+  for (const entry of entries.slice(1)) {
+    const more = keysPutIn(tombstoned, entry);
+    if (keys.length + more.length > MAX_SPLIT_KEYS) break;
+    keys.push(...more);
+  }
+  return keys;
 }
 
 /** Whether an entry may create a range tombstone. If so, it must be the first entry of its batch. */

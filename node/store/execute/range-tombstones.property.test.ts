@@ -29,7 +29,7 @@ const FIRST: readonly Command[] = [
 const keys = fc.constantFrom(...KEYS);
 const ends = fc.constantFrom('b3', 'c4', 'd', 'f', '\0');
 const ids = fc.constantFrom(1n, 2n);
-const deletes = fc.tuple(keys, ends).map(([key, end]) => del(key, end));
+const deletes = fc.tuple(fc.constantFrom('\0', ...KEYS), ends).map(([key, end]) => del(key, end));
 const operations: fc.Arbitrary<TxnOperation> = fc.oneof(
   deletes,
   keys.map((key) => put(key, 'y')),
@@ -51,6 +51,11 @@ const commands: fc.Arbitrary<Command> = fc.oneof(
   { weight: 2, arbitrary: ids.map((id) => ({ kind: 'LeaseGrant' as const, id, ttlSeconds: 60 })) },
 );
 
+/** Some of these keys have never existed, so they lie between the rows of a tombstone. */
+const scatteredPuts = fc
+  .shuffledSubarray(['\0', ...KEYS.flatMap((key) => [key, `${key}+`])], { minLength: 2, maxLength: 16 })
+  .map((some) => some.map((key) => put(key, 's')));
+
 type Act = readonly Command[] | { readonly keysToSettle: number } | 'Crash' | 'Learn' | 'WatchKey' | 'WatchRange';
 const acts: fc.Arbitrary<Act> = fc.oneof(
   { weight: 10, arbitrary: fc.array(commands, { minLength: 1, maxLength: 5 }) },
@@ -60,9 +65,14 @@ const acts: fc.Arbitrary<Act> = fc.oneof(
       .tuple(fc.nat(30), fc.integer({ min: 5, max: 30 }))
       .map(([from, count]) => KEYS.slice(from, from + count).map((key) => put(key, 'z'))),
   },
+  { weight: 3, arbitrary: scatteredPuts },
+  {
+    weight: 3,
+    arbitrary: scatteredPuts.map((success) => [{ kind: 'Txn' as const, compares: [], success, failure: [] }]),
+  },
   { weight: 4, arbitrary: fc.integer({ min: 1, max: 12 }).map((keysToSettle) => ({ keysToSettle })) },
   { weight: 3, arbitrary: fc.constantFrom('WatchKey' as const, 'WatchRange' as const) },
-  { weight: 1, arbitrary: fc.constantFrom('Crash' as const, 'Learn' as const) },
+  { weight: 2, arbitrary: fc.constantFrom('Crash' as const, 'Learn' as const) },
 );
 const looks = fc.record({ key: keys, end: ends, revisionsBack: fc.nat(10) });
 
@@ -82,7 +92,7 @@ test('pending range tombstones are indistinguishable from deletes whose events w
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.tuple(acts, looks), { minLength: 3, maxLength: 30 }),
-      fc.constantFrom(1, 2, 5, 9),
+      fc.constantFrom(1, 2, 5, 9, 20),
       async (steps, maxHeldEvents) => {
         const options = { ...STORE_OPTIONS, maxHeldEvents };
         let engine = await bootstrappedEngine();

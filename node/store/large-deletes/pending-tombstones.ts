@@ -82,10 +82,11 @@ export class PendingTombstones {
     return added.length === 0 ? this : new PendingTombstones([...this.all, ...added]);
   }
 
-  replacing(tombstone: RangeTombstone, remainder: readonly RangeTombstone[]): PendingTombstones {
-    const replaced = new PendingTombstones(this.all.flatMap((one) => (one === tombstone ? remainder : [one])));
+  /** @param remainders the remaining parts of each replaced tombstone */
+  replacing(remainders: ReadonlyMap<RangeTombstone, readonly RangeTombstone[]>): PendingTombstones {
+    const replaced = new PendingTombstones(this.all.flatMap((one) => remainders.get(one) ?? one));
     // Most steps keep the range, and sorting thousands of ranges again would cost as much as the step.
-    if (remainder[0]?.keys === tombstone.keys) replaced.#keys = this.#keys;
+    if ([...remainders].every(([{ keys }, [part]]) => part?.keys === keys)) replaced.#keys = this.#keys;
     return replaced;
   }
 

@@ -15,8 +15,8 @@
  * 1. `applied` records a new tombstone, with `next` at the start of its range.
  * 2. `step` converts some keys of the oldest tombstone, and advances `next`. When no key is left, it removes all rows
  *    of the range, and the tombstone.
- * 3. A key in the range needs its delete event before it can be put again. `splitAround` converts that key and some
- *    following ones early, and removes their rows. Up to two tombstones remain, one on each side.
+ * 3. A key in the range needs its delete event before it can be put again. `splitAround` converts such keys and
+ *    some following ones early, and removes their rows. Smaller tombstones remain between them (tombstone-split.ts).
  *
  * Each conversion stores the changed tombstone in the same write as its events, so the work resumes after a restart.
  * docs/internals/large-deletes.md describes the other ways to delete many keys.
@@ -39,14 +39,29 @@ import {
   tombstoneCountsKey,
 } from '../layout/row-keys.ts';
 import { decodeCurrent, deleteEvent, encodeEvent, encodeIndex, type Version } from '../layout/row-values.ts';
-import { CurrentSource, firstPage, type RowSource } from '../sources/row-source.ts';
+import { partitionPoint } from '../partition-point.ts';
+import { CurrentSource, type RowSource } from '../sources/row-source.ts';
 import type { StoreView } from '../store-view.ts';
 import type { WriteBuffer } from '../write-buffer.ts';
-import { PendingTombstones, type RangeTombstone } from './pending-tombstones.ts';
+import { PendingTombstones, type RangeTombstone, type TombstoneCounts } from './pending-tombstones.ts';
 import { putCounts, putRangeTombstone } from './tombstone-rows.ts';
+import { partOf, readSplit } from './tombstone-split.ts';
 
 const PAGE_ROWS = 1000;
 const STEP_BYTES = 1 << 20;
+/** The most keys around which one write splits tombstones. The blocks of all of them are read at once. */
+export const MAX_SPLIT_KEYS = 128;
+/** Long keys are split in smaller groups, because a block has hundreds of keys that are likely to be as long. */
+const MAX_SPLIT_KEY_BYTES = 32 << 10;
+/** Limits the events of a split while there are many tombstones. */
+const MAX_SPLIT_EVENTS = 5000;
+
+/** A tombstone's remaining parts, and the operations that convert or remove its other rows. */
+type Replacement = {
+  readonly tombstone: RangeTombstone;
+  readonly remainder: readonly RangeTombstone[];
+  readonly operations: readonly EngineOperation[];
+};
 
 export class RangeTombstones {
   readonly #engine: IsolatedEngine;
@@ -100,53 +115,31 @@ export class RangeTombstones {
     const range = currentRange({ key: next, rangeEnd: keys.rangeEnd });
     const rows = await reader.scan(range, { limit: maxKeys, maxBytes: STEP_BYTES, hasSmallValues: true });
     const last = rows.at(-1);
-    if (last === undefined) return this.#replace(tombstone, [], [{ kind: 'DeleteRange', ...currentRange(keys) }]);
+    if (last === undefined) {
+      return this.#replace([
+        { tombstone, remainder: [], operations: [{ kind: 'DeleteRange', ...currentRange(keys) }] },
+      ]);
+    }
     const versions = rows.map(({ key, value }) => decodeCurrent(keyOfCurrent(key), value));
     const continued = { ...tombstone, next: keyAfter(keyOfCurrent(last.key)), nextSub: nextSub + rows.length };
-    await this.#replace(tombstone, [continued], eventsOf(tombstone, versions, nextSub));
+    await this.#replace([{ tombstone, remainder: [continued], operations: eventsOf(tombstone, versions, nextSub) }]);
   }
 
   /**
-   * Converts a deleted key's rows to its delete event, so that the key can be put again or its watches can resume.
+   * Converts the rows of deleted keys to their delete events, so that the keys can be put again or their watches can
+   * resume. Keys that no tombstone covers are ignored.
    *
-   * @param minKeys the minimum number of keys to convert, because nearby keys are often put soon afterwards
+   * @param minEvents how many events the keys share, because nearby keys are often put soon afterwards
    */
-  splitAround(key: Buffer, minKeys: number): Promise<void> {
+  splitAround(keys: readonly Buffer[], minEvents: number): Promise<void> {
     return this.#conversionMutex.run(async () => {
-      // Several tombstones can cover a key if its range was deleted, partly refilled and deleted again.
-      while (this.#pending.keys.includes(key)) {
-        await this.#writeBuffer.readView((view) => this.#split(view, key, minKeys));
+      const isCovered = (key: Buffer): boolean => this.#pending.keys.includes(key);
+      let left = keys.toSorted(Buffer.compare).filter((key, n, sorted) => n === 0 || !key.equals(sorted[n - 1]!));
+      for (left = left.filter(isCovered); left.length > 0; left = left.filter(isCovered)) {
+        const { some, rowsPerKey } = nextSplit(left, minEvents, this.#pending.all.length);
+        await this.#writeBuffer.readView(async (view) => this.#replace(await splitAll(view, some, rowsPerKey)));
       }
     });
-  }
-
-  /** Splits the oldest tombstone that covers `key`, so that it no longer covers this key and some neighboring ones. */
-  async #split({ reader, tombstones: { all } }: StoreView, key: Buffer, minKeys: number): Promise<void> {
-    const at = all.findIndex(({ keys }) => includes(keys, key));
-    const tombstone = all[at]!;
-    const { keys, first, next, nextSub, counts } = tombstone;
-    // Rows covered by an earlier tombstone do not belong to this one.
-    const rows = new CurrentSource(reader, 0, [], counts.counts, new PendingTombstones(all.slice(0, at)).keys);
-    if (key.compare(next) < 0) {
-      // The key already has its event, so it is enough to drop the converted part of the range.
-      const remainder = await remainderFrom(tombstone, rows, next, nextSub);
-      const converted = currentRange({ key: keys.key, rangeEnd: next });
-      await this.#replace(tombstone, remainder, [{ kind: 'DeleteRange', ...converted }]);
-      return;
-    }
-    const keysBefore = key.equals(next) ? 0 : await rows.count({ key: next, rangeEnd: key });
-    const sub = nextSub + keysBefore;
-    // Convert more keys per split as the number of tombstones grows. This limits the number of tombstones to about the
-    // square root of the number of keys.
-    const pageRows = Math.max(minKeys, all.length);
-    const versions = await firstPage(rows, { key, rangeEnd: keys.rangeEnd }, pageRows);
-    // The left part stays if it has any rows, even converted ones, because only the tombstone hides them.
-    const before = sub > first.sub ? [{ ...tombstone, keys: { key: keys.key, rangeEnd: key } }] : [];
-    const last = versions.at(-1);
-    const after = last && (await remainderFrom(tombstone, rows, keyAfter(last.key), sub + versions.length));
-    const operations = eventsOf(tombstone, versions, sub);
-    for (const version of versions) operations.push({ kind: 'Delete', key: currentKey(version.key) });
-    await this.#replace(tombstone, [...before, ...(after ?? [])], operations);
   }
 
   /** Resolves when all tombstoned rows have been converted. */
@@ -161,42 +154,90 @@ export class RangeTombstones {
     return this.#historyAdvanced.promise;
   }
 
-  /** Writes a tombstone's progress and replaces the tombstone with its remaining parts. */
-  async #replace(
-    tombstone: RangeTombstone,
-    remainder: readonly RangeTombstone[],
-    operations: EngineOperation[],
-  ): Promise<void> {
-    operations.push({ kind: 'Delete', key: rangeTombstoneKey(tombstone.first) }, ...remainder.map(putRangeTombstone));
-    // All parts of a split tombstone share one row of key counts.
-    const areCountsNeeded =
-      remainder.length > 0 || this.#pending.all.some((one) => one !== tombstone && one.counts === tombstone.counts);
-    if (!areCountsNeeded) operations.push({ kind: 'Delete', key: tombstoneCountsKey(tombstone.counts.first) });
-    await this.#engine.write(({ tombstones }) => [
-      operations,
-      { tombstones: tombstones.replacing(tombstone, remainder) },
+  /** Replaces tombstones with their remaining parts, in one write with their progress. */
+  async #replace(replacements: readonly Replacement[]): Promise<void> {
+    const remainders = new Map(replacements.map(({ tombstone, remainder }) => [tombstone, remainder]));
+    const operations = replacements.flatMap(({ tombstone, remainder, operations }): EngineOperation[] => [
+      ...operations,
+      { kind: 'Delete', key: rangeTombstoneKey(tombstone.first) },
+      ...remainder.map(putRangeTombstone),
     ]);
+    // All parts of a split tombstone share one row of key counts.
+    const unused = new Set(replacements.map(({ tombstone }) => tombstone.counts));
+    for (const one of this.#pending.all) if (remainders.get(one)?.length !== 0) unused.delete(one.counts);
+    for (const { first } of unused) operations.push({ kind: 'Delete', key: tombstoneCountsKey(first) });
+    await this.#engine.write(({ tombstones }) => [operations, { tombstones: tombstones.replacing(remainders) }]);
     const { completeRevision } = this.#pending;
-    this.#pending = this.#pending.replacing(tombstone, remainder);
+    this.#pending = this.#pending.replacing(remainders);
     if (this.#pending.completeRevision === completeRevision) return;
     this.#historyAdvanced.resolve();
     this.#historyAdvanced = Promise.withResolvers();
   }
 }
 
-/**
- * The tombstone for the keys from `next` on. None is created if no rows remain: tombstones are stored by the position
- * of their first event, so an empty one would collide with the next.
- */
-async function remainderFrom(
+/** Chooses the keys for one write, and how many rows to convert for each. */
+function nextSplit(
+  keys: readonly Buffer[],
+  minEvents: number,
+  tombstoneCount: number,
+): { readonly some: readonly Buffer[]; readonly rowsPerKey: number } {
+  // Each key can add a tombstone. Converting one row per existing tombstone keeps their number proportional to the
+  // square root of the number of rows.
+  const events = Math.max(minEvents, tombstoneCount);
+  const share = Math.min(1, MAX_SPLIT_EVENTS / events);
+  let bytes = 0;
+  const some = keys.slice(0, Math.ceil(share * MAX_SPLIT_KEYS)).filter(({ length }, n) => {
+    bytes += length;
+    return n === 0 || bytes <= MAX_SPLIT_KEY_BYTES;
+  });
+  return { some, rowsPerKey: Math.ceil((share * events) / some.length) };
+}
+
+/** Splits every tombstone that covers one of the sorted keys. Several do if a range was refilled and deleted again. */
+function splitAll(
+  { reader, tombstones }: StoreView,
+  keys: readonly Buffer[],
+  rowsPerKey: number,
+): Promise<Replacement[]> {
+  // The parts of one tombstone do not overlap, so they share a source.
+  const sources = new Map<TombstoneCounts, RowSource>();
+  const splits: Promise<Replacement>[] = [];
+  for (const [at, tombstone] of tombstones.all.entries()) {
+    const start = partitionPoint(keys, (key) => key.compare(tombstone.keys.key) < 0);
+    if (start === keys.length || !includes(tombstone.keys, keys[start]!)) continue;
+    const { counts } = tombstone;
+    if (!sources.has(counts)) {
+      // Rows covered by an earlier tombstone do not belong to this one.
+      const earlier = new PendingTombstones(tombstones.all.slice(0, at).filter((one) => one.counts !== counts));
+      sources.set(counts, new CurrentSource(reader, 0, [], counts.counts, earlier.keys));
+    }
+    const covered = keys.slice(start).filter((key) => includes(tombstone.keys, key));
+    splits.push(splitOne(tombstone, sources.get(counts)!, covered, rowsPerKey));
+  }
+  return Promise.all(splits);
+}
+
+async function splitOne(
   tombstone: RangeTombstone,
   rows: RowSource,
-  next: Buffer,
-  nextSub: number,
-): Promise<RangeTombstone[]> {
-  const keys = { key: next, rangeEnd: tombstone.keys.rangeEnd };
-  if ((await firstPage(rows, keys, 1)).length === 0) return [];
-  return [{ ...tombstone, keys, first: { revision: tombstone.first.revision, sub: nextSub }, next, nextSub }];
+  keys: readonly Buffer[],
+  rowsPerKey: number,
+): Promise<Replacement> {
+  const { next, nextSub } = tombstone;
+  if (keys[0]!.compare(next) < 0) {
+    // These keys already have their events, so the whole converted part is dropped. The hole at `next` finds out
+    // whether any rows remain.
+    const rest = partOf(tombstone, next, nextSub, tombstone.keys.rangeEnd!);
+    const split = await splitOne(rest, rows, [next, ...keys.filter((key) => key.compare(next) > 0)], rowsPerKey);
+    const converted = currentRange({ key: tombstone.keys.key, rangeEnd: next });
+    return { ...split, tombstone, operations: [{ kind: 'DeleteRange', ...converted }, ...split.operations] };
+  }
+  const { holes, remainder } = await readSplit(tombstone, rows, keys, rowsPerKey);
+  const operations = holes.flatMap(({ sub, versions }) => [
+    ...eventsOf(tombstone, versions, sub),
+    ...versions.map(({ key }): EngineOperation => ({ kind: 'Delete', key: currentKey(key) })),
+  ]);
+  return { tombstone, remainder, operations };
 }
 
 /** The operations that convert deleted keys to events, numbered from `sub`. */

@@ -71,7 +71,7 @@ export class WaitingWatches {
   }
 
   async #splitFor(watcher: Watcher, key: Buffer, keysPerSplit: number): Promise<void> {
-    await this.#tombstones.splitAround(key, keysPerSplit);
+    await this.#tombstones.splitAround([key], keysPerSplit);
     this.#resumeIfServed(watcher);
     if (this.#has(watcher)) this.#enqueue(watcher);
   }
