@@ -27,7 +27,7 @@ export type BlockSizes = {
  * Limits the length of block boundaries, because a key can be as large as a request. Keys with a longer common prefix
  * stay in one block.
  */
-const MAX_TEXT_BYTES = 1024;
+export const MAX_TEXT_BYTES = 1024;
 
 /** A block whose keys are being read, and the keys created or deleted during the read. */
 export type Split = {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { EngineOperation } from '../engine.ts';
+import type { EngineOperation, Row } from '../engine.ts';
 import { appliedRowKey } from '../layout/meta.ts';
 import { Store } from '../store.ts';
 import {
@@ -54,6 +54,49 @@ test('a large delete is as cheap as a small one, and its events follow in small 
   while (await store.background.settleStep(100)) steps += 1;
   assert.equal((await engine.get(appliedRowKey))![0], 1);
   assert.ok(steps >= 25 && Math.max(...sizes) < 310, `${steps} steps, at most ${Math.max(...sizes)} rows`);
+});
+
+/** Counts the keys whose rows `work` scans, and how often it scans the most frequent one. */
+async function scannedBy(
+  { engine }: StoreUnderTest,
+  work: () => Promise<unknown>,
+): Promise<[keys: number, times: number]> {
+  const times = new Map<string, number>();
+  const note = (rows: Row[]): Row[] => {
+    for (const { key } of rows) times.set(`${key}`, (times.get(`${key}`) ?? 0) + 1);
+    return rows;
+  };
+  const { scan, pages } = engine;
+  engine.scan = async (...wanted) => note(await scan.apply(engine, wanted));
+  engine.pages = async function* (...wanted) {
+    for await (const rows of pages.apply(engine, wanted)) yield note(rows);
+  };
+  await work();
+  Object.assign(engine, { scan, pages });
+  return [times.size, Math.max(0, ...times.values())];
+}
+
+/** Keys that are put before `z` stay in one block until the background splits it. */
+async function loadedIntoOneBlock(keys: number): Promise<StoreUnderTest> {
+  const subject = await StoreUnderTest.create({ ...OPTIONS, rangeCacheBytes: 0 });
+  const numbered = Array.from({ length: keys }, (_, n) => `k${String(n).padStart(5, '0')}`);
+  await subject.applyAll(['z', ...numbered].map((key) => put(key, 'x')));
+  await subject.store.writeBack();
+  return subject;
+}
+
+test('a large delete scans each key at most once, also if the keys lie in one block', async () => {
+  const subject = await loadedIntoOneBlock(2500);
+  assert.deepEqual(await scannedBy(subject, () => subject.apply(del('k', 'l'))), [2500, 1]);
+  assert.deepEqual([subject.store.keyCount, subject.store.isSettled], [1, false]);
+});
+
+test('a put does not scan the oversized block that a large delete has scanned', async () => {
+  const subject = await loadedIntoOneBlock(2500);
+  await subject.apply(del('k', 'l'));
+  await subject.reopen({ ...OPTIONS, rangeCacheBytes: 0 });
+  const [keys] = await scannedBy(subject, () => subject.apply(put('k02400', 'again')));
+  assert.ok(keys < 20, `${keys} keys were scanned`);
 });
 
 test('a large delete produces the same rows as an in-memory delete, wherever a crash interrupts it', async () => {

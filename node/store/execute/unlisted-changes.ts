@@ -4,6 +4,7 @@
  */
 
 import type { RemovalCounts } from '../counts/removal-counts.ts';
+import type { ScannedBlocks } from '../counts/scanned-blocks.ts';
 import type { EngineOperation } from '../engine.ts';
 import { includes, keyAfter } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
@@ -19,6 +20,8 @@ export type TombstonedRange = {
   readonly first: Position;
   /** The number of deleted keys in the blocks that the range covers only partly, at its two ends. */
   readonly ends: RemovalCounts;
+  /** Finer counts of those two ends, if they were scanned. */
+  readonly scanned: readonly ScannedBlocks[];
   readonly authorship: Authorship | null;
 };
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { collectGarbage } from '../../../test/harness/collect-garbage.ts';
-import { BlockCounts } from '../counts/block-counts.ts';
+import { ScannedBlocks } from '../counts/scanned-blocks.ts';
 import { del, put, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
 import { RangeTombstones } from './range-tombstones.ts';
 
@@ -14,9 +14,9 @@ async function storeWithKeys(): Promise<StoreUnderTest> {
 
 test('the counts of a finished range tombstone, which can take megabytes, are released', async (t) => {
   const subject = await storeWithKeys();
-  const kept = t.mock.method(BlockCounts.prototype, 'wholeBlocksIn');
+  const kept = t.mock.method(ScannedBlocks.prototype, 'refine');
   await subject.apply(del('a', 'z'));
-  const counts = new WeakRef(kept.mock.calls[0]!.result!);
+  const counts = new WeakRef(kept.mock.calls.at(-1)!.result!);
   kept.mock.resetCalls();
   await subject.store.settle();
   for (let n = 0; n < 3; n += 1) {

@@ -89,8 +89,9 @@ export class RangeTombstones {
   /** Records the tombstones of a batch, and moves the key counts of their ranges from the store to the tombstones. */
   applied({ unlisted }: AppliedBatch): void {
     if (unlisted === null) return;
-    const added = unlisted.tombstoned.map(({ keys, first, ends, authorship }): RangeTombstone => {
-      const counts = { first, counts: this.#blocks.clear(keys, ends) };
+    const added = unlisted.tombstoned.map(({ keys, first, ends, scanned, authorship }): RangeTombstone => {
+      const whole = this.#blocks.clear(keys, ends);
+      const counts = { first, counts: scanned.reduce((coarse, blocks) => blocks.refine(coarse), whole) };
       return { keys, first, next: keys.key, nextSub: first.sub, counts, authorship };
     });
     this.#pending = this.#pending.with(added);
