@@ -10,7 +10,6 @@ import {
   packagesWithInstallScripts,
 } from './lock-file.ts';
 import { externalPackages } from './package/external-packages.ts';
-import { bundledOnly } from './package/packed-manifest.ts';
 
 const hint = 'run: node tools/run.cjs tools/fix-lock-file.ts';
 const text = readFileSync(path.join(import.meta.dirname, '../package-lock.json'), 'utf8');
@@ -48,13 +47,15 @@ test('a package that the bundles load has one version, so that a checkout runs t
   assert.deepEqual(copies, [], 'add an entry to overrides in package.json');
 });
 
-/** Yarn refuses to install anything if one package does not support the installed Node. */
+/**
+ * If one package does not support the installed Node, npm warns, and Yarn refuses to install anything. The bundled
+ * packages count too, because npm installs them with a git URL.
+ */
 test("the npm package's dependencies support every Node that package.json allows", () => {
   const { packages } = JSON.parse(text) as LockFile;
   const oldest = /^>=(\d+)\.(\d+)$/.exec((packages['']!.engines as { readonly node: string }).node)!;
   const rankOf = (major: string, minor = '0'): number => Number(major) * 1000 + Number(minor);
-  const restricted = Object.entries(packages).filter(([place, { dev, engines }]) => {
-    if (bundledOnly.some((name) => `${place}/`.startsWith(`node_modules/${name}/`))) return false;
+  const restricted = Object.entries(packages).filter(([, { dev, engines }]) => {
     const wanted = (engines as { readonly node?: string } | undefined)?.node ?? '*';
     // A range such as `^20.19 || >=22.12` has gaps, so only its open-ended alternative counts.
     const open = />=?\s*v?(\d+)(?:\.(\d+))?/.exec(wanted);
@@ -65,6 +66,20 @@ test("the npm package's dependencies support every Node that package.json allows
     restricted.map(([place]) => place),
     [],
   );
+});
+
+/**
+ * A project that installs from a git URL ignores our overrides, so it gets versions that the lock file does not show,
+ * such as an undici that requires Node 22. npm skips an optional package without a warning if its Node is too old.
+ */
+test('a package whose dependencies are overridden is optional', () => {
+  const { packages } = JSON.parse(text) as LockFile;
+  const { overrides } = JSON.parse(readFileSync(path.join(import.meta.dirname, '../package.json'), 'utf8'));
+  const required = Object.keys(overrides).filter((name) => {
+    const { optional, dev } = packages[`node_modules/${name}`]!;
+    return !optional && !dev;
+  });
+  assert.deepEqual(required, [], 'move them to optionalDependencies');
 });
 
 test('no runtime package is only a peer dependency, which Yarn would not install', () => {

@@ -30,11 +30,15 @@ describe('with nodeFetch', { concurrency: 2 }, () => {
     test(file, { timeout: 2 * FILE_TIMEOUT_MS }, async () => {
       // Remove this variable, or the child would report to this test's runner instead of printing text.
       const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-      const child = spawn(process.execPath, ['--import=./testing/transport.ts', '--test-reporter=tap', file], {
-        cwd: join(import.meta.dirname, '..'),
-        env: { ...env, QUORATE_TEST_TRANSPORT: 'nodeFetch' },
-        timeout: FILE_TIMEOUT_MS,
-      });
+      const child = spawn(
+        process.execPath,
+        [`--import=${import.meta.resolve('../testing/transport.ts')}`, '--test-reporter=tap', file],
+        {
+          cwd: join(import.meta.dirname, '..'),
+          env: { ...env, QUORATE_TEST_TRANSPORT: 'nodeFetch' },
+          timeout: FILE_TIMEOUT_MS,
+        },
+      );
       const [stdout, stderr, [code]] = await Promise.all([
         text(child.stdout),
         text(child.stderr),

@@ -241,8 +241,8 @@ describe('the npm packages', {
   });
 
   test('packing leaves client-node among the dependencies of the checkout', () => {
-    const { dependencies } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
-    assert.ok('@kubernetes/client-node' in dependencies);
+    const { optionalDependencies } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
+    assert.ok('@kubernetes/client-node' in optionalDependencies);
   });
 
   test('npm builds the same package from a git URL', async () => {
@@ -255,7 +255,7 @@ describe('the npm packages', {
     delete manifest.dependencies['rocksdb-native'];
     Object.assign(manifest, {
       devDependencies: Object.fromEntries(needed.map((name) => [name, manifest.devDependencies[name]])),
-      optionalDependencies: {},
+      optionalDependencies: { '@kubernetes/client-node': manifest.optionalDependencies['@kubernetes/client-node'] },
     });
     writeFileSync(path.join(repository, 'package.json'), JSON.stringify(manifest));
     const identity = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];

@@ -23,18 +23,23 @@ export const bundledOnly: readonly string[] = [
   'zod',
 ];
 
-type Section = 'dependencies' | 'devDependencies';
+/** Its own range of undici requires Node 22. With a git URL and an older Node, npm skips it instead of warning. */
+const OPTIONAL = '@kubernetes/client-node';
+
+const sections = ['dependencies', 'devDependencies', 'optionalDependencies'] as const;
+type Section = (typeof sections)[number];
 
 /** Moves the `bundledOnly` packages to a section of a package.json file. */
-export function declareBundledIn(section: Section, file: string): void {
+export function declareBundledIn(section: 'dependencies' | 'devDependencies', file: string): void {
   const manifest = JSON.parse(readFileSync(file, 'utf8')) as Record<Section, Record<string, string>>;
-  const versions = { ...manifest.dependencies, ...manifest.devDependencies };
   for (const name of bundledOnly) {
-    delete manifest.dependencies[name];
-    delete manifest.devDependencies[name];
+    const from = sections.find((one) => name in manifest[one])!;
+    const to = section === 'dependencies' && name === OPTIONAL ? 'optionalDependencies' : section;
+    const version = manifest[from][name]!;
+    delete manifest[from][name];
+    const entries = Object.entries({ ...manifest[to], [name]: version });
+    manifest[to] = Object.fromEntries(entries.sort(([a], [b]) => a.localeCompare(b, 'en')));
   }
-  const names = [...Object.keys(manifest[section]), ...bundledOnly].sort((a, b) => a.localeCompare(b, 'en'));
-  manifest[section] = Object.fromEntries(names.map((name) => [name, versions[name]!]));
   writeFileSync(file, `${JSON.stringify(manifest, null, 2)}\n`);
 }
 
