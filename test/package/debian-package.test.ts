@@ -2,10 +2,11 @@
 
 /** Inspects the Debian packages of both architectures. test/machines/ installs and runs one. */
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
 import { writeDebianPackages } from '../../tools/deb/debian-package.ts';
 import { linkedLibraries } from '../../tools/image/libraries.ts';
 import { hostPlatform, platforms } from '../../tools/image/platforms.ts';
@@ -81,4 +82,17 @@ test('the package owns no configuration or data, and no path that names its vers
     paths.filter((one) => /^\/(?:var|etc\/quorate)/.test(one) || one.includes(version) || one.includes('1.2.3')),
     [],
   );
+});
+
+test('the changelog is for this version, and every file that it or the copyright file names exists', () => {
+  const tree = path.join(directory, 'documentation');
+  runCommand('dpkg-deb', ['--extract', files[0]!, tree]);
+  const read = (name: string): Buffer => readFileSync(path.join(tree, 'usr/share/doc/quorate', name));
+  const changelog = gunzipSync(read('changelog.gz')).toString();
+  assert.ok(changelog.startsWith(`quorate (${readField(files[0]!, 'Version')}) `), changelog);
+  assert.ok(changelog.endsWith(` -- ${readField(files[0]!, 'Maintainer')}  Fri, 02 Jan 2026 03:04:05 +0000\n`));
+  assert.match(gunzipSync(read('NEWS.gz')).toString(), /^# Changelog\n/);
+  for (const [file] of `${changelog}${read('copyright').toString()}`.matchAll(/\/usr\/\S*\w/g)) {
+    assert.ok(existsSync(path.join(file.includes('quorate') ? tree : '/', file)), file);
+  }
 });

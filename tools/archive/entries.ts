@@ -5,7 +5,12 @@ import path from 'node:path';
 export type ArchiveEntry = {
   /** The path in the archive, separated by slashes, with no leading or trailing slash. */
   readonly path: string;
-  readonly content: { readonly copyOf: string } | { readonly text: string } | { readonly linkTo: string } | 'Folder';
+  readonly content:
+    | { readonly copyOf: string }
+    | { readonly text: string }
+    | { readonly bytes: Buffer }
+    | { readonly linkTo: string }
+    | 'Folder';
   /** The permissions. Defaults to 0o644 for files and 0o755 for directories. */
   readonly mode?: number;
   /** The user and group ID. Defaults to 0. */

@@ -21,11 +21,11 @@ async function writeEntries(archive: Pack, entries: readonly ArchiveEntry[], mti
       archive.entry({ ...header, type: 'directory', mode: mode ?? 0o755 });
     } else if ('linkTo' in content) {
       archive.entry({ ...header, type: 'symlink', linkname: content.linkTo, mode: 0o777 });
-    } else if ('text' in content) {
-      archive.entry({ ...header, mode: mode ?? 0o644 }, content.text);
-    } else {
+    } else if ('copyOf' in content) {
       const size = statSync(content.copyOf).size;
       await pipeline(createReadStream(content.copyOf), archive.entry({ ...header, mode: mode ?? 0o644, size }));
+    } else {
+      archive.entry({ ...header, mode: mode ?? 0o644 }, 'text' in content ? content.text : content.bytes);
     }
   }
 }

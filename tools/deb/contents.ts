@@ -23,7 +23,6 @@ export function installedFiles(parts: ProgramParts, own: PlatformParts): readonl
     { path: `${HOME}/bin/node`, content: { copyOf: own.node }, mode: 0o755 },
     ...filesBelow(EXAMPLES, 'usr/lib/systemd/system', isUnit),
     ...filesBelow(EXAMPLES, 'usr/share/quorate', (name) => !isUnit(name) && !CONTAINER_EXAMPLES.includes(name)),
-    { path: 'usr/share/doc/quorate/copyright', content: { copyOf: path.join(parts.program, 'LICENSE') } },
     { path: 'usr/share/doc/quorate/copyright.nodejs', content: { copyOf: own.nodeLicense } },
   ];
 }

@@ -8,6 +8,8 @@ import { listUnits } from './contents.ts';
 /** RocksDB's binding sets the minimum versions. */
 const DEPENDS = ['adduser', 'ca-certificates', 'libatomic1', 'libc6 (>= 2.34)', 'libgcc-s1', 'libstdc++6 (>= 12)'];
 
+export const MAINTAINER = 'The Quorate maintainers <maintainers@quorate.invalid>';
+
 export function controlFiles(
   version: string,
   platform: Platform,
@@ -16,7 +18,7 @@ export function controlFiles(
   const control = `Package: quorate
 Version: ${toDebianVersion(version)}
 Architecture: ${platform.debian}
-Maintainer: The Quorate maintainers <maintainers@quorate.invalid>
+Maintainer: ${MAINTAINER}
 Installed-Size: ${completed(installed).reduce((sum, entry) => sum + sizeKiB(entry), 0)}
 Depends: ${DEPENDS.join(', ')}
 Section: database
@@ -35,7 +37,7 @@ Description: replicated key-value store with the etcd v3 API
 }
 
 /** Only a tilde sorts a prerelease, such as 1.0.0-rc.1, before its release. */
-function toDebianVersion(version: string): string {
+export function toDebianVersion(version: string): string {
   return version.replaceAll('-', '~');
 }
 

@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { tarOf } from '../archive/tar.ts';
 import type { ProgramParts } from '../image/program-parts.ts';
 import { runCommand } from '../run-command.ts';
+import { changelogFiles } from './changelog.ts';
 import { installedFiles } from './contents.ts';
 import { controlFiles } from './control.ts';
 
@@ -24,7 +25,7 @@ export async function writeDebianPackages(
 ): Promise<readonly string[]> {
   const files = [];
   for (const own of parts.platforms) {
-    const installed = installedFiles(parts, own);
+    const installed = [...installedFiles(parts, own), ...changelogFiles(version, createdAt)];
     const entries = [...installed, ...controlFiles(version, own.platform, installed)];
     const tree = path.join(work, own.platform.debian);
     mkdirSync(tree, { recursive: true });
