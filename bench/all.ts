@@ -15,6 +15,8 @@ export const PUBLISHED: Measurements = {
   'fixed-costs': bench('etcd', '--rounds', '3', '--only', 'fixed costs'),
   applications: bench('etcd', '--rounds', '3', '--only', 'application'),
   'node-clients': bench('etcd', '--rounds', '3', '--only', 'node client'),
+  stores: bench('stores', '--seconds', '1', '--stores', '3MB,30MB,100MB,1GB,3MB-small,30MB-small'),
+  'stores-tls': bench('stores', '--seconds', '1', '--members', '3', '--tls'),
   'large-requests': bench('etcd', '--rounds', '3', '--only', 'large values,bulk,list 30'),
   'large-stores': bench('large', '--etcd', '--rounds', '3', '--scale', '0.1', '--only', 'fill,restart,pages'),
   'large-deletes': bench('large', '--etcd', '--scale', '0.1', '--only', 'delete'),

@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import { Command, InvalidArgumentError } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import { parsePositive } from '../cli/terminal/values.ts';
 import { changedFiles, readCommit } from '../tools/release/commit.ts';
 import { cacheDirectory } from '../tools/test-runner/cache-directory.ts';
@@ -13,6 +13,7 @@ import { compareAllocations, MAX_GROWTH_PERCENT } from './allocations.ts';
 import { measureBackup, measureFollow } from './backup.ts';
 import { measureCaches } from './caches.ts';
 import { cleanUpOnExit } from './clean-up-on-exit.ts';
+import { etcd } from './etcd/etcd.ts';
 import { compareWithEtcd } from './etcd/measure.ts';
 import { measureFailovers } from './failover.ts';
 import { measureFaults, parseFaults } from './faults/measure.ts';
@@ -20,13 +21,16 @@ import { findMissingPrograms } from './faults/run-isolated.ts';
 import { measureIdle } from './idle.ts';
 import type { Load } from './large/load.ts';
 import { largeLoads } from './large/loads.ts';
-import { measureLarge, parseLoads } from './large/measure.ts';
+import { measureLarge } from './large/measure.ts';
 import { titleOf } from './large/run.ts';
 import { measureLinks, parseCases } from './links/measure.ts';
 import { measureLoads, parseSelection } from './loads.ts';
 import { measureOperator } from './operator/measure.ts';
 import { MAX_PROMOTED_BYTES, measurePromotions } from './promotions.ts';
 import { measureRewind } from './rewind.ts';
+import { selectionOption } from './selection-option.ts';
+import { measureStores, parseBaselines, type StoresOptions } from './stores/measure.ts';
+import { PROTOCOLS, STORES, WORKLOADS } from './stores/workloads.ts';
 import { measureSwitchovers } from './switchover.ts';
 
 const program = new Command('bench')
@@ -72,6 +76,26 @@ program
   .option('--only <names>', 'comma-separated name prefixes of the workloads to run', '')
   .option('--last-release', 'also compare with the last release of Quorate; requires the git history', false)
   .action(compareWithEtcd);
+
+program
+  .command('stores')
+  .description('compare the CPU time of gets, lists, updates and deletes on stores of several sizes; requires Go')
+  .addOption(selectionOption('--stores <names>', 'stores', STORES, '30MB'))
+  .addOption(selectionOption('--only <names>', 'workloads', WORKLOADS))
+  .addOption(selectionOption('--protocols <names>', 'protocols', PROTOCOLS))
+  .addOption(
+    new Option('--against <systems>', 'comma-separated: etcd, last-release, or the directory of another checkout')
+      .argParser(parseBaselines)
+      .default([etcd], 'etcd'),
+  )
+  .option('--members <n>', 'members per cluster', parsePositive, 1)
+  .option('--tls', 'use TLS for clients and peers', false)
+  .option('--rounds <n>', 'rounds per workload, alternating between the systems', parsePositive, 3)
+  .option('--seconds <n>', 'duration of a round', parseScale, 0.5)
+  .action((options: StoresOptions) => {
+    requirePrograms('go', ...(options.against.includes(etcd) ? ['etcd'] : []));
+    return measureStores(options);
+  });
 
 program
   .command('allocations')
@@ -196,27 +220,23 @@ program
 program
   .command('large')
   .description('run workloads with many keys, watches, leases and clients; takes hours and 60 GB of disk')
-  .option(
-    '--only <names>',
-    'comma-separated workloads to run; each writes the keys that it needs (default: all)',
-    parseLoads,
-  )
+  .addOption(selectionOption('--only <names>', 'workloads, each of which writes the keys that it needs', largeLoads))
   .option('--scale <factor>', 'multiplier for the numbers of keys, watches, leases or clients below', parseScale, 1)
   .option('--rounds <n>', 'rounds per workload, of which the median is reported', parsePositive, 1)
   .option('--etcd', 'also run the workloads against etcd, which must be on PATH', false)
   .addHelpText('after', `\nWorkloads:\n${largeLoads.map((load) => `  ${titleOf(load, 1)}`).join('\n')}`)
   .action(
     ({
-      only = largeLoads,
+      only,
       scale,
       rounds,
-      etcd,
+      etcd: withEtcd,
     }: {
-      only?: readonly Load[];
+      only: readonly Load[];
       scale: number;
       rounds: number;
       etcd: boolean;
-    }) => measureLarge(only, scale, rounds, etcd),
+    }) => measureLarge(only, scale, rounds, withEtcd),
   );
 
 cleanUpOnExit();

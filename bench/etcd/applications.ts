@@ -1,10 +1,6 @@
 /** The loads of applications: locks, a queue and configuration reads, with the recipes of etcd's Go client. */
-import { execFile, spawn } from 'node:child_process';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { promisify } from 'node:util';
 import { residentMiB } from '../large/members.ts';
+import { LoadGenerator } from './load-generator.ts';
 import type { RunningCluster } from './member-process.ts';
 import { type Cost, startCpuMeter } from './run-load.ts';
 
@@ -15,8 +11,6 @@ export type Application = {
   /** The default is 1. */
   readonly warmUpRounds?: number;
 };
-
-type Round = Pick<Cost, 'perSecond' | 'p50Ms' | 'p99Ms'> & { readonly operations: number };
 
 export const APPLICATIONS: readonly Application[] = [
   { name: 'application: 32 uncontended locks, on new members', workload: 'free-locks', workers: 32 },
@@ -32,15 +26,7 @@ export const APPLICATIONS: readonly Application[] = [
 /** A longer warm-up would hide that a new member serves locks slowly. */
 export const WARM_UP_PUTS = 10_000;
 
-const SOURCE = join(import.meta.dirname, '../../test/etcd/clientv3/recipes');
 const ROUND_MS = 4000;
-
-/** Returns the path of the load generator. */
-export async function buildRecipes(): Promise<string> {
-  const program = join(tmpdir(), 'recipes');
-  await promisify(execFile)('go', ['build', '-o', program, '.'], { cwd: SOURCE });
-  return program;
-}
 
 /** Warms up, and then measures one round. @param share the fraction of the usual duration */
 export async function measureApplication(
@@ -49,24 +35,10 @@ export async function measureApplication(
   { workload, workers, warmUpRounds = 1 }: Application,
   share: number,
 ): Promise<Cost> {
-  const endpoints = cluster.members.map(({ endpoint }) => endpoint).join(',');
-  const flags = [
-    `-endpoints=${endpoints}`,
-    `-workload=${workload}`,
-    `-workers=${workers}`,
-    `-round=${ROUND_MS * share}ms`,
-  ];
-  using child = spawn(program, flags, { stdio: ['pipe', 'pipe', 'inherit'] });
-  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-  const runRound = async (): Promise<Round> => {
-    child.stdin.write('\n');
-    const { value, done } = await lines.next();
-    if (done) throw new Error(`the workload ${workload} failed: see its output above`);
-    return JSON.parse(value) as Round;
-  };
-  for (let count = 0; count < warmUpRounds; count++) await runRound();
+  using generator = new LoadGenerator(program, cluster, { workload, workers, round: `${ROUND_MS * share}ms` });
+  for (let count = 0; count < warmUpRounds; count++) await generator.runRound();
   const readCpu = await startCpuMeter(cluster);
-  const { operations, ...round } = await runRound();
+  const { operations, ...round } = await generator.runRound();
   const residentBytes = residentMiB(cluster.members) * 2 ** 20;
   return { ...round, ...readCpu(operations), failures: 0, watchP99Ms: null, residentBytes };
 }

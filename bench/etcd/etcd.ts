@@ -1,4 +1,4 @@
-/** A three-member etcd cluster with default settings: it syncs every write. */
+/** An etcd cluster with default settings: it syncs every write. */
 import { etcdCommand, peerUrlOf } from '../../test/harness/member-commands.ts';
 import { until } from '../../test/harness/until.ts';
 import { leaderOf, type System, withClient } from './member-process.ts';

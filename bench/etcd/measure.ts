@@ -4,22 +4,20 @@
  * is better. `etcd` and `benchmark` must be on PATH. The load generator shares the machine with the members.
  */
 
-import { mkdtemp } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { issue, makeCa } from '../../node/transport/testing/certificates.ts';
 import { isInstalled } from '../../tools/run-command.ts';
 import { residentMiB, waitUntilIdle } from '../large/members.ts';
 import { fillStore } from '../large/store/fill-store.ts';
 import { describeMachine } from '../report.ts';
 import { Acknowledged, assertComparable, sequentialKey } from './acknowledged.ts';
-import { APPLICATIONS, type Application, buildRecipes, measureApplication, WARM_UP_PUTS } from './applications.ts';
+import { APPLICATIONS, type Application, measureApplication, WARM_UP_PUTS } from './applications.ts';
+import { makeCertificates } from './certificates.ts';
 import { table } from './comparison.ts';
 import { CONTROL_PLANE, prepareControlPlane } from './control-plane/run.ts';
 import { AFTER_DELETES, measureAfterDeletes } from './deleted-keys.ts';
 import { etcd } from './etcd.ts';
 import { FIXED_COSTS, measureFixedCosts } from './fixed-costs.ts';
 import { LARGE_LISTS, measureLargeLists, READ_GAP } from './large-lists.ts';
+import { buildLoadGenerator } from './load-generator.ts';
 import { type Load, loadsOf, manyKeys, QUICK_SHARE, RANGED_KEY, VALUE_BYTES, warmUp } from './loads.ts';
 import { leaderOf, type RunningCluster, type StartOptions, type System, withClient } from './member-process.ts';
 import { measureNodeClient, NODE_CLIENTS, TRANSPORTS } from './node-clients.ts';
@@ -166,7 +164,7 @@ async function compareAfterPauses(session: Session): Promise<void> {
 }
 
 async function compareApplications(session: Session, applications: readonly Application[]): Promise<void> {
-  const program = await buildRecipes();
+  const program = await buildLoadGenerator();
   await alternate(session, async (system, title) => {
     const cluster = await system.start();
     try {
@@ -279,18 +277,6 @@ async function fillWithKeys(session: Session, cluster: RunningCluster): Promise<
   });
   // RocksDB compacts for a while after a bulk load, which would slow the next load by a varying amount.
   await waitUntilIdle(cluster);
-}
-
-async function makeCertificates(): Promise<NonNullable<StartOptions['tls']>> {
-  const directory = await mkdtemp(join(tmpdir(), 'tls-'));
-  const files = {
-    certPath: join(directory, 'tls.crt'),
-    keyPath: join(directory, 'tls.key'),
-    caPath: join(directory, 'ca.crt'),
-    allowedNames: null,
-  };
-  await issue(await makeCa('bench'), files, ['127.0.0.1', 'localhost']);
-  return files;
 }
 
 function titleOf({ name, clients, isPaced }: Load): string {

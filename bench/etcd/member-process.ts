@@ -18,7 +18,7 @@ export type MemberProcess = {
   readonly restart: () => void;
 };
 
-/** Three members on this machine, which store their data in the temporary directory and fsync every write. */
+/** Members on this machine, which store their data in the temporary directory and fsync every write. */
 export type RunningCluster = {
   readonly members: readonly MemberProcess[];
   /** Starts an additional member with an empty data directory. It becomes a voter. */
@@ -27,6 +27,8 @@ export type RunningCluster = {
 };
 
 export type StartOptions = {
+  /** The number of members. The default is 3. */
+  readonly size?: number;
   /** The heap limit of each member, if the system has one. If absent, the system's default applies. */
   readonly heapMiB?: number;
   /** Additional flags for Node.js, if the system runs on it. */

@@ -1,6 +1,8 @@
-/** A three-member Quorate cluster with default settings: it syncs every write. */
+/** A Quorate cluster with default settings: it syncs every write. */
+import { basename } from 'node:path';
 import { etcdCommand, quorateCommand } from '../../test/harness/member-commands.ts';
 import type { Launch } from '../../test/harness/process-cluster.ts';
+import { installTemporaryProgram } from '../../tools/package/install-program.ts';
 import { lastRelease } from '../../tools/release/releases.ts';
 import { lastReleaseProgram, shippedProgram } from '../program.ts';
 import { ETCD_FLAGS } from './etcd.ts';
@@ -17,6 +19,18 @@ export const releasedQuorate: System = {
   name: `release ${lastRelease.version}`,
   start: async (options = {}) => startQuorate(await lastReleaseProgram(), options),
 };
+
+/** The program of another checkout, whose packages are installed. */
+export function checkedOutQuorate(directory: string): System {
+  let program: string | undefined;
+  return {
+    name: basename(directory),
+    start: (options = {}) => {
+      program ??= installTemporaryProgram(directory);
+      return startQuorate(program, options);
+    },
+  };
+}
 
 async function startQuorate(program: string, options: StartOptions): Promise<RunningCluster> {
   const heapFlags = options.heapMiB === undefined ? [] : [`--max-old-space-size=${options.heapMiB}`];

@@ -1,9 +1,7 @@
-/** Starts three Quorate or etcd members as local processes, and presents them as a `RunningCluster`. */
+/** Starts Quorate or etcd members as local processes, and presents them as a `RunningCluster`. */
 import type { MemberSpec } from '../../test/harness/member-commands.ts';
 import { type Launch, type Member, makeClusterDirectory, ProcessCluster } from '../../test/harness/process-cluster.ts';
 import { leaderOf, type MemberProcess, type RunningCluster, type StartOptions } from './member-process.ts';
-
-const SIZE = 3;
 
 export type Program = {
   readonly launch: Launch;
@@ -15,7 +13,7 @@ export type Program = {
 
 export async function startMembers(
   { launch, logsToFiles = false, register }: Program,
-  { roundTripMs, tls }: StartOptions,
+  { size = 3, roundTripMs, tls }: StartOptions,
 ): Promise<RunningCluster> {
   const peerDelayMs = roundTripMs === undefined ? undefined : roundTripMs / 2;
   const processes = new ProcessCluster(await makeClusterDirectory(), { peerDelayMs, logsToFiles, tls });
@@ -27,14 +25,14 @@ export async function startMembers(
     restart: () => processes.restart(member),
   });
   try {
-    await processes.bootstrap(SIZE, launch);
+    await processes.bootstrap(size, launch);
     const members = processes.members.map(viewOf);
     const cluster: RunningCluster = {
       members,
       add: async () => {
         const spec = await processes.allocate();
         await register?.(cluster, spec);
-        members.push(viewOf(processes.start(spec, launch(spec, processes.members.slice(0, SIZE)))));
+        members.push(viewOf(processes.start(spec, launch(spec, processes.members.slice(0, size)))));
         return members.at(-1)!;
       },
       stop: () => processes.remove(),

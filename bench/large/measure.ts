@@ -1,14 +1,12 @@
 /**
  * `npm run bench -- large`: runs loads large enough to stall a cluster, and optionally compares the results with etcd.
  */
-import { InvalidArgumentError } from 'commander';
 import { isInstalled } from '../../tools/run-command.ts';
 import { etcd } from '../etcd/etcd.ts';
 import type { System } from '../etcd/member-process.ts';
 import { quorate } from '../etcd/quorate.ts';
 import { etcdVersion } from '../etcd/version.ts';
 import type { Load, Outcome } from './load.ts';
-import { largeLoads } from './loads.ts';
 import { runLoads, titleOf } from './run.ts';
 import { medianOutcome, table } from './table.ts';
 
@@ -42,14 +40,4 @@ export async function measureLarge(
   }));
   console.log(`\n${table(rows)}`);
   if (rows.some((row) => row.quorate.failure ?? row.etcd?.failure)) process.exitCode = 1;
-}
-
-/** Parses a comma-separated list of load names for commander. */
-export function parseLoads(names: string): readonly Load[] {
-  const wanted = names.split(',');
-  const unknown = wanted.find((name) => !largeLoads.some((load) => load.name === name));
-  if (unknown === undefined) return largeLoads.filter(({ name }) => wanted.includes(name));
-  throw new InvalidArgumentError(
-    `Unknown workload '${unknown}'. Choose from: ${largeLoads.map(({ name }) => name).join(', ')}.`,
-  );
 }

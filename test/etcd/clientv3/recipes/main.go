@@ -1,9 +1,11 @@
-// The load generator of bench/etcd/applications.ts. It runs one workload of workloads.go in rounds: each line on
+// The load generator of bench/etcd/applications.ts and bench/stores/. It runs one workload in rounds: each line on
 // standard input starts a round, and a line of JSON reports it. Any failed request ends the program.
 package main
 
 import (
 	"bufio"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"flag"
 	"log"
@@ -18,6 +20,12 @@ import (
 
 const maxConnections = 8
 
+var (
+	endpoints = flag.String("endpoints", "", "comma-separated URLs of the members")
+	caPath    = flag.String("cacert", "", "file with the CA of the members, if they use TLS")
+	workers   = flag.Int("workers", 1, "number of concurrent workers")
+)
+
 type report struct {
 	Operations int     `json:"operations"`
 	PerSecond  float64 `json:"perSecond"`
@@ -26,19 +34,20 @@ type report struct {
 }
 
 func main() {
-	endpoints := flag.String("endpoints", "", "comma-separated members")
 	name := flag.String("workload", "", "name of the workload")
-	workers := flag.Int("workers", 1, "number of concurrent workers")
 	duration := flag.Duration("round", time.Second, "duration of a round")
 	flag.Parse()
 	prepare, isKnown := workloads[*name]
+	if !isKnown {
+		prepare, isKnown = storeWorkloads[*name]
+	}
 	if !isKnown {
 		log.Fatalf("unknown workload %q", *name)
 	}
 
 	clients := make([]*clientv3.Client, min(*workers, maxConnections))
 	for n := range clients {
-		clients[n] = must(clientv3.New(clientv3.Config{Endpoints: strings.Split(*endpoints, ",")}))
+		clients[n] = must(clientv3.New(clientv3.Config{Endpoints: strings.Split(*endpoints, ","), TLS: tlsConfig()}))
 	}
 	operations := make([]operation, *workers)
 	for n := range operations {
@@ -49,13 +58,22 @@ func main() {
 	}
 }
 
+func tlsConfig() *tls.Config {
+	if *caPath == "" {
+		return nil
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(must(os.ReadFile(*caPath)))
+	return &tls.Config{RootCAs: roots}
+}
+
 func runRound(operations []operation, duration time.Duration) report {
 	start := time.Now()
 	byWorker := make([][]float64, len(operations))
 	var running sync.WaitGroup
 	for n, run := range operations {
 		running.Go(func() {
-			for time.Since(start) < duration {
+			for len(byWorker[n]) == 0 || time.Since(start) < duration {
 				sent := time.Now()
 				run()
 				byWorker[n] = append(byWorker[n], 1000*time.Since(sent).Seconds())

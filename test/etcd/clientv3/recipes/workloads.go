@@ -14,8 +14,10 @@ type operation func()
 
 var ctx = context.Background()
 
-// Each function prepares one worker, and returns the operation that the worker repeats.
-var workloads = map[string]func(client *clientv3.Client, worker int) operation{
+// A workload prepares one worker, and returns the operation that the worker repeats.
+type workload func(client *clientv3.Client, worker int) operation
+
+var workloads = map[string]workload{
 	"free-locks": func(client *clientv3.Client, worker int) operation {
 		session := must(concurrency.NewSession(client))
 		return func() { lockAndUnlock(session, fmt.Sprint("free/", worker)) }
