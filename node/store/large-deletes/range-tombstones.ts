@@ -13,8 +13,8 @@
  *     first.sub            nextSub
  *
  * 1. `applied` records a new tombstone, with `next` at the start of its range.
- * 2. `step` converts some keys of the oldest tombstone, and advances `next`. When no key is left, it removes all rows
- *    of the range, and the tombstone.
+ * 2. `step` converts some keys of the oldest tombstone, and advances `next`. With the last key, it removes all rows of
+ *    the range, and the tombstone.
  * 3. A key in the range needs its delete event before it can be put again. `splitAround` converts such keys and
  *    some following ones early, and removes their rows. Smaller tombstones remain between them (tombstone-split.ts).
  *
@@ -25,7 +25,7 @@
 import { Mutex } from '../../../platform/runtime/mutex.ts';
 import type { AppliedBatch } from '../applied-batch.ts';
 import type { KeyBlocks } from '../counts/key-blocks.ts';
-import type { EngineOperation } from '../engine.ts';
+import type { EngineOperation, EngineReader } from '../engine.ts';
 import type { IsolatedEngine } from '../isolated-engine.ts';
 import { includes, keyAfter } from '../key-range.ts';
 import {
@@ -40,7 +40,7 @@ import {
 } from '../layout/row-keys.ts';
 import { decodeCurrent, deleteEvent, encodeEvent, encodeIndex, type Version } from '../layout/row-values.ts';
 import { partitionPoint } from '../partition-point.ts';
-import { CurrentSource, type RowSource } from '../sources/row-source.ts';
+import { bytesOf, CurrentSource, type RowSource } from '../sources/row-source.ts';
 import type { StoreView } from '../store-view.ts';
 import type { WriteBuffer } from '../write-buffer.ts';
 import { PendingTombstones, type RangeTombstone, type TombstoneCounts } from './pending-tombstones.ts';
@@ -101,29 +101,17 @@ export class RangeTombstones {
     );
   }
 
-  /** Creates up to `maxKeys` events, or removes a fully converted tombstone. Returns true while a tombstone remains. */
+  /** Creates up to `maxKeys` events of the oldest delete. Returns true while a tombstone remains. */
   step(maxKeys: number): Promise<boolean> {
     return this.#conversionMutex.run(async () => {
-      if (!this.#pending.isEmpty) await this.#writeBuffer.readView((view) => this.#convertOldest(view, maxKeys));
+      if (this.#pending.isEmpty) return false;
+      await this.#writeBuffer.readView(async ({ reader, tombstones }) => {
+        const parts = oldestParts(tombstones.all, maxKeys);
+        const page = { limit: maxKeys + 1, maxBytes: Math.ceil(STEP_BYTES / parts.length) };
+        await this.#replace(await Promise.all(parts.map((part) => convertNext(reader, part, page))));
+      });
       return !this.#pending.isEmpty;
     });
-  }
-
-  async #convertOldest({ reader, tombstones }: StoreView, maxKeys: number): Promise<void> {
-    // Where tombstones overlap, a row belongs to the oldest, so this one owns every row in its range.
-    const tombstone = tombstones.all[0]!;
-    const { keys, next, nextSub } = tombstone;
-    const range = currentRange({ key: next, rangeEnd: keys.rangeEnd });
-    const rows = await reader.scan(range, { limit: maxKeys, maxBytes: STEP_BYTES, hasSmallValues: true });
-    const last = rows.at(-1);
-    if (last === undefined) {
-      return this.#replace([
-        { tombstone, remainder: [], operations: [{ kind: 'DeleteRange', ...currentRange(keys) }] },
-      ]);
-    }
-    const versions = rows.map(({ key, value }) => decodeCurrent(keyOfCurrent(key), value));
-    const continued = { ...tombstone, next: keyAfter(keyOfCurrent(last.key)), nextSub: nextSub + rows.length };
-    await this.#replace([{ tombstone, remainder: [continued], operations: eventsOf(tombstone, versions, nextSub) }]);
   }
 
   /**
@@ -174,6 +162,47 @@ export class RangeTombstones {
     this.#historyAdvanced.resolve();
     this.#historyAdvanced = Promise.withResolvers();
   }
+}
+
+/**
+ * The oldest tombstone, and the following parts of the same range as long as all have at most `maxKeys` rows left.
+ * Splits can leave thousands of small parts.
+ */
+function oldestParts(all: readonly RangeTombstone[], maxKeys: number): readonly RangeTombstone[] {
+  const { counts, nextSub } = all[0]!;
+  // The rows of a part end before the first position of the next part.
+  const fitting = partitionPoint(all, (one) => one.counts === counts && one.first.sub <= nextSub + maxKeys) - 1;
+  return all.slice(0, Math.max(1, fitting));
+}
+
+/**
+ * Converts a page of rows, and removes the tombstone if no row is left. Where tombstones overlap, a row belongs to the
+ * oldest, so no earlier tombstone may overlap this one.
+ *
+ * @param page the limits of the scan. The last row that they allow only shows that rows are left.
+ */
+async function convertNext(
+  reader: EngineReader,
+  tombstone: RangeTombstone,
+  page: { readonly limit: number; readonly maxBytes: number },
+): Promise<Replacement> {
+  const { keys, next, nextSub } = tombstone;
+  const range = currentRange({ key: next, rangeEnd: keys.rangeEnd });
+  const rows = await reader.scan(range, { ...page, hasSmallValues: true });
+  const versions = rows.slice(0, page.limit - 1).map(({ key, value }) => decodeCurrent(keyOfCurrent(key), value));
+  const operations = eventsOf(tombstone, versions, nextSub);
+  if (rows.length === page.limit || bytesOf(rows) >= page.maxBytes) {
+    const continued = { ...tombstone, next: keyAfter(versions.at(-1)!.key), nextSub: nextSub + versions.length };
+    return { tombstone, remainder: [continued], operations };
+  }
+  // Thousands of small range deletions would slow the engine's reads.
+  if (next.equals(keys.key)) operations.push(...versions.map(removeRow));
+  else operations.push({ kind: 'DeleteRange', ...currentRange(keys) });
+  return { tombstone, remainder: [], operations };
+}
+
+function removeRow({ key }: Version): EngineOperation {
+  return { kind: 'Delete', key: currentKey(key) };
 }
 
 /** Chooses the keys for one write, and how many rows to convert for each. */
@@ -236,7 +265,7 @@ async function splitOne(
   const { holes, remainder } = await readSplit(tombstone, rows, keys, rowsPerKey);
   const operations = holes.flatMap(({ sub, versions }) => [
     ...eventsOf(tombstone, versions, sub),
-    ...versions.map(({ key }): EngineOperation => ({ kind: 'Delete', key: currentKey(key) })),
+    ...versions.map(removeRow),
   ]);
   return { tombstone, remainder, operations };
 }

@@ -137,3 +137,12 @@ test('a split of several writes gives the history of an in-memory delete, wherev
     if (status === 'fulfilled') return assert.equal(failing, 4);
   }
 });
+
+test('the background needs no more steps for the small parts of a split tombstone than for their keys', async () => {
+  const subject = await storeAfterLargeDelete();
+  await subject.applyAll(putsEvery(20, 450));
+  let steps = 1;
+  while (await subject.store.background.settleStep(500)) steps += 1;
+  assert.ok(steps <= 10_000 / 500 + 3, `${steps} steps`);
+  assert.equal(countEvents(subject), 2 * 10_000 + 450);
+});
