@@ -146,3 +146,29 @@ test('the background needs no more steps for the small parts of a split tombston
   assert.ok(steps <= 10_000 / 500 + 3, `${steps} steps`);
   assert.equal(countEvents(subject), 2 * 10_000 + 450);
 });
+
+test('the gaps between the parts of a split tombstone are scanned concurrently', async () => {
+  const subject = await storeAfterLargeDelete();
+  const puts = putsEvery(20, 450);
+  // One gap is too long for its share of a page.
+  const dense = Array.from({ length: 300 }, (_, n) => put(`${keyOf(5000)}/${1000 + n}`, 'again'));
+  await subject.applyAll([...puts, ...dense]);
+  await subject.reopen({ ...LARGE, rangeCacheBytes: 0 });
+  const sorted = [...puts, ...dense]
+    .map(({ key }) => `${key}`)
+    .sort()
+    .map((key) => `${key}=again`);
+  for (const work of [
+    async () => assert.deepEqual(await subject.values(range('k', 'l')), sorted),
+    async () =>
+      assert.deepEqual(
+        await subject.values(range('k', 'l', { sort: { target: 'Key', descending: true } })),
+        sorted.toReversed(),
+      ),
+    () => subject.apply(del('k', 'l')),
+  ]) {
+    const waits = await countSerialWaits(subject.engine, work);
+    assert.ok(waits < 45, `${waits} waits`);
+  }
+  assert.equal(subject.store.keyCount, 0);
+});
