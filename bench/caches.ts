@@ -53,6 +53,7 @@ const VALUE = 'v'.repeat(256);
 const LARGE_VALUE = 'v'.repeat(4000);
 const LEASE = 1n;
 const key = (n: number): string => `k/${200_000 + n}`;
+const LIST = range(key(0), key(100));
 
 const CASES: readonly Case[] = [
   {
@@ -73,8 +74,15 @@ const CASES: readonly Case[] = [
     cache: 'range-cache',
     load: 'list of the same 100 keys',
     operations: 50,
-    disable: () => override(RangeCache.prototype, 'find', { value: () => null }),
-    run: (store) => store.reads.range(range(key(0), key(100))),
+    disable: () => {
+      const restores = (['find', 'hold'] as const).map((name) =>
+        override(RangeCache.prototype, name, { value: () => null }),
+      );
+      return () => {
+        for (const restore of restores) restore();
+      };
+    },
+    run: (store) => store.reads.range(LIST),
   },
   {
     cache: 'large-values',
@@ -88,7 +96,7 @@ const CASES: readonly Case[] = [
     load: 'encoded list of the same 100 keys',
     operations: 500,
     disable: () => override(EncodedLists.prototype, 'get', { value: () => null }),
-    run: (store) => store.reads.range(range(key(0), key(100)), { encode: encodeItems }),
+    run: (store) => store.reads.range(LIST, { encode: encodeItems }),
   },
   {
     cache: 'count-cache',
@@ -189,6 +197,8 @@ export async function measureCaches(rounds: number): Promise<void> {
       maxQueuedBytesPerWatch: 1 << 20,
       tracksSize: true,
       replacedSizesBytes: 4 << 20,
+      // The store must not fit, or the range cache would hide the others.
+      rangeCacheBytes: 1 << 20,
     });
     await fill(store);
     await engine.flush();
@@ -212,6 +222,8 @@ async function fill(store: Store): Promise<void> {
   await apply(store, [{ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 60 }, ...leased]);
   await apply(store, [put('large', LARGE_VALUE), ...queue, ...keys]);
   while (await store.background.indexKeysStep(1000));
+  for (let n = 0; n < 2; n += 1) await store.reads.range(LIST);
+  while (await store.background.loadCacheStep(1000));
   await store.writeBack();
 }
 

@@ -4,6 +4,7 @@
  */
 
 import type { AbsentRows } from './caches/absent-rows.ts';
+import type { RangeLoader } from './caches/range-loader.ts';
 import { splitBlockStep } from './counts/block-splitter.ts';
 import type { StoredBlocks } from './counts/stored-blocks.ts';
 import type { Compaction } from './history/compaction.ts';
@@ -23,6 +24,7 @@ type StoreParts = {
   readonly tombstones: RangeTombstones;
   readonly storedBlocks: StoredBlocks;
   readonly absent: AbsentRows;
+  readonly loader: RangeLoader;
   readonly usage: PrefixUsage;
   readonly hub: WatchHub;
   readonly keysPerSplit: number;
@@ -73,6 +75,12 @@ export class BackgroundSteps {
     const hasSplit = await splitBlockStep(storedBlocks.blocks, readView, maxRows);
     await this.#saveSplitBlocks();
     return (await absent.fillStep(meta().applied, maxRows)) || hasSplit;
+  }
+
+  /** Loads up to `maxRows` keys into the range cache, and returns true if more may remain. Calls must not overlap. */
+  loadCacheStep(maxRows: number): Promise<boolean> {
+    const { meta, writeBuffer, loader } = this.#parts;
+    return loader.step(writeBuffer.readView, meta().applied.keyCount, maxRows);
   }
 
   /** Split blocks reach the engine and its views with the next write, but an idle store makes no writes. */

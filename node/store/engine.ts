@@ -63,8 +63,12 @@ export interface EngineReader {
    * Requesting a page after the reader is closed is an error.
    */
   pages(range: KeyRange, options: PageOptions): AsyncIterable<Row[]>;
-  /** Lets the event loop run other work, between the slices of a long computation. The store has no timers. */
-  yieldTurn(): Promise<void>;
+  /**
+   * Lets the event loop run other work, between the slices of a long computation. The store has no timers.
+   *
+   * @param rows the rows that the caller has read from memory since the last call
+   */
+  yieldTurn(rows?: number): Promise<void>;
   /**
    * Reports memory that the caller keeps, or is about to load, beyond one page of rows. A negative number frees it. Only
    * the readers of client requests implement this (reads/paced-read.ts).

@@ -22,6 +22,7 @@ async function bufferBytes(): Promise<number> {
 test("the store's caches stay within their limits as keys are created and deleted", async () => {
   const subject = await StoreUnderTest.create({
     ...STORE_OPTIONS,
+    rangeCacheBytes: MAX_BYTES.ranges,
     recentVersions: { keysPerGeneration: 256, valueBytes: 64 * 1024 },
   });
   for (let n = 1; n <= 30; n += 1) {

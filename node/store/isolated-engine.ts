@@ -26,11 +26,20 @@ export class IsolatedEngine {
   /** The view of `#state`, while a reader or a transaction holds it. */
   #shared: SharedView | null = null;
   #lastTransaction: Promise<void> = Promise.resolve();
+  #failure: { readonly error: unknown } | null = null;
 
   constructor(engine: Engine, state: RowsState) {
     this.#engine = engine;
     this.#state = state;
   }
+
+  /** @throws the error of a failed transaction. The member is about to stop then, and must serve nothing more. */
+  assertIntact(): void {
+    if (this.#failure !== null) throw this.#failure.error;
+  }
+
+  /** Reads nothing, so it needs no view. */
+  readonly yieldTurn = (): Promise<void> => this.#engine.yieldTurn();
 
   /** A view of the last commit. `WriteBuffer` provides views that include all applied entries. */
   hold(): HeldView {
@@ -56,7 +65,11 @@ export class IsolatedEngine {
 
   async begin(): Promise<Transaction> {
     const previous = this.#lastTransaction;
-    const { promise, resolve: end, reject: fail } = Promise.withResolvers<void>();
+    const { promise, resolve: end, reject } = Promise.withResolvers<void>();
+    const fail = (error: unknown): void => {
+      this.#failure ??= { error };
+      reject(error);
+    };
     this.#lastTransaction = promise;
     // The transaction's owner and the next one report the failure.
     promise.catch(() => {});

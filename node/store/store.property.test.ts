@@ -7,7 +7,7 @@ import { positionOfHistory } from './layout/row-keys.ts';
 import { decodeEvent, type StoredEvent } from './layout/row-values.ts';
 import { rangeOf } from './reads/range-of.ts';
 import { Store, type StoreOptions } from './store.ts';
-import { keyProposals, rangesAt, smallLeaseLimits, watches } from './testing/arbitraries.ts';
+import { cacheOptions, keyProposals, rangesAt, smallLeaseLimits, watches } from './testing/arbitraries.ts';
 import type { MemoryEngine } from './testing/memory-engine.ts';
 import { Model } from './testing/model.ts';
 import {
@@ -84,8 +84,9 @@ async function rangeOrRefusal(store: Store, range: Range): Promise<RangeResult |
 test('the store matches a naive model across compaction and restarts', async () => {
   const reads = fc.array(rangesAt(fc.integer({ min: 0, max: 40 })), { minLength: 1, maxLength: 12 });
   await fc.assert(
-    fc.asyncProperty(steps, reads, heldEvents, smallLeaseLimits, async (plan, ranges, maxHeldEvents, smallLeases) => {
-      const options = { ...STORE_OPTIONS, maxHeldEvents, smallLeases };
+    fc.asyncProperty(steps, reads, heldEvents, smallLeaseLimits, cacheOptions, async (...drawn) => {
+      const [plan, ranges, maxHeldEvents, smallLeases, cache] = drawn;
+      const options = { ...STORE_OPTIONS, maxHeldEvents, smallLeases, ...cache };
       const subject = await StoreUnderTest.create(options);
       const model = new Model();
       for (const step of plan) {
@@ -104,6 +105,7 @@ test('the store matches a naive model across compaction and restarts', async () 
           );
         }
         const { store } = subject;
+        await store.background.loadCacheStep(2);
         assert.equal(store.revision, model.revision);
         assert.equal(store.compactedRevision, model.compactedRevision);
         assert.deepEqual(new Map([...store.leases()].map((lease) => [lease.id, lease])), model.leases);
@@ -142,6 +144,7 @@ async function applyIn(
       start = store.appliedIndex - 1;
     } else if (n % 2 === 1) await store.writeBack();
     if (n % 3 === 1) await store.background.settleStep(1);
+    await store.background.loadCacheStep(2);
   }
   await store.settle();
   await store.writeBack();
@@ -154,14 +157,14 @@ test('results and rows are the same however entries are batched, written, lost a
   const times = fc.array(fc.integer({ min: 0, max: 3_000_000 }), { minLength: 30, maxLength: 30 });
   const proposed = fc.array(keyProposals, { maxLength: 30 });
   await fc.assert(
-    fc.asyncProperty(proposed, times, sizes, crashes, heldEvents, async (...drawn) => {
-      const [proposals, timesMs, split, crashed, maxHeldEvents] = drawn;
+    fc.asyncProperty(proposed, times, sizes, crashes, heldEvents, cacheOptions, async (...drawn) => {
+      const [proposals, timesMs, split, crashed, maxHeldEvents, cache] = drawn;
       const entries = proposals.map(({ command, idempotency }, n) =>
         entry(n + 2, command, { idempotency, timeMs: timesMs[n]! }),
       );
       const [one, other] = [await bootstrappedEngine(), await bootstrappedEngine()];
       assert.deepEqual(
-        await applyIn(one, entries, split, crashed, { ...STORE_OPTIONS, maxHeldEvents }),
+        await applyIn(one, entries, split, crashed, { ...STORE_OPTIONS, maxHeldEvents, ...cache }),
         await applyIn(other, entries, [1], [], REFERENCE_OPTIONS),
       );
       assert.deepEqual(rowsInCommon(one), rowsInCommon(other));

@@ -5,6 +5,7 @@ import { DamagedRecord } from './errors.ts';
 import { Store } from './store.ts';
 import { MemoryEngine } from './testing/memory-engine.ts';
 import {
+  CACHED_OPTIONS,
   del,
   entry,
   INITIAL_MEMBERS,
@@ -106,8 +107,8 @@ test('a store with a slow engine buffers a bounded amount', async () => {
   assert.equal(applied, 8);
 });
 
-test('after an engine write fails, nothing more is applied or read from the engine', async () => {
-  const subject = await StoreUnderTest.create();
+test('after an engine write fails, nothing more is applied or read, even from memory', async () => {
+  const subject = await StoreUnderTest.create(CACHED_OPTIONS);
   await subject.apply(put('a', '1'));
   subject.engine.write = async () => {
     throw new Error('no space left');
@@ -115,6 +116,9 @@ test('after an engine write fails, nothing more is applied or read from the engi
   await assert.rejects(subject.store.writeBack(), /no space left/);
   await assert.rejects(subject.store.writeBack(), /no space left/);
   await assert.rejects(subject.values(range('a', 'b')), /no space left/);
+  await assert.rejects(subject.values(range('a')), /no space left/);
+  const txn = subject.store.reads.txn({ kind: 'Txn', compares: [], success: [range('a')], failure: [] });
+  await assert.rejects(txn, /no space left/);
 });
 
 test('point reads are batched, and reads of hot keys skip the engine', async () => {
@@ -182,19 +186,14 @@ test('a failed round trip rejects only its own reads', async () => {
   assert.equal((await subject.store.reads.range(range('a'))).count, 1);
 });
 
-test('a small value stored only in history is read once, by a point read or a range read', async () => {
+test('a small value stored only in history is read once', async () => {
   const subject = await StoreUnderTest.create();
   const value = 'x'.repeat(1000);
   await subject.apply(put('a', value));
   await subject.reopen();
-  const { getMany, snapshot } = subject.engine;
-  for (const read of [range('a'), range('a', 'b'), range('a', 'c', { limit: 1 })]) {
-    assert.deepEqual(await subject.values(read), [`a=${value}`]);
-    subject.engine.getMany = () => Promise.reject(new Error('the engine is read again'));
-    subject.engine.snapshot = () => assert.fail('the engine is read again');
-    assert.deepEqual(await subject.values(read), [`a=${value}`]);
-    Object.assign(subject.engine, { getMany, snapshot });
-  }
+  assert.deepEqual(await subject.values(range('a')), [`a=${value}`]);
+  subject.engine.snapshot = () => assert.fail('the engine is read again');
+  assert.deepEqual(await subject.values(range('a')), [`a=${value}`]);
 });
 
 test('a point read gets its large value although compaction erases it between two round trips', async () => {

@@ -1,6 +1,7 @@
 /**
  * Background work on the store: erasing compacted history, converting range tombstones to delete events, building key
- * counts and filters, and reclaiming disk space. Everything except reclaiming runs in small steps on the event loop.
+ * counts and filters, loading the range cache, and reclaiming disk space. Everything except reclaiming runs in small
+ * steps on the event loop.
  */
 import type { Store } from '../../store/store.ts';
 import { SpaceReclaimer, type SpaceReclaimerDependencies } from '../disk/space-reclaimer.ts';
@@ -21,6 +22,10 @@ export class Housekeeping {
   readonly #reclaimer: SpaceReclaimer;
   readonly #indexing: Work = {
     step: (store) => store.background.indexKeysStep(store.thresholds.rowsPerStep),
+    underWay: null,
+  };
+  readonly #loading: Work = {
+    step: (store) => store.background.loadCacheStep(store.thresholds.rowsPerStep),
     underWay: null,
   };
   readonly #settling: Work = { step: (store) => store.background.settleStep(KEYS_PER_SETTLE_STEP), underWay: null };
@@ -63,6 +68,7 @@ export class Housekeeping {
     if (this.#erasing.underWay === null) this.#reclaimer.tick(isSpaceLow);
     void this.#run(this.#erasing);
     void this.#run(this.#indexing);
+    void this.#run(this.#loading);
     void this.#run(this.#settling);
   }
 
@@ -89,7 +95,7 @@ export class Housekeeping {
   /** Pauses all work until `resume`. Resolves when none is in progress, so that the engine can be closed. */
   async hold(): Promise<void> {
     const reclaimerRests = this.#reclaimer.hold();
-    for (const { underWay } of [this.#erasing, this.#indexing, this.#settling]) await underWay;
+    for (const { underWay } of [this.#erasing, this.#indexing, this.#loading, this.#settling]) await underWay;
     await reclaimerRests;
   }
 

@@ -1,180 +1,264 @@
+/** Entries read this cache, so a wrong version makes members diverge. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { inspect, isDeepStrictEqual } from 'node:util';
 import fc from '../../../test/fast-check.ts';
+import { KeyRanges } from '../key-ranges.ts';
 import type { Version } from '../layout/row-values.ts';
+import type { HeldRange } from './held-range.ts';
+import { MAX_CACHED_VALUE_BYTES } from './leaf.ts';
 import { RangeCache } from './range-cache.ts';
+import { isInSpan, keysOf, type TextSpan } from './text-span.ts';
 
 type Step =
-  | { readonly kind: 'Set'; readonly key: string; readonly value: string | null }
-  | {
-      readonly kind: 'Read';
-      readonly from: string;
-      readonly to: string | null;
-      readonly limit: number;
-      /** Changes applied after the read has started, either `before` or `after` the engine is read. */
-      readonly before: readonly { readonly key: string; readonly value: string | null }[];
-      readonly after: readonly { readonly key: string; readonly value: string | null }[];
-    };
+  | { readonly kind: 'Set'; readonly key: string; readonly valueBytes: number | null }
+  | { readonly kind: 'Find' | 'Hold'; readonly span: TextSpan; readonly firstKeys: number }
+  | { readonly kind: 'Drop' | 'BeginFill'; readonly span: TextSpan }
+  | { readonly kind: 'Release' | 'AdvanceFill' | 'Resize'; readonly number: number };
 
-const keys = fc.constantFrom('a', 'a\0', 'ab', 'b', 'ba', 'c', 'd', '\xff', '\0');
-const values = fc.option(fc.string({ maxLength: 40 }));
-const sets = fc.record({ key: keys, value: values });
+const ALL: TextSpan = { from: '', to: null };
+const KEYS = ['\0', 'a', 'a\0', 'ab', 'b', 'ba', 'bb', 'c', `c${'x'.repeat(40_000)}`, 'd'.repeat(40_000), 'e', '\xff'];
+const VALUES = Buffer.from(Array.from({ length: 70_000 }, (_, n) => n % 251));
+
+const keys = fc.constantFrom(...KEYS);
+const spans = fc.record({ from: fc.constantFrom('', '', ...KEYS), to: fc.option(keys, { freq: 2 }) });
+const budgets = fc.constantFrom(0, 3000, 10_000, 200_000, 1 << 30, 1 << 30, 1 << 30);
+const valueSizes = fc.constantFrom(null, null, null, null, 0, 9, 300, 1024, 1025, 65_536, 65_537);
+const firstKeys = fc.constantFrom(1, 2, 5, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
 const steps: fc.Arbitrary<Step> = fc.oneof(
-  sets.map((set) => ({ kind: 'Set' as const, ...set })),
-  fc.record({
-    kind: fc.constant('Read' as const),
-    from: keys,
-    to: fc.option(keys),
-    limit: fc.constantFrom(1, 2, 5, Number.POSITIVE_INFINITY),
-    before: fc.array(sets, { maxLength: 3 }),
-    after: fc.array(sets, { maxLength: 3 }),
-  }),
+  { weight: 10, arbitrary: fc.record({ kind: fc.constant('Set'), key: keys, valueBytes: valueSizes }) },
+  { weight: 4, arbitrary: fc.record({ kind: fc.constantFrom('Find', 'Hold'), span: spans, firstKeys }) },
+  { weight: 3, arbitrary: fc.record({ kind: fc.constantFrom('Drop', 'BeginFill', 'BeginFill'), span: spans }) },
+  {
+    weight: 5,
+    arbitrary: fc.record({ kind: fc.constantFrom('Release', 'AdvanceFill', 'AdvanceFill'), number: fc.nat(9) }),
+  },
+  fc.record({ kind: fc.constant('Resize'), number: budgets }),
 );
 
-function versionOf(key: string, value: string): Version {
-  const bytes = Buffer.from(value);
-  const numbers = { createRevision: 1, modRevision: 2, sub: 0, version: 2, lease: 0n };
-  return { key: Buffer.from(key, 'latin1'), value: bytes, valueBytes: bytes.length, ...numbers };
-}
-
-/** A reference model based on a plain map. */
-class Model {
-  readonly #values = new Map<string, string>();
-
-  set(key: string, value: string | null): void {
-    if (value === null) this.#values.delete(key);
-    else this.#values.set(key, value);
-  }
-
-  get(key: string): Version | null {
-    const value = this.#values.get(key);
-    return value === undefined ? null : versionOf(key, value);
-  }
-
-  read(from: string, to: string | null, limit: number): Version[] {
-    const within = [...this.#values.keys()].filter((key) => key >= from && (to === null || key < to)).sort();
-    return within.slice(0, limit).map((key) => this.get(key)!);
-  }
-}
-
-test('cached ranges and keys match a sorted map, whatever changes during reads', () => {
-  let known = 0;
-  fc.assert(
-    fc.property(
-      fc.array(steps, { minLength: 20, maxLength: 60 }),
-      fc.constantFrom(1500, 3000, 100_000),
-      (list, maxBytes) => {
-        const ranges = new RangeCache(maxBytes);
-        const model = new Model();
-        const set = ({ key, value }: { key: string; value: string | null }): void => {
-          model.set(key, value);
-          ranges.set(key, value === null ? null : versionOf(key, value));
-        };
-        for (const step of list) {
-          if (step.kind === 'Set') {
-            set(step);
-            continue;
-          }
-          const { from, to, limit } = step;
-          const found = ranges.find(from, to, limit);
-          if (found !== null) {
-            known += 1;
-            assert.deepEqual(found.versions.slice(found.start, found.end), model.read(from, to, limit));
-          }
-          for (const { key } of step.before) {
-            const version = ranges.get(key);
-            if (version !== undefined) assert.deepEqual(version, model.get(key));
-          }
-          const filling = ranges.beginFilling();
-          step.before.forEach(set);
-          const read = model.read(from, to, limit);
-          step.after.forEach(set);
-          const isCut = read.length === limit;
-          ranges.fill(filling, from, isCut ? `${read.at(-1)!.key.toString('latin1')}\0` : to, read);
-          ranges.endFilling(filling);
-        }
-      },
-    ),
-    { numRuns: 500 },
-  );
-  assert.ok(known > 1000, 'too few reads hit the cache');
-});
-
-test('the cache evicts the least recently read range and does not accept oversized ones', () => {
-  const ranges = new RangeCache(100_000);
-  const fill = (prefix: string, count: number): void => {
-    const filling = ranges.beginFilling();
-    const versions = Array.from({ length: count }, (_, n) => versionOf(`${prefix}${String(n).padStart(4, '0')}`, 'x'));
-    ranges.fill(filling, prefix, `${prefix}~`, versions);
-    ranges.endFilling(filling);
+function versionOf(key: string, valueBytes: number, revision: number): Version {
+  return {
+    key: Buffer.from(key, 'latin1'),
+    value: valueBytes > MAX_CACHED_VALUE_BYTES ? null : VALUES.subarray(revision % 251).subarray(0, valueBytes),
+    valueBytes,
+    createRevision: 2 ** 40 + revision,
+    modRevision: revision,
+    sub: revision % 7,
+    version: revision + 1,
+    lease: (1n << 63n) + BigInt(revision),
   };
-  const isKnown = (prefix: string): boolean => ranges.find(prefix, `${prefix}~`, Number.POSITIVE_INFINITY) !== null;
-  fill('a', 110);
-  fill('c', 110);
-  assert.ok(isKnown('a') && isKnown('c'));
-  assert.ok(isKnown('a'));
-  fill('e', 110);
-  assert.deepEqual(['a', 'c', 'e'].map(isKnown), [true, false, true]);
-  fill('g', 1000);
-  assert.deepEqual(['a', 'e', 'g'].map(isKnown), [true, true, false]);
-  for (let n = 0; n < 1000; n += 1) ranges.set(`e${n}-`, versionOf(`e${n}-`, 'x'.repeat(900)));
-  assert.equal(isKnown('e'), false);
-});
+}
 
-test('a shared buffer counts toward the size until all of it is freed', () => {
-  const maxBytes = 100_000;
-  const ranges = new RangeCache(maxBytes);
-  const isKnown = (n: number): boolean => ranges.find(`${n}/`, `${n}0`, 1) !== null;
-  for (let n = 1000; n < 1200; n += 1) {
-    const filling = ranges.beginFilling();
-    const versions = Array.from({ length: 50 }, (_, item) => versionOf(`${n}/${10 + item}`, 'x'.repeat(1000)));
-    ranges.fill(filling, `${n}/`, `${n}0`, versions);
-    ranges.endFilling(filling);
-    for (const { key } of versions.slice(n % 50)) ranges.set(key.toString('latin1'), null);
-    const held = new Set<ArrayBufferLike>();
-    for (let known = 1000; known <= n; known += 1) {
-      const found = ranges.find(`${known}/`, `${known}0`, Number.POSITIVE_INFINITY);
-      for (const { key } of found?.versions ?? []) held.add(key.buffer);
+/** `assert.deepEqual` would take minutes to describe how two large values differ. */
+function assertSame(actual: unknown, expected: unknown): void {
+  if (!isDeepStrictEqual(actual, expected))
+    assert.fail(inspect({ actual, expected }, { depth: null, maxStringLength: 20 }));
+}
+
+function versionsIn(held: HeldRange, span: TextSpan): Version[] {
+  return held
+    .within(span)
+    .flatMap(({ leaf, start, end }) => Array.from({ length: end - start }, (_, n) => leaf.versionAt(start + n)));
+}
+
+/** A cache, and a plain map that gets the same changes. */
+class Pair {
+  readonly cache: RangeCache;
+  readonly #model = new Map<string, Version>();
+  readonly #changedAt = new Map<string, number>();
+  readonly #holds: { readonly held: HeldRange; readonly span: TextSpan; readonly expected: Version[] }[] = [];
+  /** Results that the cache has returned. Later changes must not overwrite them. */
+  readonly #results: [actual: unknown, expected: unknown][] = [];
+  /** `seen` is what the fill's view has, once it is taken. */
+  #fill: { readonly gap: TextSpan; seen: Version[] | null } | null = null;
+  #revision = 1;
+
+  constructor(maxBytes: number, leafKeys: number) {
+    this.cache = new RangeCache(maxBytes, leafKeys, { revision: 1, keyCount: 0 });
+  }
+
+  run(step: Step): void {
+    if (step.kind === 'Set') this.#set(step.key, step.valueBytes);
+    else if (step.kind === 'Find') this.#find(step.span, step.firstKeys);
+    else if (step.kind === 'Hold') this.#hold(step.span, step.firstKeys);
+    else if (step.kind === 'Drop') this.#drop(step.span);
+    else if (step.kind === 'BeginFill') this.#beginFill(step.span);
+    else if (step.kind === 'AdvanceFill') this.#advanceFill(step.number);
+    else if (step.kind === 'Release') this.#release(step.number);
+    else if (step.kind === 'Resize') this.cache.resize(step.number);
+    this.#checkKeys();
+  }
+
+  finish(): void {
+    while (this.#holds.length > 0) this.#release(0);
+    this.cache.resize(0);
+    assert.equal(this.cache.sizeBytes, 0);
+    for (const [actual, expected] of this.#results) assertSame(actual, expected);
+  }
+
+  #checkKeys(): void {
+    const { cache } = this;
+    let keyCount = 0;
+    for (const key of KEYS) {
+      const version = cache.get(key, Buffer.from(key, 'latin1'));
+      assert.equal(version === undefined, cache.firstGapIn({ from: key, to: `${key}\0` }) !== null);
+      if (version !== undefined) assertSame(version, this.#model.get(key) ?? null);
+      if (version != null) keyCount += 1;
     }
-    const heldBytes = [...held].reduce((sum, { byteLength }) => sum + byteLength, 0);
-    assert.ok(heldBytes <= maxBytes, `${heldBytes} bytes are held`);
+    assert.equal(cache.keyCount, keyCount);
+    if (keyCount > 0 || this.#holds.length === 0) assert.ok(cache.sizeBytes <= cache.maxBytes);
   }
-  assert.ok(isKnown(1199));
+
+  #expected(span: TextSpan): Version[] {
+    return KEYS.filter((key) => isInSpan(span, key)).flatMap((key) => this.#model.get(key) ?? []);
+  }
+
+  #set(key: string, valueBytes: number | null): void {
+    this.cache.advanceTo(++this.#revision);
+    const version = valueBytes === null ? null : versionOf(key, valueBytes, this.#revision);
+    if (version === null) this.#model.delete(key);
+    else this.#model.set(key, version);
+    this.#changedAt.set(key, this.#revision);
+    this.cache.set(key, version);
+  }
+
+  #drop(span: TextSpan): void {
+    this.cache.advanceTo(++this.#revision);
+    for (const key of KEYS)
+      if (isInSpan(span, key) && this.#model.delete(key)) this.#changedAt.set(key, this.#revision);
+    this.cache.drop(new KeyRanges([keysOf(span)]));
+  }
+
+  #find(span: TextSpan, firstKeys: number): void {
+    const { cache } = this;
+    const expected = this.#expected(span);
+    const isCached = cache.firstGapIn(span) === null;
+    const found = cache.find(span, { firstKeys });
+    if (isCached || found !== null) this.#results.push([found, expected.slice(0, firstKeys)]);
+    assert.equal(cache.count(span), isCached ? expected.length : null);
+    this.#results.push([cache.findDetached(span, 3), isCached && expected.length <= 3 ? expected : null]);
+  }
+
+  #hold(span: TextSpan, firstKeys: number): void {
+    const held = this.cache.hold(span, firstKeys);
+    if (held === null) return assert.notEqual(this.cache.firstGapIn(span), null);
+    const expected = this.#expected(span).slice(0, firstKeys);
+    this.#holds.push({ held, span, expected });
+    if (held.hasAllValues) assert.ok(expected.every(({ value }) => value !== null));
+    if (expected.length === firstKeys) return;
+    for (const [key, revision] of this.#changedAt) if (isInSpan(span, key)) assert.ok(revision <= held.changedAt);
+  }
+
+  #release(choice: number): void {
+    if (this.#holds.length === 0) return;
+    const { held, span, expected } = this.#holds.splice(choice % this.#holds.length, 1)[0]!;
+    assertSame(versionsIn(held, span), expected);
+    const part = { from: 'a\0', to: 'c' };
+    assertSame(
+      versionsIn(held, part),
+      expected.filter(({ key }) => isInSpan(part, key.toString('latin1'))),
+    );
+    held.release();
+  }
+
+  #beginFill(span: TextSpan): void {
+    const gap = this.#fill === null ? this.cache.firstGapIn(span) : null;
+    if (gap === null) return;
+    this.cache.beginFill(gap);
+    this.#fill = { gap, seen: null };
+  }
+
+  #advanceFill(maxKeys: number): void {
+    if (this.#fill === null) return;
+    const { gap, seen } = this.#fill;
+    if (seen === null) {
+      this.#fill.seen = this.#expected(gap);
+      return;
+    }
+    const isWhole = maxKeys === 0 || seen.length < maxKeys;
+    const versions = isWhole ? seen : seen.slice(0, maxKeys);
+    this.cache.endFill(versions, isWhole ? gap.to : `${versions.at(-1)!.key.toString('latin1')}\0`, maxKeys % 2 === 0);
+    this.#fill = null;
+  }
+}
+
+test('the cache matches a map through splits, joins, holds, evictions, resizes and fills that overlap writes', () => {
+  const runs = fc.array(steps, { minLength: 40, maxLength: 100 });
+  fc.assert(
+    fc.property(budgets, fc.constantFrom(1, 2, 4, 128), runs, (maxBytes, leafKeys, run) => {
+      const pair = new Pair(maxBytes, leafKeys);
+      for (const step of run) pair.run(step);
+      pair.finish();
+    }),
+    { numRuns: 200 },
+  );
 });
 
-test('a large value is not cached', () => {
-  const ranges = new RangeCache(100_000);
-  ranges.fill(ranges.beginFilling(), 'a', 'b', []);
-  ranges.set('a1', versionOf('a1', 'x'.repeat(2000)));
-  const found = ranges.find('a', 'b', 10)!;
-  const [version] = found.versions.slice(found.start, found.end);
-  assert.equal(version!.value, null);
-  assert.equal(version!.valueBytes, 2000);
+function cacheWith(maxBytes: number, keyCount: number, valueBytes: (n: number) => number): RangeCache {
+  const cache = new RangeCache(maxBytes, 128, { revision: 1, keyCount: 0 });
+  overwrite(cache, keyCount, valueBytes);
+  return cache;
+}
+
+const nameOf = (n: number): string => `/registry/pods/default/pod-${1_000_000 + n}`;
+
+function overwrite(cache: RangeCache, keyCount: number, valueBytes: (n: number) => number): void {
+  for (let n = 0; n < keyCount; n += 1) cache.set(nameOf(n), versionOf(nameOf(n), valueBytes(n), 2));
+}
+
+test('100 MB of values of 1 to 4 KB fit in 128 MiB', () => {
+  const cache = cacheWith(128 << 20, 40_000, (n) => 1000 + ((n * 7919) % 3001));
+  assert.equal(cache.keyCount, 40_000);
 });
 
-test('empty ranges are evicted too', () => {
-  const ranges = new RangeCache(100_000);
-  for (let n = 1000; n < 2000; n += 1) {
-    const filling = ranges.beginFilling();
-    ranges.fill(filling, `${n}/`, `${n}0`, []);
-    ranges.endFilling(filling);
-  }
-  const isKnown = (n: number): boolean => ranges.find(`${n}/`, `${n}0`, 1) !== null;
-  const known = Array.from({ length: 1000 }, (_, n) => 1000 + n).filter(isKnown);
-  assert.ok(known.length < 250, `${known.length} empty ranges are remembered in 100,000 bytes`);
-  assert.ok(isKnown(1999));
+test('a value pins no other memory', () => {
+  const cache = cacheWith(1 << 20, 2, (n) => (n === 0 ? 1025 : 10));
+  const [large, small] = cache.find(ALL)!;
+  assert.equal(large!.value!.buffer.byteLength, 1025);
+  assert.equal(cache.get(nameOf(0), large!.key)!.value, large!.value);
+  assert.notEqual(small!.value!.buffer, VALUES.buffer);
+  assert.notEqual(cache.get(nameOf(1), small!.key)!.value!.buffer, small!.value!.buffer);
 });
 
-test('the changes recorded during a slow read stay within the memory limit', () => {
-  const ranges = new RangeCache(100_000);
-  const filling = ranges.beginFilling();
-  let most = 0;
-  for (let n = 0; n < 10_000; n += 1) {
-    ranges.set(`a${n}`, n % 2 === 0 ? versionOf(`a${n}`, 'x') : null);
-    most = Math.max(most, filling.changes.length);
-  }
-  assert.ok(most < 250, `${most} changes were kept`);
-  ranges.fill(filling, 'a', 'b', []);
-  ranges.endFilling(filling);
-  assert.equal(ranges.find('a', 'b', 1), null);
+test('the budget includes the values that only a reader holds, and counts shared values once', () => {
+  const cache = cacheWith(10 << 20, 1000, () => 4000);
+  const { sizeBytes } = cache;
+  const held = cache.hold(ALL)!;
+  overwrite(cache, 500, () => 4000);
+  assert.ok(Math.abs(cache.sizeBytes / sizeBytes - 1.5) < 0.02, `${cache.sizeBytes} after ${sizeBytes}`);
+  held.release();
+  assert.ok(Math.abs(cache.sizeBytes / sizeBytes - 1) < 0.02, `${cache.sizeBytes} after ${sizeBytes}`);
+});
+
+test('a put moves only a few records on average', (t) => {
+  const cache = cacheWith(10 << 20, 1000, () => 256);
+  const copies = t.mock.method(Buffer.prototype, 'copy');
+  overwrite(cache, 1000, () => 256);
+  assert.ok(copies.mock.callCount() < 6000, `${copies.mock.callCount()} copies`);
+});
+
+test('deleted keys free their memory', () => {
+  const cache = cacheWith(10 << 20, 2000, () => 256);
+  for (let n = 1; n < 2000; n += 1) cache.set(nameOf(n), null);
+  assert.ok(cache.sizeBytes < 2000, `${cache.sizeBytes} bytes`);
+});
+
+test('an overflow evicts all leaves that were never listed, and then the least recently listed', () => {
+  const cache = cacheWith(10 << 20, 1000, () => 4000);
+  const [older, newer] = [100, 900].map((n) => ({ from: nameOf(n), to: nameOf(n + 1) })) as [TextSpan, TextSpan];
+  cache.find(older);
+  cache.find(newer);
+  cache.resize(cache.sizeBytes - 1);
+  assert.ok(cache.keyCount <= 256);
+  assert.deepEqual([cache.count(older), cache.count(newer)], [1, 1]);
+  cache.resize(cache.sizeBytes - 1);
+  assert.deepEqual([cache.count(older), cache.count(newer)], [null, 1]);
+});
+
+test('a fill is abandoned rather than keep many changes in memory', () => {
+  const cache = new RangeCache(1 << 30, 128, { revision: 1, keyCount: 1 });
+  cache.beginFill(ALL);
+  overwrite(cache, 200, () => 60_000);
+  assert.equal(cache.endFill([], null, false), false);
+  assert.deepEqual(cache.firstGapIn(ALL), ALL);
 });

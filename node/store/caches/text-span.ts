@@ -17,3 +17,10 @@ export function textSpan(keys: Keys): TextSpan {
 export function isInSpan({ from, to }: TextSpan, keyText: string): boolean {
   return from <= keyText && (to === null || keyText < to);
 }
+
+/** The inverse of `textSpan`. */
+export function keysOf({ from, to }: TextSpan): Keys {
+  // The smallest key is a zero byte. No range may end there, because that end means unbounded.
+  const end = to === '\0' ? '' : (to ?? '\0');
+  return { key: Buffer.from(from || '\0', 'latin1'), rangeEnd: Buffer.from(end, 'latin1') };
+}

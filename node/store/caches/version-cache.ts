@@ -1,6 +1,7 @@
 /**
- * Caches the newest versions of recently written or read keys, so that puts and reads of them skip the engine. The
- * cache always matches the applied state, because the store updates it when each batch becomes visible to readers.
+ * Caches the newest versions of recently written or read keys that the range cache lacks, so that puts and reads of them
+ * skip the engine. The cache always matches the applied state, because the store updates it when each batch becomes
+ * visible to readers.
  *
  * A put needs only the metadata of the version that it replaces. The cache therefore keeps metadata for many keys and
  * values only for the most recent ones. It has two generations, and an accessed key moves to the young one. When the

@@ -71,7 +71,9 @@ async function readKey(readSet: ReadSet, range: Range, caches: ReadCaches): Prom
   const version = readSet.version(range.key);
   const result = pointResult(range, version, readSet.revision);
   if (version === null || result.items.length === 0) return result;
-  const items = resultItemsOf((await readSet.view()).reader, range, caches);
+  const { reader, meta } = await readSet.view();
+  caches.found(range.key, version, meta.applied.index);
+  const items = resultItemsOf(reader, range, caches);
   await items.add([version]);
   return { ...result, ...items.fields };
 }

@@ -3,6 +3,7 @@ import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import fc from '../../../test/fast-check.ts';
 import { Store } from '../store.ts';
+import { cacheOptions } from '../testing/arbitraries.ts';
 import {
   applyAll,
   bootstrappedEngine,
@@ -93,8 +94,9 @@ test('pending range tombstones are indistinguishable from deletes whose events w
     fc.asyncProperty(
       fc.array(fc.tuple(acts, looks), { minLength: 3, maxLength: 30 }),
       fc.constantFrom(1, 2, 5, 9, 20),
-      async (steps, maxHeldEvents) => {
-        const options = { ...STORE_OPTIONS, maxHeldEvents };
+      cacheOptions,
+      async (steps, maxHeldEvents, cache) => {
+        const options = { ...STORE_OPTIONS, maxHeldEvents, ...cache };
         let engine = await bootstrappedEngine();
         let store = await Store.open(engine, options);
         const plainEngine = await bootstrappedEngine();
@@ -107,7 +109,8 @@ test('pending range tombstones are indistinguishable from deletes whose events w
         };
         await apply(FIRST);
         for (const [act, { key, end, revisionsBack }] of steps) {
-          if (act === 'Learn') while (await store.background.indexKeysStep(5));
+          if (act === 'Learn')
+            while ((await store.background.indexKeysStep(5)) || (await store.background.loadCacheStep(5)));
           else if (act === 'Crash') {
             engine = await copyOf(engine);
             store = await Store.open(engine, options);

@@ -177,7 +177,7 @@ test('a read-only transaction returns the same result with or without the log', 
 
 test('a transaction that may write cannot bypass the log', async () => {
   const { store } = await StoreUnderTest.create();
-  assert.throws(() => store.reads.txn(txn([txn([], [], [put('a', '1')])])), /only the log/);
+  await assert.rejects(store.reads.txn(txn([txn([], [], [put('a', '1')])])), /only the log/);
 });
 
 function readsOf({ compares, success, failure }: Txn): Txn {

@@ -18,7 +18,8 @@ type Step =
   | { readonly kind: 'Apply'; readonly proposals: readonly Proposed[] }
   | { readonly kind: 'Read'; readonly read: Range }
   | { readonly kind: 'Respond' | 'Discard'; readonly choice: number }
-  | { readonly kind: 'Settle' };
+  | { readonly kind: 'Resize'; readonly maxBytes: number }
+  | { readonly kind: 'Settle' | 'Load' };
 
 const txn = (...success: Txn['success']): Txn => ({ kind: 'Txn', compares: [], success, failure: [] });
 const plain = (...commands: Command[]): Proposed[] => commands.map((command) => ({ command, idempotency: null }));
@@ -29,10 +30,14 @@ function assertSame(actual: unknown, expected: unknown): void {
   if (!isDeepStrictEqual(actual, expected)) assert.fail(inspect({ actual, expected }, { depth: null }));
 }
 
+const budgets = fc.constantFrom(4 << 20, 4 << 20, 100_000, 5000, 0);
+
 const storeOptions: fc.Arbitrary<StoreOptions> = fc
   .record({
     maxHeldEvents: fc.constantFrom(5000, 5000, 3, 1),
-    rangeCacheBytes: fc.constantFrom(4 << 20, 4 << 20, 2500),
+    rangeCacheBytes: budgets,
+    leafKeys: fc.constantFrom(1, 2, 128),
+    maxUnpagedBytes: fc.constantFrom(0, 256 << 10),
     // With so few keys in the version cache, entries look up the others in the range cache.
     recentVersions: fc.constant({ keysPerGeneration: 2, valueBytes: 64 << 10 }),
     readCacheBytes: fc.constantFrom(0, 1 << 20),
@@ -44,7 +49,7 @@ function stepsWith(repeated: readonly Range[]): fc.Arbitrary<Step[]> {
   const reads = fc.constantFrom(...repeated);
   const leases = fc.constantFrom(1n, 2n);
   const puts = fc
-    .tuple(keys, fc.constantFrom(0, 1, 600, 2000, 30_000, 40_000), fc.nat(255))
+    .tuple(keys, fc.constantFrom(0, 1, 600, 2000, 30_000, 70_000), fc.nat(255))
     .map(([key, bytes, fill]) => put('', '', { key, value: Buffer.alloc(bytes, fill) }));
   const proposals = fc.oneof(
     { weight: 3, arbitrary: keyProposals.map((proposal) => [proposal]) },
@@ -69,6 +74,8 @@ function stepsWith(repeated: readonly Range[]): fc.Arbitrary<Step[]> {
       { weight: 6, arbitrary: fc.nat().map((choice): Step => ({ kind: 'Respond', choice })) },
       fc.nat().map((choice): Step => ({ kind: 'Discard', choice })),
       fc.constant<Step>({ kind: 'Settle' }),
+      { weight: 4, arbitrary: fc.constant<Step>({ kind: 'Load' }) },
+      budgets.map((maxBytes): Step => ({ kind: 'Resize', maxBytes })),
     ),
     { minLength: 30, maxLength: 50 },
   );
@@ -79,9 +86,15 @@ const loggedRanges = rangesAt(fc.constant(0))
   .map(({ maxBytes: _, ...read }) => read);
 
 async function check(options: StoreOptions, steps: readonly Step[]): Promise<void> {
-  const [busy, quiet] = [await StoreUnderTest.create(options), await StoreUnderTest.create(options)];
+  const [busy, quiet] = [
+    await StoreUnderTest.create(options),
+    await StoreUnderTest.create({ ...options, rangeCacheBytes: 0 }),
+  ];
   const model = new Model();
   const unread: { readonly response: UnreadResponse; readonly expected: unknown }[] = [];
+
+  // Each load overlaps the steps that follow it.
+  let loading: Promise<unknown> = Promise.resolve();
 
   async function apply(proposals: readonly Proposed[]): Promise<void> {
     const entries = proposals.map((one, n) => entry(busy.store.appliedIndex + 1 + n, one.command, one));
@@ -101,20 +114,25 @@ async function check(options: StoreOptions, steps: readonly Step[]): Promise<voi
     if (step.kind === 'Apply') await apply(step.proposals);
     else if (step.kind === 'Read') assertSame(await busy.store.reads.range(step.read), model.range(step.read));
     else if (step.kind === 'Settle') await busy.store.background.settleStep(1);
-    else if (unread.length > 0) {
+    else if (step.kind === 'Load') loading = loading.then(() => busy.store.background.loadCacheStep(2));
+    else if (step.kind === 'Resize') busy.store.resizeCache(step.maxBytes);
+    else if ('choice' in step && unread.length > 0) {
       const { response, expected } = unread.splice(step.choice % unread.length, 1)[0]!;
       if (step.kind === 'Discard') response.discard();
       else assertSame(outcomeOf(await response.read({})), expected);
     }
   }
   for (const { response, expected } of unread) assertSame(outcomeOf(await response.read({})), expected);
+  await loading;
   assertSame(await busy.store.reads.hash(0), await quiet.store.reads.hash(0));
   // The rows include the stored results.
   assertSame(rowsInCommon(busy.engine), rowsInCommon(quiet.engine));
   assert.equal(busy.engine.openSnapshots, 0);
+  busy.store.resizeCache(0);
+  assert.equal(busy.store.cacheStats().bytes, 0, 'a leaf was not released');
 }
 
-test('repeated reads and late responses match the model, and leave the same rows as a store without clients', async () => {
+test('repeated reads and late responses match the model, and leave the same rows as a store without clients or cache', async () => {
   const steps = fc.array(loggedRanges, { minLength: 1, maxLength: 3 }).chain(stepsWith);
   await fc.assert(fc.asyncProperty(storeOptions, steps, check), { numRuns: 100 });
 });

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { RangeCache } from '../caches/range-cache.ts';
-import type { UnreadResponse } from '../execute/responses.ts';
-import { del, entry, put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
+import { CACHED_OPTIONS, del, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
 import type { Command, KeyValue, Range, Txn } from '../types.ts';
 
 const txn = (...success: Txn['success']): Txn => ({ kind: 'Txn', compares: [], success, failure: [] });
@@ -12,9 +11,18 @@ const under = (name: string, extra: Partial<Range> = {}): Range => range(`${name
 const ownerOf = (name: string): Range => under(name, { limit: 1, sort: { target: 'Create', descending: false } });
 const lock = (name: string): Command[] => [txn(put(`${name}/me`, ''), ownerOf(name)), del(`${name}/me`)];
 
-async function storeWith(keys: number, valueBytes: number, options = STORE_OPTIONS): Promise<StoreUnderTest> {
+async function storeWith(keys: number, valueBytes: number, options = CACHED_OPTIONS): Promise<StoreUnderTest> {
   const subject = await StoreUnderTest.create(options);
   await subject.applyAll(Array.from({ length: keys }, (_, n) => put(`k/${n}`, 'v'.repeat(valueBytes))));
+  return subject;
+}
+
+/** A store that is larger than its cache, which is empty. */
+async function largeStoreWith(keys: number, valueBytes: number, rangeCacheBytes = 2 << 20): Promise<StoreUnderTest> {
+  const subject = await storeWith(keys, valueBytes, { ...CACHED_OPTIONS, rangeCacheBytes });
+  await subject.applyAll(Array.from({ length: 50 }, (_, n) => put(`z/${n}`, 'v'.repeat(60_000))));
+  await subject.loadCache();
+  assert.equal(subject.store.cacheStats().keyCount, 0);
   return subject;
 }
 
@@ -77,10 +85,19 @@ const LOADS: Load[] = [
 ];
 
 for (const [name, keys, valueBytes, run] of LOADS) {
-  test(`${name} needs the engine at most twice`, async (t) => {
+  test(`${name} never needs the engine in a store that fits`, async (t) => {
     const subject = await storeWith(keys, valueBytes);
+    await subject.store.writeBack();
+    const calls = countEngineCalls(t, subject);
+    for (let n = 0; n < 5; n += 1) await run(subject);
+    assert.equal(calls(), 0);
+  });
+
+  test(`${name} needs the engine at most twice in a large store`, async (t) => {
+    const subject = await largeStoreWith(keys, valueBytes);
     await run(subject);
     await run(subject);
+    await subject.loadCache();
     const calls = countEngineCalls(t, subject);
     for (let n = 0; n < 5; n += 1) {
       await subject.apply(put('other', ''));
@@ -90,43 +107,125 @@ for (const [name, keys, valueBytes, run] of LOADS) {
   });
 }
 
-test('locks with new names scan once each, begin no filling, and evict nothing', async (t) => {
-  const subject = await storeWith(3, 0, { ...STORE_OPTIONS, rangeCacheBytes: 4000 });
-  await subject.values(under('k'));
+test('locks with new names in a large store scan once each, and cause no fill', async (t) => {
+  const subject = await largeStoreWith(0, 0);
   const scans = t.mock.method(subject.engine, 'scan');
-  const fillings = t.mock.method(RangeCache.prototype, 'beginFilling');
   for (let n = 0; n < 50; n += 1) await subject.applyAll(lock(`name${n}`));
-  await subject.values(under('k'));
-  assert.deepEqual([scans.mock.callCount(), fillings.mock.callCount()], [50, 0]);
+  await subject.loadCache();
+  assert.equal(scans.mock.callCount(), 50);
 });
 
-test('a large sorted range is not cached', async (t) => {
-  const subject = await storeWith(2049, 0);
-  const fills = t.mock.method(RangeCache.prototype, 'fill');
+test('a range that does not fit is not loaded, but its first page is', async (t) => {
+  const subject = await largeStoreWith(1000, 3000);
+  const fills = t.mock.method(RangeCache.prototype, 'beginFill');
   for (let n = 0; n < 3; n += 1) await subject.values(ownerOf('k'));
+  await subject.loadCache();
   assert.equal(fills.mock.callCount(), 0);
+  const firstPage = under('k', { limit: 200 });
+  await subject.store.reads.range(firstPage);
+  const expected = await subject.store.reads.range(firstPage);
+  await subject.loadCache();
+  const calls = countEngineCalls(t, subject);
+  assert.deepEqual([await subject.store.reads.range(firstPage), calls()], [expected, 0]);
 });
 
-test('ranges that evict each other are rarely cached, and one that stays in use is cached in the end', async (t) => {
-  const subject = await storeWith(1000, 0, { ...STORE_OPTIONS, rangeCacheBytes: 300_000 });
-  const lastKey = { limit: 1, sort: { target: 'Key', descending: true } } as const;
-  const halves = [range('k/0', 'k/5', lastKey), range('k/6', 'k0', lastKey)];
-  const fills = t.mock.method(RangeCache.prototype, 'fill');
-  for (let n = 0; n < 400; n += 1) await subject.values(halves[n % 2]!);
-  assert.ok(fills.mock.callCount() < 25, `${fills.mock.callCount()} fills`);
-  const other = range('k/5', 'k/6', lastKey);
-  for (let n = 0; n < 200; n += 1) await subject.values(other);
+test('ranges that evict each other are rarely loaded, and one that stays in use is loaded in the end', async (t) => {
+  const subject = await largeStoreWith(1000, 100, 120_000);
+  const halves = [range('k/0', 'k/5'), range('k/6', 'k0')];
+  const fills = t.mock.method(RangeCache.prototype, 'beginFill');
+  const read = async (list: Range): Promise<void> => {
+    await subject.values(list);
+    await subject.loadCache();
+  };
+  for (let n = 0; n < 200; n += 1) await read(halves[n % 2]!);
+  assert.ok(fills.mock.callCount() < 30, `${fills.mock.callCount()} fills`);
+  const other = range('k/5', 'k/6');
+  for (let n = 0; n < 100; n += 1) await read(other);
   const calls = countEngineCalls(t, subject);
   await subject.values(other);
   assert.equal(calls(), 0);
 });
 
-test('a burst of waiters for an uncached lock begins one filling', async (t) => {
-  const subject = await storeWith(0, 0);
-  await subject.applyAll(lock('k'));
-  const fillings = t.mock.method(RangeCache.prototype, 'beginFilling');
-  await subject.applyAll(Array.from({ length: 50 }, (_, n) => txn(put(`k/${n}`, ''), ownerOf('k'))));
-  assert.equal(fillings.mock.callCount(), 1);
+test('a store that fits is loaded again after a restart, a large delete and a resize', async () => {
+  const options = { ...CACHED_OPTIONS, leafKeys: 8, maxHeldEvents: 50 };
+  const subject = await storeWith(300, 2000, options);
+  const assertLoads = async (): Promise<void> => {
+    assert.ok(subject.store.cacheStats().keyCount < subject.store.keyCount);
+    await subject.loadCache(70);
+    assert.equal(subject.store.cacheStats().keyCount, subject.store.keyCount);
+  };
+  await subject.reopen(options);
+  await assertLoads();
+  await subject.apply(del('k/1', 'k/2'));
+  assert.ok(subject.store.cacheStats().keyCount > 150, 'other leaves were dropped');
+  await assertLoads();
+  subject.store.resizeCache(100_000);
+  await subject.loadCache();
+  assert.ok(subject.store.cacheStats().bytes <= 100_000);
+  subject.store.resizeCache(1 << 20);
+  await assertLoads();
+});
+
+test('after a restart, a store that is far too large is only sampled', async () => {
+  const subject = await storeWith(3000, 2000);
+  await subject.reopen({ ...CACHED_OPTIONS, rangeCacheBytes: 1 << 20 });
+  await subject.loadCache(10);
+  const { keyCount } = subject.store.cacheStats();
+  assert.ok(keyCount > 0 && keyCount < 100, `${keyCount} keys`);
+});
+
+test('a budget of 0 turns the cache off', async (t) => {
+  const subject = await storeWith(3, 0, { ...CACHED_OPTIONS, rangeCacheBytes: 0 });
+  for (let n = 0; n < 3; n += 1) await subject.values(under('k'));
+  const calls = countEngineCalls(t, subject);
+  await subject.loadCache();
+  assert.deepEqual([subject.store.cacheStats().bytes, calls()], [0, 0]);
+});
+
+test('a key that leaves the range cache does not return to an older version', async () => {
+  const subject = await storeWith(1, 1);
+  await subject.reopen(CACHED_OPTIONS);
+  await subject.values(range('k/0'));
+  await subject.loadCache();
+  await subject.apply(put('k/0', 'new'));
+  subject.store.resizeCache(0);
+  assert.deepEqual(await subject.values(range('k/0')), ['k/0=new']);
+});
+
+test('a hash reads the engine, although the store is in memory', async () => {
+  const subject = await storeWith(3, 2000);
+  const before = await subject.store.reads.hash(0);
+  const { key, value } = subject.engine.rows.findLast((row) => row.value.length > 2000)!;
+  await subject.engine.write([{ kind: 'Put', key, value: Buffer.from(value).fill('x', value.length - 1) }]);
+  assert.equal((await subject.values(under('k'))).join().includes('x'), false);
+  assert.notEqual((await subject.store.reads.hash(0)).hash, before.hash);
+});
+
+test('a long list is read from memory in slices, as of its start', async (t) => {
+  const subject = await storeWith(2000, 1000);
+  const { store } = subject;
+  const expected = await subject.values(under('k'));
+  await store.writeBack();
+  const calls = countEngineCalls(t, subject);
+  const pace = t.mock.fn(async () => {
+    if (pace.mock.callCount() === 1) await subject.applyAll([del('k/999'), put('k/998', 'new')]);
+  });
+  const request = { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd() {} };
+  const { items } = await store.reads.range(under('k'), { request });
+  assert.deepEqual([items.map(({ key, value }) => `${key}=${value}`), calls()], [expected, 0]);
+  assert.ok(pace.mock.callCount() > 1);
+});
+
+test('a later page reads only the changed keys from the engine', async (t) => {
+  const subject = await storeWith(500, 2000);
+  const page = under('k', { revision: subject.store.revision, limit: 400 });
+  const expected = await subject.values(page);
+  await subject.applyAll([put('k/1', 'new'), del('k/2'), put('k/new', '')]);
+  const scans = t.mock.method(subject.engine, 'scan');
+  const lookups = t.mock.method(subject.engine, 'getMany');
+  assert.deepEqual(await subject.values(page), expected);
+  assert.equal(scans.mock.callCount(), 0);
+  assert.ok(lookups.mock.calls.flatMap((call) => call.arguments[0]).length < 10);
 });
 
 test('a long sort of cached keys waits for its turn, also in a write', async (t) => {
@@ -146,42 +245,8 @@ test('a long sort of cached keys waits for its turn, also in a write', async (t)
   assert.notEqual(calls(), 0);
 });
 
-test('the rows of a fill are charged to its request', async () => {
-  const { store } = await storeWith(2000, 500);
-  const lastKey = under('k', { limit: 1, sort: { target: 'Key', descending: true } });
-  await store.reads.range(lastKey);
-  let [heldBytes, peakBytes] = [0, 0];
-  const tryHold = (bytes: number): boolean => {
-    heldBytes += bytes;
-    peakBytes = Math.max(peakBytes, heldBytes);
-    return true;
-  };
-  const release = (bytes: number): void => void tryHold(-bytes);
-  await store.reads.range(lastKey, {
-    request: { rowsScanned: 0, pace: () => undefined, tryHold, release, endTurn() {}, onEnd() {} },
-  });
-  assert.ok(peakBytes > 4 << 20, `${peakBytes}`);
-  assert.equal(heldBytes, 0);
-});
-
-test('a response that fills the cache late includes its own batch and all later ones', async (t) => {
-  const subject = await storeWith(2, 0);
-  const { store } = subject;
-  await subject.applyAll(lock('k'));
-  const responses: UnreadResponse[] = [];
-  const commands = [put('k/before', ''), ...lock('k'), del('k/0')];
-  await store.apply(
-    commands.map((command, n) => entry(store.appliedIndex + 1 + n, command)),
-    { isWaitingFor: () => true, respond: (_, response) => responses.push(response) },
-  );
-  await subject.applyAll([del('k/1'), put('k/later', '')]);
-  await responses[0]!.read({});
-  const calls = countEngineCalls(t, subject);
-  assert.deepEqual([await subject.values(under('k')), calls()], [['k/before=', 'k/later='], 0]);
-});
-
 test('a read after a large delete in its transaction does not see the cached keys', async () => {
-  const subject = await storeWith(3, 0, { ...STORE_OPTIONS, maxHeldEvents: 1 });
+  const subject = await storeWith(3, 0, { ...CACHED_OPTIONS, maxHeldEvents: 1 });
   await subject.values(under('k'));
   const result = await subject.apply(txn(del('k/', 'k0'), ownerOf('k')));
   assert.ok(result.kind === 'Txn' && result.results[1]?.kind === 'Range');
@@ -189,7 +254,7 @@ test('a read after a large delete in its transaction does not see the cached key
 });
 
 test('a large value is not returned for a later version of its key', async () => {
-  const subject = await storeWith(1, 2000);
+  const subject = await largeStoreWith(1, 2000);
   await subject.values(range('k/0'));
   const tooLargeToCache = 'w'.repeat(40_000);
   await subject.apply(put('k/0', tooLargeToCache));
@@ -197,7 +262,7 @@ test('a large value is not returned for a later version of its key', async () =>
 });
 
 test('a repeated list is encoded again only if its items or its encoding differ', async (t) => {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(CACHED_OPTIONS);
   await subject.apply(txn(...Array.from({ length: 120 }, (_, n) => put(`k/${1_000_000 + n}`, `${n}`))));
   const toText = (items: readonly KeyValue[]): string => items.map(({ key, value }) => `${key}=${value}`).join();
   const encode = t.mock.fn((items: readonly KeyValue[]) => Buffer.from(toText(items)));
@@ -222,14 +287,14 @@ test('a repeated list is encoded again only if its items or its encoding differ'
   assert.deepEqual(encoded?.[0]?.bytes, Buffer.from('other'));
 });
 
-test('a long list of cached large values is encoded in pages, also in a transaction', async () => {
+test('a long list of cached large values is encoded in pages, also in a transaction', async (t) => {
   const subject = await storeWith(40, 30_000);
   const { reads } = subject.store;
-  await subject.values(under('k'));
-  for (let n = 0; n < 40; n += 1) await subject.values(range(`k/${n}`));
+  const scans = t.mock.method(subject.engine, 'scan');
   const context = { encode: (items: readonly KeyValue[]) => Buffer.concat(items.map(({ value }) => value)) };
   assert.equal((await reads.range(under('k'), context)).encoded?.length, 5);
   const result = await reads.txn(txn(under('k')), context);
   assert.ok(result.kind === 'Txn' && result.results[0]?.kind === 'Range');
   assert.equal(result.results[0].encoded?.length, 5);
+  assert.equal(scans.mock.callCount(), 0);
 });

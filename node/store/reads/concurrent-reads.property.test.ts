@@ -6,7 +6,7 @@ import fc from '../../../test/fast-check.ts';
 import type { Row } from '../engine.ts';
 import { StoreError } from '../errors.ts';
 import { Store, type StoreOptions } from '../store.ts';
-import { anyKeys, keyCommands, rangesAt, watches } from '../testing/arbitraries.ts';
+import { anyKeys, cacheOptions, keyCommands, rangesAt, watches } from '../testing/arbitraries.ts';
 import { MemoryEngine } from '../testing/memory-engine.ts';
 import { Model } from '../testing/model.ts';
 import { applyAll, bootstrappedEngine, entry, pull, put, STORE_OPTIONS } from '../testing/store-under-test.ts';
@@ -54,7 +54,13 @@ async function openSlowly(
 }
 
 /** With few held events, most range deletes create range tombstones, which are converted in the background. */
-const storeOptions = fc.constantFrom(1, 2, 1000).map((maxHeldEvents) => ({ ...STORE_OPTIONS, maxHeldEvents }));
+const storeOptions = fc
+  .tuple(fc.constantFrom(1, 2, 1000), cacheOptions)
+  .map(([maxHeldEvents, cache]) => ({ ...STORE_OPTIONS, maxHeldEvents, ...cache }));
+
+async function loading(store: Store): Promise<void> {
+  while (await store.background.loadCacheStep(2));
+}
 
 /** Converts range tombstones while a write runs. */
 async function settling(scheduler: fc.Scheduler, store: Store, write: Promise<void>): Promise<void> {
@@ -126,7 +132,9 @@ test('reads concurrent with writes match the revision that they report and are n
         const learn = async (): Promise<void> => {
           while (await store.background.indexKeysStep(3));
         };
-        await scheduler.waitFor(Promise.all([settling(scheduler, store, write()), learn(), ...ranges.map(read)]));
+        await scheduler.waitFor(
+          Promise.all([settling(scheduler, store, write()), learn(), loading(store), ...ranges.map(read)]),
+        );
         for (const range of ranges) await scheduler.waitFor(read(range));
       }
       await scheduler.waitFor(store.writeBack());
@@ -225,6 +233,7 @@ test('historical reads, watches, hashes and compaction see exactly the applied s
           Promise.all([
             settling(scheduler, store, write(round)),
             compact(),
+            loading(store),
             ...round.ranges.map(read),
             ...round.hashesAt.map(hash),
             ...round.watches.map(watched),

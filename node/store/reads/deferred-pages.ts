@@ -6,10 +6,12 @@
 import type { DeferredChunk } from '../../admission/chunk.ts';
 import { LimitError } from '../../admission/limit-error.ts';
 import type { Pacer } from '../../admission/pacer.ts';
+import type { RangeCache } from '../caches/range-cache.ts';
 import type { EngineReader } from '../engine.ts';
 import { invariant } from '../errors.ts';
 import { keyAfter } from '../key-range.ts';
 import type { Version } from '../layout/row-values.ts';
+import { preferResident } from '../sources/resident-source.ts';
 import type { HeldView, StoreView } from '../store-view.ts';
 import type { EncodedPage, Range } from '../types.ts';
 import type { EncodeItems } from './encoded-pages.ts';
@@ -25,10 +27,11 @@ const MAX_RESPONSE_BYTES = 2 ** 31 - 2 ** 20;
 const PAGE_OVERHEAD_BYTES = 1024;
 
 /** Finds the versions of a page again. */
-type Bookmark = { readonly sizeBytes: number; versionsIn(view: StoreView): Promise<Version[]> };
+type Bookmark = { readonly sizeBytes: number; versionsIn(view: StoreView, ranges: RangeCache): Promise<Version[]> };
 
 export class DeferredPages {
   readonly #view: StoreView;
+  readonly #ranges: RangeCache;
   readonly #request: Pacer;
   readonly #encode: EncodeItems;
   #responseBytes = 0;
@@ -36,8 +39,9 @@ export class DeferredPages {
   #heldBytes = 0;
   #lastRead: Promise<void> = Promise.resolve();
 
-  constructor({ view, release }: HeldView, request: Pacer, encode: EncodeItems) {
+  constructor({ view, release }: HeldView, ranges: RangeCache, request: Pacer, encode: EncodeItems) {
     this.#view = view;
+    this.#ranges = ranges;
     this.#request = request;
     this.#encode = encode;
     request.onEnd(() => void this.#lastRead.then(release));
@@ -77,7 +81,7 @@ export class DeferredPages {
   /** A separate method, so that its closures cannot keep the versions alive. */
   #chunkOf(bookmark: Bookmark, keysOnly: boolean, length: number): DeferredChunk {
     const encodeAgain = async (view: StoreView): Promise<Buffer> => {
-      const items = await loadItems(view.reader, await bookmark.versionsIn(view), keysOnly);
+      const items = await loadItems(view.reader, await bookmark.versionsIn(view, this.#ranges), keysOnly);
       const bytes = this.#encode(items, keysOnly ? 'Keys' : 'KeyValues');
       invariant(bytes.length === length, () => `a page of ${length} bytes has ${bytes.length} when it is read again`);
       return bytes;
@@ -98,9 +102,11 @@ function spanBookmark(range: Range, firstKey: Buffer, lastKey: Buffer): Bookmark
   };
   return {
     sizeBytes: low.length + high.length,
-    async versionsIn(view) {
+    async versionsIn(view, ranges) {
       const found: Version[] = [];
-      await visitSelected(rangeSourceOf(view, span), span, (page) => void found.push(...page));
+      await preferResident(ranges, rangeSourceOf(view, span), span, span.revision || view.revision, (source) =>
+        visitSelected(source, span, (page) => void found.push(...page)),
+      );
       return found;
     },
   };

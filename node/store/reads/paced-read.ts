@@ -139,10 +139,10 @@ class Attempt {
         return this.#counted(await reader.scan(range, options));
       },
       pages: (range, options) => this.#pacedPages(reader.pages(range, options)),
-      yieldTurn: async () => {
+      yieldTurn: async (rows = 0) => {
         await this.#beforeTrip();
         await reader.yieldTurn();
-        this.#count(0, 0);
+        this.#count(rows, 0);
       },
       retain: (bytes, use) => {
         this.#retainedBytes += bytes;

@@ -8,7 +8,7 @@ import type { ReadView, StoreView } from '../store-view.ts';
 import type { Range, RangeResult } from '../types.ts';
 import type { ReadContext } from './encoded-pages.ts';
 import { tryHoldResult } from './paced-read.ts';
-import { pointResult } from './range-read.ts';
+import { pointResult, type ReadCaches } from './range-read.ts';
 
 type Waiting = {
   readonly range: Range;
@@ -20,8 +20,7 @@ type Waiting = {
 export type PointReadHooks = {
   /** Reads one key separately, when the batched read cannot serve it. */
   readAlone(range: Range, context: ReadContext): Promise<RangeResult>;
-  /** Receives each version that was read, as of applied index `index`. */
-  found(key: Buffer, version: Version | null, index: number): void;
+  readonly found: ReadCaches['found'];
 };
 
 /** Two round trips run concurrently, so that a read that waits for the disk does not block all other reads. */

@@ -22,6 +22,7 @@ export function drawLocalThresholds(random: Random): LocalThresholds {
     maxShortScanBytes: shrunk('maxShortScanBytes', 0, 10_000),
     maxShortScanSlices: shrunk('maxShortScanSlices', 0, 4),
     sliceRows: shrunk('sliceRows', 8, 40),
+    maxUnpagedBytes: shrunk('maxUnpagedBytes', 0, 300),
     rowsPerStep: shrunk('rowsPerStep', 5, 50),
     watchBatch: shrunk('watchBatch', { events: 1, bytes: 1_000 }, { events: 3, bytes: 1_000 }),
     recentEvents: shrunk('recentEvents', 2, 16),
@@ -32,6 +33,7 @@ export function drawLocalThresholds(random: Random): LocalThresholds {
     watcherQueueBytes: random.pick([300, 2_000, 2_000, 100_000]),
     enginePageBytes: random.pick([200, 1_000, Number.MAX_SAFE_INTEGER]),
     rangeCacheBytes: shrunk('rangeCacheBytes', 8_000),
+    leafKeys: shrunk('leafKeys', 2, 4),
     readCacheBytes: THRESHOLDS.readCacheBytes,
     smallLeases: shrunk(
       'smallLeases',
