@@ -37,10 +37,11 @@ func main() {
 	name := flag.String("workload", "", "name of the workload")
 	duration := flag.Duration("round", time.Second, "duration of a round")
 	flag.Parse()
-	prepare, isKnown := workloads[*name]
-	if !isKnown {
-		prepare, isKnown = storeWorkloads[*name]
+	known := workloads
+	if *storeKeys > 0 {
+		known = storeWorkloads
 	}
+	prepare, isKnown := known[*name]
 	if !isKnown {
 		log.Fatalf("unknown workload %q", *name)
 	}
