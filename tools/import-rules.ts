@@ -114,7 +114,14 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/store/',
     ],
   },
-  'node/etcd/proto/': { allowed: ['node/store/types.ts', 'node/store/auth/state.ts', 'node/admission/chunk.ts'] },
+  'node/etcd/proto/': {
+    allowed: [
+      'node/store/types.ts',
+      'node/store/auth/state.ts',
+      'node/admission/chunk.ts',
+      'node/admission/spliced-bytes.ts',
+    ],
+  },
   'node/migration/snapshot-file/': {
     allowed: ['node/formats/', 'node/etcd/proto/', 'node/data-directory/', 'node/store/'],
   },

@@ -1,10 +1,12 @@
 /** Sends a response whose pages are read only when the client is ready for them (store/reads/deferred-pages.ts). */
+
 import type { Clock } from '../../platform/runtime/clock.ts';
 import { RequestError } from '../../platform/runtime/request-error.ts';
-import type { Chunk } from './chunk.ts';
+import { type Chunk, isDeferred } from './chunk.ts';
 import type { ClientRequest } from './client-request.ts';
 import { LimitError } from './limit-error.ts';
 import type { MemoryBudget } from './memory-budget.ts';
+import type { Bytes } from './spliced-bytes.ts';
 
 /** The response pins a snapshot of the store, so it fails once it is this far behind a pace of 64 KiB per second. */
 const MAX_DELAY_MS = 60_000;
@@ -23,14 +25,14 @@ export async function streamChunks(
   chunks: readonly Chunk[],
   request: ClientRequest,
   clock: Clock,
-  write: (bytes: Buffer) => Promise<void> | undefined,
+  write: (bytes: Bytes) => Promise<void> | undefined,
 ): Promise<void> {
   // A response that has begun is not refused.
   request.maxQueuedMs = Number.POSITIVE_INFINITY;
   let allowedMs = MAX_DELAY_MS;
   for (const chunk of chunks) {
     // The connection accounts for the bytes from the time they are written.
-    const drained = write(Buffer.isBuffer(chunk) ? chunk : await request.releaseAfter(chunk.read).catch(readFailed));
+    const drained = write(isDeferred(chunk) ? await request.releaseAfter(chunk.read).catch(readFailed) : chunk);
     allowedMs += chunk.length / SLOWEST_BYTES_PER_MS;
     const sinceMs = clock.nowMs();
     if (drained !== undefined) await within(drained, allowedMs, clock, () => tooSlow(request));

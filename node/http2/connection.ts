@@ -11,6 +11,7 @@
 import type { Socket } from 'node:net';
 import type { Admission } from '../admission/admission.ts';
 import type { Client } from '../admission/client.ts';
+import type { Bytes } from '../admission/spliced-bytes.ts';
 import { Transfer } from '../admission/transfer.ts';
 import { ConnectionError } from './errors.ts';
 import { FrameHandler, type FrameHandlerOptions, type FrameTarget } from './frame-handler.ts';
@@ -132,7 +133,7 @@ export class Connection implements FrameTarget, InputOwner {
     this.#sender.headers(stream.id, block, false);
   }
 
-  sendData(stream: Stream, chunk: Buffer): void {
+  sendData(stream: Stream, chunk: Bytes): void {
     this.#sender.data(stream, chunk);
   }
 

@@ -4,6 +4,7 @@ import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Client } from '../admission/client.ts';
 import type { MemoryBudget } from '../admission/memory-budget.ts';
+import { type Bytes, toBuffer } from '../admission/spliced-bytes.ts';
 import { Transfer } from '../admission/transfer.ts';
 
 /** Node reports only completed writes, so a slow client's progress is visible only between them. */
@@ -29,20 +30,20 @@ export class Http1Output {
   }
 
   /** Writes part of a stream. Under backpressure, returns a promise that resolves when the client has caught up. */
-  write(chunk: string | Buffer): Promise<void> | undefined {
-    if (this.#isClosed || this.#response.write(chunk)) return undefined;
+  write(chunk: string | Bytes): Promise<void> | undefined {
+    if (this.#isClosed || this.#response.write(typeof chunk === 'string' ? chunk : toBuffer(chunk))) return undefined;
     this.#transfer.resize(this.#response.writableLength);
     return this.#drained().then(() => this.#transfer.resize(0));
   }
 
   /** Sends a whole body, and ends the response. Empties `chunks`, so that each is freed once it is sent. */
-  async end(chunks: Buffer[]): Promise<void> {
+  async end(chunks: Bytes[]): Promise<void> {
     let heldBytes = chunks.reduce((bytes, { length }) => bytes + length, 0);
     for (let chunk = chunks.shift(); chunk !== undefined && !this.#isClosed; chunk = chunks.shift()) {
       this.#transfer.resize(heldBytes);
       for (let at = 0; at < chunk.length && !this.#isClosed; at += MAX_WRITE_BYTES) {
         const piece = chunk.subarray(at, at + MAX_WRITE_BYTES);
-        if (!this.#response.write(piece)) await this.#drained();
+        if (!this.#response.write(toBuffer(piece))) await this.#drained();
         this.#transfer.advance(piece.length);
       }
       heldBytes -= chunk.length;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../test/fast-check.ts';
+import { toBuffer } from '../admission/spliced-bytes.ts';
 import { FrameReader } from './frame-reader.ts';
 import { Output } from './output.ts';
 
@@ -15,7 +16,7 @@ test('frames of any size are output in order across iterations', () => {
           output.frame(type, flags, streamId, Buffer.alloc(length, type));
         }
         const { bytes } = output;
-        const written = Buffer.concat(output.take());
+        const written = Buffer.concat(output.take().map(toBuffer));
         assert.equal(written.length, bytes);
         assert.equal(output.bytes, 0);
         reader.push(written);
@@ -39,5 +40,5 @@ test('buffers returned by take are not overwritten', () => {
   const [first] = output.take();
   output.frame(0, 0, 1, Buffer.from('two'));
   output.take();
-  assert.equal(first!.toString('latin1', 9), 'one');
+  assert.equal(toBuffer(first!).toString('latin1', 9), 'one');
 });

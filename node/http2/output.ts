@@ -1,10 +1,11 @@
 /**
  * Buffers outgoing frames until the end of the event loop iteration. Small frames are copied into one shared buffer,
- * the "slab". Large payloads are not copied.
+ * the "slab". Large payloads are referenced until the write.
  */
+import type { Bytes } from '../admission/spliced-bytes.ts';
 import { type ErrorCode, Flag, FRAME_HEAD_BYTES, FrameType } from './protocol.ts';
 
-/** Payloads of this size or larger are not copied. */
+/** Payloads of this size or larger are not copied into the slab. */
 const NO_COPY_BYTES = 4096;
 const MIN_SLAB_BYTES = 1024;
 const MAX_SLAB_BYTES = 64 * 1024;
@@ -14,7 +15,7 @@ export class Output {
   /** The bounds of the bytes in the slab that are not yet in `#pieces`. */
   #start = 0;
   #end = 0;
-  #pieces: Buffer[] = [];
+  #pieces: Bytes[] = [];
   #bytes = 0;
   /**
    * The size of the next slab. It adapts to the load, so that an idle connection holds little memory and a busy one
@@ -27,15 +28,15 @@ export class Output {
     return this.#bytes;
   }
 
-  frame(type: number, flags: number, streamId: number, payload: Uint8Array): void {
+  frame(type: number, flags: number, streamId: number, payload: Bytes): void {
     const { length } = payload;
     if (length >= NO_COPY_BYTES) {
       this.#head(length, type, flags, streamId, 0);
       this.#cut();
-      this.#pieces.push(payload as Buffer);
+      this.#pieces.push(payload);
     } else {
       const at = this.#head(length, type, flags, streamId, length);
-      this.#slab.set(payload, at);
+      payload.copy(this.#slab, at);
     }
     this.#bytes += length;
   }
@@ -61,7 +62,7 @@ export class Output {
   }
 
   /** Removes and returns all frames, in order. */
-  take(): Buffer[] {
+  take(): Bytes[] {
     this.#cut();
     const pieces = this.#pieces;
     this.#pieces = [];

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../test/fast-check.ts';
+import { toBuffer } from '../admission/spliced-bytes.ts';
 import { SendQueue } from './send-queue.ts';
 
 test('bytes are dequeued in order, in pieces of the requested size', () => {
@@ -17,7 +18,7 @@ test('bytes are dequeued in order, in pieces of the requested size', () => {
           queue.push(Buffer.from(what.push));
           expected = Buffer.concat([expected, what.push]);
         } else if (queue.bytes > 0) {
-          const taken = queue.take(what.take);
+          const taken = toBuffer(queue.take(what.take));
           assert.ok(taken.length > 0 && taken.length <= what.take);
           assert.ok(taken.equals(expected.subarray(0, taken.length)));
           expected = expected.subarray(taken.length);

@@ -1,9 +1,10 @@
 /** A stream's data that is waiting to be sent, in order. Chunks are referenced, not copied. */
+import type { Bytes } from '../admission/spliced-bytes.ts';
 
 const TAKEN = Buffer.alloc(0);
 
 export class SendQueue {
-  #chunks: Buffer[] = [];
+  #chunks: Bytes[] = [];
   /** The next chunk to send, and the offset within it. */
   #next = 0;
   #offset = 0;
@@ -19,7 +20,7 @@ export class SendQueue {
     return this.#heldBytes;
   }
 
-  push(chunk: Buffer): void {
+  push(chunk: Bytes): void {
     if (chunk.length === 0) return;
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
@@ -27,7 +28,7 @@ export class SendQueue {
   }
 
   /** Takes up to `maxBytes` of the first chunk. The queue must not be empty. */
-  take(maxBytes: number): Buffer {
+  take(maxBytes: number): Bytes {
     const chunk = this.#chunks[this.#next]!;
     const end = Math.min(chunk.length, this.#offset + maxBytes);
     const taken = chunk.subarray(this.#offset, end);

@@ -5,7 +5,9 @@
 
 import type { Socket } from 'node:net';
 import { TurnoverMap } from '../../platform/runtime/turnover-map.ts';
+import type { Bytes } from '../admission/spliced-bytes.ts';
 import { LARGE_RESPONSE_BYTES, type Transfer } from '../admission/transfer.ts';
+import { writeGathered } from './gathered-write.ts';
 import { TABLE_SIZE_ZERO } from './hpack/encode.ts';
 import { Output } from './output.ts';
 import {
@@ -135,7 +137,7 @@ export class Sender {
     this.schedule();
   }
 
-  data(stream: Stream, chunk: Buffer): void {
+  data(stream: Stream, chunk: Bytes): void {
     const { length } = chunk;
     const goesAtOnce =
       length <= DEFAULT_MAX_FRAME_BYTES &&
@@ -192,16 +194,7 @@ export class Sender {
   }
 
   #write(): void {
-    const pieces = this.output.take();
-    const [first] = pieces;
-    if (first === undefined) return;
-    if (pieces.length === 1) {
-      this.#socket.write(first);
-      return;
-    }
-    this.#socket.cork();
-    for (const piece of pieces) this.#socket.write(piece);
-    this.#socket.uncork();
+    writeGathered(this.#socket, this.output.take());
   }
 
   /** Sends one frame per stream, round-robin. A stream that has sent moves to the end of the queue. */
@@ -242,7 +235,7 @@ export class Sender {
     this.#onFinished(stream);
   }
 
-  #frame(stream: Stream, chunk: Buffer): void {
+  #frame(stream: Stream, chunk: Bytes): void {
     stream.hasSentData = true;
     stream.sendWindow -= chunk.length;
     this.#window -= chunk.length;

@@ -2,6 +2,7 @@
 
 import type { Socket } from 'node:net';
 import type { Client } from '../admission/client.ts';
+import type { Bytes } from '../admission/spliced-bytes.ts';
 import type { Transfer } from '../admission/transfer.ts';
 import { UNRESERVED_BODY_BYTES } from '../admission/upload.ts';
 import { ReceiveWindow } from './receive-window.ts';
@@ -24,7 +25,7 @@ export type StreamOwner = {
   /** Whether a client that does not acknowledge a ping is considered dead. Otherwise only TCP detects that. */
   mustAcknowledgePings: boolean;
   sendHeaders(stream: Stream, block: Buffer): void;
-  sendData(stream: Stream, chunk: Buffer): void;
+  sendData(stream: Stream, chunk: Bytes): void;
   finish(stream: Stream, block: Buffer): void;
   reset(stream: Stream): void;
   refuse(stream: Stream, limitReason?: string): void;
@@ -105,7 +106,7 @@ export class Stream {
   }
 
   /** Sends data. Under backpressure, returns a promise that resolves when the queue drains or the stream closes. */
-  send(chunk: Buffer): Promise<void> | undefined {
+  send(chunk: Bytes): Promise<void> | undefined {
     if (this.#isClosed || this.#isFinished) return undefined;
     this.session.sendData(this, chunk);
     if (this.waiting.bytes < MAX_WAITING_BYTES) return undefined;
@@ -159,7 +160,7 @@ export class Stream {
   }
 
   /** Called by the connection to queue a chunk that cannot be sent yet. */
-  hold(chunk: Buffer): void {
+  hold(chunk: Bytes): void {
     if (this.waiting === EMPTY_QUEUE) this.waiting = new SendQueue();
     this.waiting.push(chunk);
   }

@@ -4,8 +4,10 @@
  * Commands are stored in log entries, so their encoding (codec/command-codec.ts) is part of the data format.
  * commands.ts defines the other properties of each kind.
  */
+
 import type { Chunk } from '../admission/chunk.ts';
 import type { Client } from '../admission/client.ts';
+import type { Bytes } from '../admission/spliced-bytes.ts';
 import type { WatchAccount } from '../admission/watch-account.ts';
 import type { AuthChange, AuthState } from './auth/state.ts';
 import type { ReplicationChange } from './replication/state.ts';
@@ -345,7 +347,7 @@ export type EncodedPage = {
   readonly payloadBytes: number;
   readonly lastKey: Buffer;
 };
-export type HeldPage = EncodedPage & { readonly bytes: Buffer };
+export type HeldPage = EncodedPage & { readonly bytes: Bytes };
 export type DeleteRangeResult = {
   readonly kind: 'DeleteRange';
   readonly revision: number;

@@ -9,6 +9,7 @@ import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, ST
 import { isInMemory } from '../../admission/chunk.ts';
 import type { Client } from '../../admission/client.ts';
 import { SharedLimit } from '../../admission/shared-limit.ts';
+import type { Bytes } from '../../admission/spliced-bytes.ts';
 import { streamChunks } from '../../admission/streamed-response.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
@@ -241,7 +242,7 @@ export class Gateway {
   ): Promise<void> {
     this.#open.add(output);
     const { signal } = call;
-    const sendOne = (frame: Buffer, more: readonly Buffer[] = []): Promise<void> | undefined => {
+    const sendOne = (frame: Buffer, more: readonly Bytes[] = []): Promise<void> | undefined => {
       if (output.isEnded || signal.aborted) return undefined;
       const text = `{"result":${messageToJson(route.response, [frame.subarray(FRAME_HEAD_BYTES), ...more])}}`;
       call.request.responseBytes += text.length;

@@ -2,8 +2,10 @@
  * Converts responses to proto3 JSON without building their objects. protobufjs can do it only in one piece, and encodes
  * base64 in JavaScript, which takes tens of milliseconds per MiB.
  */
+
 import protobuf from 'protobufjs';
 import type { Pacer } from '../../admission/pacer.ts';
+import { type Bytes, toBuffer } from '../../admission/spliced-bytes.ts';
 import { LARGE_RESPONSE_BYTES } from '../../admission/transfer.ts';
 import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import { protoRoot } from '../proto/reflected.ts';
@@ -12,17 +14,17 @@ import { protoRoot } from '../proto/reflected.ts';
 const SLICE_BYTES = 64 << 10;
 
 /** @param chunks the message, as split by `ProtoWriter.finishChunks` */
-export function messageToJson(typeName: string, chunks: readonly Buffer[]): string {
+export function messageToJson(typeName: string, chunks: readonly Bytes[]): string {
   const messageBytes = totalBytes(chunks);
   if (messageBytes === 0) return '{}';
   return `{${chunks.map(chunkConverter(typeName, messageBytes)).join('')}`;
 }
 
 /** Returns a function that converts the chunks of a message in order. The JSON lacks only its opening brace. */
-export function chunkConverter(typeName: string, messageBytes: number): (chunk: Buffer) => string {
+export function chunkConverter(typeName: string, messageBytes: number): (chunk: Bytes) => string {
   const converter = new JsonConverter(typeNamed(typeName), messageBytes);
   return (chunk) => {
-    const reader = protobuf.Reader.create(chunk);
+    const reader = protobuf.Reader.create(toBuffer(chunk));
     let text = '';
     while (reader.pos < reader.len) text += converter.nextField(reader);
     return text;
@@ -30,7 +32,7 @@ export function chunkConverter(typeName: string, messageBytes: number): (chunk: 
 }
 
 /** Like `messageToJson`, but converts a large message in slices. Empties `chunks`, to free each converted chunk. */
-export async function responseToJson(typeName: string, chunks: Buffer[], pacer: Pacer): Promise<Buffer[]> {
+export async function responseToJson(typeName: string, chunks: Bytes[], pacer: Pacer): Promise<Buffer[]> {
   const messageBytes = totalBytes(chunks);
   if (messageBytes <= LARGE_RESPONSE_BYTES) return [Buffer.from(messageToJson(typeName, chunks))];
   const converter = new JsonConverter(typeNamed(typeName), messageBytes);
@@ -38,7 +40,7 @@ export async function responseToJson(typeName: string, chunks: Buffer[], pacer: 
   let addedBytes = 0;
   let sliceBytes = SLICE_BYTES;
   for (let chunk = chunks.shift(); chunk !== undefined; chunk = chunks.shift()) {
-    const reader = protobuf.Reader.create(chunk);
+    const reader = protobuf.Reader.create(toBuffer(chunk));
     while (reader.pos < reader.len) {
       if (sliceBytes >= SLICE_BYTES) {
         await pacer.pace(0, Math.max(0, addedBytes));

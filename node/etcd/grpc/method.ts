@@ -8,6 +8,7 @@
 
 import { mapEach } from '../../../platform/runtime/async-iteration.ts';
 import type { Chunk } from '../../admission/chunk.ts';
+import type { Bytes } from '../../admission/spliced-bytes.ts';
 import { ProtoWriter } from '../proto/writer.ts';
 import type { Call } from './call.ts';
 import { Code, GrpcError } from './status.ts';
@@ -21,7 +22,7 @@ export type Encode<T> = (writer: ProtoWriter, message: T) => void;
  *
  * @param more further fields of the same message, already encoded, so that a large message need not be concatenated
  */
-export type Send<T> = (message: T, more?: readonly Buffer[]) => Promise<void> | undefined;
+export type Send<T> = (message: T, more?: readonly Bytes[]) => Promise<void> | undefined;
 
 /** A method takes messages without the five-byte gRPC prefix, and returns frames that include it. */
 export type Method =
@@ -83,8 +84,8 @@ export function serverStream<Request, Response>(
     kind: 'ServerStream',
     run: async (message, call, send) =>
       handle(decoded(decode, message), call, (response) => {
-        const [first, ...more] = chunkedFrameOf(encode, response) as Buffer[];
-        return send(first!, more);
+        const [first, ...more] = chunkedFrameOf(encode, response) as [Buffer, ...Bytes[]];
+        return send(first, more);
       }),
   };
 }
@@ -118,7 +119,7 @@ export function decoded<T>(decode: Decode<T>, message: Buffer): T {
 /** All methods share one writer, because encoding is synchronous. */
 const writer = new ProtoWriter();
 
-function frameOf<T>(encode: Encode<T>, message: T, more: readonly Buffer[] = []): Buffer {
+function frameOf<T>(encode: Encode<T>, message: T, more: readonly Bytes[] = []): Buffer {
   try {
     encode(writer, message);
     return writer.finishFrame(more.reduce((bytes, { length }) => bytes + length, 0));

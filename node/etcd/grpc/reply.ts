@@ -1,5 +1,7 @@
 /** Sends the response of a call: headers, messages, and trailers with the status. */
+
 import type { ClientRequest } from '../../admission/client-request.ts';
+import type { Bytes } from '../../admission/spliced-bytes.ts';
 import { encodeHeaders } from '../../http2/hpack/encode.ts';
 import type { Stream } from '../../http2/stream.ts';
 import { Code, encodeMessage, type GrpcError } from './status.ts';
@@ -16,7 +18,7 @@ const OK_TRAILERS = encodeHeaders(trailersOf(Code.Ok, ''));
 const OK_TRAILERS_ONLY = encodeHeaders([...HEADERS, ...trailersOf(Code.Ok, '')]);
 
 /** Sends a successful response with one message. */
-export function replyOnce(stream: Stream, chunks: readonly Buffer[]): void {
+export function replyOnce(stream: Stream, chunks: readonly Bytes[]): void {
   if (stream.destroyed) return;
   stream.sendHeaders(OK_HEADERS);
   for (const chunk of chunks) void stream.send(chunk);
@@ -41,7 +43,7 @@ export class StreamReply {
   }
 
   /** Sends a frame. Under backpressure, returns a promise that resolves when more can be sent. */
-  readonly send = (frame: Buffer, more: readonly Buffer[] = []): Promise<void> | undefined => {
+  readonly send = (frame: Bytes, more: readonly Bytes[] = []): Promise<void> | undefined => {
     if (this.#isEnded) return undefined;
     if (!this.#stream.hasSentHeaders) this.#stream.sendHeaders(OK_HEADERS);
     this.#request.responseBytes += more.reduce((bytes, { length }) => bytes + length, frame.length);

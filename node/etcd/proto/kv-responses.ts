@@ -1,4 +1,5 @@
 /** Encodes `etcdserverpb.KV` responses directly from the store's results. */
+import type { Bytes } from '../../admission/spliced-bytes.ts';
 import type { DeleteRangeResult, PutResult, RangeResult, TxnResult } from '../../store/types.ts';
 import { encodeHeader, type Header } from './header.ts';
 import { encodeKeyValue, encodeKeyValues } from './key-value-codec.ts';
@@ -18,7 +19,7 @@ export function encodeRangeResponse(writer: ProtoWriter, { header, result }: Rep
 /** One part of a streamed range. Only the last part has the header and the totals. */
 export type RangePart = Pick<RangeResult, 'more' | 'count'> & {
   readonly header: Header | null;
-  readonly encodedItems: readonly Buffer[];
+  readonly encodedItems: readonly Bytes[];
 };
 
 export function encodeRangePart(writer: ProtoWriter, { header, encodedItems, more, count }: RangePart): void {

@@ -1,4 +1,5 @@
 /** Encodes one page of a response's repeated field. `ProtoWriter.attach` adds the pages to the response. */
+import type { Bytes } from '../../admission/spliced-bytes.ts';
 import type { ItemList, KeyValue, Lease } from '../../store/types.ts';
 import { encodeKeyValues } from './key-value-codec.ts';
 import { ProtoWriter } from './writer.ts';
@@ -7,9 +8,8 @@ import { ProtoWriter } from './writer.ts';
 const writer = new ProtoWriter(384 << 10);
 
 /** `RangeResponse.kvs`, `PutResponse.prev_kv` or `DeleteRangeResponse.prev_kvs` */
-export function encodeItems(items: readonly KeyValue[], list: ItemList): Buffer {
-  encodeKeyValues(writer, list === 'Deleted' ? 3 : 2, items);
-  return writer.finish();
+export function encodeItems(items: readonly KeyValue[], list: ItemList): Bytes {
+  return writer.splice(() => encodeKeyValues(writer, list === 'Deleted' ? 3 : 2, items));
 }
 
 /** `LeaseTimeToLiveResponse.keys` */

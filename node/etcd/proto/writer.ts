@@ -8,7 +8,9 @@
  *
  * As in proto3, zero, false and empty fields are omitted.
  */
+
 import type { Chunk } from '../../admission/chunk.ts';
+import { type Bytes, SplicedBytes } from '../../admission/spliced-bytes.ts';
 
 const INITIAL_BYTES = 16 * 1024;
 /** Headroom in a buffer that is sized after the previous large message, because similar messages vary slightly. */
@@ -18,6 +20,8 @@ const SLACK_BYTES = 1024;
  * and would still keep the whole buffer in memory.
  */
 const MOST_EXPECTED_BYTES = 64 * 1024;
+/** A smaller value is cheaper to copy than to reference. */
+const MIN_SPLICED_BYTES = 1024;
 const FRAME_HEAD_BYTES = 5;
 const MAX_VARINT_BYTES = 10;
 
@@ -32,6 +36,7 @@ export class ProtoWriter {
   /** The chunks that are not copied, last first, each with the number of written bytes that follow it. */
   #attached: { readonly chunk: Chunk; readonly followingBytes: number }[] = [];
   #attachedBytes = 0;
+  #isSplicing = false;
   /** The size of the last message that outgrew the reusable buffer. Used to size the next large buffer in one step. */
   #largeBytes = 0;
 
@@ -95,6 +100,7 @@ export class ProtoWriter {
 
   /** Writes already encoded bytes. */
   raw(bytes: Uint8Array): void {
+    if (this.#isSplicing && isWorthSplicing(bytes)) return this.#attach(bytes);
     this.#reserve(bytes.length);
     this.#start -= bytes.length;
     this.#buffer.set(bytes, this.#start);
@@ -102,10 +108,28 @@ export class ProtoWriter {
 
   /** Adds already encoded fields without copying them. The message must be finished with `finishChunks`. */
   attach(chunks: readonly Chunk[]): void {
-    const followingBytes = this.#buffer.length - this.#start;
-    for (const chunk of chunks.toReversed()) {
-      this.#attached.push({ chunk, followingBytes });
-      this.#attachedBytes += chunk.length;
+    for (const chunk of chunks.toReversed()) this.#attach(chunk);
+  }
+
+  /**
+   * Returns the fields that `encode` writes to an empty writer, and resets it. The result may reference their values,
+   * which must therefore never change. `encode` must not attach chunks.
+   */
+  splice(encode: () => void): Bytes {
+    this.#isSplicing = true;
+    try {
+      encode();
+      const attached = this.#attached.reverse();
+      const written = this.finish();
+      return SplicedBytes.of(
+        written,
+        attached.map(({ chunk, followingBytes }) => ({
+          offset: written.length - followingBytes,
+          value: chunk as Buffer,
+        })),
+      );
+    } finally {
+      this.reset();
     }
   }
 
@@ -163,6 +187,12 @@ export class ProtoWriter {
     this.#start = this.#own.length;
     if (this.#attached.length > 0) this.#attached = [];
     this.#attachedBytes = 0;
+    this.#isSplicing = false;
+  }
+
+  #attach(chunk: Chunk): void {
+    this.#attached.push({ chunk, followingBytes: this.#buffer.length - this.#start });
+    this.#attachedBytes += chunk.length;
   }
 
   #varint(value: number): void {
@@ -209,6 +239,11 @@ export class ProtoWriter {
     this.#buffer = larger;
     this.#start = size - written.length;
   }
+}
+
+/** A view of a larger buffer would keep more bytes in memory than the response is charged for. */
+function isWorthSplicing(bytes: Uint8Array): bytes is Buffer {
+  return bytes.length >= MIN_SPLICED_BYTES && bytes.buffer.byteLength === bytes.length && Buffer.isBuffer(bytes);
 }
 
 function sizeOf(value: number): number {

@@ -2,6 +2,7 @@
 
 import protobuf from 'protobufjs';
 import { isInMemory } from '../../admission/chunk.ts';
+import { type Bytes, toBuffer } from '../../admission/spliced-bytes.ts';
 import { maxHeldResultBytes, streamChunks } from '../../admission/streamed-response.ts';
 import type { ReadOptions } from '../../server/types.ts';
 import { rangeAfter } from '../../store/key-range.ts';
@@ -84,8 +85,8 @@ async function streamSorted(
   const pages = whole.encoded === undefined ? encodedItemsOf(whole) : chunksOf(whole.encoded);
   let partKeys = FIRST_PART_KEYS;
   // The last part is withheld, because it carries the totals.
-  let encodedItems: Buffer[] = [];
-  const sendPage = (page: Buffer): Promise<void> | undefined => {
+  let encodedItems: Bytes[] = [];
+  const sendPage = (page: Bytes): Promise<void> | undefined => {
     let drained: Promise<void> | undefined;
     for (let rest = page; rest.length > 0; partKeys *= 2) {
       if (encodedItems.length > 0) drained = send({ header: null, encodedItems, more: false, count: 0 });
@@ -103,16 +104,16 @@ async function streamSorted(
   void send({ header: etcd.header(whole.revision), encodedItems, more: whole.more, count: whole.count });
 }
 
-function bytesOfFirstItems(page: Buffer, itemCount: number): number {
+function bytesOfFirstItems(page: Bytes, itemCount: number): number {
   if (itemCount >= page.length) return page.length;
-  const reader = protobuf.Reader.create(page);
+  const reader = protobuf.Reader.create(toBuffer(page));
   for (let n = 0; n < itemCount && reader.pos < reader.len; n += 1) reader.skipType(reader.uint32() & 7);
   return reader.pos;
 }
 
 /** For a result that was read without `maxHeldBytes`, or has no pages. */
-function encodedItemsOf({ items, encoded }: RangeResult): Buffer[] {
-  return encoded === undefined ? [encodeItems(items, 'KeyValues')] : (chunksOf(encoded) as Buffer[]);
+function encodedItemsOf({ items, encoded }: RangeResult): Bytes[] {
+  return encoded === undefined ? [encodeItems(items, 'KeyValues')] : (chunksOf(encoded) as Bytes[]);
 }
 
 function hasBounds(range: Range): boolean {

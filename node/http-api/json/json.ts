@@ -9,6 +9,7 @@ import type {
   ApiTxnResponse,
 } from '../../../client/api/keys.ts';
 import type { ApiWatchEvents } from '../../../client/api/watches.ts';
+import { toBuffer } from '../../admission/spliced-bytes.ts';
 import type { WatchBatch } from '../../server/types.ts';
 import { chunksOf } from '../../store/reads/encoded-pages.ts';
 import type {
@@ -99,7 +100,9 @@ function resultToJson(
   switch (result.kind) {
     case 'Put':
       return {
-        put: result.encoded ? { revision: result.revision, previous: result.encoded.bytes } : putToJson(result),
+        put: result.encoded
+          ? { revision: result.revision, previous: toBuffer(result.encoded.bytes) }
+          : putToJson(result),
       };
     case 'DeleteRange':
       return { delete: deleteToJson(result, shape?.kind === 'DeleteRange' && shape.returnPrevious) };

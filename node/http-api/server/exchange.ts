@@ -10,6 +10,7 @@ import { PLACEHOLDER_TOKEN } from '../../../client/api/placeholder-token.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { isInMemory } from '../../admission/chunk.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
+import { type Bytes, toBuffer } from '../../admission/spliced-bytes.ts';
 import { maxHeldResultBytes, streamChunks } from '../../admission/streamed-response.ts';
 import { LARGE_RESPONSE_BYTES } from '../../admission/transfer.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
@@ -153,7 +154,7 @@ export class Exchange {
   }
 
   /** Sends a response. `headers` alternates names and values, and is modified in place. */
-  send(status: number, headers: string[], body: string | Buffer | Buffer[]): void {
+  send(status: number, headers: string[], body: string | Buffer | Bytes[]): void {
     const { response } = this;
     const sizeBytes = Array.isArray(body) ? totalBytes(body) : Buffer.byteLength(body);
     this.clientRequest.responseBytes = sizeBytes;
@@ -169,7 +170,7 @@ export class Exchange {
           .end(typeof body === 'string' ? [Buffer.from(body)] : [body].flat())
           .catch(this.clientRequest.client.contain);
       } else {
-        endWith(response, Array.isArray(body) ? Buffer.concat(body) : body, sizeBytes);
+        endWith(response, Array.isArray(body) ? Buffer.concat(body.map(toBuffer)) : body, sizeBytes);
       }
     }
     this.#leave();

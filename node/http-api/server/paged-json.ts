@@ -1,5 +1,5 @@
 /** JSON responses with long lists, which are encoded in pages and never concatenated. */
-import type { Chunk } from '../../admission/chunk.ts';
+import { type Chunk, isDeferred } from '../../admission/chunk.ts';
 
 /** A JSON array whose elements were encoded by `jsonPage`. */
 export class PagedList {
@@ -52,6 +52,6 @@ export function jsonChunks(body: object): Chunk[] {
 }
 
 function withoutComma(page: Chunk): Chunk {
-  if (Buffer.isBuffer(page)) return page.subarray(1);
+  if (!isDeferred(page)) return page.subarray(1);
   return { length: page.length - 1, read: async () => (await page.read()).subarray(1) };
 }

@@ -4,12 +4,13 @@
  * invalidation.
  */
 
+import type { Bytes } from '../../admission/spliced-bytes.ts';
 import type { Version } from '../layout/row-values.ts';
 import type { HeldPage, Range } from '../types.ts';
 import { hashText } from './text-hash.ts';
 
 /** The function that has encoded a list. The cache only compares it. */
-type Encoder = (...args: never) => Buffer;
+type Encoder = (...args: never) => Bytes;
 
 type List = {
   readonly encode: Encoder;
@@ -72,5 +73,9 @@ function slotOf({ key, limit }: Range): number {
 
 /** A small buffer keeps its whole slab of Node's pool in memory, which is also why `set` copies the last key. */
 function sizeOf({ bytes, lastKey, itemCount }: HeldPage): number {
-  return bytes.buffer.byteLength + lastKey.length + POSITION_BYTES * itemCount;
+  return (
+    (Buffer.isBuffer(bytes) ? bytes.buffer.byteLength : bytes.retainedBytes) +
+    lastKey.length +
+    POSITION_BYTES * itemCount
+  );
 }

@@ -4,8 +4,9 @@ import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
-import { type Chunk, isInMemory } from '../../admission/chunk.ts';
+import { type Chunk, isDeferred, isInMemory } from '../../admission/chunk.ts';
 import type { LimitName } from '../../admission/limit-table.ts';
+import { toBuffer } from '../../admission/spliced-bytes.ts';
 import { streamChunks } from '../../admission/streamed-response.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { del, put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
@@ -78,7 +79,7 @@ for (const [name, read] of Object.entries(reads)) {
     await subject.apply({ kind: 'Compact', revision: subject.store.revision });
     while (await subject.store.background.compactStep(1000));
     const sent: Buffer[] = [];
-    await streamChunks(chunksIn(result), request, clock, (bytes) => void sent.push(bytes));
+    await streamChunks(chunksIn(result), request, clock, (bytes) => void sent.push(toBuffer(bytes)));
     assert.ok(Buffer.concat(sent).equals(Buffer.concat(chunksIn(expected) as Buffer[])));
     if (result.kind === 'Range') assert.deepEqual({ ...result, encoded: [] }, { ...expected, encoded: [] });
     request.end('OK');
@@ -105,7 +106,7 @@ test('a response fails if its client stops reading or only trickles, but not if 
 test('a request that ends during the read of a page keeps its snapshot until the read stops', async (t) => {
   const { subject, request, context, openSnapshots } = await setUp(t);
   const [first, second] = chunksIn(await list()(subject.store, context));
-  assert.ok(first && second && !Buffer.isBuffer(first) && !Buffer.isBuffer(second));
+  assert.ok(first && second && isDeferred(first) && isDeferred(second));
   const reading = first.read().catch(() => {});
   request.end('Canceled');
   assert.equal(openSnapshots(), 1);

@@ -6,6 +6,7 @@
 import type { DeferredChunk } from '../../admission/chunk.ts';
 import { LimitError } from '../../admission/limit-error.ts';
 import type { Pacer } from '../../admission/pacer.ts';
+import type { Bytes } from '../../admission/spliced-bytes.ts';
 import type { RangeCache } from '../caches/range-cache.ts';
 import type { EngineReader } from '../engine.ts';
 import { invariant } from '../errors.ts';
@@ -80,7 +81,7 @@ export class DeferredPages {
 
   /** A separate method, so that its closures cannot keep the versions alive. */
   #chunkOf(bookmark: Bookmark, keysOnly: boolean, length: number): DeferredChunk {
-    const encodeAgain = async (view: StoreView): Promise<Buffer> => {
+    const encodeAgain = async (view: StoreView): Promise<Bytes> => {
       const items = await loadItems(view.reader, await bookmark.versionsIn(view, this.#ranges), keysOnly);
       const bytes = this.#encode(items, keysOnly ? 'Keys' : 'KeyValues');
       invariant(bytes.length === length, () => `a page of ${length} bytes has ${bytes.length} when it is read again`);

@@ -2,15 +2,17 @@
  * Encodes the items of a result page by page. As JavaScript objects, a million items would fill the heap, and encoding
  * them at once would block the event loop.
  */
+
 import type { Chunk } from '../../admission/chunk.ts';
 import type { Pacer } from '../../admission/pacer.ts';
+import type { Bytes } from '../../admission/spliced-bytes.ts';
 import type { EncodedPage, HeldPage, ItemList, KeyValue, RangeResult, Sized } from '../types.ts';
 import { itemBytes } from './result-bytes.ts';
 
 const PAGE_ITEMS = 500;
 const PAGE_BYTES = 256 << 10;
 
-export type EncodeItems = (items: readonly KeyValue[], list: ItemList) => Buffer;
+export type EncodeItems = (items: readonly KeyValue[], list: ItemList) => Bytes;
 
 /** The client's side of a read. The member's own reads have none of the fields. */
 export type ReadContext = {

@@ -2,6 +2,7 @@
  * An etcd client with several watches on one stream, which the production handler serves. The client creates and
  * cancels watches, requests progress, sometimes reads slowly, and resumes on another member when the stream ends.
  */
+import { type Bytes, toBuffer } from '../../../node/admission/spliced-bytes.ts';
 import { GrpcError } from '../../../node/etcd/grpc/status.ts';
 import { NODELETE, NOPUT, type WatchRequest, type WatchResponse } from '../../../node/etcd/proto/watch-codec.ts';
 import { WatchStream } from '../../../node/etcd/services/watch/watch-stream.ts';
@@ -56,10 +57,12 @@ export class StreamClient {
     const caller = plan.hasAuth && !this.isEager && this.#random.chance(0.5) ? drawCaller(this.#random) : ROOT;
     const checker = new StreamChecker(world, observers, caller);
     let isOver = false;
-    const send = (response: WatchResponse, joined: readonly Buffer[] | undefined): Promise<void> | undefined => {
+    const send = (response: WatchResponse, joined: readonly Bytes[] | undefined): Promise<void> | undefined => {
       if (isOver || !life!.isAlive) return undefined;
       world.trace.add(`stream ${machine.name} ${describe(response)}`);
-      checker.received(joined === undefined ? response : { ...response, events: decodeJoinedEvents(joined) });
+      checker.received(
+        joined === undefined ? response : { ...response, events: decodeJoinedEvents(joined.map(toBuffer)) },
+      );
       return this.#backpressure(life!);
     };
     let disconnect = (): void => {};

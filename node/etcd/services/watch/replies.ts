@@ -4,6 +4,7 @@
  * wait until the last fragment is sent. Their responses keep their order, because a client applies a progress response
  * to every watch whose cancellation it has not seen.
  */
+import type { Bytes } from '../../../admission/spliced-bytes.ts';
 import type { Send } from '../../grpc/method.ts';
 import type { WatchResponse } from '../../proto/watch-codec.ts';
 
@@ -31,7 +32,7 @@ export class WatchReplies {
     }
   };
 
-  #sendLater(response: WatchResponse, more?: readonly Buffer[]): Promise<void> {
+  #sendLater(response: WatchResponse, more?: readonly Bytes[]): Promise<void> {
     return new Promise((resolve) => {
       // The inner promise turns an exception into a rejection of this response alone.
       this.#waiting.push(() => resolve(new Promise<void>((sent) => sent(this.send(response, more)))));

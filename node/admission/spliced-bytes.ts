@@ -1,0 +1,73 @@
+/**
+ * Encoded bytes that reference their large values. A list that copied them would allocate its whole size again, which
+ * triggers full garbage collections. The values are copied only as the socket accepts them (http2/gathered-write.ts).
+ */
+
+export type Bytes = Buffer | SplicedBytes;
+
+/** A value that is inserted at an offset of the other bytes. It must never change. */
+export type Insertion = { readonly offset: number; readonly value: Buffer };
+
+/** Immutable. `subarray` and `copy` work like those of a `Buffer`. */
+export class SplicedBytes {
+  readonly length: number;
+  readonly #base: Buffer;
+  readonly #insertions: readonly Insertion[];
+  readonly #start: number;
+
+  /** @param insertions in the order of their offsets in `base`. There should be at most a few hundred. */
+  static of(base: Buffer, insertions: readonly Insertion[]): Bytes {
+    if (insertions.length === 0) return base;
+    return new SplicedBytes(base, insertions, 0, base.length + insertedBytes(insertions));
+  }
+
+  private constructor(base: Buffer, insertions: readonly Insertion[], start: number, length: number) {
+    this.#base = base;
+    this.#insertions = insertions;
+    this.#start = start;
+    this.length = length;
+  }
+
+  /** The size of the buffers that these bytes keep in memory. */
+  get retainedBytes(): number {
+    return this.#base.buffer.byteLength + insertedBytes(this.#insertions);
+  }
+
+  subarray(from: number, to: number = this.length): SplicedBytes {
+    return new SplicedBytes(this.#base, this.#insertions, this.#start + from, Math.min(to, this.length) - from);
+  }
+
+  /** Copies all bytes to `target`, which must have space for them. Returns their number. */
+  copy(target: Buffer, targetStart: number): number {
+    const targetEnd = targetStart + this.length;
+    // The position in `target` of the next part, which is before `targetStart` while parts are skipped.
+    let at = targetStart - this.#start;
+    const copyPart = (source: Buffer, from: number, to: number): void => {
+      const start = Math.max(at, targetStart);
+      const end = Math.min(at + to - from, targetEnd);
+      if (start < end) source.copy(target, start, from + start - at, from + end - at);
+      at += to - from;
+    };
+    let baseOffset = 0;
+    for (const { offset, value } of this.#insertions) {
+      copyPart(this.#base, baseOffset, offset);
+      copyPart(value, 0, value.length);
+      if (at >= targetEnd) return this.length;
+      baseOffset = offset;
+    }
+    copyPart(this.#base, baseOffset, this.#base.length);
+    return this.length;
+  }
+}
+
+/** Copies the bytes only if they are spliced. */
+export function toBuffer(bytes: Bytes): Buffer {
+  if (!(bytes instanceof SplicedBytes)) return bytes;
+  const buffer = Buffer.allocUnsafe(bytes.length);
+  bytes.copy(buffer, 0);
+  return buffer;
+}
+
+function insertedBytes(insertions: readonly Insertion[]): number {
+  return insertions.reduce((bytes, { value }) => bytes + value.length, 0);
+}
