@@ -44,6 +44,8 @@ export class Admission {
   readonly requests: TurnoverMap<ClientRequest> = new TurnoverMap();
   /** The memory limit of the whole process, from which the clients' share is derived. */
   processLimitBytes: number = Number.POSITIVE_INFINITY;
+  /** The most that the store's range cache may take of that limit at present (cache-budget.ts). */
+  cacheLimitBytes: number = Number.POSITIVE_INFINITY;
   readonly #listeners: ((request: ClientRequest) => void)[] = [];
   #lastRequestId = 0;
 

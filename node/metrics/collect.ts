@@ -61,6 +61,9 @@ export async function collect(metrics: Metrics, sources: MetricSources): Promise
   const counts = sources.counts();
   metrics.proposalsPending.set(counts.proposalsPending);
   metrics.keys.set(counts.keyCount);
+  metrics.cacheKeys.set(counts.cache.keyCount);
+  metrics.cacheSizeBytes.set(counts.cache.bytes);
+  metrics.cacheCapacityBytes.set(counts.cache.capacityBytes);
   metrics.leases.set(counts.leaseCount);
   metrics.watchers.set(counts.watcherCount);
   metrics.slowWatchers.set(counts.unsyncedWatcherCount);

@@ -104,6 +104,7 @@ const leading: MetricSources = {
     unsyncedWatcherCount: 1,
     logArchiveBytes: 512,
     behindSourceMs: 1500,
+    cache: { keyCount: 20, bytes: 3000, capacityBytes: 4000 },
     limits: [
       {
         limit: { prefix: Buffer.from('team/'), keys: 100, bytes: null, writesPerSecond: 5 },
@@ -140,6 +141,7 @@ const parked: MetricSources = {
     unsyncedWatcherCount: 0,
     logArchiveBytes: 0,
     behindSourceMs: 0,
+    cache: { keyCount: 0, bytes: 0, capacityBytes: 4000 },
     limits: [],
   }),
 };
@@ -165,6 +167,7 @@ test('the metrics that dashboards use are exported with their types and help tex
       'peer_connected peer_entries_behind peer_round_trip_seconds store_size_bytes log_size_bytes log_archive_size_bytes no_space corrupt_members',
       'disk_free_bytes disk_size_bytes certificate_not_after_seconds',
       'revision compacted_revision follow_behind_seconds keys leases watchers slow_watchers',
+      'cache_keys cache_size_bytes cache_capacity_bytes',
     ],
     counter: [
       'leader_changes_total elections_started_total elections_won_total elections_lost_total step_downs_total',
@@ -207,6 +210,9 @@ test('a follower that the leader has never reached lags by the entries since the
 test('a prefix exports its quotas, and its usage once that is known', async () => {
   const metrics = createMetrics(false);
   const text = await scrape(metrics, leading);
+  assertLine(text, 'quorate_cache_keys 20');
+  assertLine(text, 'quorate_cache_size_bytes 3000');
+  assertLine(text, 'quorate_cache_capacity_bytes 4000');
   assertLine(text, 'quorate_prefix_keys{prefix="team/"} 70');
   assertLine(text, 'quorate_prefix_keys_limit{prefix="team/"} 100');
   assertLine(text, 'quorate_prefix_bytes{prefix="team/"} 2000');

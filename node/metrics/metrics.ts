@@ -206,6 +206,15 @@ function storeMetrics({ gauge, counter }: MetricFactory) {
         'not a standby.',
     ),
     keys: gauge('keys', 'Number of keys in the store, excluding old revisions.'),
+    cacheKeys: gauge('cache_keys', 'Number of keys in the range cache. The store fits if this equals quorate_keys.'),
+    cacheSizeBytes: gauge(
+      'cache_size_bytes',
+      'Memory that the range cache uses, including data that reads still hold.',
+    ),
+    cacheCapacityBytes: gauge(
+      'cache_capacity_bytes',
+      'Memory that the range cache may use. It follows the memory limit, and drops under memory pressure.',
+    ),
     prefixKeys: gauge(
       'prefix_keys',
       'Number of keys under a prefix that has a quota. Absent until the keys have been counted.',

@@ -62,6 +62,7 @@ export type LifecycleDependencies = {
 export type LifecycleHooks = {
   readonly callHandlers: LeaderCallHandlers;
   readonly scheduler: Scheduler;
+  readonly cacheCapacityBytes: () => number;
   /** The state has changed, so waiting calls must check their conditions again. */
   changed(): void;
 };
@@ -233,6 +234,7 @@ export class Lifecycle {
       observer,
       callHandlers: this.#hooks.callHandlers,
       scheduler: this.#hooks.scheduler,
+      cacheCapacityBytes: this.#hooks.cacheCapacityBytes,
       acceptsHandover: () =>
         acceptsHandover([...listFaults(this.#phase), ...(options.isDraining?.() ? [DRAINING] : [])]),
       events: {

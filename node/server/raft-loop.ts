@@ -253,6 +253,8 @@ export class RaftLoop implements ComponentEvents {
     this.components.forks.tick();
     peers.tick(nowMs);
     this.components.progress.tick(nowMs);
+    // Only housekeeping loads the cache, so a new store cannot do that with an outdated capacity.
+    state.store?.resizeCache(this.#deps.cacheCapacityBytes());
     // These create files, and their failure would end the process that has the last copy of the data.
     if (space.isDirectoryDeleted) return;
     truncator.tick();

@@ -8,7 +8,7 @@ import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { testAdmission } from '../admission/testing/test-admission.ts';
 import { trackMemoryLimit } from './track-memory-limit.ts';
 
-test('the budget follows a resized container, and each limit is logged once with its origin', (t) => {
+test('the budgets follow a resized container, and each limit is logged once with its origin', (t) => {
   const root = createTestDirectory(t);
   const origin = join(root, 'sys/fs/cgroup/memory.max');
   mkdirSync(dirname(origin), { recursive: true });
@@ -19,10 +19,11 @@ test('the budget follows a resized container, and each limit is logged once with
   const log = (_level: string, event: string, fields: Record<string, unknown> = {}): void =>
     void logged.push([event, fields['limit_bytes'], fields['origin']]);
   trackMemoryLimit({ memoryLimitBytes: null, clientTls: null }, admission, log, root);
-  assert.equal(admission.memory.limitBytes, 128 << 20);
+  assert.deepEqual([admission.memory.limitBytes, admission.cacheLimitBytes], [128 << 20, 128 << 20]);
   writeFileSync(origin, `${512 << 20}\n`);
   clock.advance(5000);
   assert.deepEqual([admission.memory.limitBytes, admission.memory.maxOversizedBytes], [64 << 20, 128 << 20]);
+  assert.equal(admission.cacheLimitBytes, 64 << 20);
   assert.deepEqual(logged, [
     ['memory_limit', 1 << 30, origin],
     ['memory_limit_changed', 512 << 20, origin],

@@ -7,6 +7,7 @@ import type { Timer } from '../../platform/runtime/clock.ts';
 import type { Log } from '../../platform/runtime/log.ts';
 import type { Admission } from '../admission/admission.ts';
 import { admissionLimits } from '../admission/admission-limits.ts';
+import { CacheBudget } from '../admission/cache-budget.ts';
 import { watchMemoryPressure } from '../admission/memory-pressure.ts';
 import type { Config } from '../config/config.ts';
 import { processMemory } from './process-memory.ts';
@@ -37,9 +38,14 @@ export function trackMemoryLimit(
     return limit;
   };
   const memory = { ...processMemory, residentBytes: keepingLast(processMemory.residentBytes) };
-  return watchMemoryPressure(memory, keepingLast(readLimit), admission.clock, (isUnderPressure) => {
+  const cache = new CacheBudget();
+  const report = (isUnderPressure: boolean): void => {
     admission.memory.isUnderPressure = isUnderPressure;
-  });
+    admission.cacheLimitBytes = cache.update(admission.processLimitBytes, isUnderPressure, admission.clock.nowMs());
+  };
+  const timer = watchMemoryPressure(memory, keepingLast(readLimit), admission.clock, report);
+  report(false);
+  return timer;
 }
 
 /** Repeats the last result while no file descriptor is free. Even the resident size is read from a file. */

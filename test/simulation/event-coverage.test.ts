@@ -66,6 +66,8 @@ const EXERCISED = [
   'quorum recovered',
   'recovery interrupted',
   'reset',
+  'resize of a complete cache',
+  'resize of a partial cache',
   'restored by command',
   'restored by bootstrap',
   'serializable reads',

@@ -31,6 +31,8 @@ export type FaultRates = {
   readonly diskStall: number | null;
   /** The engine stalls writes temporarily while the rest of the disk keeps working. */
   readonly engineStall: number | null;
+  /** A member's range cache shrinks or grows, as under memory pressure or after a resize. */
+  readonly cacheResize: number | null;
   readonly diskFull: number | null;
   readonly syncError: number | null;
   readonly bitFlip: number | null;
@@ -251,6 +253,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
       cleanStop: often(0.3, 1_000, 4_000),
       diskStall: often(0.3, 500, 3_000),
       engineStall: engineStalls.chance(0.3) ? engineStalls.between(500, 3_000) : null,
+      cacheResize: random.fork('cacheResize').pick([null, 100, 1_000]),
       diskFull: often(0.2, 1_000, 5_000),
       syncError: often(0.2, 1_000, 5_000),
       bitFlip: often(0.25, 500, 3_000),

@@ -404,7 +404,20 @@ export const rows: readonly Row[] = [
           'for a member that lags or is unavailable.',
         query(MEMBER, series('quorate_log_size_bytes')),
       ),
-      graph('Keys', 'none', 'Current keys, excluding old revisions.', query(MEMBER, series('quorate_keys'))),
+      graph(
+        'Keys',
+        'none',
+        'Current keys, excluding old revisions. If all are cached, the member serves current reads from memory.',
+        query(MEMBER, series('quorate_keys')),
+        query(`cached ${MEMBER}`, series('quorate_cache_keys')),
+      ),
+      graph(
+        'Range cache',
+        'bytes',
+        'Memory for current keys and values. A capacity that drops to 4 MiB shows memory pressure.',
+        query(MEMBER, series('quorate_cache_size_bytes')),
+        query(`capacity ${MEMBER}`, series('quorate_cache_capacity_bytes')),
+      ),
       graph(
         'History',
         'none',

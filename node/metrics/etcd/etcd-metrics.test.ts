@@ -24,6 +24,7 @@ const counts: MemberSample['counts'] = {
   unsyncedWatcherCount: 1,
   logArchiveBytes: 0,
   behindSourceMs: 0,
+  cache: { keyCount: 0, bytes: 0, capacityBytes: 0 },
   limits: [],
 };
 

@@ -8,6 +8,7 @@ import type { DiskOperation } from '../machine/disk.ts';
 import { CONGESTIONS } from '../machine/links.ts';
 import { DATA_DIRECTORY, type Machine } from '../machine/machine.ts';
 import { MIN_FREE_BYTES } from '../machine/member-options.ts';
+import { drawCacheBytes } from '../machine/thresholds.ts';
 import type { FaultRates } from '../plan.ts';
 import type { Random } from '../random.ts';
 import { call, sleep } from './calls.ts';
@@ -79,6 +80,7 @@ export class Faults {
       cleanStop: (random) => this.#some(random).stop(),
       diskStall: (random) => this.#some(random).disk.stall(random.pick([50, 500, 4_000])),
       engineStall: (random) => this.#some(random).disk.stallEngine(random.pick([50, 500, 4_000])),
+      cacheResize: (random) => this.#resizeCache(this.#some(random), random),
       diskFull: (random) => this.#fillDisk(this.#some(random), random),
       syncError: (random) => this.#failSync(this.#some(random), random),
       bitFlip: (random) => this.#flipBit(this.#some(random), random),
@@ -267,6 +269,14 @@ export class Faults {
 
   #reset(one: Machine, other: Machine): void {
     if (one !== other) this.#cluster.network.reset(one.address, other.address);
+  }
+
+  #resizeCache({ member }: Machine, random: Random): void {
+    if (member === null) return;
+    const { keyCount, cache } = member.counts();
+    if (cache.keyCount > 0)
+      this.#cluster.world.count(`resize of a ${cache.keyCount < keyCount ? 'partial' : 'complete'} cache`);
+    member.admission.cacheLimitBytes = drawCacheBytes(random);
   }
 
   #fillDisk(machine: Machine, random: Random): void {

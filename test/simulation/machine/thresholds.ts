@@ -12,6 +12,11 @@ export type LocalThresholds = Omit<Thresholds, 'maxResultBytes'> & {
   readonly enginePageBytes: number;
 };
 
+/** A range cache that is off, that the simulated store overflows early or late, or in which it always fits. */
+export function drawCacheBytes(random: Random): number {
+  return random.pick([0, 2_500, 5_000, THRESHOLDS.rangeCacheBytes, THRESHOLDS.rangeCacheBytes]);
+}
+
 export function drawLocalThresholds(random: Random): LocalThresholds {
   const shrunk = <Name extends keyof Thresholds>(name: Name, ...small: Thresholds[Name][]): Thresholds[Name] =>
     random.pick([...small, THRESHOLDS[name]]);
@@ -32,7 +37,7 @@ export function drawLocalThresholds(random: Random): LocalThresholds {
     blockSizes: shrunk('blockSizes', { split: 2, full: 3, max: 4 }, { split: 4, full: 8, max: 16 }),
     watcherQueueBytes: random.pick([300, 2_000, 2_000, 100_000]),
     enginePageBytes: random.pick([200, 1_000, Number.MAX_SAFE_INTEGER]),
-    rangeCacheBytes: shrunk('rangeCacheBytes', 8_000),
+    rangeCacheBytes: drawCacheBytes(random),
     leafKeys: shrunk('leafKeys', 2, 4),
     readCacheBytes: THRESHOLDS.readCacheBytes,
     smallLeases: shrunk(
