@@ -5,7 +5,7 @@
 
 import type { KeyRanges } from '../key-ranges.ts';
 import { MAX_SPLIT_KEYS } from '../large-deletes/range-tombstones.ts';
-import type { CommittedEntry } from '../types.ts';
+import type { CommittedEntry, Keys } from '../types.ts';
 import { isLargeDelete } from './execute-follow.ts';
 import { MAX_DELETED_KEY_BYTES } from './large-delete.ts';
 import type { WriteBatch } from './write-batch.ts';
@@ -40,13 +40,24 @@ export function mayWriteTombstone(batch: WriteBatch, entry: CommittedEntry): boo
   if (command?.kind === 'Replay') return isLargeDelete(command) || command.session?.hasStagedDeletes === true;
   let hasRange = false;
   // Several small deletes in one transaction can add up to a large delete.
-  let mostEvents = 0;
+  const known = { keys: 0, bytes: 0 };
+  const unread: Keys[] = [];
   for (const write of writesOfEntry(entry)) {
     const isRange = write.kind === 'DeleteRange' && write.rangeEnd !== null;
     hasRange ||= isRange;
-    mostEvents += isRange ? batch.bounds.mostKeys(write) : 1;
+    const stored = isRange ? batch.listed(write) : null;
+    if (isRange && stored === null) {
+      unread.push(write);
+      continue;
+    }
+    const keys = isRange ? [...stored!, ...batch.changedIn(write)] : [write];
+    known.keys += keys.length;
+    for (const { key } of keys) known.bytes += key.length;
   }
-  return hasRange && !(batch.canHold(mostEvents) && batch.bounds.mostKeyBytes(mostEvents) <= MAX_DELETED_KEY_BYTES);
+  if (!hasRange) return false;
+  const unreadKeys = unread.reduce((count, keys) => count + batch.bounds.mostKeys(keys), 0);
+  const mostBytes = known.bytes + (unread.length === 0 ? 0 : batch.bounds.mostKeyBytes(unreadKeys));
+  return !(batch.canHold(known.keys + unreadKeys) && mostBytes <= MAX_DELETED_KEY_BYTES);
 }
 
 function writesOfEntry({ proposal }: CommittedEntry): ReturnType<typeof writesOf> {

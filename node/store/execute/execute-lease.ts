@@ -63,15 +63,20 @@ async function drop(batch: WriteBatch, ids: readonly LeaseId[]): Promise<LeasesR
 
 /** The existing keys of these leases as latin1 strings, in order and in groups. The caller may delete each group. */
 export async function* attachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): AsyncGenerator<string[]> {
-  const known = ids.map((id) => batch.knownLeaseKeys(id));
-  if (known.every((keyTexts) => keyTexts !== null)) {
-    const keyTexts = known.flat().sort();
-    if (keyTexts.length > 0) yield keyTexts;
+  const keysOfEach = ids.map((id) => batch.knownLeaseKeys(id));
+  const known = keysOfEach.flatMap((keyTexts) => keyTexts ?? []);
+  const others = ids.filter((_, n) => keysOfEach[n] === null);
+  if (others.length === 0) {
+    if (known.length > 0) yield known.sort();
     return;
   }
   const { tombstones } = await batch.view();
   const scanner = await openKeyScanner(batch);
-  for await (const group of batch.leases.keyGroupsOf(scanner, ids, maxHeldKeys(batch), tombstones.keys)) {
+  // The scans continue after the keys that were prefetched, unless the batch has prewritten rows since.
+  const firstKeysOf = (id: LeaseId) =>
+    batch.unlisted.hasPrewritten ? [] : (batch.storedLeaseKeys.get(id)?.items ?? []);
+  const firstKeys = new Map(others.map((id) => [id, firstKeysOf(id)]));
+  for await (const group of batch.leases.keyGroupsOf(scanner, firstKeys, known, maxHeldKeys(batch), tombstones.keys)) {
     if (group.length === 0) continue;
     const deleted = [tombstones.keys, batch.unlisted.tombstonedKeys].filter((keys) =>
       keys.overlaps(rangeAround(group)),

@@ -21,7 +21,7 @@ type Step = Exclude<TxnOperation, Txn> | { readonly kind: 'Path'; readonly path:
 
 export async function executeTxn(batch: WriteBatch, txn: Txn): Promise<TxnResult | PlannedTxn | Failed> {
   const path = await decide(batch, txn);
-  return (await refuse(batch, path, new ResultBudget(batch))) ?? (await run(batch, path));
+  return (await refuse(batch, path, new ResultBudget(batch, txn))) ?? (await run(batch, path));
 }
 
 /**
@@ -29,7 +29,7 @@ export async function executeTxn(batch: WriteBatch, txn: Txn): Promise<TxnResult
  * beforehand, and each range is read only once.
  */
 export async function readTxn(readSet: ReadSet, txn: Txn, caches: ReadCaches): Promise<TxnResult | Failed> {
-  return readPath(readSet, await decide(readSet, txn), new ResultBudget(readSet), caches);
+  return readPath(readSet, await decide(readSet, txn), new ResultBudget(readSet, txn), caches);
 }
 
 async function readPath(

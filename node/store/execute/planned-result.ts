@@ -7,11 +7,13 @@ import { includes } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
 import { type Position, type StoredEvent, toVersion, type Version } from '../layout/row-values.ts';
 import { resultBytes } from '../reads/result-bytes.ts';
+import { withListing } from '../sources/listed-source.ts';
 import { withoutRanges } from '../sources/masked-source.ts';
 import type { ChangedKey, RowSource } from '../sources/row-source.ts';
 import type { StoreView } from '../store-view.ts';
 import type { Keys, Range, Result, TxnResult } from '../types.ts';
 import { firstAtOrAfter } from './key-index.ts';
+import type { ReadAhead } from './read-ahead.ts';
 
 export type OperationResult = TxnResult['results'][number];
 
@@ -72,11 +74,13 @@ export type BatchChanges = {
 };
 
 /** @param view the store before the batch */
-export function sourceOf(read: PlannedRead, changes: BatchChanges, view: StoreView): RowSource {
+export function sourceOf(read: PlannedRead, changes: BatchChanges, view: StoreView, ahead?: ReadAhead): RowSource {
   const { range, at } = read;
-  if (range.revision !== 0) return view.at(range.revision, changes.events);
+  const listing = ahead?.listing(range.revision, range);
+  if (range.revision !== 0) return withListing(view.at(range.revision, changes.events), listing);
   const tombstoned = changes.tombstoned.filter(({ first }) => isVisible(first, at)).map(({ keys }) => keys);
-  return withoutRanges(view.current(changedBefore(read, changes), at.keyCount), new KeyRanges(tombstoned));
+  const changed = changedBefore(read, changes);
+  return withoutRanges(withListing(view.current(changed, at.keyCount), listing, changed), new KeyRanges(tombstoned));
 }
 
 function isVisible({ revision, sub }: Position, { nextEvent }: BatchPoint): boolean {

@@ -1,32 +1,28 @@
 /**
- * Determines which rows (RocksDB key-value pairs) a batch needs, and fetches them from the engine in one round trip
- * before the batch executes. They are loaded into the batch's `ReadSet`.
+ * Loads what a batch needs before it executes, so that its waits for the engine do not grow with its operations. Each
+ * step reads concurrently, and only what memory lacks:
+ *
+ * 1. The keys of the leases that the entries end
+ * 2. The newest versions of single keys, and the results stored under idempotency keys
+ * 3. The values and ranges of the branches that may run (read-plan.ts, read-ahead.ts)
+ *
+ * A batch ends before an entry whose reads do not fit in memory along with those of earlier entries.
  */
 
-import { namesKeys } from '../commands.ts';
+import { isUnread } from '../concurrent-scans.ts';
 import { currentKey } from '../layout/row-keys.ts';
 import type { Version } from '../layout/row-values.ts';
-import { satisfies } from '../reads/compare.ts';
+import { listAttachedKeys } from '../leases/attached-keys.ts';
 import type { ReadView, StoreView } from '../store-view.ts';
-import type { Command, CommittedEntry, Compare, Txn, TxnOperation } from '../types.ts';
-import { isLargeDelete } from './execute-follow.ts';
-import { needsValue } from './execute-key.ts';
+import type { Command, CommittedEntry, LeaseId, Txn } from '../types.ts';
+import { openKeyScanner } from './key-scanner.ts';
+import { type CachedVersions, MAX_VALUE_BYTES } from './read-ahead.ts';
+import { addNamedKeys, leasesEndedBy, ReadPlan } from './read-plan.ts';
 import { keyTextOf, type ReadSet } from './read-set.ts';
 import type { WriteBatch } from './write-batch.ts';
 
-type KeyRows = {
-  /** The user keys whose newest version is needed. */
-  readonly keys: Map<string, Buffer>;
-  /** The keys whose value is needed too. */
-  readonly values: Buffer[];
-  /** The values that are needed only if a comparison fails. A Kubernetes update then reads its key, but rarely fails. */
-  readonly onFailure: { readonly compares: readonly Compare[]; readonly values: readonly Buffer[] }[];
-};
-
 /** Limits the previous values that a batch loads for watches. The watches look up the rest, one revision at a time. */
 const MAX_WATCHED_BYTES = 1 << 20;
-/** Further values are loaded when they are used. */
-const MAX_VALUE_BYTES = 4 << 20;
 /** A batch ends with the entry that reaches this many keys, or this size of idempotent results. */
 const MAX_KEYS = 5000;
 const MAX_RESULT_BYTES = 8 << 20;
@@ -34,13 +30,14 @@ const KEYS_PER_TRIP = 2048;
 /** Kept small, because the size of a result is unknown until it is read. */
 const RESULTS_PER_TRIP = 4;
 
-/** Where to look up rows. The batch's own view is not used, because opening it writes all buffered changes. */
+/** Where to look up rows. The batch's own view is used only for scans, because opening it writes all buffered changes. */
 export type RowSources = {
   /**
    * The newest version of a key: null if it does not exist, undefined if the engine must be read. If the version lacks
    * its value, the engine has it.
    */
   version(keyText: string, key: Buffer): Version | null | undefined;
+  readonly range: CachedVersions;
   /** The row of an idempotent result: null if it does not exist, undefined if the engine must be read. */
   storedResult(rowKeyText: string): Buffer | null | undefined;
   /** Whether a watch wants the key's previous value with each event. */
@@ -49,18 +46,82 @@ export type RowSources = {
   readonly readWritten: ReadView;
 };
 
-/**
- * Loads into `batch` all single keys that the entries name, the known keys of the leases that they end, their idempotent
- * results, and the first values that they need.
- *
- * @returns the entries that can be executed, which include at least the first
- */
-export async function prefetch(
-  batch: WriteBatch,
-  entries: readonly CommittedEntry[],
-  sources: RowSources,
-): Promise<readonly CommittedEntry[]> {
-  const rows = noRows();
+type Entries = readonly CommittedEntry[];
+
+/** @returns the entries that can be executed, which include at least the first */
+export async function prefetch(batch: WriteBatch, offered: Entries, sources: RowSources): Promise<Entries> {
+  const leases = unknownLeases(batch, offered);
+  const withLeases = leases.length === 0 ? offered : await loadLeaseKeys(batch, offered, leases);
+  const entries = await loadKeys(batch, withLeases, sources);
+  const plan = new ReadPlan(batch);
+  const firstReads = entries.map(({ proposal }) => {
+    const first = plan.ranges.length;
+    if (proposal === null) return first;
+    const { command, idempotency, prescan = null } = proposal;
+    plan.add(command, { kind: 'Entry', isResultStored: idempotency !== null, prescan });
+    return first;
+  });
+  const valueKeys = firstValues(batch, [...plan.values, ...watchedValues(batch, sources)]);
+  if (valueKeys.length > 0) await sources.readWritten(({ reader }) => batch.loadValues(valueKeys, reader));
+  if (plan.ranges.length === 0) return entries;
+  await batch.readAhead.fetch(plan.ranges, sources.range);
+  const skipped = plan.ranges.findIndex((read) => batch.readAhead.hasSkipped(read));
+  return before(
+    entries,
+    firstReads.findLastIndex((first) => first <= skipped),
+  );
+}
+
+/** Like `prefetch`, for a transaction that does not go through the log. */
+export async function prefetchTxn(readSet: ReadSet, txn: Txn, kind: 'Prescan' | 'ReadOnly'): Promise<void> {
+  const keys = new Map<string, Buffer>();
+  addNamedKeys(keys, txn);
+  if (keys.size > 0) await fetchRows(readSet, await readSet.view(), [...keys.values()]);
+  const plan = new ReadPlan(readSet);
+  plan.add(txn, { kind });
+  await readSet.loadValues(firstValues(readSet, plan.values));
+  // A single read can stop at its limit, and take its count from a cache.
+  if (plan.ranges.length > 1) await readSet.readAhead.fetch(plan.ranges);
+}
+
+/** The entries before a position, but at least the first. Position -1 stands for none. */
+function before(entries: Entries, position: number): Entries {
+  return position === -1 ? entries : entries.slice(0, Math.max(1, position));
+}
+
+function unknownLeases(batch: WriteBatch, entries: Entries): LeaseId[] {
+  const ids: LeaseId[] = [];
+  for (const { proposal } of entries) {
+    if (proposal === null || ids.length >= MAX_KEYS) continue;
+    for (const id of leasesEndedBy(proposal.command)) {
+      if (batch.leases.get(id) !== null && batch.knownLeaseKeys(id) === null) ids.push(id);
+    }
+  }
+  return ids;
+}
+
+async function loadLeaseKeys(batch: WriteBatch, entries: Entries, ids: readonly LeaseId[]): Promise<Entries> {
+  const { tombstones } = await batch.view();
+  const scanner = await openKeyScanner(batch);
+  const listings = await listAttachedKeys(scanner, ids, batch.thresholds.maxHeldEvents, tombstones.keys);
+  for (const [id, { items, isComplete }] of listings) {
+    const keyTexts = items.filter((key) => !tombstones.keys.includes(key)).map(keyTextOf);
+    batch.storedLeaseKeys.set(id, { items: keyTexts, isComplete });
+  }
+  const isSkipped = (id: LeaseId): boolean => {
+    const listing = listings.get(id);
+    return batch.leases.get(id) !== null && batch.knownLeaseKeys(id) === null && (!listing || isUnread(listing));
+  };
+  return before(
+    entries,
+    entries.findIndex(({ proposal }) => proposal !== null && leasesEndedBy(proposal.command).some(isSkipped)),
+  );
+}
+
+type ResultRow = { readonly key: string; readonly generation: number; readonly rowKey: Buffer };
+
+async function loadKeys(batch: WriteBatch, entries: Entries, sources: RowSources): Promise<Entries> {
+  const named = new Map<string, Buffer>();
   const storedResults: ResultRow[] = [];
   const [current, previous] = batch.storedResults.window.storedResults;
   const largestResultBytes = current.sizeBytes + previous.sizeBytes;
@@ -81,11 +142,11 @@ export async function prefetch(
     if (storedResults.length >= RESULTS_PER_TRIP && storedResults.length * largestResultBytes > MAX_RESULT_BYTES) {
       await fetch([], storedResults.splice(0));
     }
-    if (rows.keys.size >= MAX_KEYS || batch.heldBytes >= MAX_RESULT_BYTES) break;
+    if (named.size >= MAX_KEYS || batch.heldBytes >= MAX_RESULT_BYTES) break;
     count += 1;
     if (proposal === null) continue;
-    addRowsOf(rows, proposal.command);
-    addKeysOfEndedLeases(rows, batch, proposal.command);
+    addNamedKeys(named, proposal.command);
+    addKeysOfEndedLeases(named, batch, proposal.command);
     if (proposal.idempotency === null) continue;
     const { key } = proposal.idempotency;
     for (const { generation, rowKey } of batch.storedResults.rowKeys(key)) {
@@ -95,24 +156,25 @@ export async function prefetch(
     }
   }
   const keys: Buffer[] = [];
-  rows.keys.forEach((key, keyText) => {
+  named.forEach((key, keyText) => {
     const version = sources.version(keyText, key);
     if (version === undefined) keys.push(key);
     else batch.remember(key, keyText, version);
   });
   if (keys.length > 0 || storedResults.length > 0) await fetch(keys, storedResults);
-  for (const { compares, values } of rows.onFailure) {
-    if (!compares.every((compare) => isLikelyToHold(batch, compare))) for (const key of values) rows.values.push(key);
-  }
-  addWatchedValues(rows, batch, sources);
-  const valueKeys = firstValues(batch, rows);
-  if (valueKeys.length > 0) await sources.readWritten(({ reader }) => batch.loadValues(valueKeys, reader));
   return count === entries.length ? entries : entries.slice(0, count);
 }
 
-function firstValues(readSet: ReadSet, { values }: KeyRows): Buffer[] {
+/** Skips a large delete, which would hold an event for each loaded key. A standby only checks whether a lease has keys. */
+function addKeysOfEndedLeases(keys: Map<string, Buffer>, batch: WriteBatch, command: Command): void {
+  if (command.kind !== 'LeaseRevoke' && command.kind !== 'LeaseExpire') return;
+  const keyTexts = leasesEndedBy(command).flatMap((id) => batch.knownLeaseKeys(id) ?? []);
+  if (batch.canHold(keyTexts.length)) for (const keyText of keyTexts) keys.set(keyText, Buffer.from(keyText, 'latin1'));
+}
+
+function firstValues(readSet: ReadSet, keys: readonly Buffer[]): Buffer[] {
   let bytes = 0;
-  return values.filter((key) => {
+  return keys.filter((key) => {
     const version = readSet.version(key);
     if (version?.value !== null) return false;
     bytes += version.valueBytes;
@@ -120,33 +182,16 @@ function firstValues(readSet: ReadSet, { values }: KeyRows): Buffer[] {
   });
 }
 
-/** Whether the comparison holds at the start of the batch. An earlier entry of the batch can change that. */
-function isLikelyToHold(readSet: ReadSet, compare: Compare): boolean {
-  return compare.rangeEnd === null && compare.target !== 'Value' && satisfies(compare, readSet.version(compare.key));
-}
-
-function addWatchedValues({ values }: KeyRows, readSet: ReadSet, sources: RowSources): void {
+function watchedValues(readSet: ReadSet, sources: RowSources): Buffer[] {
+  const keys: Buffer[] = [];
   let bytes = 0;
   readSet.forEachWithoutValue((keyText, { key, valueBytes }) => {
     if (bytes + valueBytes > MAX_WATCHED_BYTES || !sources.isPreviousWatched(keyText)) return;
     bytes += valueBytes;
-    values.push(key);
+    keys.push(key);
   });
+  return keys;
 }
-
-function noRows(): KeyRows {
-  return { keys: new Map(), values: [], onFailure: [] };
-}
-
-/** Like `prefetch`, for a single command that does not go through the log. */
-export async function prefetchCommand(readSet: ReadSet, command: Command): Promise<void> {
-  const rows = noRows();
-  addRowsOf(rows, command);
-  if (rows.keys.size > 0) await fetchRows(readSet, await readSet.view(), [...rows.keys.values()]);
-  if (rows.values.length > 0) await readSet.loadValues(firstValues(readSet, rows));
-}
-
-type ResultRow = { readonly key: string; readonly generation: number; readonly rowKey: Buffer };
 
 /** Loads keys, and returns other rows that are fetched in the same round trip. */
 async function fetchRows(
@@ -160,48 +205,4 @@ async function fetchRows(
   for (const [n, key] of some.entries()) readSet.remember(key, keyTextOf(key), view.versionIn(key, rows[n]!));
   if (keys.length > KEYS_PER_TRIP) await fetchRows(readSet, view, keys.slice(KEYS_PER_TRIP));
   return rows.slice(some.length);
-}
-
-function addRowsOf(rows: KeyRows, command: Command): void {
-  if (!namesKeys(command)) return;
-  switch (command.kind) {
-    case 'Put':
-    case 'DeleteRange':
-    case 'Range':
-      if (command.kind === 'Put' || command.rangeEnd === null) addKey(rows, command.key, needsValue(command));
-      return;
-    case 'Txn':
-      for (const compare of command.compares) {
-        if (compare.rangeEnd === null) addKey(rows, compare.key, compare.target === 'Value');
-      }
-      addAll(rows, command.success);
-      return addFailureBranch(rows, command);
-    case 'Replay':
-      if (!isLargeDelete(command)) for (const { item } of command.events) addKey(rows, item.key, false);
-      return;
-    default:
-      command satisfies never;
-  }
-}
-
-function addKeysOfEndedLeases({ keys }: KeyRows, batch: WriteBatch, command: Command): void {
-  if (command.kind !== 'LeaseRevoke' && command.kind !== 'LeaseExpire') return;
-  for (const { id } of command.kind === 'LeaseRevoke' ? [command] : command.leases) {
-    for (const keyText of batch.knownLeaseKeys(id) ?? []) keys.set(keyText, Buffer.from(keyText, 'latin1'));
-  }
-}
-
-function addFailureBranch({ keys, onFailure }: KeyRows, { compares, failure }: Txn): void {
-  const values: Buffer[] = [];
-  addAll({ keys, values, onFailure }, failure);
-  if (values.length > 0) onFailure.push({ compares, values });
-}
-
-function addAll(rows: KeyRows, operations: readonly TxnOperation[]): void {
-  for (const operation of operations) addRowsOf(rows, operation);
-}
-
-function addKey(rows: KeyRows, key: Buffer, withValue: boolean): void {
-  rows.keys.set(key.toString('latin1'), key);
-  if (withValue) rows.values.push(key);
 }

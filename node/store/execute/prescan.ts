@@ -12,7 +12,7 @@ import type { Command, DeleteRange, Prescan, Range, Txn } from '../types.ts';
 import { decide, type Path, refuse } from './execute-txn.ts';
 import { RangeComparisons, rangeComparesOf } from './range-comparisons.ts';
 import type { ReadSet } from './read-set.ts';
-import { ResultBudget } from './result-budget.ts';
+import { mayMeasure, ResultBudget, rangeReadsOf } from './result-budget.ts';
 
 /** Scanning a row takes about as long as loading this many bytes of values. */
 const ROW_BYTES = 1 << 10;
@@ -37,17 +37,13 @@ export function mayScanLong(
   command: Command,
   isResultStored: boolean,
 ): boolean {
-  const scanBytes = (range: Range, loadsValues: boolean): number =>
-    range.revision === 0
-      ? bounds.mostKeys(range) * ROW_BYTES + (loadsValues ? bounds.mostBytes(range) : 0)
-      : Number.POSITIVE_INFINITY;
   const compares = rangeComparesOf(command).filter((compare) => !holdsForAnyKey(compare, revision));
-  let bytes = sum(compares.map((compare) => scanBytes(rangeOf(compare), compare.target === 'Value')));
-  const reads = rangeReadsOf(command);
-  if (isResultStored || sum(reads.map((range) => bounds.mostBytes(range))) > thresholds.maxResultBytes / 2) {
-    bytes += sum(reads.map((range) => scanBytes(range, isResultStored)));
-  }
-  return bytes > thresholds.maxShortScanBytes;
+  const reads = isResultStored || mayMeasure({ bounds, thresholds }, command) ? rangeReadsOf(command) : [];
+  if (reads.some((range) => range.revision !== 0)) return true;
+  const valueCompares = compares.filter(({ target }) => target === 'Value').map((compare) => rangeOf(compare));
+  const rows = bounds.mostKeysOfAll(compares) + bounds.mostKeysOfAll(reads);
+  const valueBytes = bounds.mostBytesOfAll(valueCompares) + (isResultStored ? bounds.mostBytesOfAll(reads) : 0);
+  return rows * ROW_BYTES + valueBytes > thresholds.maxShortScanBytes;
 }
 
 /** Whether a change of branch may need a long scan to measure the result. Reads nothing. */
@@ -76,16 +72,16 @@ export async function prescanComparisons(
 }
 
 /** Does the reads that applying these operations needs for their result, and returns the size of that result. */
-export async function prescanResult(readSet: ReadSet, path: Path, isResultStored: boolean): Promise<number> {
-  const budget = new ResultBudget(readSet);
+export async function prescanResult(readSet: ReadSet, txn: Txn, path: Path, isResultStored: boolean): Promise<number> {
+  const budget = new ResultBudget(readSet, txn);
   if ((await refuse(readSet, path, budget)) === null && isResultStored) await countPastRanges(readSet, path);
   return readSet.thresholds.maxResultBytes - budget.left;
 }
 
 /** Whether the previous values of the deletes in all branches fit in one result. */
 export async function previousValuesFit(readSet: ReadSet, txn: Txn): Promise<boolean> {
-  const steps = operationsOf(txn).filter((operation) => operation.kind === 'DeleteRange');
-  return (await refuse(readSet, { succeeded: true, steps }, new ResultBudget(readSet))) === null;
+  const steps = flattenTxn(txn).filter((operation) => operation.kind === 'DeleteRange');
+  return (await refuse(readSet, { succeeded: true, steps }, new ResultBudget(readSet, txn))) === null;
 }
 
 /** A stored result has the count of each range, and counting at a past revision is a scan. */
@@ -99,19 +95,6 @@ async function countPastRanges(readSet: ReadSet, { steps }: Path): Promise<void>
 
 function hasComparison(command: Command): boolean {
   return command.kind === 'Txn' && (command.compares.length > 0 || command.success.some(hasComparison));
-}
-
-function operationsOf(command: Command): Command[] {
-  return command.kind === 'Txn' ? flattenTxn(command).filter(({ kind }) => kind !== 'Txn') : [command];
-}
-
-function rangeReadsOf(command: Command): Range[] {
-  return operationsOf(command)
-    .filter(namesRange)
-    .flatMap((operation) => {
-      if (operation.kind === 'Range') return [operation];
-      return operation.kind === 'DeleteRange' && operation.returnPrevious ? [rangeOf(operation)] : [];
-    });
 }
 
 function sum(numbers: readonly number[]): number {

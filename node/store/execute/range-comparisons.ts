@@ -6,8 +6,8 @@ import { includes, keyAfter } from '../key-range.ts';
 import { type StoredEvent, toVersion, type Version } from '../layout/row-values.ts';
 import { holdsForAnyKey, satisfies } from '../reads/compare.ts';
 import { pagesOf } from '../reads/encoded-pages.ts';
-import { firstPage, loadValues } from '../sources/row-source.ts';
-import type { Command, Compare, Keys, Prescan } from '../types.ts';
+import { loadValues } from '../sources/row-source.ts';
+import type { Command, Compare, Keys } from '../types.ts';
 import type { ReadSet } from './read-set.ts';
 
 const PAGE_ROWS = 1000;
@@ -24,6 +24,8 @@ export class RangeComparisons {
   readonly firstFailures: [position: number, key: Buffer | null][] = [];
   readonly #readSet: ReadSet;
   readonly #command: Command;
+  /** The stored events since the prescan, once a comparison has read them, if they fit in one slice. */
+  #recentEvents: readonly StoredEvent[] | null = null;
   #positions: ReadonlyMap<Compare, number> | null = null;
 
   constructor(readSet: ReadSet, command: Command) {
@@ -39,11 +41,46 @@ export class RangeComparisons {
     this.#positions ??= new Map(rangeComparesOf(this.#command).map((one, position) => [one, position]));
     const position = this.#positions.get(compare)!;
     // Most comparisons that fail do so at the first key, and then need neither a page of keys nor the history.
-    const failure =
-      (await failureAmong(readSet, compare, [first])) ??
-      (await findFailure(readSet, compare, position, readSet.prescan));
+    const failure = (await failureAmong(readSet, compare, [first])) ?? (await this.#findFailure(compare, position));
     this.firstFailures.push([position, failure]);
     return failure === null;
+  }
+
+  async #findFailure(compare: Compare, position: number): Promise<Buffer | null> {
+    const readSet = this.#readSet;
+    const { prescan } = readSet;
+    const known = prescan?.firstFailures.get(position);
+    if (prescan === null || known === undefined) return scanForFailure(readSet, compare);
+    // A key before the known failure can fail only if it was put after the prescan. Compaction keeps a key's newest put.
+    let failure = known && (await confirmFailure(readSet, { ...compare, key: known }));
+    for await (const events of this.#eventsAfter(prescan.revision)) {
+      for (const event of events) {
+        const { key, modRevision } = event.item;
+        const isCandidate =
+          event.kind === 'Put' && includes(compare, key) && (failure === null || key.compare(failure) < 0);
+        if (!isCandidate || satisfies(compare, { ...toVersion(event), value: event.item.value })) continue;
+        if ((await firstVersion(readSet, { key, rangeEnd: keyAfter(key) }))?.modRevision === modRevision) failure = key;
+      }
+    }
+    return failure;
+  }
+
+  async *#eventsAfter(revision: number): AsyncGenerator<readonly StoredEvent[]> {
+    const readSet = this.#readSet;
+    if (this.#recentEvents === null) {
+      const view = await readSet.view();
+      let slices = 0;
+      let last: readonly StoredEvent[] = [];
+      for await (last of historySlices(view.reader, { revision: revision + 1, sub: 0 }, view.revision)) {
+        slices += 1;
+        yield last;
+      }
+      if (slices <= 1) this.#recentEvents = last;
+    } else {
+      if (readSet.countItems(this.#recentEvents.length)) await readSet.yieldTurn();
+      yield this.#recentEvents;
+    }
+    yield readSet.events.map(({ event }) => event);
   }
 }
 
@@ -53,7 +90,8 @@ export async function failureAmong(
   compare: Compare,
   versions: readonly Version[],
 ): Promise<Buffer | null> {
-  if (compare.target !== 'Value') return versions.find((version) => !satisfies(compare, version))?.key ?? null;
+  if (compare.target !== 'Value' || versions.every(({ value }) => value !== null))
+    return versions.find((version) => !satisfies(compare, version))?.key ?? null;
   const { reader } = await readSet.view();
   for (const slice of pagesOf(versions, ({ valueBytes }) => valueBytes)) {
     const values = await loadValues(reader, slice);
@@ -63,28 +101,6 @@ export async function failureAmong(
   return null;
 }
 
-async function findFailure(
-  readSet: ReadSet,
-  compare: Compare,
-  position: number,
-  prescan: Prescan | null,
-): Promise<Buffer | null> {
-  const known = prescan?.firstFailures.get(position);
-  if (prescan === null || known === undefined) return scanForFailure(readSet, compare);
-  // A key before the known failure can fail only if it was put after the prescan. Compaction keeps a key's newest put.
-  let failure = known && (await confirmFailure(readSet, { ...compare, key: known }));
-  for await (const events of eventsAfter(readSet, prescan.revision)) {
-    for (const event of events) {
-      const { key, modRevision } = event.item;
-      const isCandidate =
-        event.kind === 'Put' && includes(compare, key) && (failure === null || key.compare(failure) < 0);
-      if (!isCandidate || satisfies(compare, { ...toVersion(event), value: event.item.value })) continue;
-      if ((await firstVersion(readSet, { key, rangeEnd: keyAfter(key) }))?.modRevision === modRevision) failure = key;
-    }
-  }
-  return failure;
-}
-
 /** Scans a range whose first key has failed before, and therefore most likely still does. */
 async function confirmFailure(readSet: ReadSet, compare: Compare): Promise<Buffer | null> {
   const first = await firstVersion(readSet, compare);
@@ -92,8 +108,7 @@ async function confirmFailure(readSet: ReadSet, compare: Compare): Promise<Buffe
 }
 
 async function scanForFailure(readSet: ReadSet, compare: Compare): Promise<Buffer | null> {
-  const source = await readSet.source(0, compare);
-  for await (const page of source.pages(compare, { descending: false, pageRows: PAGE_ROWS })) {
+  for await (const page of readSet.newestPages(compare, PAGE_ROWS)) {
     const failure = await failureAmong(readSet, compare, page);
     if (failure !== null) return failure;
   }
@@ -101,11 +116,6 @@ async function scanForFailure(readSet: ReadSet, compare: Compare): Promise<Buffe
 }
 
 async function firstVersion(readSet: ReadSet, keys: Keys): Promise<Version | null> {
-  return (await firstPage(await readSet.source(0, keys), keys, 1))[0] ?? null;
-}
-
-async function* eventsAfter(readSet: ReadSet, revision: number): AsyncGenerator<readonly StoredEvent[]> {
-  const view = await readSet.view();
-  yield* historySlices(view.reader, { revision: revision + 1, sub: 0 }, view.revision);
-  yield readSet.events.map(({ event }) => event);
+  for await (const [first] of readSet.newestPages(keys, 1)) if (first !== undefined) return first;
+  return null;
 }

@@ -1,5 +1,5 @@
 /**
- * What a command reads: a view of the store, and the single keys that are loaded from it. A read-only transaction and a
+ * What a command reads: a view of the store, and the keys and ranges that are loaded from it. A read-only transaction and a
  * prescan need nothing else. A batch of entries adds its changes (write-batch.ts).
  */
 import type { AppliedEvent } from '../applied-batch.ts';
@@ -10,10 +10,12 @@ import { invariant } from '../errors.ts';
 import type { Meta } from '../layout/meta.ts';
 import type { Version } from '../layout/row-values.ts';
 import { LeaseChanges } from '../leases/lease-changes.ts';
-import { loadValues, type RowSource } from '../sources/row-source.ts';
+import { listedPages, withListing } from '../sources/listed-source.ts';
+import { type ChangedKey, loadValues, type RowSource } from '../sources/row-source.ts';
 import type { StoreView } from '../store-view.ts';
 import type { Thresholds } from '../thresholds.ts';
 import type { Keys, Lease, LeaseId, Prescan } from '../types.ts';
+import { ReadAhead } from './read-ahead.ts';
 import { SizeBounds } from './size-bounds.ts';
 
 /** The state before the first command. */
@@ -36,11 +38,14 @@ export type LoadedKey = {
 };
 
 const OPERATIONS_PER_SLICE = 4096;
+/** Passing this many versions or events in memory takes about as long as one operation. */
+const ITEMS_PER_OPERATION = 4;
 
 export class ReadSet {
   readonly thresholds: Thresholds;
   readonly view: () => Promise<StoreView>;
   readonly bounds: SizeBounds;
+  readonly readAhead: ReadAhead = new ReadAhead(this);
   readonly leases: LeaseChanges;
   /** The events that the view does not have. */
   readonly events: AppliedEvent[] = [];
@@ -67,6 +72,11 @@ export class ReadSet {
     if (this.#operationCount < OPERATIONS_PER_SLICE) return false;
     this.#operationCount = 0;
     return true;
+  }
+
+  /** Like `countOperation`, for a pass over items in memory. Thousands of operations can pass the same items. */
+  countItems(count: number): boolean {
+    return this.countOperation(count / ITEMS_PER_OPERATION);
   }
 
   async yieldTurn(): Promise<void> {
@@ -123,15 +133,33 @@ export class ReadSet {
    */
   async source(revision: number, keys: Keys): Promise<RowSource> {
     const view = await this.view();
+    const listing = this.readAhead.listing(revision, keys);
+    if (this.countItems(listing?.items.length ?? 0)) await this.yieldTurn();
     if (revision === 0) return this.newestIn(view, keys);
-    return view.at(
-      revision,
-      this.events.map(({ event }) => event),
-    );
+    const events = this.events.map(({ event }) => event);
+    return withListing(view.at(revision, events), listing);
   }
 
-  protected newestIn(view: StoreView, _keys: Keys): RowSource {
-    return view.current();
+  /** The newest versions of a range, in key order. Unlike `source`, this opens no view if they were read ahead. */
+  async *newestPages(keys: Keys, pageRows: number): AsyncGenerator<Version[]> {
+    const stored = this.listed(keys);
+    if (stored === null) return yield* (await this.source(0, keys)).pages(keys, { descending: false, pageRows });
+    if (this.countItems(stored.length)) await this.yieldTurn();
+    yield* listedPages(stored, this.changedIn(keys), false);
+  }
+
+  /** All versions of a range before the first command, if they were read ahead and `changedIn` has all changes since. */
+  listed(keys: Keys): readonly Version[] | null {
+    return this.readAhead.versions(keys);
+  }
+
+  /** The keys of a range that differ from the view, in order. */
+  changedIn(_keys: Keys): readonly ChangedKey[] {
+    return [];
+  }
+
+  protected newestIn(view: StoreView, keys: Keys): RowSource {
+    return withListing(view.current(), this.readAhead.listing(0, keys));
   }
 
   protected loaded(keyText: string): LoadedKey {

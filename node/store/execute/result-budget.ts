@@ -5,12 +5,26 @@
  */
 
 import { failed } from '../errors.ts';
+import { flattenTxn } from '../flatten-txn.ts';
 import { rangeOf } from '../reads/range-of.ts';
 import { resultBytes } from '../reads/result-bytes.ts';
 import { visitSelected } from '../reads/sorted-selection.ts';
-import type { DeleteRange, Failed, Put, Range, RangeResult } from '../types.ts';
+import type { Command, DeleteRange, Failed, Put, Range, RangeResult } from '../types.ts';
 import { KeyIndex } from './key-index.ts';
 import type { ReadSet } from './read-set.ts';
+
+/** The reads of ranges, and the range deletes with previous values, in all branches. */
+export function rangeReadsOf(command: Command): Range[] {
+  return (command.kind === 'Txn' ? flattenTxn(command) : [command]).flatMap((operation) => {
+    const isRead = operation.kind === 'Range' || (operation.kind === 'DeleteRange' && operation.returnPrevious);
+    return isRead && operation.rangeEnd !== null ? [asRange(operation)] : [];
+  });
+}
+
+/** Whether the ranges of a command are likely to be measured. Half of the limit is left for its single keys. */
+export function mayMeasure({ bounds, thresholds }: Pick<ReadSet, 'bounds' | 'thresholds'>, command: Command): boolean {
+  return bounds.mostBytesOfAll(rangeReadsOf(command)) > thresholds.maxResultBytes / 2;
+}
 
 /**
  * Checks the result size of a command's operations before any of them is executed. It reads a range only if an upper
@@ -18,14 +32,18 @@ import type { ReadSet } from './read-set.ts';
  */
 export class ResultBudget {
   readonly #readSet: ReadSet;
+  readonly #command: Command;
   /** The puts so far, which later reads in the command will see. */
   readonly #puts = new KeyIndex<Put>();
   readonly #unmeasured: { readonly range: Range; readonly mostBytes: number }[] = [];
   #unmeasuredBytes = 0;
+  /** A bound on all ranges of the command together. It is computed only if the sum of their bounds is too large. */
+  #mostRangeBytes: number | null = null;
   #left: number;
 
-  constructor(readSet: ReadSet) {
+  constructor(readSet: ReadSet, command: Command) {
     this.#readSet = readSet;
+    this.#command = command;
     this.#left = readSet.thresholds.maxResultBytes;
   }
 
@@ -39,7 +57,7 @@ export class ResultBudget {
       else await this.#takeRange(asRange(operation));
       for (const { key, value } of this.#puts.within(operation)) this.#left -= key.length + value.length;
     }
-    while (this.#left >= 0 && this.#unmeasuredBytes > this.#left) {
+    while (this.#left >= 0 && !this.#doUnmeasuredFit()) {
       const { range, mostBytes } = this.#unmeasured.pop()!;
       this.#unmeasuredBytes -= mostBytes;
       await this.#measure(range);
@@ -56,6 +74,12 @@ export class ResultBudget {
   refuseResult(result: RangeResult): Failed | null {
     this.#left -= resultBytes(result);
     return this.#refuseIfOver();
+  }
+
+  #doUnmeasuredFit(): boolean {
+    if (this.#unmeasuredBytes <= this.#left) return true;
+    this.#mostRangeBytes ??= this.#readSet.bounds.mostBytesOfAll(rangeReadsOf(this.#command));
+    return this.#mostRangeBytes <= this.#left;
   }
 
   #refuseIfOver(): Failed | null {

@@ -4,10 +4,16 @@
  */
 
 import type { LargestItem } from '../caches/largest-item.ts';
-import type { BlockCounts } from '../counts/block-counts.ts';
+import { type BlockCounts, blockAt } from '../counts/block-counts.ts';
+import { isEmpty, isOpenEnded, overlap } from '../key-range.ts';
 import type { Keys, Range } from '../types.ts';
 
-type Progress = { readonly revision: number; readonly events: readonly unknown[] };
+type Progress = {
+  readonly revision: number;
+  readonly events: readonly unknown[];
+  /** The keys of a range that the batch has changed. */
+  changedIn?(keys: Keys): readonly unknown[];
+};
 
 export class SizeBounds {
   readonly #blocks: { readonly counts: BlockCounts };
@@ -36,16 +42,56 @@ export class SizeBounds {
     return this.counts.most(keys);
   }
 
+  /** A lower bound on the same number. */
+  fewestKeys(keys: Keys): number {
+    return keys.rangeEnd === null ? 0 : this.counts.within(keys).count;
+  }
+
+  /** The total of several ranges at the start of the batch. Disjoint ranges in one block share its keys. */
+  mostKeysOfAll(ranges: readonly Keys[]): number {
+    const { blocks } = this.counts;
+    const blockOf = (key: Buffer): number => blockAt(blocks, key.toString('latin1'));
+    const sorted = ranges.filter((keys) => !isEmpty(keys)).sort((a, b) => a.key.compare(b.key));
+    let count = 0;
+    let uncounted = 0;
+    for (const [n, keys] of sorted.entries()) {
+      if (n > 0 && overlap(sorted[n - 1]!, keys)) uncounted = 0;
+      const end = isOpenEnded(keys) ? blocks.length : blockOf(keys.rangeEnd ?? keys.key) + 1;
+      for (let at = Math.max(uncounted, blockOf(keys.key)); at < end; at += 1) count += blocks[at]!.count;
+      uncounted = end;
+    }
+    return count;
+  }
+
   /** The size of a read's keys and values. It may be infinite. */
   mostBytes(range: Range): number {
-    const { revision, events } = this.#batch;
-    const mostKeys = range.revision === 0 ? this.mostKeys(range) + events.length : Number.POSITIVE_INFINITY;
-    const items = Math.min(mostKeys, range.limit ?? mostKeys);
-    return items === 0 ? 0 : items * this.#largestItem.bytesAt(range.revision || revision, range.keysOnly);
+    const mostKeys = range.revision === 0 ? this.mostKeys(range) + this.#changedKeys(range) : Number.POSITIVE_INFINITY;
+    return this.#bytesOf(Math.min(mostKeys, range.limit ?? mostKeys), range.revision, range.keysOnly);
+  }
+
+  /** The total size of several reads. It may be infinite. */
+  mostBytesOfAll(ranges: readonly Range[]): number {
+    const separately = ranges.reduce((bytes, range) => bytes + this.mostBytes(range), 0);
+    if (ranges.length < 2 || ranges.some(({ revision }) => revision !== 0)) return separately;
+    const keys = ranges.reduce((count, range) => count + this.#changedKeys(range), this.mostKeysOfAll(ranges));
+    return Math.min(separately, this.#bytesOf(keys, 0, false));
+  }
+
+  /** The size of one key with its value, in any version from this revision on. It may be infinite. */
+  mostItemBytes(revision: number): number {
+    return this.#bytesOf(1, revision, false);
   }
 
   /** The size of this many stored keys, and of those of the batch. */
   mostKeyBytes(count: number): number {
     return (count + this.#batch.events.length) * this.#largestItem.bytesAt(this.#batch.revision, true);
+  }
+
+  #changedKeys(keys: Keys): number {
+    return this.#batch.changedIn?.(keys).length ?? 0;
+  }
+
+  #bytesOf(items: number, revision: number, keysOnly: boolean): number {
+    return items === 0 ? 0 : items * this.#largestItem.bytesAt(revision || this.#batch.revision, keysOnly);
   }
 }

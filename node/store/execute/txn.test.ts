@@ -3,7 +3,7 @@ import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { LARGE_TXN_FORMAT } from '../../formats/data-formats.ts';
 import { keyCommands, txns } from '../testing/arbitraries.ts';
-import { del, put, range, StoreUnderTest, span } from '../testing/store-under-test.ts';
+import { del, put, range, rowsInCommon, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import { THRESHOLDS } from '../thresholds.ts';
 import { DEFAULT_TXN_OPERATIONS, MAX_TXN_DEPTH, MAX_TXN_OPERATIONS } from '../txn-size.ts';
 import type { Compare, Result, Txn, TxnOperation } from '../types.ts';
@@ -66,7 +66,8 @@ test('a comparison over a range requires every key to satisfy it, and an empty r
 test('a failure of any operation rejects the whole transaction', async () => {
   const subject = await StoreUnderTest.create();
   await subject.applyAll([put('a', '1'), put('a', '2'), { kind: 'Compact', revision: 3 }]);
-  const rows = subject.engine.rows.filter(({ key }) => key[0] !== 0x6d);
+  await subject.store.writeBack();
+  const rows = rowsInCommon(subject.engine).filter(({ key }) => key[0] !== 0x6d);
   const refusals: [TxnOperation, string][] = [
     [range('a', null, { revision: 2 }), 'compacted'],
     [range('a', null, { revision: 4 }), 'future_revision'],
@@ -80,8 +81,9 @@ test('a failure of any operation rejects the whole transaction', async () => {
     assert.equal(codeOf(await subject.apply(txn([put('c', '1'), operation]))), code);
     assert.equal(codeOf(await subject.apply(txn([put('c', '1'), txn([operation])]))), code);
   }
+  await subject.store.writeBack();
   assert.deepEqual(
-    subject.engine.rows.filter(({ key }) => key[0] !== 0x6d),
+    rowsInCommon(subject.engine).filter(({ key }) => key[0] !== 0x6d),
     rows,
   );
   assert.equal(subject.store.revision, 3);

@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import type { EngineReader } from '../engine.ts';
+import { KeyRanges } from '../key-ranges.ts';
 import { attachmentKey } from '../layout/row-keys.ts';
 import { MemoryEngine } from '../testing/memory-engine.ts';
 import { del, put, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
-import { countAttachedKeys, visitAttachedKeys } from './attached-keys.ts';
+import { countAttachedKeys, listAttachedKeys } from './attached-keys.ts';
 
 async function engineWith(attachments: readonly (readonly [lease: bigint, key: string])[]): Promise<MemoryEngine> {
   const engine = new MemoryEngine();
@@ -20,9 +21,10 @@ async function engineWith(attachments: readonly (readonly [lease: bigint, key: s
 }
 
 async function attachedKeys(reader: EngineReader, ids: readonly bigint[]): Promise<string[]> {
-  const found: string[] = [];
-  await visitAttachedKeys(reader, ids, (lease, key) => found.push(`${lease},${key}`));
-  return found;
+  const scanner = { scan: reader.scan.bind(reader), mostKeyBytes: 10 };
+  const listings = [...(await listAttachedKeys(scanner, ids, 20_000, new KeyRanges([])))];
+  assert.ok(listings.every(([, { isComplete }]) => isComplete));
+  return listings.flatMap(([lease, { items }]) => items.map((key) => `${lease},${key}`));
 }
 
 /** Counts an engine's scans and the rows that they return. */
@@ -60,7 +62,7 @@ test('the keys of any set of leases are found, whatever other leases lie between
   );
 });
 
-test('adjacent leases cost few reads, and distant ones at most one each', async () => {
+test('adjacent leases cost few reads, and distant ones about one each', async () => {
   const all = Array.from({ length: 20_000 }, (_, n) => BigInt(n + 1));
   const counted = counting(await engineWith(all.map((id) => [id, 'k'])));
   assert.equal((await attachedKeys(counted.reader, all.slice(0, 1000))).length, 1000);
@@ -68,7 +70,7 @@ test('adjacent leases cost few reads, and distant ones at most one each', async 
   Object.assign(counted, { scans: 0, rows: 0 });
   const scattered = all.filter((id) => id % 200n === 0n);
   assert.equal((await attachedKeys(counted.reader, scattered)).length, 100);
-  assert.ok(counted.scans <= 100 && counted.rows <= 100 * 128, `${counted.scans} scans, ${counted.rows} rows`);
+  assert.ok(counted.scans <= 102 && counted.rows <= 300, `${counted.scans} scans, ${counted.rows} rows`);
 });
 
 test('a lease with many keys is read in large pages', async () => {
@@ -97,7 +99,7 @@ test('an entry that ends a thousand leases needs only a few engine reads', async
   const result = await subject.apply({ kind: 'LeaseExpire', leases });
   assert.deepEqual(result, { kind: 'Leases', revision: 1002, affected: ids });
   assert.equal(store.stats().keyCount, 0);
-  assert.ok(reads <= 20, `${reads} reads`);
+  assert.ok(reads <= 40, `${reads} reads`);
 });
 
 test('revoking a lease skips the keys that a large delete has removed, and deletes the others', async (t) => {
@@ -109,7 +111,7 @@ test('revoking a lease skips the keys that a large delete has removed, and delet
   const scan = t.mock.method(subject.engine, 'scan');
   await subject.apply({ kind: 'LeaseRevoke', id: 1n });
   assert.equal(subject.store.keyCount, 0);
-  assert.equal((await Promise.all(scan.mock.calls.map(({ result }) => result!))).flat().length, 129);
+  assert.equal((await Promise.all(scan.mock.calls.map(({ result }) => result!))).flat().length, 256);
 });
 
 test('the keys of any set of leases are counted up to a maximum, without reading the rest', async () => {

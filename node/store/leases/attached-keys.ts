@@ -4,65 +4,84 @@
  * cheaper to scan past the rows of a few other leases than to seek to each requested lease.
  */
 
+import { type Listing, rowBytesFor, type Scan, scanConcurrently } from '../concurrent-scans.ts';
 import type { RowScanner } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
-import { KeyRanges } from '../key-ranges.ts';
+import type { KeyRanges } from '../key-ranges.ts';
 import { attachmentKey, attachmentRange, keyOfAttachment, leaseOfKey } from '../layout/row-keys.ts';
 import { partitionPoint } from '../partition-point.ts';
 import type { LeaseId } from '../types.ts';
 
-/** The number of leases that one sweep (a sequence of scans) reads. Sweeps run concurrently. */
-const LEASES_PER_SWEEP = 64;
-/** Completes a sweep in one scan if each lease has one key and half of the scanned rows belong to other leases. */
-const FIRST_PAGE_ROWS = 2 * LEASES_PER_SWEEP;
+/** One scan sweeps over this many leases. It reads a few rows for each, and is not worth trying for fewer leases. */
+const SWEEP = { minLeases: 4, maxLeases: 64, rowsPerLease: 2 };
+const COUNT_PAGE_ROWS = 128;
 const PAGE_ROWS = 1000;
 const GROUP_BYTES = 4 << 20;
+/** The memory of a row's objects. */
+const ROW_OVERHEAD_BYTES = 128;
 
-type Visit = (lease: LeaseId, key: Buffer) => void;
+/** Scans rows whose names end in a key. */
+export type KeyScanner = RowScanner & {
+  /** The size of the longest key, or infinity if it is unknown. */
+  readonly mostKeyBytes: number;
+};
 
-/** Calls `visit` for every key attached to these leases. The keys of each lease are visited in order. */
-export async function visitAttachedKeys(
-  scanner: RowScanner,
+/**
+ * Lists the keys of leases concurrently. It stops after a few times `maxKeys` keys, and earlier leases have priority.
+ *
+ * @param tombstoned deleted ranges, whose keys need not be listed
+ */
+export async function listAttachedKeys(
+  scanner: KeyScanner,
   ids: readonly LeaseId[],
-  visit: Visit,
-  shouldStop: () => boolean = () => false,
-  tombstoned: KeyRanges = new KeyRanges([]),
-): Promise<void> {
-  const ordered = [...ids].sort(byId);
-  const sweeps: Promise<void>[] = [];
-  for (let start = 0; start < ordered.length; start += LEASES_PER_SWEEP) {
-    sweeps.push(sweep(scanner, ordered.slice(start, start + LEASES_PER_SWEEP), visit, shouldStop, tombstoned));
+  maxKeys: number,
+  tombstoned: KeyRanges,
+): Promise<Map<LeaseId, Listing<Buffer>>> {
+  const scanAll = (spans: readonly (readonly [first: LeaseId, last: LeaseId, maxRows: number])[]) =>
+    scanConcurrently(
+      spans.map(([first, last, maxRows]) => attachmentScan(scanner, first, last, maxRows, tombstoned)),
+      { maxItems: 2 * maxKeys, bytesOf: ({ length }) => ROW_OVERHEAD_BYTES + length },
+    );
+  const wanted = [...new Set(ids)];
+  const sorted = wanted.toSorted(byId);
+  const sweeps: LeaseId[][] = [];
+  while (sorted.length >= SWEEP.minLeases) sweeps.push(sorted.splice(0, SWEEP.maxLeases));
+  const listings = new Map<LeaseId, Listing<Buffer>>();
+  const swept = await scanAll(sweeps.map((some) => [some[0]!, some.at(-1)!, SWEEP.rowsPerLease * some.length]));
+  for (const [n, { items, isComplete }] of swept.entries()) {
+    const rowsByLease = Map.groupBy(items, leaseOfKey);
+    const reached = items.length === 0 ? 0n : leaseOfKey(items.at(-1)!);
+    for (const id of sweeps[n]!) {
+      if (isComplete || id < reached) listings.set(id, { items: rowsByLease.get(id) ?? [], isComplete: true });
+    }
   }
-  await Promise.all(sweeps);
+  const others = wanted.filter((id) => !listings.has(id));
+  const scanned = await scanAll(others.map((id) => [id, id, maxKeys]));
+  for (const [n, id] of others.entries()) listings.set(id, scanned[n]!);
+  for (const [id, { items, isComplete }] of listings)
+    listings.set(id, { items: items.map(keyOfAttachment), isComplete });
+  return listings;
 }
 
-async function sweep(
-  scanner: RowScanner,
-  ids: readonly LeaseId[],
-  visit: Visit,
-  shouldStop: () => boolean,
+/** Its items are the names of the rows. */
+function attachmentScan(
+  scanner: KeyScanner,
+  first: LeaseId,
+  last: LeaseId,
+  maxItems: number,
   tombstoned: KeyRanges,
-): Promise<void> {
-  const wanted = new Set(ids);
-  const { to } = attachmentRange(ids.at(-1)!);
-  let { from } = attachmentRange(ids[0]!);
-  let limit = FIRST_PAGE_ROWS;
-  for (let next = 0; ; ) {
-    const rows = await scanner.scan({ from, to }, { limit, keysOnly: true });
-    let visited = 0;
-    for (const { key } of rows) {
-      const lease = leaseOfKey(key);
-      if (!wanted.has(lease)) continue;
-      visit(lease, keyOfAttachment(key));
-      visited += 1;
-    }
-    if (rows.length < limit || shouldStop()) return;
-    const last = rows.at(-1)!.key;
-    const reached = leaseOfKey(last);
-    while (ids[next]! < reached) next += 1;
-    from = ids[next] === reached ? rowAfter(last, tombstoned) : attachmentRange(ids[next]!).from;
-    limit = 2 * visited >= rows.length ? PAGE_ROWS : FIRST_PAGE_ROWS;
-  }
+): Scan<Buffer> {
+  return {
+    maxItems,
+    itemBytes: rowBytesFor(scanner.mostKeyBytes),
+    async page(after, limit) {
+      const from = after === undefined ? attachmentRange(first).from : rowAfter(after, tombstoned);
+      const options = { limit, maxBytes: GROUP_BYTES, keysOnly: true };
+      const items = (await scanner.scan({ from, to: attachmentRange(last).to }, options)).map(({ key }) => key);
+      const bytes = items.reduce((sum, { length }) => sum + length, 0);
+      return { items, isComplete: items.length < limit && bytes < GROUP_BYTES };
+    },
+  };
 }
 
 /**
@@ -76,7 +95,7 @@ export async function countAttachedKeys(
   maxKeys: number,
 ): Promise<Map<LeaseId, number>> {
   const counts = new Map(ids.map((id) => [id, 0]));
-  const options = { limit: FIRST_PAGE_ROWS, maxBytes: GROUP_BYTES, keysOnly: true };
+  const options = { limit: COUNT_PAGE_ROWS, maxBytes: GROUP_BYTES, keysOnly: true };
   // The last row of the previous scan.
   let last: Buffer | undefined;
   for (const id of ids) {
@@ -94,6 +113,9 @@ export async function countAttachedKeys(
   return counts;
 }
 
+/** Leases, each with those of its first stored keys that are already read, as latin1 strings. */
+export type FirstKeys = ReadonlyMap<LeaseId, readonly string[]>;
+
 /** The keys of one lease that are read but not yet yielded. `from` is where the scan continues, or null at its end. */
 type Cursor = { readonly id: LeaseId; from: Uint8Array | null; readonly keyTexts: string[] };
 
@@ -106,29 +128,18 @@ type Cursor = { readonly id: LeaseId; from: Uint8Array | null; readonly keyTexts
  */
 export async function* attachedKeyGroups(
   scanner: RowScanner,
-  ids: readonly LeaseId[],
+  firstKeys: FirstKeys,
   added: string[],
   isSkipped: (lease: LeaseId, keyText: string) => boolean,
   groupKeys: number,
   tombstoned: KeyRanges,
 ): AsyncGenerator<string[]> {
-  const firstKeys = new Map<LeaseId, string[]>(ids.map((id) => [id, []]));
-  const held = { keys: 0, bytes: 0 };
-  const isTooLarge = (): boolean => held.keys > groupKeys || held.bytes > GROUP_BYTES;
-  const collect: Visit = (lease, key) => {
-    if (isTooLarge()) return;
-    const keyText = key.toString('latin1');
-    if (isSkipped(lease, keyText)) return;
-    firstKeys.get(lease)!.push(keyText);
-    held.keys += 1;
-    held.bytes += key.length;
-  };
-  await visitAttachedKeys(scanner, ids, collect, isTooLarge, tombstoned);
-  if (!isTooLarge()) {
-    yield [...firstKeys.values(), added].flat().sort();
-    return;
-  }
-  const cursors = [...firstKeys].map(([id, keyTexts]) => cursorAfter(id, keyTexts));
+  const cursors = [...firstKeys].map(([id, keyTexts]): Cursor => {
+    const last = keyTexts.at(-1);
+    const from =
+      last === undefined ? attachmentRange(id).from : keyAfter(attachmentKey(id, Buffer.from(last, 'latin1')));
+    return { id, from, keyTexts: keyTexts.filter((keyText) => !isSkipped(id, keyText)) };
+  });
   cursors.push({ id: 0n, from: null, keyTexts: added });
   let group: string[] = [];
   let groupBytes = 0;
@@ -153,12 +164,6 @@ export async function* attachedKeyGroups(
   }
 }
 
-function cursorAfter(id: LeaseId, keyTexts: string[]): Cursor {
-  const last = keyTexts.at(-1);
-  const from = last === undefined ? attachmentRange(id).from : attachmentKey(id, keyAfter(Buffer.from(last, 'latin1')));
-  return { id, from, keyTexts };
-}
-
 async function refill(
   scanner: RowScanner,
   cursor: Cursor,
@@ -167,9 +172,10 @@ async function refill(
   tombstoned: KeyRanges,
 ): Promise<void> {
   const { id, keyTexts } = cursor;
+  if (2 * keyTexts.length >= share.keys) return;
   let bytes = keyTexts.reduce((sum, { length }) => sum + length, 0);
-  while (cursor.from !== null && 2 * keyTexts.length < share.keys && bytes < share.bytes) {
-    const options = { limit: Math.min(share.keys, PAGE_ROWS), maxBytes: share.bytes, keysOnly: true };
+  while (cursor.from !== null && keyTexts.length < share.keys && bytes < share.bytes) {
+    const options = { limit: Math.min(share.keys - keyTexts.length, PAGE_ROWS), maxBytes: share.bytes, keysOnly: true };
     const rows = await scanner.scan({ from: cursor.from, to: attachmentRange(id).to }, options);
     cursor.from = rows.length === 0 ? null : rowAfter(rows.at(-1)!.key, tombstoned);
     for (const { key } of rows) {

@@ -6,7 +6,7 @@ import type { KeyRanges } from '../key-ranges.ts';
 import { attachmentKey, leaseKey } from '../layout/row-keys.ts';
 import { encodeLease } from '../layout/row-values.ts';
 import type { Lease, LeaseId } from '../types.ts';
-import { attachedKeyGroups } from './attached-keys.ts';
+import { attachedKeyGroups, type FirstKeys } from './attached-keys.ts';
 
 const EMPTY = Buffer.alloc(0);
 
@@ -63,19 +63,20 @@ export class LeaseChanges {
     this.#setAttachment(id, keyText, key, false);
   }
 
-  /** The keys of these leases as latin1 strings, in order and in groups. The caller may delete each group. */
+  /** The keys of these leases and `added`, as latin1 strings, in order and in groups. The caller may delete each group. */
   keyGroupsOf(
     scanner: RowScanner,
-    ids: readonly LeaseId[],
+    firstKeys: FirstKeys,
+    added: readonly string[],
     groupKeys: number,
     tombstoned: KeyRanges,
   ): AsyncIterable<string[]> {
-    const keyTexts: string[] = [];
-    for (const id of ids) {
+    const keyTexts = [...added];
+    for (const id of firstKeys.keys()) {
       for (const [keyText, { isAttached }] of this.#attachments.get(id) ?? []) if (isAttached) keyTexts.push(keyText);
     }
     const isChanged = (id: LeaseId, keyText: string): boolean => this.#attachments.get(id)?.has(keyText) ?? false;
-    return attachedKeyGroups(scanner, ids, keyTexts.sort(), isChanged, groupKeys, tombstoned);
+    return attachedKeyGroups(scanner, firstKeys, keyTexts.sort(), isChanged, groupKeys, tombstoned);
   }
 
   /**

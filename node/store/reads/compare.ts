@@ -25,6 +25,13 @@ export function holdsForAnyKey(compare: Compare, revision: number): boolean {
   return compare.target !== 'Version' && compare.number > revision && compare.comparison !== 'Greater';
 }
 
+/** Whether the comparison asks for an empty range, so that any key fails it. */
+export function failsForAnyKey(compare: Compare): boolean {
+  return (
+    compare.target !== 'Value' && compare.target !== 'Lease' && compare.comparison === 'Equal' && compare.number === 0
+  );
+}
+
 /** Negative, zero or positive if the key's field is less than, equal to or greater than the operand. */
 function orderOf(compare: Compare, version: Version | null): number | null {
   switch (compare.target) {
