@@ -35,11 +35,8 @@ export class ScannedBlocks {
    */
   refine({ blocks }: BlockCounts): BlockCounts {
     const before = blocks.filter(({ from }) => from < this.#blocks[0]!.from);
-    if (isOpenEnded(this.keys)) return new BlockCounts([...before, ...this.#blocks]);
     const end = this.keys.rangeEnd!.toString('latin1');
-    const after = blocks.filter(({ from }) => from >= end);
-    // An extra block marks the end of the last whole block.
-    const marker = after.length === 0 ? [{ from: end, count: 0, last: null }] : [];
-    return new BlockCounts([...before, ...this.#blocks, ...marker, ...after]);
+    const after = isOpenEnded(this.keys) ? [] : blocks.filter(({ from }) => from >= end);
+    return new BlockCounts([...before, ...this.#blocks, ...after]);
   }
 }
