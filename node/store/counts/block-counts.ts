@@ -9,6 +9,12 @@ import { isEmpty, isOpenEnded } from '../key-range.ts';
 import { partitionPoint } from '../partition-point.ts';
 import type { Keys } from '../types.ts';
 
+/**
+ * Limits the length of block boundaries, because a key can be as large as a request. Keys with a longer common prefix
+ * stay in one block.
+ */
+export const MAX_TEXT_BYTES = 1024;
+
 /** The keys from `from` up to the start of the next block. */
 export type KeyBlock = {
   /** The block's lower bound as a latin1 string, which need not be an existing key. It is empty for the first block. */

@@ -7,7 +7,7 @@
 import type { AppliedBatch, AppliedEvent } from '../applied-batch.ts';
 import { THRESHOLDS } from '../thresholds.ts';
 import type { Keys } from '../types.ts';
-import { BlockCounts, blockAt, firstBlockFrom, type KeyBlock, wholeBlocks } from './block-counts.ts';
+import { BlockCounts, blockAt, firstBlockFrom, type KeyBlock, MAX_TEXT_BYTES, wholeBlocks } from './block-counts.ts';
 import type { RemovalCounts } from './removal-counts.ts';
 
 /** Block sizes, in keys. */
@@ -22,12 +22,6 @@ export type BlockSizes = {
   /** Larger blocks are split. */
   readonly max: number;
 };
-
-/**
- * Limits the length of block boundaries, because a key can be as large as a request. Keys with a longer common prefix
- * stay in one block.
- */
-export const MAX_TEXT_BYTES = 1024;
 
 /** A block whose keys are being read, and the keys created or deleted during the read. */
 export type Split = {

@@ -1,7 +1,6 @@
 import { isOpenEnded } from '../key-range.ts';
 import type { Keys } from '../types.ts';
-import { BlockCounts } from './block-counts.ts';
-import { MAX_TEXT_BYTES } from './key-blocks.ts';
+import { BlockCounts, MAX_TEXT_BYTES } from './block-counts.ts';
 
 /**
  * Counts the keys of a range in blocks while a large delete scans it. The range can lie in one oversized block of the
