@@ -73,10 +73,12 @@ export async function assertMovedAside(member: Machine, identity: string): Promi
   assert.ok(kept.split('\n').includes(identity), `${member.name} has lost its old data`);
 }
 
-/** Asserts that a step with a free space check stops the reader if the disk is nearly full. */
+/** Asserts that the free space check, after the step that measures the data, passes unless the disk is nearly full. */
 export async function assertChecksSpace(member: Machine, step: readonly Line[]): Promise<void> {
+  const check = new Section(MEMBERS_GUIDE, 'Check the free space').lines();
+  await member.follow([...step, ...check]);
   await member.runAsRoot('mount -o remount,size=512M /var/lib/quorate');
-  await assert.rejects(member.follow(step), /echo enough space/);
+  await assert.rejects(member.follow(check), /echo enough space/);
   await member.runAsRoot('mount -o remount,size=4G /var/lib/quorate');
 }
 
