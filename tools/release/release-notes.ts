@@ -13,7 +13,7 @@ export type ReleaseNotesInput = {
 export function releaseNotes({ version, lastVersion, isTemplateChanged, changelog }: ReleaseNotesInput): string {
   return `# Quorate ${version}
 
-Before you upgrade, read the version-specific steps in docs/guides/upgrading.md.
+Before you upgrade, apply the steps below. docs/guides/upgrading.md has the procedure.
 
 ## Do members restart?
 
