@@ -121,7 +121,7 @@ const CASES: readonly Case[] = [
     cache: 'small-leases',
     load: 'grant, put and revoke of a lease with one key',
     operations: 200,
-    disable: () => override(SmallLeases.prototype, 'keysAfter', { value: () => null }),
+    disable: () => override(SmallLeases.prototype, 'keysOf', { value: () => null }),
     run: async (store, n) => {
       const id = LEASE + 1n + BigInt(n);
       await apply(store, [{ kind: 'LeaseGrant', id, ttlSeconds: 60 }]);

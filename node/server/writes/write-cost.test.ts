@@ -5,7 +5,14 @@ import type { Client } from '../../admission/client.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { BY_MEMBER } from '../../store/auth/proposer.ts';
 import { replayOf } from '../../store/testing/replays.ts';
-import { del, put as putKey, STORE_OPTIONS, StoreUnderTest } from '../../store/testing/store-under-test.ts';
+import {
+  CACHED_OPTIONS,
+  del,
+  put as putKey,
+  STORE_OPTIONS,
+  StoreUnderTest,
+  span,
+} from '../../store/testing/store-under-test.ts';
 import type { Command, Put, Result } from '../../store/types.ts';
 import { submitInTurn, withStoreCost } from './write-cost.ts';
 
@@ -16,7 +23,7 @@ function put(bytes: number): Put {
 const floods: [name: string, command: Command, admitted: number][] = [
   ['large values', put(1 << 20), 4],
   ['transactions', { kind: 'Txn', compares: [], success: Array(128).fill(put(0)), failure: [] }, 32],
-  ['range deletes', del('a', 'b'), 32],
+  ['range deletes', del('a', 'b'), 256],
 ];
 
 for (const [name, flood, admitted] of floods) {
@@ -66,7 +73,7 @@ test('small writes of a busy connection pass a full queue only while few writes 
 test('small puts take turns while their range is being deleted', async () => {
   const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 10 });
   await subject.applyAll([...Array.from({ length: 100 }, (_, n) => putKey(`k${n}`, '')), del('k', 'l')]);
-  const countAdmitted = (prefix: string): number => {
+  const countPuts = (prefix: string): number => {
     const admission = testAdmission();
     const writes = { pendingCount: 0, submit: () => new Promise<Result>(() => void writes.pendingCount++) };
     for (let n = 0; n < 200; n += 1) {
@@ -76,26 +83,53 @@ test('small puts take turns while their range is being deleted', async () => {
     }
     return writes.pendingCount;
   };
-  assert.deepEqual([countAdmitted('k'), countAdmitted('m')], [125, 200]);
+  assert.deepEqual([countPuts('k'), countPuts('m')], [125, 200]);
   await subject.store.settle();
-  assert.equal(countAdmitted('k'), 200);
+  assert.equal(countPuts('k'), 200);
 });
 
-test('a range delete costs more the more keys it covers', async () => {
+/** How many of 1,000 clients get this command into the log at once. */
+function countAdmitted({ store }: StoreUnderTest, command: Command): number {
+  const admission = testAdmission();
+  const writes = { pendingCount: 0, submit: () => new Promise<Result>(() => void writes.pendingCount++) };
+  for (let n = 0; n < 1000; n += 1) {
+    const options = { timeoutMs: 1, request: admission.begin(testClient(admission), 'Write'), proposer: BY_MEMBER };
+    void submitInTurn(admission.writes, writes, command, withStoreCost(options, command, store));
+  }
+  return writes.pendingCount;
+}
+
+for (const [name, options, admitted] of [
+  ['without the cache', STORE_OPTIONS, [64, 16, 4, 4, 53]],
+  ['with the cache', CACHED_OPTIONS, [241, 19, 4, 4, 62]],
+] as const) {
+  test(`a range costs more the more keys it covers, ${name}`, async () => {
+    const subject = await StoreUnderTest.create(options);
+    await subject.applyAll(Array.from({ length: 2000 }, (_, n) => putKey(`k${String(n).padStart(4, '0')}`, '')));
+    while (await subject.store.background.indexKeysStep(1000));
+    const compare = { ...span('k00', 'k02'), target: 'Version', comparison: 'Less', number: 2 } as const;
+    const commands: Command[] = [
+      del('k0010', 'k0011'),
+      del('k00', 'k02'),
+      del('k', 'l'),
+      { kind: 'Txn', compares: [], success: [], failure: [del('k', 'l')] },
+      { kind: 'Txn', compares: [compare], success: [], failure: [] },
+    ];
+    assert.deepEqual(
+      commands.map((command) => countAdmitted(subject, command)),
+      admitted,
+    );
+  });
+}
+
+test('a revocation takes turns unless its lease is known to be small', async () => {
   const subject = await StoreUnderTest.create(STORE_OPTIONS);
-  await subject.applyAll(Array.from({ length: 2000 }, (_, n) => putKey(`k${String(n).padStart(4, '0')}`, '')));
-  while (await subject.store.background.indexKeysStep(1000));
-  const countAdmitted = (command: Command): number => {
-    const admission = testAdmission();
-    const writes = { pendingCount: 0, submit: () => new Promise<Result>(() => void writes.pendingCount++) };
-    for (let n = 0; n < 100; n += 1) {
-      const options = { timeoutMs: 1, request: admission.begin(testClient(admission), 'Delete'), proposer: BY_MEMBER };
-      void submitInTurn(admission.writes, writes, command, withStoreCost(options, command, subject.store));
-    }
-    return writes.pendingCount;
-  };
-  const inTxn: Command = { kind: 'Txn', compares: [], success: [], failure: [del('k', 'l')] };
-  assert.deepEqual([del('k0010', 'k0011'), del('k00', 'k02'), del('k', 'l'), inTxn].map(countAdmitted), [32, 13, 4, 4]);
+  await subject.applyAll([1n, 2n].map((id) => ({ kind: 'LeaseGrant', id, ttlSeconds: 60 })));
+  await subject.applyAll(Array.from({ length: 100 }, (_, n) => putKey(`k${n}`, '', { lease: n === 0 ? 1n : 2n })));
+  const admitted = () => [1n, 2n, 3n].map((id) => countAdmitted(subject, { kind: 'LeaseRevoke', id }));
+  assert.deepEqual(admitted(), [1000, 64, 1000]);
+  await subject.reopen();
+  assert.deepEqual(admitted(), [64, 64, 1000]);
 });
 
 test("a standby's replays keep their order when the queue is full", () => {

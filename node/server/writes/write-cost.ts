@@ -5,27 +5,28 @@
 
 import type { FairQueue } from '../../admission/fair-queue.ts';
 import { payloadBytes } from '../../store/commands.ts';
+import { namesRange } from '../../store/execute/prescan.ts';
+import { rangeComparesOf } from '../../store/execute/range-comparisons.ts';
+import { writesOf } from '../../store/execute/write-set.ts';
 import type { Store } from '../../store/store.ts';
-import type { Command, Result } from '../../store/types.ts';
+import type { Command, Keys, Result } from '../../store/types.ts';
 import type { ProposalOptions } from '../types.ts';
 
 /** Costs are in bytes. Applying an operation takes about as long as replicating this many. */
 const OPERATION_COST = 1 << 10;
 /** A range read normally runs after its write is applied. */
-const RANGE_COST = 64 * OPERATION_COST;
-/**
- * A range delete scans while it is applied, so even an empty one waits for iterations of the event loop, which a flood
- * of requests makes long. A higher cost would slow bursts of small deletes. It also pays for its keys.
- */
-const RANGE_DELETE_COST = 128 * OPERATION_COST;
-/** A guess for a comparison over a range. */
-const SCAN_COST = 256 * OPERATION_COST;
+const RANGE_READ_COST = 64 * OPERATION_COST;
+/** Finding the keys of a range or of a lease while an entry is applied. The scans of a batch run concurrently. */
+const SCAN_COST = 16 * OPERATION_COST;
+/** A guess for the keys that the member cannot count without reading them. */
+const UNCOUNTED_KEYS = 48;
+const COMPARED_KEY_COST = OPERATION_COST / 4;
 /**
  * A put under a range tombstone counts the keys before it in its block. The rest of a split is shared by up to 128
  * puts, which at this cost fill the queue's window.
  */
 const TOMBSTONED_PUT_COST = 32 * OPERATION_COST;
-/** A large delete leaves a range tombstone, and its keys are removed in the background. */
+/** A larger delete soon leaves its keys to a range tombstone, and a longer comparison is prescanned. */
 const MAX_CHARGED_KEYS = 1024;
 /** A small write skips the queue, unless its client has many requests open and the member has many writes pending. */
 const UNQUEUED = { cost: 8 * OPERATION_COST, requests: 32, pendingWrites: 64 };
@@ -68,9 +69,30 @@ export function submitInTurn(
 /** Adds the costs that depend on the store's keys. */
 export function withStoreCost(options: ProposalOptions, command: Command, store: Store | null): ProposalOptions {
   if (store === null) return options;
-  const deletedKeys = Math.min(store.estimateDeletedKeys(command), MAX_CHARGED_KEYS);
-  const cost = deletedKeys * OPERATION_COST + store.countTombstonedPuts(command) * TOMBSTONED_PUT_COST;
+  const cost = keysCost(command, store) + store.countTombstonedPuts(command) * TOMBSTONED_PUT_COST;
   return cost === 0 ? options : { ...options, scanCost: (options.scanCost ?? 0) + cost };
+}
+
+/** The cost of the keys that a command deletes or compares without naming them. */
+function keysCost(command: Command, store: Store): number {
+  if (command.kind === 'LeaseRevoke') {
+    const keys = store.cachedLeaseKeyCount(command.id);
+    return keys === null ? SCAN_COST + UNCOUNTED_KEYS * OPERATION_COST : keys * OPERATION_COST;
+  }
+  if (!namesRange(command)) return 0;
+  const chargedKeys = (ranges: readonly Keys[]): number => {
+    let keys = 0;
+    for (const range of ranges) {
+      const { count, isExact } = store.estimateKeys(range);
+      keys += count + (isExact ? 0 : UNCOUNTED_KEYS);
+      if (keys >= MAX_CHARGED_KEYS) return MAX_CHARGED_KEYS;
+    }
+    return keys;
+  };
+  const deletes = writesOf(command).filter((write) => write.kind === 'DeleteRange');
+  return (
+    chargedKeys(deletes.filter(namesRange)) * OPERATION_COST + chargedKeys(rangeComparesOf(command)) * COMPARED_KEY_COST
+  );
 }
 
 function skipsQueue(cost: number, requestCount: number, pendingCount: number): boolean {
@@ -78,8 +100,9 @@ function skipsQueue(cost: number, requestCount: number, pendingCount: number): b
 }
 
 function operationsCost(command: Command): number {
-  if (command.kind === 'DeleteRange' && command.rangeEnd !== null) return RANGE_DELETE_COST;
-  if (command.kind !== 'Txn') return 'rangeEnd' in command && command.rangeEnd !== null ? RANGE_COST : OPERATION_COST;
+  if (command.kind === 'DeleteRange' && command.rangeEnd !== null) return SCAN_COST;
+  if (command.kind !== 'Txn')
+    return 'rangeEnd' in command && command.rangeEnd !== null ? RANGE_READ_COST : OPERATION_COST;
   const branchCost = (branch: readonly Command[]): number =>
     branch.reduce((cost, operation) => cost + operationsCost(operation), 0);
   const comparesCost = command.compares.reduce(

@@ -10,10 +10,9 @@ import { resultBytes } from '../reads/result-bytes.ts';
 import { withListing } from '../sources/listed-source.ts';
 import { withoutRanges } from '../sources/masked-source.ts';
 import type { ChangedKey, RowSource } from '../sources/row-source.ts';
-import type { StoreView } from '../store-view.ts';
 import type { Keys, Range, Result, TxnResult } from '../types.ts';
 import { firstAtOrAfter } from './key-index.ts';
-import type { ReadAhead } from './read-ahead.ts';
+import type { ReadSet } from './read-set.ts';
 
 export type OperationResult = TxnResult['results'][number];
 
@@ -73,13 +72,19 @@ export type BatchChanges = {
   readonly tombstoned: readonly { readonly keys: Keys; readonly first: Position }[];
 };
 
-/** @param view the store before the batch */
-export function sourceOf(read: PlannedRead, changes: BatchChanges, view: StoreView, ahead?: ReadAhead): RowSource {
+/** @param before its view is the store before the batch */
+export async function sourceOf(read: PlannedRead, changes: BatchChanges, before: ReadSet): Promise<RowSource> {
   const { range, at } = read;
-  const listing = ahead?.listing(range.revision, range);
-  if (range.revision !== 0) return withListing(view.at(range.revision, changes.events), listing);
+  const view = await before.view();
+  const listing = before.readAhead.listing(range.revision, range);
+  if (before.countListed(listing)) await before.yieldTurn();
+  if (range.revision !== 0) {
+    if (before.countOperation(changes.events.length)) await before.yieldTurn();
+    return withListing(view.at(range.revision, changes.events), listing);
+  }
   const tombstoned = changes.tombstoned.filter(({ first }) => isVisible(first, at)).map(({ keys }) => keys);
   const changed = changedBefore(read, changes);
+  if (before.countOperation(1 + changed.length)) await before.yieldTurn();
   return withoutRanges(withListing(view.current(changed, at.keyCount), listing, changed), new KeyRanges(tombstoned));
 }
 

@@ -16,7 +16,7 @@ import { listAttachedKeys } from '../leases/attached-keys.ts';
 import type { ReadView, StoreView } from '../store-view.ts';
 import type { Command, CommittedEntry, LeaseId, Txn } from '../types.ts';
 import { openKeyScanner } from './key-scanner.ts';
-import { type CachedVersions, MAX_VALUE_BYTES } from './read-ahead.ts';
+import { type CachedVersions, MAX_VALUE_BYTES, type RangeRead } from './read-ahead.ts';
 import { addNamedKeys, leasesEndedBy, ReadPlan } from './read-plan.ts';
 import { keyTextOf, type ReadSet } from './read-set.ts';
 import type { WriteBatch } from './write-batch.ts';
@@ -80,8 +80,12 @@ export async function prefetchTxn(readSet: ReadSet, txn: Txn, kind: 'Prescan' | 
   const plan = new ReadPlan(readSet);
   plan.add(txn, { kind });
   await readSet.loadValues(firstValues(readSet, plan.values));
-  // A single read can stop at its limit, and take its count from a cache.
-  if (plan.ranges.length > 1) await readSet.readAhead.fetch(plan.ranges);
+  await prefetchRanges(readSet, plan.ranges);
+}
+
+/** For a client's read. A single range is left to that read, which can stop at its limit and use a cached count. */
+export async function prefetchRanges(readSet: ReadSet, reads: readonly RangeRead[]): Promise<void> {
+  if (reads.length > 1) await readSet.readAhead.fetch(reads);
 }
 
 /** The entries before a position, but at least the first. Position -1 stands for none. */

@@ -3,7 +3,8 @@
  * prescan need nothing else. A batch of entries adds its changes (write-batch.ts).
  */
 import type { AppliedEvent } from '../applied-batch.ts';
-import type { LargestItem } from '../caches/largest-item.ts';
+import { LargestItem } from '../caches/largest-item.ts';
+import type { Listing } from '../concurrent-scans.ts';
 import type { BlockCounts } from '../counts/block-counts.ts';
 import type { EngineReader } from '../engine.ts';
 import { invariant } from '../errors.ts';
@@ -40,6 +41,7 @@ export type LoadedKey = {
 const OPERATIONS_PER_SLICE = 4096;
 /** Passing this many versions or events in memory takes about as long as one operation. */
 const ITEMS_PER_OPERATION = 4;
+const BYTES_PER_OPERATION = 1024;
 
 export class ReadSet {
   readonly thresholds: Thresholds;
@@ -77,6 +79,13 @@ export class ReadSet {
   /** Like `countOperation`, for a pass over items in memory. Thousands of operations can pass the same items. */
   countItems(count: number): boolean {
     return this.countOperation(count / ITEMS_PER_OPERATION);
+  }
+
+  /** Like `countItems`, for a read that may also encode the values. */
+  countListed(listing: Listing<Version> | undefined): boolean {
+    const items = listing?.items ?? [];
+    const bytes = items.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+    return this.countOperation(items.length + bytes / BYTES_PER_OPERATION);
   }
 
   async yieldTurn(): Promise<void> {
@@ -134,7 +143,7 @@ export class ReadSet {
   async source(revision: number, keys: Keys): Promise<RowSource> {
     const view = await this.view();
     const listing = this.readAhead.listing(revision, keys);
-    if (this.countItems(listing?.items.length ?? 0)) await this.yieldTurn();
+    if (this.countListed(listing)) await this.yieldTurn();
     if (revision === 0) return this.newestIn(view, keys);
     const events = this.events.map(({ event }) => event);
     return withListing(view.at(revision, events), listing);
@@ -167,6 +176,12 @@ export class ReadSet {
     invariant(entry !== undefined, 'a key is used that was not loaded');
     return entry;
   }
+}
+
+/** For a client's read. The view's largest item is unknown, so every result is measured. */
+export function readSetOn(view: StoreView, leases: BaseState['leases'], thresholds: Thresholds): ReadSet {
+  const largestItem = new LargestItem();
+  return new ReadSet({ meta: view.meta, leases, blocks: view, largestItem, thresholds, view: async () => view });
 }
 
 export function keyTextOf(key: Buffer): string {

@@ -272,6 +272,18 @@ test('the waits of a read-only transaction do not grow with its operations', asy
   }
 });
 
+test('the waits of a response do not grow with its ranges', async () => {
+  for (const [name, workload] of Object.entries(workloadsOf({ ...DELETES, ...READS }, '', (all) => [txn(all)]))) {
+    for (const extra of [{}, keyed(1)]) {
+      await assertConstantWaits(name, async (count) => {
+        const { subject, past } = await started(true);
+        const commands = workload(groupsFor(count), { past, revision: subject.store.revision });
+        return countSerialWaits(subject.engine, () => subject.applyAll(commands, extra));
+      });
+    }
+  }
+});
+
 test('neither a prescan nor its entry waits once per range', async () => {
   await assertConstantWaits('prescan', async (count) => {
     const { subject } = await started(true);

@@ -9,15 +9,7 @@ import { pagesOf } from '../reads/encoded-pages.ts';
 import { selectAndCount } from '../reads/sorted-selection.ts';
 import { loadValues } from '../sources/row-source.ts';
 import type { EncodedPlan } from './idempotent-results.ts';
-import {
-  changedBefore,
-  isPlan,
-  type OperationResult,
-  type Plan,
-  type PlannedRead,
-  rangesOf,
-  sourceOf,
-} from './planned-result.ts';
+import { isPlan, type OperationResult, type Plan, type PlannedRead, rangesOf, sourceOf } from './planned-result.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 /**
@@ -39,11 +31,7 @@ export async function encodePlan(batch: WriteBatch, plan: Plan): Promise<Encoded
 
   async function encodeRead(read: PlannedRead): Promise<void> {
     const { range, revision } = read;
-    // A read at a past revision passes all events of the batch.
-    const passed = range.revision === 0 ? changedBefore(read, changes) : changes.events;
-    const listed = batch.readAhead.listing(range.revision, range)?.items ?? [];
-    if (batch.countOperation(1 + passed.length + listed.length)) await batch.yieldTurn();
-    const source = sourceOf(read, changes, view, batch.readAhead);
+    const source = await sourceOf(read, changes, batch);
     const start = chunks.length;
     let length = 0;
     const { count, more } = await selectAndCount(source, range, async (versions) => {
