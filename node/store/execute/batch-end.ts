@@ -52,6 +52,7 @@ export function mayWriteTombstone(batch: WriteBatch, entry: CommittedEntry): boo
     }
     const keys = isRange ? [...stored!, ...batch.changedIn(write)] : [write];
     known.keys += keys.length;
+    if (hasRange && !batch.canHold(known.keys)) return true;
     for (const { key } of keys) known.bytes += key.length;
   }
   if (!hasRange) return false;

@@ -27,7 +27,7 @@ const MAX_WATCHED_BYTES = 1 << 20;
 const MAX_KEYS = 5000;
 const MAX_RESULT_BYTES = 8 << 20;
 const KEYS_PER_TRIP = 2048;
-/** Kept small, because the size of a result is unknown until it is read. */
+/** However large the results may be, one round trip reads this many. */
 const RESULTS_PER_TRIP = 4;
 
 /** Where to look up rows. The batch's own view is used only for scans, because opening it writes all buffered changes. */
@@ -40,6 +40,8 @@ export type RowSources = {
   readonly range: CachedVersions;
   /** The row of an idempotent result: null if it does not exist, undefined if the engine must be read. */
   storedResult(rowKeyText: string): Buffer | null | undefined;
+  /** An upper bound on the size of such a row. */
+  largestResultBytes(): number;
   /** Whether a watch wants the key's previous value with each event. */
   isPreviousWatched(keyText: string): boolean;
   /** Reads the state that the engine has, which is current for the rows that are not in memory. */
@@ -127,8 +129,7 @@ type ResultRow = { readonly key: string; readonly generation: number; readonly r
 async function loadKeys(batch: WriteBatch, entries: Entries, sources: RowSources): Promise<Entries> {
   const named = new Map<string, Buffer>();
   const storedResults: ResultRow[] = [];
-  const [current, previous] = batch.storedResults.window.storedResults;
-  const largestResultBytes = current.sizeBytes + previous.sizeBytes;
+  const largestResultBytes = sources.largestResultBytes();
   const fetch = (keys: readonly Buffer[], results: readonly ResultRow[]): Promise<void> =>
     sources.readWritten(async (view) => {
       const found = await fetchRows(

@@ -20,6 +20,7 @@ import {
   span,
 } from '../testing/store-under-test.ts';
 import type { Command, Compare, Proposal, Range, Result, Txn, TxnOperation } from '../types.ts';
+import { RESULT_PERIOD_MS } from './idempotency.ts';
 import { asTxn, prescanComparisons, prescanResult } from './prescan.ts';
 
 /** Caches would hide serial reads. The blocks have their production sizes, which make the bounds on a range loose. */
@@ -300,6 +301,26 @@ test('neither a prescan nor its entry waits once per range', async () => {
       await subject.store.apply([entry(subject.store.appliedIndex + 1, command, { prescan })]);
     });
   });
+});
+
+test('retries read their results at once, unless one of the stored results may be large', async () => {
+  const subject = await StoreUnderTest.create(UNCACHED);
+  const entriesOf = (count: number, timeMs: number) =>
+    Array.from({ length: count }, (_, n) =>
+      entry(subject.store.appliedIndex + 1 + n, put('k', LARGE, { returnPrevious: true }), { ...keyed(n), timeMs }),
+    );
+  const waitsToRetry = async (timeMs: number): Promise<number> => {
+    await subject.store.apply(entriesOf(1000, timeMs));
+    await subject.store.writeBack();
+    return countSerialWaits(subject.engine, () => subject.store.apply(entriesOf(MANY, timeMs)));
+  };
+  assert.equal(await waitsToRetry(0), 1);
+  await subject.apply(put('large', 'v'.repeat(1 << 20)));
+  await subject.apply(put('large', '', { returnPrevious: true }), keyed(-1));
+  assert.ok((await waitsToRetry(RESULT_PERIOD_MS)) >= MANY / 8);
+  assert.equal(await waitsToRetry(2 * RESULT_PERIOD_MS), 1);
+  await subject.reopen(UNCACHED);
+  assert.ok((await waitsToRetry(2 * RESULT_PERIOD_MS)) > 1);
 });
 
 test('small ranges that the cache has are deleted and compared without the engine', async () => {
