@@ -100,8 +100,8 @@ export class SharedBatch {
 
 function queuedEventOf({ event, previous: replaced }: AppliedEvent, wantsPrevious: boolean): QueuedEvent {
   const isAtHand = wantsPrevious && replaced !== null && replaced.value !== null;
-  const previous = isAtHand ? detached(toKeyValue(replaced, replaced.value)) : null;
   const item = detached(event.item);
+  const previous = isAtHand ? { ...toKeyValue(replaced, detachedValue(replaced.value)), key: item.key } : null;
   const dataBytes = dataBytesOf(item) + (previous === null ? 0 : dataBytesOf(previous));
   return {
     event: { kind: event.kind, item, previous },
@@ -121,6 +121,14 @@ function detached(item: KeyValue): KeyValue {
   copy.set(key);
   copy.set(value, key.length);
   return { ...item, key: copy.subarray(0, key.length), value: copy.subarray(key.length) };
+}
+
+/** A large value from the range cache has its own buffer already. */
+function detachedValue(value: Buffer): Buffer {
+  if (value.buffer.byteLength === value.length) return value;
+  const copy = Buffer.allocUnsafeSlow(value.length);
+  copy.set(value);
+  return copy;
 }
 
 export function dataBytesOf({ key, value }: KeyValue): number {

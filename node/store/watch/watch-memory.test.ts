@@ -63,6 +63,20 @@ test('queued events reserve the memory that they hold, and do not pin their tran
   assert.deepEqual([admission.memory.usedBytes, subject.store.stats().watcherCount], [0, 0]);
 });
 
+test('a queued previous value pins no other data', async () => {
+  const subject = await StoreUnderTest.create();
+  const watch = streamOf(subject, testAdmission())({ ...span('k1', null), returnPrevious: true });
+  const values = ['a'.repeat(20), 'b'.repeat(2000), 'c'];
+  for (const value of values) await subject.apply(putAll(10, value));
+  const previous = (await pull(watch, { count: 3 })).flatMap(({ events }) =>
+    events.flatMap((one) => one.previous ?? []),
+  );
+  assert.deepEqual(
+    previous.map(({ key, value }) => [String(key), String(value), value.buffer.byteLength]),
+    values.slice(0, 2).map((value) => ['k1', value, value.length]),
+  );
+});
+
 test('unread watches are reported as slow, stay within the budget, and give way to other clients', async () => {
   let nowMs = 0;
   const admission = testAdmission({ budgetBytes: 1 << 20 }, { ...fastClock, nowMs: () => nowMs });
