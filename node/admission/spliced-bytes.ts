@@ -3,6 +3,9 @@
  * triggers full garbage collections. The values are copied only as the socket accepts them (http2/gathered-write.ts).
  */
 
+/** A smaller value is cheaper to copy than to reference. */
+const MIN_SPLICED_BYTES = 1024;
+
 export type Bytes = Buffer | SplicedBytes;
 
 /** A value that is inserted at an offset of the other bytes. It must never change. */
@@ -60,12 +63,23 @@ export class SplicedBytes {
   }
 }
 
+/** A view is never spliced, because it would keep more bytes in memory than the response is charged for. */
+export function isWorthSplicing(value: Uint8Array): value is Buffer {
+  return value.length >= MIN_SPLICED_BYTES && value.buffer.byteLength === value.length && Buffer.isBuffer(value);
+}
+
 /** Copies the bytes only if they are spliced. */
 export function toBuffer(bytes: Bytes): Buffer {
-  if (!(bytes instanceof SplicedBytes)) return bytes;
-  const buffer = Buffer.allocUnsafe(bytes.length);
-  bytes.copy(buffer, 0);
-  return buffer;
+  return bytes instanceof SplicedBytes ? joinBytes([bytes]) : bytes;
+}
+
+/** Like `Buffer.concat`. Returns the start of `target` if that is given, and may otherwise return the only piece. */
+export function joinBytes(pieces: readonly Bytes[], target?: Buffer): Buffer {
+  if (target === undefined && pieces.length === 1 && Buffer.isBuffer(pieces[0])) return pieces[0];
+  const joined = target ?? Buffer.allocUnsafe(pieces.reduce((bytes, { length }) => bytes + length, 0));
+  let at = 0;
+  for (const piece of pieces) at += piece.copy(joined, at);
+  return at === joined.length ? joined : joined.subarray(0, at);
 }
 
 function insertedBytes(insertions: readonly Insertion[]): number {

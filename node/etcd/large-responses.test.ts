@@ -3,6 +3,8 @@
 /** Tests responses that span many encoded pages, over gRPC, the JSON gateway and the HTTP API. */
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
 import test, { type TestContext } from 'node:test';
 import { PATIENT } from '../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../store/auth/proposer.ts';
@@ -117,4 +119,40 @@ test('a long list of leases is complete', async (t) => {
     (await bodyOf(request('/v1/leases')))['leases'],
     ids.map((id) => ({ id: String(id), ttl_seconds: 3600 })),
   );
+});
+
+test('stalled readers get the values of their revision, although those are overwritten and others read', async (t) => {
+  const etcd = await startTestEtcd(t);
+  const writeAll = async (round: number): Promise<string[][]> => {
+    const pairs = KEYS.slice(0, 60).map((key, n) => [key, `${round}.${n} `.repeat(12_000)] as const);
+    for (const [key, value] of pairs) await etcd.member.propose(put(key, value), { ...PATIENT, proposer: BY_MEMBER });
+    return pairs.map((pair) => [...pair]);
+  };
+  const path = '/v1/kv?prefix=k';
+  /** Starts a list on each protocol, and returns a function that reads the responses. */
+  const startLists = async (): Promise<() => Promise<string[][][]>> => {
+    const grpc = etcd.client.open('/etcdserverpb.KV/Range', [
+      'etcdserverpb.RangeRequest',
+      'etcdserverpb.RangeResponse',
+    ]);
+    const http2 = etcd.client.session.request({ ':path': path });
+    grpc.http2.pause();
+    grpc.send(ALL);
+    grpc.end();
+    const [http1] = await Promise.all([etcd.request(path), once(grpc.http2, 'response'), once(http2, 'response')]);
+    return async () => {
+      grpc.http2.resume();
+      const bodies = await Promise.all([http1.text(), text(http2)]);
+      const lists = [(await grpc.ended).replies[0]!['kvs'], ...bodies.map((body) => JSON.parse(body).items)];
+      return lists.map(pairsOf);
+    };
+  };
+  const first = await writeAll(1);
+  const readFirst = await startLists();
+  const second = await writeAll(2);
+  const readSecond = await startLists();
+  assert.deepEqual(await Promise.all([readSecond(), readFirst()]), [
+    [second, second, second],
+    [first, first, first],
+  ]);
 });

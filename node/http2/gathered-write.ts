@@ -2,42 +2,42 @@
  * Joins the pieces of a socket write in a reused buffer. This costs less than a vectored write of the pieces, with or
  * without TLS, and a blocked write keeps only its own bytes in memory.
  */
-import type { Socket } from 'node:net';
-import { type Bytes, toBuffer } from '../admission/spliced-bytes.ts';
+import type { Writable } from 'node:stream';
+import { type Bytes, joinBytes } from '../admission/spliced-bytes.ts';
 
-/** Buffers are reused from this size. Their sizes are powers of two, so a write holds less than twice its bytes. */
-const MIN_REUSED_BYTES = 16 << 10;
+/** Reused buffers are multiples of this size. A smaller write allocates its own. */
+const BLOCK_BYTES = 8 << 10;
 const MAX_FREE_BYTES = 2 << 20;
 
 /** All connections share these, because most writes complete at once. The oldest is first. */
 const freeBuffers: Buffer[] = [];
 let freeBytes = 0;
 
-export function writeGathered(socket: Socket, pieces: readonly Bytes[]): void {
-  if (pieces.length === 0) return;
+/**
+ * @param socket must be done with the bytes of a write when it calls back. An in-memory stream is not.
+ * @returns the result of `socket.write`
+ */
+export function writeGathered(socket: Pick<Writable, 'write' | 'writableLength'>, pieces: readonly Bytes[]): boolean {
   const length = pieces.reduce((bytes, piece) => bytes + piece.length, 0);
-  if (length < MIN_REUSED_BYTES) {
-    socket.write(pieces.length === 1 ? toBuffer(pieces[0]!) : gather(pieces, Buffer.allocUnsafe(length)));
-    return;
-  }
-  const buffer = takeBuffer(2 ** Math.ceil(Math.log2(length)));
-  // The socket reads from the buffer until it calls back.
-  socket.write(gather(pieces, buffer).subarray(0, length), (error) => {
-    if (!error) free(buffer);
-  });
+  if (length < BLOCK_BYTES) return socket.write(joinBytes(pieces));
+  let buffer: Buffer | null = takeBuffer(length);
+  const release = (error?: Error | null): void => {
+    if (buffer !== null && !error) free(buffer);
+    buffer = null;
+  };
+  const hasCapacity = socket.write(joinBytes(pieces, buffer), release);
+  // Even if the kernel has taken all bytes, the callback runs only after the other connections have written.
+  if (socket.writableLength === 0) release();
+  return hasCapacity;
 }
 
-function gather(pieces: readonly Bytes[], target: Buffer): Buffer {
-  let at = 0;
-  for (const piece of pieces) at += piece.copy(target, at);
-  return target;
-}
-
+/** Returns a buffer of less than twice the size, which bounds the memory of a blocked write. */
 function takeBuffer(size: number): Buffer {
-  const at = freeBuffers.findLastIndex(({ length }) => length === size);
-  if (at < 0) return Buffer.allocUnsafeSlow(size);
-  freeBytes -= size;
-  return freeBuffers.splice(at, 1)[0]!;
+  const at = freeBuffers.findLastIndex(({ length }) => length >= size && length < 2 * size);
+  if (at < 0) return Buffer.allocUnsafeSlow(BLOCK_BYTES * Math.ceil(size / BLOCK_BYTES));
+  const buffer = freeBuffers.splice(at, 1)[0]!;
+  freeBytes -= buffer.length;
+  return buffer;
 }
 
 function free(buffer: Buffer): void {

@@ -6,7 +6,7 @@ import type { Bytes } from '../admission/spliced-bytes.ts';
 import { type ErrorCode, Flag, FRAME_HEAD_BYTES, FrameType } from './protocol.ts';
 
 /** Payloads of this size or larger are not copied into the slab. */
-const NO_COPY_BYTES = 4096;
+const NO_COPY_BYTES = 1024;
 const MIN_SLAB_BYTES = 1024;
 const MAX_SLAB_BYTES = 64 * 1024;
 

@@ -194,7 +194,7 @@ export class Sender {
   }
 
   #write(): void {
-    writeGathered(this.#socket, this.output.take());
+    if (this.output.bytes > 0) writeGathered(this.#socket, this.output.take());
   }
 
   /** Sends one frame per stream, round-robin. A stream that has sent moves to the end of the queue. */

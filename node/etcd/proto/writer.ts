@@ -10,7 +10,7 @@
  */
 
 import type { Chunk } from '../../admission/chunk.ts';
-import { type Bytes, SplicedBytes } from '../../admission/spliced-bytes.ts';
+import { type Bytes, isWorthSplicing, SplicedBytes } from '../../admission/spliced-bytes.ts';
 
 const INITIAL_BYTES = 16 * 1024;
 /** Headroom in a buffer that is sized after the previous large message, because similar messages vary slightly. */
@@ -20,8 +20,6 @@ const SLACK_BYTES = 1024;
  * and would still keep the whole buffer in memory.
  */
 const MOST_EXPECTED_BYTES = 64 * 1024;
-/** A smaller value is cheaper to copy than to reference. */
-const MIN_SPLICED_BYTES = 1024;
 const FRAME_HEAD_BYTES = 5;
 const MAX_VARINT_BYTES = 10;
 
@@ -239,11 +237,6 @@ export class ProtoWriter {
     this.#buffer = larger;
     this.#start = size - written.length;
   }
-}
-
-/** A view of a larger buffer would keep more bytes in memory than the response is charged for. */
-function isWorthSplicing(bytes: Uint8Array): bytes is Buffer {
-  return bytes.length >= MIN_SPLICED_BYTES && bytes.buffer.byteLength === bytes.length && Buffer.isBuffer(bytes);
 }
 
 function sizeOf(value: number): number {

@@ -10,7 +10,7 @@ import { PLACEHOLDER_TOKEN } from '../../../client/api/placeholder-token.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { isInMemory } from '../../admission/chunk.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
-import { type Bytes, toBuffer } from '../../admission/spliced-bytes.ts';
+import { type Bytes, joinBytes } from '../../admission/spliced-bytes.ts';
 import { maxHeldResultBytes, streamChunks } from '../../admission/streamed-response.ts';
 import { LARGE_RESPONSE_BYTES } from '../../admission/transfer.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
@@ -170,7 +170,7 @@ export class Exchange {
           .end(typeof body === 'string' ? [Buffer.from(body)] : [body].flat())
           .catch(this.clientRequest.client.contain);
       } else {
-        endWith(response, Array.isArray(body) ? Buffer.concat(body.map(toBuffer)) : body, sizeBytes);
+        endWith(response, Array.isArray(body) ? joinBytes(body) : body, sizeBytes);
       }
     }
     this.#leave();

@@ -4,7 +4,7 @@
  * invalidation.
  */
 
-import type { Bytes } from '../../admission/spliced-bytes.ts';
+import { type Bytes, toBuffer } from '../../admission/spliced-bytes.ts';
 import type { Version } from '../layout/row-values.ts';
 import type { HeldPage, Range } from '../types.ts';
 import { hashText } from './text-hash.ts';
@@ -17,10 +17,13 @@ type List = {
   readonly keysOnly: boolean;
   readonly revisions: readonly number[];
   readonly subs: readonly number[];
-  readonly page: HeldPage;
+  page: HeldPage;
+  hits: number;
 };
 
 const POSITION_BYTES = 16;
+/** One buffer is cheaper to send than spliced bytes, but allocating it costs as much as several responses. */
+const HITS_BEFORE_JOIN = 4;
 
 export class EncodedLists {
   readonly #maxBytes: number;
@@ -39,7 +42,13 @@ export class EncodedLists {
     const isSame = versions.every(
       ({ modRevision, sub }, n) => modRevision === list.revisions[n] && sub === list.subs[n],
     );
-    return isSame ? list.page : null;
+    if (!isSame) return null;
+    if (++list.hits === HITS_BEFORE_JOIN) {
+      this.#sizeBytes -= sizeOf(list.page);
+      list.page = { ...list.page, bytes: toBuffer(list.page.bytes) };
+      this.#charge(list.page);
+    }
+    return list.page;
   }
 
   set(range: Range, versions: readonly Version[], encode: Encoder, page: HeldPage): void {
@@ -48,13 +57,19 @@ export class EncodedLists {
     this.#delete(slot);
     const revisions = versions.map(({ modRevision }) => modRevision);
     const lastKey = Buffer.alloc(page.lastKey.length, page.lastKey);
-    this.#lists.set(slot, {
+    const list = {
       encode,
       keysOnly: range.keysOnly,
       revisions,
       subs: versions.map(({ sub }) => sub),
       page: { ...page, lastKey },
-    });
+      hits: 0,
+    };
+    this.#lists.set(slot, list);
+    this.#charge(page);
+  }
+
+  #charge(page: HeldPage): void {
     this.#sizeBytes += sizeOf(page);
     while (this.#sizeBytes > this.#maxBytes) this.#delete(this.#lists.keys().next().value!);
   }
