@@ -262,3 +262,11 @@ test('a fill is abandoned rather than keep many changes in memory', () => {
   assert.equal(cache.endFill([], null, false), false);
   assert.deepEqual(cache.firstGapIn(ALL), ALL);
 });
+
+test('a range that is loaded empty may have had keys at earlier revisions', () => {
+  const cache = new RangeCache(1 << 20, 128, { revision: 9, keyCount: 1 });
+  const span = { from: 'a', to: 'b' };
+  cache.beginFill(span);
+  cache.endFill([], span.to, true);
+  assert.equal(cache.hold(span)?.changedAt, 9);
+});

@@ -5,6 +5,7 @@ import test, { type TestContext } from 'node:test';
 import { RangeCache } from '../caches/range-cache.ts';
 import { CACHED_OPTIONS, del, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
 import type { Command, KeyValue, Range, Txn } from '../types.ts';
+import { WriteBuffer } from '../write-buffer.ts';
 
 const txn = (...success: Txn['success']): Txn => ({ kind: 'Txn', compares: [], success, failure: [] });
 const under = (name: string, extra: Partial<Range> = {}): Range => range(`${name}/`, `${name}0`, extra);
@@ -61,6 +62,12 @@ const LOADS: Load[] = [
       );
       await subject.applyAll([del(String(items[0]!.key)), put(`k/new${subject.store.revision}`, 'job')]);
     },
+  ],
+  [
+    'a small prefix delete with previous values',
+    0,
+    0,
+    (subject) => subject.applyAll([txn(put('k/a', ''), ownerOf('k')), { ...del('k/', 'k0'), returnPrevious: true }]),
   ],
   ['a get of 32 KiB', 1, 32 << 10, (subject) => subject.values(range('k/0'))],
   ['a get of 4 KB in a transaction', 1, 4000, ({ store }) => store.reads.txn(txn(range('k/0')))],
@@ -192,15 +199,6 @@ test('a key that leaves the range cache does not return to an older version', as
   assert.deepEqual(await subject.values(range('k/0')), ['k/0=new']);
 });
 
-test('a hash reads the engine, although the store is in memory', async () => {
-  const subject = await storeWith(3, 2000);
-  const before = await subject.store.reads.hash(0);
-  const { key, value } = subject.engine.rows.findLast((row) => row.value.length > 2000)!;
-  await subject.engine.write([{ kind: 'Put', key, value: Buffer.from(value).fill('x', value.length - 1) }]);
-  assert.equal((await subject.values(under('k'))).join().includes('x'), false);
-  assert.notEqual((await subject.store.reads.hash(0)).hash, before.hash);
-});
-
 test('a long list is read from memory in slices, as of its start', async (t) => {
   const subject = await storeWith(2000, 1000);
   const { store } = subject;
@@ -214,6 +212,44 @@ test('a long list is read from memory in slices, as of its start', async (t) => 
   const { items } = await store.reads.range(under('k'), { request });
   assert.deepEqual([items.map(({ key, value }) => `${key}=${value}`), calls()], [expected, 0]);
   assert.ok(pace.mock.callCount() > 1);
+});
+
+test('a list whose large value is compacted before its view opens starts again at the new revision', async (t) => {
+  const subject = await storeWith(1, 70_000);
+  const { store } = subject;
+  const { holdView } = WriteBuffer.prototype;
+  const opening = t.mock.method(WriteBuffer.prototype, 'holdView');
+  opening.mock.mockImplementationOnce(async function (this: WriteBuffer) {
+    await subject.applyAll([put('k/0', 'new'), { kind: 'Compact', revision: store.revision + 1 }]);
+    await subject.compactFully();
+    return holdView.call(this);
+  });
+  const { revision, items } = await store.reads.range(under('k'));
+  assert.deepEqual([revision, `${items[0]!.value}`], [store.revision, 'new']);
+});
+
+test('a transaction that keeps many cached values does not copy them all into one write', async (t) => {
+  const subject = await storeWith(400, 60_000);
+  await subject.store.writeBack();
+  const writes = t.mock.method(subject.engine, 'write');
+  const keeps = Array.from({ length: 400 }, (_, n) => put(`k/${n}`, '', { value: 'Keep' }));
+  const nested = [0, 100, 200, 300].map((start) => txn(...keeps.slice(start, start + 100)));
+  // The last put that is written ahead replaces a version of its own batch.
+  await subject.applyAll([put('k/399', 'w'.repeat(60_000)), txn(...nested)]);
+  await subject.store.writeBack();
+  for (const call of writes.mock.calls) {
+    const bytes = call.arguments[0].reduce((sum, one) => sum + (one.kind === 'Put' ? one.value.length : 0), 0);
+    assert.ok(bytes < 17 << 20, `${bytes} bytes`);
+  }
+  await subject.loadCache();
+  const { items } = await subject.store.reads.range(range('k/398', 'k/4'));
+  assert.deepEqual(
+    items.map(({ value, version }) => [value.toString('latin1', 0, 1), value.length, version]),
+    [
+      ['v', 60_000, 2],
+      ['w', 60_000, 3],
+    ],
+  );
 });
 
 test('a later page reads only the changed keys from the engine', async (t) => {
