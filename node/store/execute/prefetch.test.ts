@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { pull, put, range, StoreUnderTest, span } from '../testing/store-under-test.ts';
+import { del, entry, pull, put, range, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import type { Result, Txn } from '../types.ts';
 
 /** Too large for the version cache and for the row of the current version. */
@@ -62,3 +62,33 @@ test('the previous values for a watch take one read per batch', async (t) => {
   );
   assert.equal(reads.mock.callCount(), 1);
 });
+
+test('keys that were read ahead are not deleted again after a large delete of their transaction', async () => {
+  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 20 });
+  await subject.applyAll(Array.from({ length: 30 }, (_, n) => put(`k${n + 10}`, '')));
+  const result = await subject.apply({
+    kind: 'Txn',
+    compares: [],
+    success: [del('k', 'l'), del('k10', 'k12')],
+    failure: [],
+  });
+  assert.ok(result.kind === 'Txn');
+  assert.deepEqual(
+    result.results.map((one) => one.kind === 'DeleteRange' && one.deleted),
+    [30, 0],
+  );
+});
+
+for (const [name, keyCount, keyBytes, batchSize] of [
+  ['a few short keys joins its batch', 5, 10, 2],
+  ['too many keys starts a batch', 30, 10, 1],
+  ['a few very long keys starts a batch', 5, 1 << 20, 1],
+] as const) {
+  test(`a delete that has read ${name}`, async () => {
+    const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 20 });
+    await subject.applyAll(Array.from({ length: keyCount }, (_, n) => put(`k${n}`.padEnd(keyBytes), '')));
+    const next = subject.store.appliedIndex + 1;
+    const results = await subject.store.apply([entry(next, put('a', '')), entry(next + 1, del('k', 'l'))]);
+    assert.equal(results.length, batchSize);
+  });
+}
