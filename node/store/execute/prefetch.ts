@@ -27,6 +27,7 @@ const MAX_WATCHED_BYTES = 1 << 20;
 const MAX_KEYS = 5000;
 const MAX_RESULT_BYTES = 8 << 20;
 const KEYS_PER_TRIP = 2048;
+const RESULT_BYTES_PER_TRIP = 4 << 20;
 /** However large the results may be, one round trip reads this many. */
 const RESULTS_PER_TRIP = 4;
 
@@ -144,7 +145,7 @@ async function loadKeys(batch: WriteBatch, entries: Entries, sources: RowSources
     });
   let count = 0;
   for (const { proposal } of entries) {
-    if (storedResults.length >= RESULTS_PER_TRIP && storedResults.length * largestResultBytes > MAX_RESULT_BYTES) {
+    if (storedResults.length >= RESULTS_PER_TRIP && storedResults.length * largestResultBytes > RESULT_BYTES_PER_TRIP) {
       await fetch([], storedResults.splice(0));
     }
     if (named.size >= MAX_KEYS || batch.heldBytes >= MAX_RESULT_BYTES) break;
