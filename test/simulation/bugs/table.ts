@@ -542,7 +542,7 @@ export const bugs: readonly Bug[] = [
     find: ' || this.#versions.has(keyText))',
     replace: ')',
     seeds: 200,
-    lastFoundBy: 6,
+    lastFoundBy: 7,
   },
   {
     name: 'keeps the keys of a large delete in its range cache',
