@@ -33,7 +33,7 @@ spec:
         - --peer-tls-key=/pki/peer.key
         - --peer-tls-ca=/pki/ca.crt
       livenessProbe: { httpGet: { host: 127.0.0.1, port: 2381, path: /livez }, failureThreshold: 8 }
-      resources: { requests: { cpu: 100m, memory: 384Mi } }
+      resources: { requests: { cpu: 100m, memory: 512Mi } }
       volumeMounts:
         - { name: data, mountPath: /data }
         - { name: pki, mountPath: /pki, readOnly: true }

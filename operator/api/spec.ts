@@ -72,9 +72,9 @@ export const raftClusterSpec = z
     storage: storage.prefault({}).describe('Persistent storage of the members.'),
     config: config.prefault({}).describe('Server settings of the members.'),
     resources: resources
-      .prefault({ requests: { cpu: '100m', memory: '384Mi' }, limits: { memory: '1Gi' } })
+      .prefault({ requests: { cpu: '100m', memory: '512Mi' }, limits: { memory: '1Gi' } })
       .describe(
-        'CPU and memory of the member container, as in a Container. A member needs a memory limit of at least 256Mi. Defaults to requests of 100m CPU and 384Mi memory, and a memory limit of 1Gi.',
+        'CPU and memory of the member container, as in a Container. A member needs a memory limit of at least 256Mi. Defaults to requests of 100m CPU and 512Mi memory, and a memory limit of 1Gi.',
       ),
     auxiliaryResources: auxiliaryResources
       .optional()

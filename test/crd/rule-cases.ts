@@ -101,7 +101,7 @@ export const ruleCases: readonly RuleCase[] = [
     rejected: { resources: { limits: { memory: '127Mi' } } },
   },
   {
-    rule: 'resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 384Mi)',
+    rule: 'resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 512Mi)',
     accepted: { resources: { requests: { cpu: '500m', memory: '1Gi' }, limits: { cpu: 1, memory: '1Gi' } } },
     rejected: { resources: { requests: { cpu: '1500m' }, limits: { cpu: 1 } } },
   },

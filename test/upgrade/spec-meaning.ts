@@ -16,7 +16,7 @@ export function testSpecMeaning(release: Release): void {
     // The API server stores the defaults in the object, so only new clusters get the higher memory request.
     const defaults = released.parse({});
     assert.partialDeepStrictEqual(raftClusterSpec.parse(defaults), defaults);
-    const resources = { ...defaults.resources, requests: { ...defaults.resources.requests, memory: '384Mi' } };
+    const resources = { ...defaults.resources, requests: { ...defaults.resources.requests, memory: '512Mi' } };
     assert.partialDeepStrictEqual(raftClusterSpec.parse({}), { ...defaults, resources });
     fc.assert(
       fc.property(anySpec, (any) => {

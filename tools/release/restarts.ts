@@ -23,22 +23,26 @@ export async function isPodTemplateChangedSince(commit: string, work: string): P
  * @param now a checkout of this release
  */
 export async function haveOtherTemplates(before: string, now: string): Promise<boolean> {
+  const { raftClusterSpec } = await load(before, 'operator/api/spec.ts');
   const clusters = globSync('examples/kubernetes/*.yaml', { cwd: before })
     .flatMap((file) => parseAllDocuments(readFileSync(path.join(before, file), 'utf8')))
     .map((one) => one.toJS())
-    .filter(({ kind }) => kind === 'RaftCluster');
+    .filter(({ kind }) => kind === 'RaftCluster')
+    // The API server has stored the previous release's defaults.
+    .map(({ metadata, spec }) => ({ metadata, spec: raftClusterSpec.parse(spec) }));
   if (clusters.length === 0) throw new Error(`${before} has no RaftCluster in examples/kubernetes`);
   const hashes = await templateHashes(now, clusters);
   return (await templateHashes(before, clusters)).some((hash, at) => hash !== hashes[at]);
 }
 
+const load = (tree: string, file: string) => import(pathToFileURL(path.join(tree, file)).href);
+
 type Manifest = { readonly metadata: object; readonly spec: object };
 
 /** @param tree the checkout whose code is loaded */
 async function templateHashes(tree: string, clusters: readonly Manifest[]): Promise<readonly string[]> {
-  const load = (file: string) => import(pathToFileURL(path.join(tree, file)).href);
-  const { raftClusterSpec } = await load('operator/api/spec.ts');
-  const { templateHash } = await load('operator/resources/pod-template.ts');
+  const { raftClusterSpec } = await load(tree, 'operator/api/spec.ts');
+  const { templateHash } = await load(tree, 'operator/resources/pod-template.ts');
   return clusters.flatMap(({ metadata, spec }) => {
     const cluster = { metadata: { namespace: 'default', ...metadata }, spec: raftClusterSpec.parse(spec), status: {} };
     return ['Voters', 'Readers'].map((set) => templateHash(cluster, { image: 'quorate:same' }, set));

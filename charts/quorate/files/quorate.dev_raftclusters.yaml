@@ -112,7 +112,7 @@ spec:
                 resources:
                   requests:
                     cpu: 100m
-                    memory: 384Mi
+                    memory: 512Mi
                   limits:
                     memory: 1Gi
                 scheduling:
@@ -401,18 +401,18 @@ spec:
                         maxLength: 1024
                         type: string
                 resources:
-                  description: CPU and memory of the member container, as in a Container. A member needs a memory limit of at least 256Mi. Defaults to requests of 100m CPU and 384Mi memory, and a memory limit of 1Gi.
+                  description: CPU and memory of the member container, as in a Container. A member needs a memory limit of at least 256Mi. Defaults to requests of 100m CPU and 512Mi memory, and a memory limit of 1Gi.
                   default:
                     requests:
                       cpu: 100m
-                      memory: 384Mi
+                      memory: 512Mi
                     limits:
                       memory: 1Gi
                   x-kubernetes-validations:
                     - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
                       message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                     - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
-                      message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 384Mi)"
+                      message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 512Mi)"
                   type: object
                   properties:
                     requests:
@@ -441,7 +441,7 @@ spec:
                         - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
                           message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                         - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
-                          message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 384Mi)"
+                          message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 512Mi)"
                       type: object
                       properties:
                         requests:
@@ -466,7 +466,7 @@ spec:
                         - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
                           message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                         - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
-                          message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 384Mi)"
+                          message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 512Mi)"
                       type: object
                       properties:
                         requests:
@@ -491,7 +491,7 @@ spec:
                         - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
                           message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                         - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
-                          message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 384Mi)"
+                          message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 512Mi)"
                       type: object
                       properties:
                         requests:
@@ -516,7 +516,7 @@ spec:
                         - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
                           message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                         - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
-                          message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 384Mi)"
+                          message: "resources.requests must not exceed resources.limits: if you never set the requests, also lower their stored defaults (cpu: 100m, memory: 512Mi)"
                       type: object
                       properties:
                         requests:
