@@ -4,7 +4,6 @@
  */
 
 import type { AbsentRows } from './caches/absent-rows.ts';
-import type { RangeLoader } from './caches/range-loader.ts';
 import { splitBlockStep } from './counts/block-splitter.ts';
 import type { StoredBlocks } from './counts/stored-blocks.ts';
 import type { Compaction } from './history/compaction.ts';
@@ -12,6 +11,7 @@ import type { IsolatedEngine } from './isolated-engine.ts';
 import type { RangeTombstones } from './large-deletes/range-tombstones.ts';
 import type { Meta } from './layout/meta.ts';
 import type { PrefixUsage } from './quotas/prefix-usage.ts';
+import type { RangeLoader } from './reads/range-loader.ts';
 import type { Thresholds } from './thresholds.ts';
 import type { WatchHub } from './watch/watch-hub.ts';
 import type { WriteBuffer } from './write-buffer.ts';

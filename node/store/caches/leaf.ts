@@ -167,7 +167,7 @@ export class Leaf implements TextSpan {
 
   /** Like `versionAt`, but keeps the object until `forgetDecoded`. A lock examines all its waiters for every request. */
   decodedAt(n: number): Version {
-    this.#decoded ??= new Array<Version | undefined>(this.count).fill(undefined);
+    this.#decoded ??= this.#offsets.map(() => undefined);
     this.#decoded[n] ??= this.versionAt(n);
     return this.#decoded[n];
   }

@@ -5,15 +5,16 @@
  * A fill is wasted if ranges evict each other. A token bucket therefore limits these fills to a small part of the work
  * of the reads that missed.
  */
+
+import { cachedBytes, MAX_CACHED_VALUE_BYTES } from '../caches/leaf.ts';
+import type { RangeCache } from '../caches/range-cache.ts';
+import { hashText } from '../caches/text-hash.ts';
+import { keysOf, type TextSpan, textSpan } from '../caches/text-span.ts';
 import { keyAfter } from '../key-range.ts';
 import type { Version } from '../layout/row-values.ts';
 import { firstPage, loadValues } from '../sources/row-source.ts';
 import type { ReadView, StoreView } from '../store-view.ts';
 import type { Keys } from '../types.ts';
-import { cachedBytes, MAX_CACHED_VALUE_BYTES } from './leaf.ts';
-import type { RangeCache } from './range-cache.ts';
-import { hashText } from './text-hash.ts';
-import { keysOf, type TextSpan, textSpan } from './text-span.ts';
 
 const ALL_KEYS: TextSpan = { from: '', to: null };
 const STEP_BYTES = 1 << 20;
