@@ -197,8 +197,7 @@ export async function measureCaches(rounds: number): Promise<void> {
       maxQueuedBytesPerWatch: 1 << 20,
       tracksSize: true,
       replacedSizesBytes: 4 << 20,
-      // The store must not fit, or the range cache would hide the others.
-      rangeCacheBytes: 1 << 20,
+      rangeCacheBytes: 0,
     });
     await fill(store);
     await engine.flush();
@@ -222,6 +221,8 @@ async function fill(store: Store): Promise<void> {
   await apply(store, [{ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 60 }, ...leased]);
   await apply(store, [put('large', LARGE_VALUE), ...queue, ...keys]);
   while (await store.background.indexKeysStep(1000));
+  // The range cache gets only this list, or it would hide the other caches.
+  store.resizeCache(1 << 20);
   for (let n = 0; n < 2; n += 1) await store.reads.range(LIST);
   while (await store.background.loadCacheStep(1000));
   await store.writeBack();
