@@ -21,7 +21,8 @@ export class SplicedBytes {
   /** @param insertions in the order of their offsets in `base`. There should be at most a few hundred. */
   static of(base: Buffer, insertions: readonly Insertion[]): Bytes {
     if (insertions.length === 0) return base;
-    return new SplicedBytes(base, insertions, 0, base.length + insertedBytes(insertions));
+    const length = insertions.reduce((bytes, { value }) => bytes + value.length, base.length);
+    return new SplicedBytes(base, insertions, 0, length);
   }
 
   private constructor(base: Buffer, insertions: readonly Insertion[], start: number, length: number) {
@@ -29,11 +30,6 @@ export class SplicedBytes {
     this.#insertions = insertions;
     this.#start = start;
     this.length = length;
-  }
-
-  /** The size of the buffers that these bytes keep in memory. */
-  get retainedBytes(): number {
-    return this.#base.buffer.byteLength + insertedBytes(this.#insertions);
   }
 
   subarray(from: number, to: number = this.length): SplicedBytes {
@@ -80,8 +76,4 @@ export function joinBytes(pieces: readonly Bytes[], target?: Buffer): Buffer {
   let at = 0;
   for (const piece of pieces) at += piece.copy(joined, at);
   return at === joined.length ? joined : joined.subarray(0, at);
-}
-
-function insertedBytes(insertions: readonly Insertion[]): number {
-  return insertions.reduce((bytes, { value }) => bytes + value.length, 0);
 }

@@ -13,22 +13,18 @@ const MAX_FREE_BYTES = 2 << 20;
 const freeBuffers: Buffer[] = [];
 let freeBytes = 0;
 
-/**
- * @param socket must be done with the bytes of a write when it calls back. An in-memory stream is not.
- * @returns the result of `socket.write`
- */
-export function writeGathered(socket: Pick<Writable, 'write' | 'writableLength'>, pieces: readonly Bytes[]): boolean {
+/** @param socket must be done with the bytes of a write when it calls back. An in-memory stream is not. */
+export function writeGathered(socket: Writable, pieces: readonly Bytes[]): void {
   const length = pieces.reduce((bytes, piece) => bytes + piece.length, 0);
-  if (length < BLOCK_BYTES) return socket.write(joinBytes(pieces));
+  if (length < BLOCK_BYTES) return void socket.write(joinBytes(pieces));
   let buffer: Buffer | null = takeBuffer(length);
   const release = (error?: Error | null): void => {
     if (buffer !== null && !error) free(buffer);
     buffer = null;
   };
-  const hasCapacity = socket.write(joinBytes(pieces, buffer), release);
+  socket.write(joinBytes(pieces, buffer), release);
   // Even if the kernel has taken all bytes, the callback runs only after the other connections have written.
   if (socket.writableLength === 0) release();
-  return hasCapacity;
 }
 
 /** Returns a buffer of less than twice the size, which bounds the memory of a blocked write. */

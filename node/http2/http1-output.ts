@@ -1,22 +1,21 @@
 /** Counts the unsent part of an HTTP/1.1 response toward the memory budget, as `Sender` does for HTTP/2. */
 
 import type { ServerResponse } from 'node:http';
-import { Socket } from 'node:net';
-import type { Duplex } from 'node:stream';
+import type { Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import type { Client } from '../admission/client.ts';
 import type { MemoryBudget } from '../admission/memory-budget.ts';
-import { type Bytes, joinBytes, toBuffer } from '../admission/spliced-bytes.ts';
+import { type Bytes, toBuffer } from '../admission/spliced-bytes.ts';
 import { Transfer } from '../admission/transfer.ts';
-import { writeGathered } from './gathered-write.ts';
-import { SendQueue } from './send-queue.ts';
 
 /** Node reports only completed writes, so a slow client's progress is visible only between them. */
 const MAX_WRITE_BYTES = 256 << 10;
+/** A socket whose client keeps up drains without returning to the event loop. */
+const WRITES_PER_ITERATION = 8;
 
 export class Http1Output {
   readonly #response: ServerResponse;
-  readonly #socket: Duplex;
+  readonly #socket: Socket;
   readonly #transfer: Transfer;
   #drain: PromiseWithResolvers<void> | null = null;
 
@@ -42,29 +41,19 @@ export class Http1Output {
 
   /** Sends a whole body, and ends the response. Empties `chunks`, so that each is freed once it is sent. */
   async end(chunks: Bytes[]): Promise<void> {
-    const queue = new SendQueue();
-    while (chunks.length > 0) queue.push(chunks.shift()!);
-    while (queue.bytes > 0 && !this.#isClosed) {
-      this.#transfer.resize(queue.heldBytes);
-      const sizeBytes = Math.min(queue.bytes, MAX_WRITE_BYTES);
-      if (!this.#writeNext(queue, sizeBytes)) await this.#drained();
-      this.#transfer.advance(sizeBytes);
-      // A socket that takes all bytes at once drains within the same event loop iteration.
-      if (queue.bytes > 0) await setImmediate();
+    let writes = 0;
+    let heldBytes = chunks.reduce((bytes, { length }) => bytes + length, 0);
+    for (let chunk = chunks.shift(); chunk !== undefined && !this.#isClosed; chunk = chunks.shift()) {
+      this.#transfer.resize(heldBytes);
+      for (let at = 0; at < chunk.length && !this.#isClosed; at += MAX_WRITE_BYTES) {
+        const piece = chunk.subarray(at, at + MAX_WRITE_BYTES);
+        if (!this.#response.write(toBuffer(piece))) await this.#drained();
+        this.#transfer.advance(piece.length);
+        if (++writes % WRITES_PER_ITERATION === 0) await setImmediate();
+      }
+      heldBytes -= chunk.length;
     }
     this.#response.end();
-  }
-
-  /** Returns false under backpressure. */
-  #writeNext(queue: SendQueue, sizeBytes: number): boolean {
-    // The budget may have just aborted the response.
-    if (this.#isClosed) return true;
-    const pieces: Bytes[] = [];
-    for (const restBytes = queue.bytes - sizeBytes; queue.bytes > restBytes; )
-      pieces.push(queue.take(queue.bytes - restBytes));
-    // A request over HTTP/2 has an in-memory connection (http1-bridge.ts).
-    if (!(this.#socket instanceof Socket)) return this.#response.write(joinBytes(pieces));
-    return writeGathered(this.#response, pieces);
   }
 
   get #isClosed(): boolean {

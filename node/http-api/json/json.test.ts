@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from '../../../test/fast-check.ts';
-import { SplicedBytes, toBuffer } from '../../admission/spliced-bytes.ts';
-import { itemsToJson, keyValueToJson, parseLeaseId } from './json.ts';
+import { keyValueToJson, parseLeaseId } from './json.ts';
 
 const item = (key: Buffer, value: Buffer, lease = 0n) => ({
   key,
@@ -39,29 +37,5 @@ test('lease IDs are positive 64-bit integers as decimal strings', () => {
   assert.equal(parseLeaseId('9223372036854775807', 'it'), 2n ** 63n - 1n);
   for (const bad of ['0', '01', '-1', '9223372036854775808', '1.0', '0x1', '', 7, null]) {
     assert.throws(() => parseLeaseId(bad, 'it'), { code: 'invalid_request', message: /it must be a lease ID/ });
-  }
-});
-
-function assertPageOf(items: readonly ReturnType<typeof item>[]): void {
-  const expected = items.map((one) => `,${JSON.stringify(keyValueToJson(one, true))}`).join('');
-  assert.ok(toBuffer(itemsToJson(items, 'KeyValues')).equals(Buffer.from(expected)));
-}
-
-test('a page has the same JSON whether its values are referenced or copied', () => {
-  const text = fc.constantFrom('v', 'é', '\u2028', '\ufeff', '"value":""', '\\');
-  const key = text.map((one) => Buffer.from(one));
-  const value = fc.tuple(text, fc.constantFrom(0, 6, 1200, 1201)).map(([one, bytes]) => Buffer.alloc(bytes, one));
-  const items = fc.array(fc.tuple(key, value, fc.bigInt(0n, 1n)).map((fields) => item(...fields)));
-  fc.assert(fc.property(items, assertPageOf));
-});
-
-test('a large value is referenced unless one of its bytes needs an escape or is invalid UTF-8', () => {
-  for (let byte = 0; byte < 256; byte += 1) {
-    const isVerbatim = byte < 0x80 && JSON.stringify(String.fromCharCode(byte)).length === 3;
-    for (const at of [0, 1, 2, 3, 1023, 1024, 1026]) {
-      const items = [item(Buffer.from('k'), Buffer.alloc(1027, ' ').fill(byte, at, at + 1))];
-      assertPageOf(items);
-      assert.equal(itemsToJson(items, 'KeyValues') instanceof SplicedBytes, isVerbatim);
-    }
   }
 });

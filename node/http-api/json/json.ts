@@ -9,7 +9,7 @@ import type {
   ApiTxnResponse,
 } from '../../../client/api/keys.ts';
 import type { ApiWatchEvents } from '../../../client/api/watches.ts';
-import { type Bytes, type Insertion, isWorthSplicing, SplicedBytes, toBuffer } from '../../admission/spliced-bytes.ts';
+import { toBuffer } from '../../admission/spliced-bytes.ts';
 import type { WatchBatch } from '../../server/types.ts';
 import { chunksOf } from '../../store/reads/encoded-pages.ts';
 import type {
@@ -24,7 +24,6 @@ import type {
 } from '../../store/types.ts';
 import { invalid } from '../server/errors.ts';
 import { jsonPage, type Paged, PagedList } from '../server/paged-json.ts';
-import { isVerbatimText } from './verbatim-text.ts';
 
 export function keyValueToJson(item: KeyValue, withValue: boolean): ApiKeyValue {
   const json: ApiKeyValue = isUtf8(item.key)
@@ -48,29 +47,8 @@ export function keyValueToJson(item: KeyValue, withValue: boolean): ApiKeyValue 
   return json;
 }
 
-const NO_BYTES = Buffer.alloc(0);
-/** This cannot occur inside a JSON string, whose quotes are escaped. */
-const EMPTY_VALUE = Buffer.from('"value":""');
-
-/** Encodes a large value that needs no escapes as an empty string, and then splices it in. */
-export function itemsToJson(items: readonly KeyValue[], list: ItemList): Bytes {
-  if (list === 'Keys') return jsonPage(items.map((item) => keyValueToJson(item, false)));
-  const omitted: Buffer[] = [];
-  const page = jsonPage(
-    items.map((item) => {
-      const { value } = item;
-      if (value.length > 0 && !(isWorthSplicing(value) && isVerbatimText(value))) return keyValueToJson(item, true);
-      omitted.push(value);
-      return keyValueToJson({ ...item, value: NO_BYTES }, true);
-    }),
-  );
-  const insertions: Insertion[] = [];
-  let offset = 0;
-  for (const value of omitted) {
-    offset = page.indexOf(EMPTY_VALUE, offset) + EMPTY_VALUE.length - 1;
-    if (value.length > 0) insertions.push({ offset, value });
-  }
-  return SplicedBytes.of(page, insertions);
+export function itemsToJson(items: readonly KeyValue[], list: ItemList): Buffer {
+  return jsonPage(items.map((item) => keyValueToJson(item, list !== 'Keys')));
 }
 
 function listOf(items: readonly KeyValue[], encoded: readonly EncodedPage[] | undefined, list: ItemList): PagedList {

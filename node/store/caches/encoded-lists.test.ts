@@ -9,20 +9,18 @@ const BYTES = SplicedBytes.of(Buffer.alloc(2, 'b'), [{ offset: 1, value: Buffer.
 const PAGE: HeldPage = { bytes: BYTES, itemCount: 0, payloadBytes: 0, lastKey: Buffer.from('k') };
 const encode = (): Buffer => Buffer.alloc(0);
 
-test('the values that a page references count toward the limit', () => {
-  const lists = new EncodedLists(250_000);
-  const ranges = ['a', 'b', 'c'].map((key) => range(key, 'z'));
-  for (const one of ranges) lists.set(one, [], encode, PAGE);
-  assert.deepEqual(
-    ranges.map((one) => lists.get(one, [], encode) !== null),
-    [false, true, true],
-  );
+test('a page is kept as one buffer from its first repetition on', () => {
+  const lists = new EncodedLists(150_000);
+  const list = range('a', 'z');
+  lists.set(list, [], encode, PAGE);
+  assert.equal(lists.get(list, [], encode), null);
+  lists.set(list, [], encode, PAGE);
+  assert.deepEqual(lists.get(list, [], encode)?.bytes, toBuffer(BYTES));
 });
 
-test('a page that is often repeated becomes one buffer, and is charged once', () => {
-  const lists = new EncodedLists(150_000);
-  lists.set(range('a', 'z'), [], encode, PAGE);
-  const hits = Array.from({ length: 10 }, () => lists.get(range('a', 'z'), [], encode)!.bytes);
-  assert.equal(hits[0], BYTES);
-  assert.deepEqual(hits.at(-1), toBuffer(BYTES));
+test('lists that would evict each other before they repeat keep no page', () => {
+  const lists = new EncodedLists(250_000);
+  const ranges = ['a', 'b', 'c'].map((key) => range(key, 'z'));
+  for (const list of [...ranges, ...ranges]) lists.set(list, [], encode, PAGE);
+  for (const list of ranges) assert.equal(lists.get(list, [], encode), null);
 });

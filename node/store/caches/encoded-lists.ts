@@ -1,7 +1,9 @@
 /**
- * Caches the encoded items of recent lists, so that the responses to a repeated list share one buffer. A read first
- * selects its versions, and gets a page only if that has exactly their positions in history. The cache therefore needs no
+ * Caches the encoded items of repeated lists, so that their responses share one buffer. A read first selects its
+ * versions, and gets a page only if that has exactly their positions in history. The cache therefore needs no
  * invalidation.
+ *
+ * A list's page is kept only from its first repetition on. Otherwise every list would reach V8's old generation.
  */
 
 import { type Bytes, toBuffer } from '../../admission/spliced-bytes.ts';
@@ -17,13 +19,12 @@ type List = {
   readonly keysOnly: boolean;
   readonly revisions: readonly number[];
   readonly subs: readonly number[];
-  page: HeldPage;
-  hits: number;
+  /** Counts the page even if it is not kept, so that only a repetition that could have been a hit keeps one. */
+  readonly sizeBytes: number;
+  readonly page: HeldPage | null;
 };
 
 const POSITION_BYTES = 16;
-/** One buffer is cheaper to send than spliced bytes, but allocating it costs as much as several responses. */
-const HITS_BEFORE_JOIN = 4;
 
 export class EncodedLists {
   readonly #maxBytes: number;
@@ -36,47 +37,45 @@ export class EncodedLists {
   }
 
   get(range: Range, versions: readonly Version[], encode: Encoder): HeldPage | null {
+    return this.#find(range, versions, encode)?.page ?? null;
+  }
+
+  /** Records a list after a miss. */
+  set(range: Range, versions: readonly Version[], encode: Encoder, page: HeldPage): void {
+    const isRepeated = this.#find(range, versions, encode) !== null;
+    // Small buffers keep their whole slab of Node's pool in memory. One buffer is also cheaper to send than spliced bytes.
+    const kept = isRepeated
+      ? { ...page, bytes: toBuffer(page.bytes), lastKey: Buffer.alloc(page.lastKey.length, page.lastKey) }
+      : null;
+    const pageBytes = kept?.bytes.buffer.byteLength ?? page.bytes.length;
+    const sizeBytes = pageBytes + page.lastKey.length + POSITION_BYTES * versions.length;
+    if (sizeBytes > this.#maxBytes) return;
+    const slot = slotOf(range);
+    this.#delete(slot);
+    this.#lists.set(slot, {
+      encode,
+      keysOnly: range.keysOnly,
+      revisions: versions.map(({ modRevision }) => modRevision),
+      subs: versions.map(({ sub }) => sub),
+      sizeBytes,
+      page: kept,
+    });
+    this.#sizeBytes += sizeBytes;
+    while (this.#sizeBytes > this.#maxBytes) this.#delete(this.#lists.keys().next().value!);
+  }
+
+  #find(range: Range, versions: readonly Version[], encode: Encoder): List | null {
     const list = this.#lists.get(slotOf(range));
-    if (list?.encode !== encode || list.keysOnly !== range.keysOnly || list.page.itemCount !== versions.length)
+    if (list?.encode !== encode || list.keysOnly !== range.keysOnly || list.subs.length !== versions.length)
       return null;
     const isSame = versions.every(
       ({ modRevision, sub }, n) => modRevision === list.revisions[n] && sub === list.subs[n],
     );
-    if (!isSame) return null;
-    if (++list.hits === HITS_BEFORE_JOIN) {
-      this.#sizeBytes -= sizeOf(list.page);
-      list.page = { ...list.page, bytes: toBuffer(list.page.bytes) };
-      this.#charge(list.page);
-    }
-    return list.page;
-  }
-
-  set(range: Range, versions: readonly Version[], encode: Encoder, page: HeldPage): void {
-    if (sizeOf(page) > this.#maxBytes) return;
-    const slot = slotOf(range);
-    this.#delete(slot);
-    const revisions = versions.map(({ modRevision }) => modRevision);
-    const lastKey = Buffer.alloc(page.lastKey.length, page.lastKey);
-    const list = {
-      encode,
-      keysOnly: range.keysOnly,
-      revisions,
-      subs: versions.map(({ sub }) => sub),
-      page: { ...page, lastKey },
-      hits: 0,
-    };
-    this.#lists.set(slot, list);
-    this.#charge(page);
-  }
-
-  #charge(page: HeldPage): void {
-    this.#sizeBytes += sizeOf(page);
-    while (this.#sizeBytes > this.#maxBytes) this.#delete(this.#lists.keys().next().value!);
+    return isSame ? list : null;
   }
 
   #delete(slot: number): void {
-    const list = this.#lists.get(slot);
-    if (list !== undefined) this.#sizeBytes -= sizeOf(list.page);
+    this.#sizeBytes -= this.#lists.get(slot)?.sizeBytes ?? 0;
     this.#lists.delete(slot);
   }
 }
@@ -84,13 +83,4 @@ export class EncodedLists {
 /** Lists with the same slot replace each other. */
 function slotOf({ key, limit }: Range): number {
   return hashText(key.toString('latin1'), limit ?? 0);
-}
-
-/** A small buffer keeps its whole slab of Node's pool in memory, which is also why `set` copies the last key. */
-function sizeOf({ bytes, lastKey, itemCount }: HeldPage): number {
-  return (
-    (Buffer.isBuffer(bytes) ? bytes.buffer.byteLength : bytes.retainedBytes) +
-    lastKey.length +
-    POSITION_BYTES * itemCount
-  );
 }

@@ -308,16 +308,19 @@ test('a repeated list is encoded again only if its items or its encoding differ'
     const { encoded } = await subject.store.reads.range(list, { encode });
     assert.deepEqual([encoded?.[0]?.bytes, encode.mock.callCount()], [Buffer.from(expected), count]);
   };
-  await assertEncodings(under('k'), 1);
+  const assertCachedOnRepetition = async (): Promise<void> => {
+    for (const count of [1, 1, 0]) await assertEncodings(under('k'), count);
+  };
+  await assertCachedOnRepetition();
   await subject.apply(put('other', ''));
   await assertEncodings(under('k'), 0);
   for (const other of [{ keysOnly: true }, { sort: { target: 'Key', descending: true } }] as const) {
     await assertEncodings(under('k', other), 1);
-    await assertEncodings(under('k'), 1);
+    await assertCachedOnRepetition();
   }
   for (const change of [put('k/1000000', 'new'), del('k/1000119')]) {
     await subject.apply(change);
-    await assertEncodings(under('k'), 1);
+    await assertCachedOnRepetition();
   }
   const { encoded } = await subject.store.reads.range(under('k'), { encode: () => Buffer.from('other') });
   assert.deepEqual(encoded?.[0]?.bytes, Buffer.from('other'));
