@@ -173,12 +173,87 @@ test('a store that fits is loaded again after a restart, a large delete and a re
   await assertLoads();
 });
 
-test('after a restart, a store that is far too large is only sampled', async () => {
-  const subject = await storeWith(3000, 2000);
-  await subject.reopen({ ...CACHED_OPTIONS, rangeCacheBytes: 1 << 20 });
+const SMALL_CACHE = { ...CACHED_OPTIONS, rangeCacheBytes: 1 << 20 };
+const largeValues = (count: number, value = 'v'.repeat(60_000)): Command[] =>
+  Array.from({ length: count }, (_, n) => put(`a/${n}`, value));
+
+async function assertLoadsWhole(subject: StoreUnderTest): Promise<void> {
   await subject.loadCache(10);
-  const { keyCount } = subject.store.cacheStats();
-  assert.ok(keyCount > 0 && keyCount < 100, `${keyCount} keys`);
+  assert.equal(subject.store.cacheStats().keyCount, subject.store.keyCount);
+}
+
+const SHRINKS: [name: string, commands: Command[], maxHeldEvents: number][] = [
+  ['deleted', [del('a/', 'a0')], 100],
+  ['removed by a large delete', [del('a/', 'a0')], 10],
+  ['overwritten', largeValues(30, ''), 100],
+];
+
+for (const [name, commands, maxHeldEvents] of SHRINKS) {
+  test(`a store is loaded again once the values that overflowed the cache are ${name}`, async () => {
+    const subject = await StoreUnderTest.create({ ...SMALL_CACHE, maxHeldEvents });
+    await subject.applyAll(largeValues(30));
+    await subject.applyAll(Array.from({ length: 300 }, (_, n) => put(`k/${n}`, 'small')));
+    await subject.loadCache();
+    assert.equal(subject.store.cacheStats().keyCount, 0);
+    await subject.applyAll(commands);
+    await assertLoadsWhole(subject);
+  });
+}
+
+test('after a restart, a store that fits is loaded although its first values are the largest', async () => {
+  const subject = await storeWith(300, 10);
+  await subject.applyAll(largeValues(10));
+  await subject.reopen(SMALL_CACHE);
+  await assertLoadsWhole(subject);
+});
+
+test('a store is loaded although its large values are deleted while they are measured', async (t) => {
+  const subject = await storeWith(300, 10);
+  await subject.applyAll(largeValues(30));
+  await subject.reopen(SMALL_CACHE);
+  const { holdView } = WriteBuffer.prototype;
+  const opening = t.mock.method(WriteBuffer.prototype, 'holdView');
+  opening.mock.mockImplementationOnce(async function (this: WriteBuffer) {
+    const view = await holdView.call(this);
+    await subject.apply(del('a/', 'a0'));
+    return view;
+  });
+  await subject.loadCache();
+  await assertLoadsWhole(subject);
+});
+
+test('after a restart, a store that is far too large is measured only in part, and not loaded', async (t) => {
+  const subject = await storeWith(3000, 2000);
+  await subject.reopen(SMALL_CACHE);
+  const steps = t.mock.method(subject.store.background, 'loadCacheStep');
+  const fills = t.mock.method(RangeCache.prototype, 'beginFill');
+  await subject.loadCache(100);
+  assert.deepEqual([steps.mock.callCount(), fills.mock.callCount()], [6, 0]);
+});
+
+test('a store that overflows the cache only with the overhead of its leaves is loaded once', async (t) => {
+  const subject = await storeWith(300, 10);
+  await subject.reopen({ ...CACHED_OPTIONS, leafKeys: 2, rangeCacheBytes: 50_000 });
+  const fills = t.mock.method(RangeCache.prototype, 'beginFill');
+  for (let n = 0; n < 20; n += 1) await subject.store.background.loadCacheStep(1000);
+  assert.equal(fills.mock.callCount(), 1);
+  subject.store.resizeCache(1 << 20);
+  await assertLoadsWhole(subject);
+});
+
+test('a store that has overflowed the cache during a long list is loaded again afterward', async (t) => {
+  const subject = await storeWith(2000, 300, SMALL_CACHE);
+  const { store } = subject;
+  const pace = t.mock.fn(async () => {
+    if (pace.mock.callCount() !== 1) return;
+    await subject.applyAll(Array.from({ length: 2000 }, (_, n) => put(`k/${n}`, 'w'.repeat(300))));
+    await subject.loadCache();
+  });
+  const request = { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd() {} };
+  await assertLoadsWhole(subject);
+  await store.reads.range(under('k'), { request });
+  assert.ok(store.cacheStats().keyCount < store.keyCount);
+  await assertLoadsWhole(subject);
 });
 
 test('a budget of 0 turns the cache off', async (t) => {

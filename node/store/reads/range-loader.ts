@@ -1,13 +1,14 @@
 /**
- * Fills the range cache in background steps: with the whole store while it may fit, and otherwise with each range that
+ * Fills the range cache in background steps: with the whole store if it fits, and otherwise with each range that
  * misses twice. A lock that has a new name each time thus costs no fill.
  *
  * A fill is wasted if ranges evict each other. A token bucket therefore limits these fills to a small part of the work
  * of the reads that missed.
  */
 
+import type { AppliedBatch } from '../applied-batch.ts';
 import { cachedBytes, MAX_CACHED_VALUE_BYTES } from '../caches/leaf.ts';
-import type { RangeCache } from '../caches/range-cache.ts';
+import type { Eviction, RangeCache } from '../caches/range-cache.ts';
 import { hashText } from '../caches/text-hash.ts';
 import { keysOf, type TextSpan, textSpan } from '../caches/text-span.ts';
 import { keyAfter } from '../key-range.ts';
@@ -15,6 +16,7 @@ import type { Version } from '../layout/row-values.ts';
 import { firstPage, loadValues } from '../sources/row-source.ts';
 import type { ReadView, StoreView } from '../store-view.ts';
 import type { Keys } from '../types.ts';
+import { StoreSize } from './store-size.ts';
 
 const ALL_KEYS: TextSpan = { from: '', to: null };
 const STEP_BYTES = 1 << 20;
@@ -28,10 +30,8 @@ const MAX_RANGE_SHARE = 0.75;
 const TRIP_BYTES = 8 << 10;
 /** The part of a miss's cost that refills the bucket. */
 const REFILL_SHARE = 1 / 32;
-/** After an eviction, the store is loaded again only if this multiple of its estimate fits. */
-const RELOAD_MARGIN = 1.1;
-/** The first keys may be unusual. They predict an overflow only once they fill this share, and with this discount. */
-const SAMPLE = { share: 1 / 8, discount: 1 / 4 };
+/** After an overflow, the store is loaded again once the demand has dropped to this part of what it was. */
+const RELOAD_DEMAND = 0.9;
 
 /** What a read has seen of a range. */
 export type Sample = { readonly keyCount: number; readonly bytes: number };
@@ -43,10 +43,24 @@ export class RangeLoader {
   /** Hashes of ranges. A collision only loads a range early. */
   readonly #misses = new Set<number>();
   readonly #queue: Load[] = [];
+  readonly #size: StoreSize;
   #spentBytes = 0;
+  #notedEviction: Eviction | null = null;
+  /**
+   * A store that seems to fit can still overflow, because leaves have spare capacity and reads hold old ones. This is
+   * the demand at that time. It keeps the same data from being loaded and evicted forever.
+   */
+  #overflowDemand: number | null = null;
 
-  constructor(ranges: RangeCache) {
+  constructor(ranges: RangeCache, keyCount: number) {
     this.#ranges = ranges;
+    this.#size = new StoreSize(keyCount);
+  }
+
+  /** Call after the batch has updated the cache. */
+  applied(batch: AppliedBatch): void {
+    this.#size.applied(batch);
+    this.#noteOverflow();
   }
 
   /**
@@ -82,10 +96,7 @@ export class RangeLoader {
    */
   async step(readView: ReadView, keyCount: number, maxRows: number): Promise<boolean> {
     const load = this.#queue[0];
-    if (load === undefined) {
-      const gap = this.#mayFit(keyCount) ? this.#ranges.firstGapIn(ALL_KEYS) : null;
-      return gap !== null && (await this.#fill(readView, gap, maxRows, false)) !== null;
-    }
+    if (load === undefined) return this.#loadStore(readView, keyCount, maxRows);
     const isAffordable = load.leftBytes > 0 && this.#spentBytes < this.#ranges.maxBytes;
     const gap = isAffordable ? this.#ranges.firstGapIn(load.span) : null;
     const filled = gap && (await this.#fill(readView, gap, maxRows, true));
@@ -98,18 +109,29 @@ export class RangeLoader {
     return true;
   }
 
-  /** Whether the keys that the cache lacks may fit into its free space. */
-  #mayFit(storeKeyCount: number): boolean {
-    const { maxBytes, sizeBytes, keyCount, lastEviction } = this.#ranges;
-    const missingKeys = storeKeyCount - keyCount;
-    // The estimate exceeds what was evicted, so the same data is not loaded and evicted forever.
-    const missingBytes =
-      lastEviction !== null
-        ? (RELOAD_MARGIN * lastEviction.bytes * (missingKeys + 1)) / (lastEviction.keyCount + 1)
-        : sizeBytes > SAMPLE.share * maxBytes
-          ? (SAMPLE.discount * sizeBytes * missingKeys) / (keyCount + 1)
-          : cachedBytes(0, 0) * missingKeys;
-    return sizeBytes + missingBytes < maxBytes;
+  async #loadStore(readView: ReadView, keyCount: number, maxRows: number): Promise<boolean> {
+    const { maxBytes, sizeBytes } = this.#ranges;
+    const gap = keyCount * cachedBytes(0, 0) < maxBytes ? this.#ranges.firstGapIn(ALL_KEYS) : null;
+    if (gap === null) return false;
+    this.#noteOverflow();
+    if (this.#overflowDemand !== null && this.#demand(sizeBytes, maxBytes) < RELOAD_DEMAND * this.#overflowDemand)
+      this.#overflowDemand = null;
+    if (this.#overflowDemand !== null || this.#size.bytes >= maxBytes)
+      return this.#size.step(readView, maxBytes, maxRows);
+    return (await this.#fill(readView, gap, maxRows, false)) !== null;
+  }
+
+  #noteOverflow(): void {
+    const eviction = this.#ranges.lastEviction;
+    if (eviction === null || eviction === this.#notedEviction) return;
+    this.#notedEviction = eviction;
+    const { keptBytes, maxBytes } = eviction;
+    if (this.#size.bytes < maxBytes) this.#overflowDemand = this.#demand(keptBytes, maxBytes);
+  }
+
+  /** Drops if the store shrinks, if reads release their leaves, or if the budget grows. */
+  #demand(usedBytes: number, maxBytes: number): number {
+    return (this.#size.bytes + usedBytes) / maxBytes;
   }
 
   /** Loads the start of a gap. Returns where it has stopped, or null if the cache has refused the result. */
