@@ -57,7 +57,8 @@ function adjacencyByCounts(batch: WriteBatch, keyTexts: readonly string[]): bool
     while (end < keyTexts.length && (next === undefined || keyTexts[end]! < next.from)) end += 1;
     const first = lastFilledBlock === at - 1 ? start - 1 : start;
     // The counts do not include the batch's changes.
-    if (end - start !== blocks[at]!.count || batch.hasChangedIn(rangeAround(keyTexts.slice(first, end)))) continue;
+    if (end - start !== blocks[at]!.count || batch.countChangedIn(rangeAround(keyTexts.slice(first, end))) > 0)
+      continue;
     adjoinsNext.fill(true, first, end - 1);
     lastFilledBlock = at;
   }
@@ -69,12 +70,12 @@ async function adjacencyByScan(batch: WriteBatch, keyTexts: readonly string[]): 
   const keys = rangeAround(keyTexts);
   const scanner = await openKeyScanner(batch);
   const stored = (await scanner.scan(currentRange(keys), SCAN)).map(({ key }) => keyTextOf(keyOfCurrent(key)));
-  const hasChanges = batch.hasChangedIn(keys);
+  const hasChanges = batch.countChangedIn(keys) > 0;
   let at = 0;
   return keyTexts.slice(1).map((next, n) => {
     const keyText = keyTexts[n]!;
     while (at < stored.length && stored[at]! < keyText) at += 1;
     if (stored[at] !== keyText || stored[at + 1] !== next) return false;
-    return !(hasChanges && batch.hasChangedIn(rangeAround([keyText, next])));
+    return !(hasChanges && batch.countChangedIn(rangeAround([keyText, next])) > 0);
   });
 }

@@ -17,11 +17,18 @@ export class KeyIndex<T extends Keyed> {
   }
 
   within(keys: Keys): T[] {
+    return this.#sorted.slice(...this.#positionsOf(keys));
+  }
+
+  countWithin(keys: Keys): number {
+    const [from, to] = this.#positionsOf(keys);
+    return to - from;
+  }
+
+  #positionsOf(keys: Keys): [from: number, to: number] {
     this.#sort();
-    const from = firstAtOrAfter(this.#sorted, keys.key);
-    let to = from;
-    while (to < this.#sorted.length && includes(keys, this.#sorted[to]!.key)) to += 1;
-    return this.#sorted.slice(from, to);
+    const to = partitionPoint(this.#sorted, ({ key }) => key.compare(keys.key) < 0 || includes(keys, key));
+    return [firstAtOrAfter(this.#sorted, keys.key), to];
   }
 
   #sort(): void {

@@ -28,6 +28,17 @@ function valueOnFailure(result: Result | null | undefined) {
   return String(result.results[0].items[0]?.value);
 }
 
+test("the bounds of a write's ranges do not visit each key that its batch has changed", async (t) => {
+  const subject = await StoreUnderTest.create();
+  const txn = (success: Txn['success']): Txn => ({ kind: 'Txn', compares: [], success, failure: [] });
+  const puts = Array.from({ length: 100 }, (_, n) => put(`k/${n}`, ''));
+  const reads = txn(Array.from({ length: 100 }, () => range('k/', 'k0', { limit: 1 })));
+  const { mock } = t.mock.method(Buffer.prototype, 'compare');
+  await subject.store.apply([entry(2, txn(puts)), entry(3, reads)]);
+  assert.equal(subject.store.appliedIndex, 3);
+  assert.ok(mock.callCount() < 10_000, `${mock.callCount()} comparisons`);
+});
+
 test('a successful update does not read the value for its failure branch', async (t) => {
   const subject = await stored();
   const reads = t.mock.method(subject.engine, 'getMany');

@@ -11,8 +11,8 @@ import type { Keys, Range } from '../types.ts';
 type Progress = {
   readonly revision: number;
   readonly events: readonly unknown[];
-  /** The keys of a range that the batch has changed. */
-  changedIn?(keys: Keys): readonly unknown[];
+  /** The number of keys in a range that the batch has changed. */
+  countChangedIn?(keys: Keys): number;
 };
 
 export class SizeBounds {
@@ -88,7 +88,7 @@ export class SizeBounds {
   }
 
   #changedKeys(keys: Keys): number {
-    return this.#batch.changedIn?.(keys).length ?? 0;
+    return this.#batch.countChangedIn?.(keys) ?? 0;
   }
 
   #bytesOf(items: number, revision: number, keysOnly: boolean): number {
