@@ -34,6 +34,14 @@ test('replay finishes a large delete, so that a snapshot can be taken', async ()
   assert.equal(replayed.isSettled, true);
 });
 
+test('replay onto the backup of an empty store does not keep its keys in memory', async (t) => {
+  const subject = await StoreUnderTest.create();
+  const opening = t.mock.method(Store, 'open');
+  await replay(subject.engine, archiveOf(subject, put('a', 'x')), {});
+  const store = await opening.mock.calls[0]!.result!;
+  assert.deepEqual([store.keyCount, store.cacheStats().bytes], [1, 0]);
+});
+
 test('replay does not pass the target revision at a failover', async () => {
   const subject = await StoreUnderTest.create();
   const follow = { kind: 'Follow', revision: 1, auth: null } as const;

@@ -9,7 +9,7 @@ import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { decodeProposal } from '../../node/store/codec/codec.ts';
 import type { Engine } from '../../node/store/engine.ts';
 import { type Lineage, lastWriter } from '../../node/store/lineage.ts';
-import { Store } from '../../node/store/store.ts';
+import { OFFLINE_OPTIONS, Store } from '../../node/store/store.ts';
 import type { CommittedEntry } from '../../node/store/types.ts';
 import type { ArchivedLog } from '../catalog/archived-log.ts';
 import { isAfter, type Position } from './position-at-time.ts';
@@ -29,7 +29,7 @@ export async function replay(
   until: Until,
 ): Promise<number> {
   const { revision: last = Number.POSITIVE_INFINITY, index = Number.POSITIVE_INFINITY, position } = until;
-  const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // no watches
+  const store = await Store.open(engine, OFFLINE_OPTIONS);
   const isReached = (): boolean => store.revision >= last || store.appliedIndex >= index;
   // Read entries only if needed, so that a corrupt log does not prevent restoring the backup itself.
   const following = isReached() ? [] : committedEntriesAfter(store.lineage, archive);

@@ -1,7 +1,7 @@
 /** Reads a range of keys from a restored state, without writing a snapshot file. */
 import { keysWithPrefix, rangeAfter } from '../../node/store/key-range.ts';
 import { rangeOf } from '../../node/store/reads/range-of.ts';
-import { Store } from '../../node/store/store.ts';
+import { OFFLINE_OPTIONS, Store } from '../../node/store/store.ts';
 import type { Keys } from '../../node/store/types.ts';
 import { type Restored, readRestoredState, type StateOptions } from './restore.ts';
 
@@ -20,7 +20,7 @@ export async function withRestoredKeys(
 ): Promise<void> {
   const keys = isPrefix ? keysWithPrefix(key) : { key, rangeEnd: null };
   await readRestoredState(options, async (engine, restored) => {
-    const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // no watches
+    const store = await Store.open(engine, OFFLINE_OPTIONS);
     try {
       await use(() => readKeys(store, keys), restored);
     } finally {

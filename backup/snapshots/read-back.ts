@@ -4,7 +4,7 @@
  */
 import type { VerifiedChunk } from '../../node/data-directory/snapshot-format/verified-chunks.ts';
 import type { Engine } from '../../node/store/engine.ts';
-import { Store } from '../../node/store/store.ts';
+import { OFFLINE_OPTIONS, Store } from '../../node/store/store.ts';
 import { BackupError } from '../error.ts';
 import type { StoredSnapshot } from './read-snapshot.ts';
 import { withStore } from './scratch-store.ts';
@@ -33,7 +33,7 @@ export function readBack(
 }
 
 export async function stateOf(engine: Engine): Promise<{ revision: number; index: number; keysHash: string }> {
-  const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // no watches
+  const store = await Store.open(engine, OFFLINE_OPTIONS);
   const { revision, hash: keysHash } = await store.reads.hash(0);
   store.close();
   return { revision, index: store.appliedIndex, keysHash };

@@ -10,7 +10,7 @@ import { LARGE_TXN_FORMAT } from '../../formats/data-formats.ts';
 import { clientIn } from '../../store/auth/proposer.ts';
 import type { Engine } from '../../store/engine.ts';
 import { putAuth } from '../../store/layout/auth-row.ts';
-import { Store } from '../../store/store.ts';
+import { OFFLINE_OPTIONS, Store } from '../../store/store.ts';
 import { DEFAULT_TXN_OPERATIONS, txnSize } from '../../store/txn-size.ts';
 import type { Command, StoreErrorCode, TxnOperation } from '../../store/types.ts';
 import { type Alarm, AlarmType, type Backend } from './backend.ts';
@@ -60,7 +60,7 @@ export async function replay(
   entries: AsyncIterable<WalEntry> | Iterable<WalEntry>,
   options: ReplayOptions,
 ): Promise<Replayed> {
-  const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 });
+  const store = await Store.open(engine, OFFLINE_OPTIONS);
   try {
     const replayer = new Replayer(store, options);
     for await (const entry of entries) {
