@@ -64,6 +64,8 @@ async function readStep(
   const isNewest = range.revision === 0 || range.revision === readSet.revision;
   const source = await readSet.source(isNewest ? 0 : range.revision, range);
   const result = await readRange(source, { ...range, maxBytes: budget.left + 1 }, readSet.revision, caches);
+  // A short read from memory never waits.
+  if (readSet.countItems(result.count)) await readSet.yieldTurn();
   return budget.refuseResult(result) ?? result;
 }
 

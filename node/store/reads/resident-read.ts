@@ -23,22 +23,22 @@ export function readResident(
 ): Promise<RangeResult> | null {
   if (range.rangeEnd === null) return null;
   assertReadable(range.revision, applied);
-  const found = hold(range, applied.revision, caches);
+  const found = hold(range, range.revision || applied.revision, caches);
   return found && read(range, applied.revision, found, caches, readers).finally(() => found.held.release());
 }
 
 type Found = { readonly held: HeldRange; readonly laterKeys: number };
 
-/** A first page needs only its own keys, if the count of its range is known. */
+/** Holding a range visits all of its leaves. A page needs only its own, if they are unchanged and the count is known. */
 function hold(range: Range, revision: number, { ranges, counts }: ReadCaches): Found | null {
   const span = textSpan(range);
-  const whole = ranges.hold(span);
-  if (whole !== null) return { held: whole, laterKeys: 0 };
   const { limit } = range;
-  if (limit === null || needsWholeRange(range) || (range.revision || revision) !== revision) return null;
-  const count = counts.get(range, revision);
-  const held = count === null ? null : ranges.hold(span, limit + 1);
-  return held && { held, laterKeys: Math.max(0, count! - limit - 1) };
+  const count = limit === null || needsWholeRange(range) ? null : counts.get(range, revision);
+  const page = count === null ? null : ranges.hold(span, limit! + 1);
+  if (page !== null && page.changedAt <= revision) return { held: page, laterKeys: Math.max(0, count! - limit! - 1) };
+  page?.release();
+  const whole = ranges.hold(span);
+  return whole && { held: whole, laterKeys: 0 };
 }
 
 async function read(
