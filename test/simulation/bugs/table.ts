@@ -542,7 +542,7 @@ export const bugs: readonly Bug[] = [
     find: ' || this.#versions.has(keyText))',
     replace: ')',
     seeds: 200,
-    lastFoundBy: 7,
+    lastFoundBy: 40,
   },
   {
     name: 'keeps the keys of a large delete in its range cache',
@@ -560,6 +560,6 @@ export const bugs: readonly Bug[] = [
     find: 'of filling.changes)',
     replace: 'of filling.changes.slice(0, 0))',
     seeds: 400,
-    lastFoundBy: 30,
+    lastFoundBy: 36,
   },
 ];
