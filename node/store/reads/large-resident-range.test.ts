@@ -54,6 +54,9 @@ test('the head, the count and a later page of a long queue do not visit all of i
   assert.deepEqual(await subject.values(all({ limit: 2, revision })), [`${keyOf(0)}=`, `${keyOf(1)}=`]);
   await reads.range(all({ limit: 200, revision }));
   await assertRead(range(`${keyOf(199)}\0`, 'k0', { limit: 200, revision }), keyOf(200), KEYS - 200);
+  // New keys must not displace those of a past page.
+  await subject.applyAll([put('k/+1', ''), put('k/+2', ''), put('k/+3', '')]);
+  assert.deepEqual(await subject.values(all({ limit: 2, revision })), [`${keyOf(0)}=`, `${keyOf(1)}=`]);
 });
 
 const REPEATED: [name: string, read: Range][] = [
