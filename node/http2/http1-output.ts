@@ -11,7 +11,7 @@ import { Transfer } from '../admission/transfer.ts';
 /** Node reports only completed writes, so a slow client's progress is visible only between them. */
 const MAX_WRITE_BYTES = 256 << 10;
 /** A socket whose client keeps up drains without returning to the event loop. */
-const WRITES_PER_ITERATION = 8;
+const BYTES_PER_ITERATION = 2 << 20;
 
 export class Http1Output {
   readonly #response: ServerResponse;
@@ -41,7 +41,7 @@ export class Http1Output {
 
   /** Sends a whole body, and ends the response. Empties `chunks`, so that each is freed once it is sent. */
   async end(chunks: Bytes[]): Promise<void> {
-    let writes = 0;
+    let iterationBytes = 0;
     let heldBytes = chunks.reduce((bytes, { length }) => bytes + length, 0);
     for (let chunk = chunks.shift(); chunk !== undefined && !this.#isClosed; chunk = chunks.shift()) {
       this.#transfer.resize(heldBytes);
@@ -49,7 +49,10 @@ export class Http1Output {
         const piece = chunk.subarray(at, at + MAX_WRITE_BYTES);
         if (!this.#response.write(toBuffer(piece))) await this.#drained();
         this.#transfer.advance(piece.length);
-        if (++writes % WRITES_PER_ITERATION === 0) await setImmediate();
+        iterationBytes += piece.length;
+        if (iterationBytes < BYTES_PER_ITERATION) continue;
+        iterationBytes = 0;
+        await setImmediate();
       }
       heldBytes -= chunk.length;
     }
