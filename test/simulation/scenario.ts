@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { LocalMember } from '../../node/server/member.ts';
 import type { WriteOptions } from '../../node/server/types.ts';
 import { clientIn } from '../../node/store/auth/proposer.ts';
-import { THRESHOLDS } from '../../node/store/thresholds.ts';
+import { THRESHOLDS, type Thresholds } from '../../node/store/thresholds.ts';
 import type { Command } from '../../node/store/types.ts';
 import { call, sleep } from './actors/calls.ts';
 import { Cluster } from './cluster.ts';
@@ -32,7 +32,7 @@ export type ScenarioSize = {
   readonly machines: number;
   readonly maxLogBytes?: number;
   readonly diskBytes?: number;
-  readonly maxHeldEvents?: number;
+  readonly thresholds?: Partial<Thresholds>;
   readonly backendQuotaBytes?: number;
   readonly slowLeaderHandover?: Plan['slowLeaderHandover'];
   readonly runsAsEtcd?: boolean;
@@ -148,7 +148,7 @@ export function quietPlan(size: ScenarioSize): Plan {
     logTailBytes: maxLogBytes / 4,
     maxLogSegmentBytes: 4_096,
     maxResultBytes: THRESHOLDS.maxResultBytes,
-    localThresholds: [{ ...QUIET_THRESHOLDS, maxHeldEvents: size.maxHeldEvents ?? THRESHOLDS.maxHeldEvents }],
+    localThresholds: [{ ...QUIET_THRESHOLDS, ...size.thresholds }],
     slowReadChance: 0,
     backendQuotaBytes: size.backendQuotaBytes ?? null,
     slowLeaderHandover: size.slowLeaderHandover ?? 'on',

@@ -14,7 +14,8 @@ import type { Machine } from './machine/machine.ts';
 import { type Scenario, scenario } from './scenario.ts';
 
 const TIMEOUT_MS = 5_000;
-const SHORT_LOG = { founders: 3, machines: 3, maxLogBytes: 4_000 };
+/** Only a read that needs the engine waits for an installation. */
+const SHORT_LOG = { founders: 3, machines: 3, maxLogBytes: 4_000, thresholds: { rangeCacheBytes: 0 } };
 
 /** A member that has never caught up rejects a read before it reaches the store. */
 async function findServingFollower(scene: Scenario): Promise<Machine> {
@@ -90,7 +91,7 @@ const askedOfAllKeys: Readonly<Record<string, (member: LocalMember) => Promise<u
 
 for (const [what, ask] of Object.entries(askedOfAllKeys)) {
   test(`a request that waits for ${what} behind large deletes is notified that the member is stopping`, () =>
-    scenario({ founders: 1, machines: 1, maxHeldEvents: 4 }, async (scene) => {
+    scenario({ founders: 1, machines: 1, thresholds: { maxHeldEvents: 4 } }, async (scene) => {
       const machine = scene.leader()!;
       const prefixes = Array.from({ length: 20 }, (_, at) => `p${at}/`);
       const puts = prefixes.flatMap((prefix) => [1, 2, 3, 4, 5].map((at) => putOf(`${prefix}${at}`, 'x', 0n)));
