@@ -16,46 +16,67 @@ export class SplicedBytes {
   readonly length: number;
   readonly #base: Buffer;
   readonly #insertions: readonly Insertion[];
-  readonly #start: number;
+  /** The bytes start with the part of `base` before this insertion, less `#skippedBytes`. */
+  readonly #first: number;
+  readonly #skippedBytes: number;
 
-  /** @param insertions in the order of their offsets in `base`. There should be at most a few hundred. */
+  /** @param insertions in the order of their offsets in `base` */
   static of(base: Buffer, insertions: readonly Insertion[]): Bytes {
     if (insertions.length === 0) return base;
     const length = insertions.reduce((bytes, { value }) => bytes + value.length, base.length);
-    return new SplicedBytes(base, insertions, 0, length);
+    return new SplicedBytes(base, insertions, 0, 0, length);
   }
 
-  private constructor(base: Buffer, insertions: readonly Insertion[], start: number, length: number) {
+  private constructor(
+    base: Buffer,
+    insertions: readonly Insertion[],
+    first: number,
+    skippedBytes: number,
+    length: number,
+  ) {
     this.#base = base;
     this.#insertions = insertions;
-    this.#start = start;
+    this.#first = first;
+    this.#skippedBytes = skippedBytes;
     this.length = length;
   }
 
+  /** Leaves out the insertions before `from`, so that sending frame by frame visits each about twice. */
   subarray(from: number, to: number = this.length): SplicedBytes {
-    return new SplicedBytes(this.#base, this.#insertions, this.#start + from, Math.min(to, this.length) - from);
+    let first = this.#first;
+    let skippedBytes = this.#skippedBytes + from;
+    for (; first < this.#insertions.length; first += 1) {
+      const { offset, value } = this.#insertions[first]!;
+      const bytes = offset - this.#offsetBefore(first) + value.length;
+      if (skippedBytes < bytes) break;
+      skippedBytes -= bytes;
+    }
+    return new SplicedBytes(this.#base, this.#insertions, first, skippedBytes, Math.min(to, this.length) - from);
   }
 
   /** Copies all bytes to `target`, which must have space for them. Returns their number. */
   copy(target: Buffer, targetStart: number): number {
     const targetEnd = targetStart + this.length;
     // The position in `target` of the next part, which is before `targetStart` while parts are skipped.
-    let at = targetStart - this.#start;
+    let at = targetStart - this.#skippedBytes;
     const copyPart = (source: Buffer, from: number, to: number): void => {
       const start = Math.max(at, targetStart);
       const end = Math.min(at + to - from, targetEnd);
-      if (start < end) source.copy(target, start, from + start - at, from + end - at);
+      // `set` avoids a call into the native code of Node.js.
+      if (end - start === source.length) target.set(source, start);
+      else if (start < end) source.copy(target, start, from + start - at, from + end - at);
       at += to - from;
     };
-    let baseOffset = 0;
-    for (const { offset, value } of this.#insertions) {
-      copyPart(this.#base, baseOffset, offset);
-      copyPart(value, 0, value.length);
-      if (at >= targetEnd) return this.length;
-      baseOffset = offset;
+    for (let n = this.#first; at < targetEnd; n += 1) {
+      const insertion = this.#insertions[n];
+      copyPart(this.#base, this.#offsetBefore(n), insertion?.offset ?? this.#base.length);
+      if (insertion !== undefined) copyPart(insertion.value, 0, insertion.value.length);
     }
-    copyPart(this.#base, baseOffset, this.#base.length);
     return this.length;
+  }
+
+  #offsetBefore(n: number): number {
+    return n === 0 ? 0 : this.#insertions[n - 1]!.offset;
   }
 }
 
