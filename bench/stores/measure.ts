@@ -15,6 +15,7 @@ import { etcdVersion } from '../etcd/version.ts';
 import { cpuSecondsOf, residentMiB, waitUntilIdle } from '../large/members.ts';
 import { fillStore, keyOf } from '../large/store/fill-store.ts';
 import { markdownTable } from '../markdown-table.ts';
+import { warmPageCache } from '../page-cache.ts';
 import { describeMachine } from '../report.ts';
 import { isWarm, type Round } from './warm-up.ts';
 import { describeStore, type Protocol, type Store, type Workload } from './workloads.ts';
@@ -123,7 +124,9 @@ async function measureWorkload(
   return turns.map(({ rounds }) => rounds);
 }
 
-async function measureRound({ members }: RunningCluster, generator: LoadGenerator): Promise<Measured> {
+async function measureRound(cluster: RunningCluster, generator: LoadGenerator): Promise<Measured> {
+  const { members } = cluster;
+  warmPageCache(cluster);
   const secondsBefore = cpuSecondsOf(members);
   const { operations } = await generator.runRound();
   const cpuUsPerOperation = (1e6 * (cpuSecondsOf(members) - secondsBefore)) / operations;

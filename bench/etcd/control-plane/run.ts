@@ -2,11 +2,11 @@
  * The load of a large Kubernetes control plane, sent as fast as the members accept it. Heartbeats, events and lists are
  * fixed shares of the writes, so that a write stands for the same work in a faster and in a slower system.
  */
-import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pick, randomFrom } from '../../../node/raft/testing/random.ts';
 import { peakMiBDuring, secondsSince, waitUntilIdle, withClients, withEtcdClient } from '../../large/members.ts';
 import { fillStore } from '../../large/store/fill-store.ts';
+import { warmPageCache } from '../../page-cache.ts';
 import type { RunningCluster } from '../member-process.ts';
 import { type Cost, startCpuMeter } from '../run-load.ts';
 import { ApiServers } from './api-servers.ts';
@@ -52,14 +52,6 @@ export async function prepareControlPlane(cluster: RunningCluster, scale: number
   // A round compacts the history of the previous one. The first round has less to do, so it only warms up.
   await runRound();
   return runRound;
-}
-
-/** The kernel may have evicted this cluster's files during the other system's round. */
-function warmPageCache({ members }: RunningCluster): void {
-  const directories = members.map(({ dataDirectory }) => dataDirectory);
-  // Raft logs are never read. A file may be deleted meanwhile, so the exit code is ignored.
-  const dataFiles = ['(', '-name', 'db', '-o', '-name', '*.sst', ')'];
-  spawnSync('find', [...directories, ...dataFiles, '-exec', 'cat', '{}', '+'], { stdio: 'ignore' });
 }
 
 async function measure(
