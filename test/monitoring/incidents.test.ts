@@ -35,6 +35,8 @@ const STALL_MS = 2000;
 /** Prometheus extrapolates an increase to the edges of its window. */
 const about = (count: number): Value => [count * 0.99, count * 1.25];
 const each = (members: readonly Member[], value: Value) => Object.fromEntries(members.map(({ name }) => [name, value]));
+const allCached = (members: readonly Member[], keys: number) =>
+  Object.fromEntries(members.flatMap(({ name }) => [name, `cached ${name}`]).map((legend) => [legend, keys]));
 const termTiles = (term: number, elections: number) => [`${term} (blue)`, `${elections} (blue)`];
 const healthy = ({ name }: Member, term: number) => [
   'Accepted (green)',
@@ -87,7 +89,7 @@ const incidents: readonly Incident[] = [
         'Committed writes': { [follower.name]: about(100), [leader.name]: about(40) },
         'Commits per second': { commits: about(140) },
         Commits: each(cluster.members, about(140)),
-        Keys: each(cluster.members, 140),
+        Keys: allCached(cluster.members, 140),
         'Apply lag': {},
         'Pending writes': {},
       };
@@ -122,7 +124,7 @@ const incidents: readonly Incident[] = [
         'Committed writes': {},
         // The leader may record the time of the earlier writes.
         Commits: each(cluster.members, [0, 3]),
-        Keys: each(cluster.members, 140),
+        Keys: allCached(cluster.members, 140),
       };
       return { panels, tiles: healthy(leader, term), alerts: [] };
     },
