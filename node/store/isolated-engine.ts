@@ -10,8 +10,9 @@ import { type HeldView, type RowsState, StoreView } from './store-view.ts';
 export type Transaction = {
   /** The state of the last commit. */
   readonly before: RowsState;
-  /** Gives the transaction's owner the engine itself, for a change that takes several writes. */
-  readonly engine: Engine;
+  /** For a change that takes several writes. Its reads see them. */
+  readonly engine: Omit<Engine, 'write'>;
+  readonly write: Engine['write'];
   /** Writes the operations atomically with the applied index. */
   commit(operations: EngineOperation[], change?: Partial<RowsState>): Promise<void>;
   /** The engine's state is now unknown, so all later transactions fail too. */
@@ -27,6 +28,7 @@ export class IsolatedEngine {
   #shared: SharedView | null = null;
   #lastTransaction: Promise<void> = Promise.resolve();
   #failure: { readonly error: unknown } | null = null;
+  #writeInProgress: readonly EngineOperation[] | null = null;
 
   constructor(engine: Engine, state: RowsState) {
     this.#engine = engine;
@@ -36,6 +38,10 @@ export class IsolatedEngine {
   /** @throws the error of a failed transaction. The member is about to stop then, and must serve nothing more. */
   assertIntact(): void {
     if (this.#failure !== null) throw this.#failure.error;
+  }
+
+  get writeInProgress(): readonly EngineOperation[] | null {
+    return this.#writeInProgress;
   }
 
   /** Reads nothing, so it needs no view. */
@@ -83,14 +89,23 @@ export class IsolatedEngine {
     const commit: Transaction['commit'] = async (operations, change) => {
       const after = { ...before, ...change };
       operations.push(putApplied(after.meta.applied, !after.tombstones.isEmpty));
-      await this.#engine.write(operations).catch(failed);
+      await this.#write(operations).catch(failed);
       this.#state = after;
       this.#shared = null;
       held.release();
       end();
     };
-    return { before, engine: this.#engine, commit, fail };
+    return { before, engine: this.#engine, write: this.#write, commit, fail };
   }
+
+  readonly #write: Engine['write'] = async (operations) => {
+    this.#writeInProgress = operations;
+    try {
+      await this.#engine.write(operations);
+    } finally {
+      this.#writeInProgress = null;
+    }
+  };
 }
 
 /** A view that includes a transaction's writes so far. */

@@ -30,8 +30,6 @@ import { type HeldView, type ReadView, readAndRelease, StoreView } from './store
 const MAX_PENDING_BYTES = 1 << 20;
 /** The memory overhead of an operation, in addition to its key and value. */
 const OPERATION_OVERHEAD_BYTES = 64;
-/** Each omitted delete adds this to `bytes`, because the time after which a write counts as stalled grows with `bytes`. */
-const REMOVED_ROW_BYTES = 512;
 
 /**
  * Returns the rows that no entry writes, such as the stored key counts, and those counts. Each write includes them, so
@@ -97,16 +95,12 @@ export class WriteBuffer {
     return this.#pending.meta === null && this.#inFlight.meta === null;
   }
 
-  get bytes(): number {
-    return this.#pending.bytes + this.#inFlight.bytes;
-  }
-
   /** Adds the changes of a batch that has just been applied. The `unlisted` ones did not fit in its list of events. */
   applied({ operations, versions, storedResults, meta, unlisted }: AppliedBatch): void {
     const pending = this.#pending;
     for (const operation of operations) {
       pending.operations.push(operation);
-      pending.bytes += sizeOf(operation);
+      pending.bytes += operationBytes(operation);
     }
     for (const { keyText, version } of versions) {
       pending.versions.set(keyText, version);
@@ -114,9 +108,7 @@ export class WriteBuffer {
     }
     for (const [rowKeyText, row] of storedResults) pending.storedResults.set(rowKeyText, row);
     pending.meta = meta;
-    const omittedKeys = unlisted?.prewrittenDeletes?.omittedKeys ?? 0;
-    pending.hasOmittedDeletes ||= omittedKeys > 0;
-    pending.bytes += REMOVED_ROW_BYTES * omittedKeys;
+    pending.hasOmittedDeletes ||= unlisted?.prewrittenDeletes?.omitsKeys ?? false;
   }
 
   /** Adds the range tombstones of the last batch, and their rows. */
@@ -158,9 +150,9 @@ export class WriteBuffer {
   async prewrite(operations: readonly EngineOperation[]): Promise<StoreView> {
     await this.write();
     this.#openTransaction ??= await this.#engine.begin();
-    const { engine, before } = this.#openTransaction;
+    const { engine, write, before } = this.#openTransaction;
     // `true` marks the store as having prewritten rows, so a release that cannot roll them back refuses to open it.
-    await engine.write([...operations, putApplied(before.meta.applied, true)]);
+    await write([...operations, putApplied(before.meta.applied, true)]);
     return new StoreView(engine, before);
   }
 
@@ -194,8 +186,9 @@ export class WriteBuffer {
   async #commit(changes: Changes, meta: Meta): Promise<void> {
     const { operations, counts } = this.#localRows(meta.applied);
     for (const operation of operations) changes.operations.push(operation);
-    const { engine, before, commit } = this.#openTransaction ?? (await this.#engine.begin());
-    if (changes.hasOmittedDeletes) await removeDeletedKeys(engine, meta.applied.revision, before.meta.applied);
+    const transaction = this.#openTransaction ?? (await this.#engine.begin());
+    const { before, commit } = transaction;
+    if (changes.hasOmittedDeletes) await removeDeletedKeys(transaction, meta.applied.revision);
     await commit(operationsOf(changes), { meta, counts, tombstones: before.tombstones.with(changes.tombstones) });
     this.#openTransaction = null;
   }
@@ -224,7 +217,7 @@ function operationsOf({ operations, versions }: Changes): EngineOperation[] {
   return operations;
 }
 
-function sizeOf(operation: EngineOperation): number {
+export function operationBytes(operation: EngineOperation): number {
   const bytes = operation.kind === 'Put' ? operation.key.length + operation.value.length : 0;
   return OPERATION_OVERHEAD_BYTES + bytes;
 }

@@ -1,4 +1,4 @@
-/** Writes applied changes to the storage engine (RocksDB), and detects when the engine stalls. */
+/** Writes applied changes to the storage engine (RocksDB) in the background. */
 
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Store } from '../../store/store.ts';
@@ -10,59 +10,23 @@ export type WriteBackDependencies = {
   readonly fatal: (error: unknown) => void;
 };
 
-/**
- * A write may take the stall limit once for each portion of this size. A large write, such as one that deletes a
- * million keys, is slow on every member and is not a stall.
- */
-const PORTION_BYTES = 4 << 20;
-
 export class WriteBack {
   readonly #deps: WriteBackDependencies;
-  /** The write in progress and the number of ticks for which it has blocked applying. Null if there is none. */
-  #underWay: { idleTicks: number } | null = null;
-  #isStalled = false;
+  #isWriting = false;
 
   constructor(dependencies: WriteBackDependencies) {
     this.#deps = dependencies;
   }
 
-  /** Whether engine writes are stalled, so that committed entries cannot be applied. */
-  get isStalled(): boolean {
-    return this.#isStalled;
-  }
-
   /** Starts a write if there are changes and no write is in progress. Does not wait for it. */
   start(store: Store): void {
-    if (this.#underWay !== null || store.isWrittenBack) return;
+    if (this.#isWriting || store.isWrittenBack) return;
     const { clock, observer, fatal } = this.#deps;
     const startedMs = clock.nowMs();
-    this.#underWay = { idleTicks: 0 };
+    this.#isWriting = true;
     store.writeBack().then(() => {
-      this.#underWay = null;
+      this.#isWriting = false;
       observer.wroteBack((clock.nowMs() - startedMs) / 1000);
     }, fatal);
-  }
-
-  /** Records that entries were applied, so the engine is not blocking progress. */
-  entriesApplied(): void {
-    if (this.#underWay !== null) this.#underWay.idleTicks = 0;
-  }
-
-  /**
-   * Counts a tick. Returns true if an engine write has blocked applying for `limitTicks`. A large batch that is still
-   * executing is not a stall, and neither is a slow write that nothing waits for.
-   * @param isApplying whether entries are waiting to be applied
-   */
-  tick(limitTicks: number, store: Store, isApplying: boolean): boolean {
-    if (this.#underWay !== null) this.#underWay.idleTicks = isApplying ? this.#underWay.idleTicks + 1 : 0;
-    const idleTicks = this.#underWay?.idleTicks ?? 0;
-    const isStalled =
-      idleTicks >= limitTicks && idleTicks >= limitTicks * Math.ceil(store.unwrittenBytes / PORTION_BYTES);
-    if (isStalled !== this.#isStalled) {
-      const event = isStalled ? 'state_stalled' : 'state_resumed';
-      this.#deps.observer.log('warn', event, { applied: store.appliedIndex });
-    }
-    this.#isStalled = isStalled;
-    return isStalled;
   }
 }

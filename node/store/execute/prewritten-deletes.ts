@@ -29,7 +29,6 @@ export class PrewrittenDeletes {
   /** The deleted keys, or null once they no longer fit in memory. */
   #keyTexts: string[] | null = [];
   #keyBytes = 0;
-  #eventCount = 0;
   readonly #maxHeldKeys: number;
   #written: PrewrittenRows | null = null;
   #rows: EngineOperation[] = [];
@@ -61,7 +60,6 @@ export class PrewrittenDeletes {
       { kind: 'Put', key: indexKey(key, revision), value: encodeIndex(event, version) },
     );
     if (lease !== 0n) this.#rows.push({ kind: 'Delete', key: attachmentKey(lease, key) });
-    this.#eventCount += 1;
     this.removal.add([keyText]);
     this.#written = spanning(this.#written, { revision, first: key, last: key });
   }
@@ -79,9 +77,9 @@ export class PrewrittenDeletes {
     return (this.#keyTexts ?? []).map((keyText) => ({ kind: 'Delete', key: currentKeyOf(keyText) }));
   }
 
-  /** The number of keys whose rows `operations` omits. `removeDeletedKeys` must remove them before the batch is written. */
-  get omittedKeys(): number {
-    return this.#keyTexts === null ? this.#eventCount : 0;
+  /** Whether `operations` omits the keys' rows. `removeDeletedKeys` must then remove them before the batch is written. */
+  get omitsKeys(): boolean {
+    return this.#keyTexts === null && this.#written !== null;
   }
 
   #hold(keys: readonly Buffer[]): void {

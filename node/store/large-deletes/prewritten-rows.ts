@@ -13,10 +13,10 @@
 
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
-import type { Engine, EngineOperation } from '../engine.ts';
+import type { Engine, EngineOperation, EngineReader } from '../engine.ts';
+import type { Transaction } from '../isolated-engine.ts';
 import { keyAfter } from '../key-range.ts';
 import {
-  type Applied,
   appliedRowKey,
   decodeApplied,
   isRemovalInProgress,
@@ -60,10 +60,10 @@ export function spanning(earlier: PrewrittenRows | null, later: PrewrittenRows):
 /**
  * Deletes the current rows of the keys whose delete events are prewritten, in several writes.
  */
-export async function removeDeletedKeys(engine: Engine, revision: number, written: Applied): Promise<void> {
-  await engine.write([putAppliedWhileRemoving(written)]);
+export async function removeDeletedKeys({ engine, write, before }: Transaction, revision: number): Promise<void> {
+  await write([putAppliedWhileRemoving(before.meta.applied)]);
   for await (const events of eventsAt(engine, revision, PAGE_ROWS)) {
-    await engine.write(events.map(({ item }) => ({ kind: 'Delete', key: currentKey(item.key) })));
+    await write(events.map(({ item }) => ({ kind: 'Delete', key: currentKey(item.key) })));
   }
 }
 
@@ -78,7 +78,7 @@ async function restoreDeletedKeys(engine: Engine, revision: number): Promise<voi
   }
 }
 
-async function* eventsAt(engine: Engine, revision: number, pageRows: number): AsyncGenerator<StoredEvent[]> {
+async function* eventsAt(engine: EngineReader, revision: number, pageRows: number): AsyncGenerator<StoredEvent[]> {
   const range = { from: historyKey(revision, 0), to: historyKey(revision + 1, 0) };
   for await (const rows of engine.pages(range, { pageRows, pageBytes: PAGE_BYTES, hasSmallValues: true })) {
     yield rows.map(({ key, value }) => decodeEvent(positionOfHistory(key), value));
