@@ -192,10 +192,11 @@ export class ClientRequest implements Pacer {
     }
   }
 
-  onEnd(listener: () => void): void {
+  onEnd(listener: (error: Error) => void): () => void {
     this.#waits ??= new Set();
     if (this.outcome === null) this.#waits.add(listener);
-    else listener();
+    else listener(canceled());
+    return () => this.#waits?.delete(listener);
   }
 
   /** Releases everything that the request holds or waits for. Only the first call counts. */

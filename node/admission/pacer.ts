@@ -15,6 +15,6 @@ export interface Pacer {
   release(bytes: number): void;
   /** Call before waiting for anything slow, such as the client, so that other jobs can run meanwhile. */
   endTurn(): void;
-  /** Calls the listener when the job's request ends, or at once if it has ended. */
-  onEnd(listener: () => void): void;
+  /** Calls the listener when the job's request ends, or at once if it has ended. Returns a function that removes it. */
+  onEnd(listener: (error: Error) => void): () => void;
 }

@@ -15,13 +15,9 @@ export function reportingDamage(engine: Engine, report: (damage: DataDamaged) =>
     reclaim: (options) => engine.reclaim(options).catch(failed),
     snapshot: () => {
       const snapshot = engine.snapshot();
-      let clientReader: EngineReader | undefined;
       return {
         ...reportingReader(snapshot, failed),
-        forClient: () => {
-          clientReader ??= reportingReader(snapshot.forClient?.() ?? snapshot, failed);
-          return clientReader;
-        },
+        forClient: (request) => reportingReader(snapshot.forClient?.(request) ?? snapshot, failed),
         close: () => snapshot.close(),
       };
     },

@@ -4,23 +4,33 @@ import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { temporaryDirectory } from '../../test/harness/temporary-directory.ts';
 import type { Pacer } from '../admission/pacer.ts';
-import type { EngineReader } from '../store/engine.ts';
-import { pacedRead } from '../store/reads/paced-read.ts';
+import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
+import type { EngineReader, Lifetime } from '../store/engine.ts';
+import { pacedRead, type WrapReader } from '../store/reads/paced-read.ts';
 import { reportingDamage } from './damage-reporting.ts';
 import { DataDamaged } from './errors.ts';
 import { parsePoolSize, ReadThreads } from './read-threads.ts';
 import { openRocksDbEngine, RocksDbReader } from './rocksdb-engine.ts';
 
 const KEYS = Array.from({ length: 101 }, (_, n) => Buffer.from(`${n}`));
+const ENDLESS: Lifetime = { onEnd: () => () => {} };
 const RANGE = { from: Buffer.from('0'), to: Buffer.from('z') };
 
 /** A confined reader on which each key is its own value, and each read occupies a thread for a moment. */
 function confinedReader(poolSize: number) {
-  const disk = { isCold: true, isBroken: false, reads: 1, busy: 0, peakBusy: 0, openIterators: 0 };
+  const disk = {
+    delay: setImmediate as () => Promise<unknown>,
+    isCold: true,
+    isBroken: false,
+    reads: 1,
+    busy: 0,
+    peakBusy: 0,
+    openIterators: 0,
+  };
   const read = async <T>(result: T): Promise<T> => {
     disk.peakBusy = Math.max(disk.peakBusy, ++disk.busy);
     if (disk.isCold) disk.reads += 1;
-    await setImmediate();
+    await disk.delay();
     disk.busy -= 1;
     if (disk.isBroken) throw new Error('broken');
     return result;
@@ -39,7 +49,9 @@ function confinedReader(poolSize: number) {
     },
     yieldTurn: () => setImmediate(),
   };
-  return { disk, reader: new ReadThreads(poolSize, () => disk.reads).confine(snapshot) };
+  const threads = new ReadThreads(poolSize, () => disk.reads);
+  const confine = (request = ENDLESS) => threads.confine(snapshot, request);
+  return { disk, confine, reader: confine() };
 }
 
 test('a cold lookup runs in concurrent parts, and a small read does not wait for them', async () => {
@@ -103,7 +115,7 @@ test('paced reads of RocksDB are confined, and queued reads end when the engine 
     tryHold: () => true,
     release() {},
     endTurn() {},
-    onEnd() {},
+    ...ENDLESS,
   };
   const confine = t.mock.method(ReadThreads.prototype, 'confine');
   const values = await pacedRead(
@@ -113,7 +125,7 @@ test('paced reads of RocksDB are confined, and queued reads end when the engine 
   );
   const confinedReads = confine.mock.callCount();
   // A read that never ended would keep its thread from the engine that replaces this one.
-  const reader = snapshot.forClient!();
+  const reader = snapshot.forClient!(ENDLESS);
   const reads = KEYS.flatMap(() => [
     reader.getMany(KEYS),
     reader.scan(RANGE, { limit: 1 }),
@@ -123,6 +135,48 @@ test('paced reads of RocksDB are confined, and queued reads end when the engine 
   assert.deepEqual([values, confinedReads], [KEYS, 1]);
 });
 
+test('the read of another request does not wait for all queued reads of one request', async () => {
+  const { disk, reader, confine } = confinedReader(6);
+  const many = Promise.all(KEYS.map((key) => reader.get(key)));
+  await confine().get(KEYS[0]!);
+  assert.ok(disk.reads < 20, `it waited for ${disk.reads} reads`);
+  assert.deepEqual(await many, KEYS);
+});
+
+test('the queued reads of a canceled request fail at once, even while the disk hangs', async () => {
+  const { disk, reader, confine } = confinedReader(6);
+  const hang = Promise.withResolvers<void>();
+  disk.delay = () => hang.promise;
+  const others = Promise.all(KEYS.map((key) => reader.get(key)));
+  const admission = testAdmission();
+  const request = admission.begin(testClient(admission), 'read');
+  let failedReads = 0;
+  const read = async (wrap: WrapReader) => {
+    const paced = wrap({ forClient: confine } as EngineReader);
+    await Promise.all(KEYS.map((key) => paced.get(key).catch(() => (failedReads += 1))));
+  };
+  const reading = pacedRead(request, read, () => 0);
+  await setImmediate();
+  request.end('Canceled');
+  await setImmediate();
+  assert.equal(failedReads, KEYS.length);
+  await assert.rejects(confine(request).get(KEYS[0]!), /canceled/);
+  hang.resolve();
+  assert.deepEqual([await others, await reading], [KEYS, undefined]);
+  assert.equal(disk.reads, 1 + KEYS.length);
+});
+
+test('a request that ends after its reads leaves the queue of other requests intact', async () => {
+  const { reader, confine } = confinedReader(6);
+  const admission = testAdmission();
+  const request = admission.begin(testClient(admission), 'read');
+  const own = confine(request);
+  await Promise.all(KEYS.map((key) => own.get(key)));
+  const others = Promise.all(KEYS.map((key) => reader.get(key)));
+  request.end('OK');
+  assert.deepEqual(await others, KEYS);
+});
+
 test('confined reads report damage', async (t) => {
   await using directory = await temporaryDirectory();
   const report = t.mock.fn();
@@ -130,7 +184,7 @@ test('confined reads report damage', async (t) => {
   const fail = () => Promise.reject(new DataDamaged(directory.path, 0, 'checksum mismatch'));
   t.mock.method(RocksDbReader.prototype, 'getMany', fail);
   t.mock.method(RocksDbReader.prototype, 'scan', fail);
-  const reader = engine.snapshot().forClient!();
+  const reader = engine.snapshot().forClient!(ENDLESS);
   const pages = reader.pages(RANGE, { pageRows: 1, avoidsReadAhead: true })[Symbol.asyncIterator]();
   const reads = [reader.get(KEYS[0]!), reader.getMany(KEYS), reader.scan(RANGE, { limit: 1 }), pages.next()];
   await Promise.allSettled(reads);

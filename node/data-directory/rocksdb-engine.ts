@@ -14,6 +14,7 @@ import type {
   EngineReader,
   EngineSnapshot,
   KeyRange,
+  Lifetime,
   PageOptions,
   ReclaimOptions,
   Row,
@@ -211,8 +212,8 @@ class RocksDbSnapshot extends RocksDbReader implements EngineSnapshot {
     open.add(this);
   }
 
-  forClient(): EngineReader {
-    return readThreads.confine(this);
+  forClient(request: Lifetime): EngineReader {
+    return readThreads.confine(this, request);
   }
 
   close(): Promise<void> {

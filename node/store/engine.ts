@@ -8,6 +8,8 @@
  * implements it with a model. One conformance suite tests both.
  */
 
+import type { Pacer } from '../admission/pacer.ts';
+
 export type Row = { readonly key: Buffer; readonly value: Buffer };
 
 /** A half-open range of row keys in unsigned byte order: `from` is inclusive and `to` is exclusive. */
@@ -44,6 +46,8 @@ export type PageOptions = {
   readonly avoidsReadAhead?: boolean;
 };
 
+export type Lifetime = Pick<Pacer, 'onEnd'>;
+
 /**
  * Reads rows. Each `getMany`, `scan` or iteration over `pages` sees a single point in time, so it sees all of a batch
  * or none of it.
@@ -76,8 +80,11 @@ export interface EngineReader {
    * @param use `result` if the memory grows with the size of the result
    */
   retain?(bytes: number, use?: 'result'): void;
-  /** The same rows, read within the clients' share of the engine's threads. Only snapshots implement this. */
-  forClient?(): EngineReader;
+  /**
+   * The same rows, read within the clients' share of the engine's threads. A read fails if the request ends while it
+   * waits for a thread. Only snapshots implement this.
+   */
+  forClient?(request: Lifetime): EngineReader;
 }
 
 /** A point-in-time view of the rows, held until `close`. */

@@ -18,7 +18,7 @@ test('a list at a past revision does not read a row for each deleted key', async
     tryHold: () => true,
     release() {},
     endTurn: () => {},
-    onEnd: () => {},
+    onEnd: () => () => {},
   };
   const { items } = await subject.store.reads.range(range('k', 'l', { revision }), { request });
   assert.deepEqual(

@@ -249,7 +249,7 @@ test('a store that has overflowed the cache during a long list is loaded again a
     await subject.applyAll(Array.from({ length: 2000 }, (_, n) => put(`k/${n}`, 'w'.repeat(300))));
     await subject.loadCache();
   });
-  const request = { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd() {} };
+  const request = { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd: () => () => {} };
   await assertLoadsWhole(subject);
   await store.reads.range(under('k'), { request });
   assert.ok(store.cacheStats().keyCount < store.keyCount);
@@ -283,7 +283,7 @@ test('a long list is read from memory in slices, as of its start', async (t) => 
   const pace = t.mock.fn(async () => {
     if (pace.mock.callCount() === 1) await subject.applyAll([del('k/999'), put('k/998', 'new')]);
   });
-  const request = { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd() {} };
+  const request = { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd: () => () => {} };
   const { items } = await store.reads.range(under('k'), { request });
   assert.deepEqual([items.map(({ key, value }) => `${key}=${value}`), calls()], [expected, 0]);
   assert.ok(pace.mock.callCount() > 1);
@@ -344,7 +344,9 @@ test('a long sort of cached keys waits for its turn, also in a write', async (t)
   const { store } = subject;
   await subject.values(under('k'));
   const pace = t.mock.fn(() => undefined);
-  const context = { request: { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd() {} } };
+  const context = {
+    request: { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd: () => () => {} },
+  };
   const calls = countEngineCalls(t, subject);
   await store.reads.range(ownerOf('k'), context);
   assert.equal(pace.mock.callCount(), 0);

@@ -100,7 +100,7 @@ class Attempt {
     try {
       await this.#pacer.pace(0, initialBytes);
       this.#reservedBytes = initialBytes;
-      const result = await read((reader) => this.#wrap(reader.forClient?.() ?? reader));
+      const result = await read((reader) => this.#wrap(reader.forClient?.(this.#pacer) ?? reader));
       const finalBytes = heldBytesOf(result);
       if (finalBytes <= LARGE_RESPONSE_BYTES) return result;
       if (!this.#tryReserve(finalBytes)) await this.#awaitTurn(finalBytes);
