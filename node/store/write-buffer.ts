@@ -188,7 +188,7 @@ export class WriteBuffer {
     for (const operation of operations) changes.operations.push(operation);
     const transaction = this.#openTransaction ?? (await this.#engine.begin());
     const { before, commit } = transaction;
-    if (changes.hasOmittedDeletes) await removeDeletedKeys(transaction, meta.applied.revision);
+    if (changes.hasOmittedDeletes) await removeDeletedKeys(transaction, meta.applied.revision, before.meta.applied);
     await commit(operationsOf(changes), { meta, counts, tombstones: before.tombstones.with(changes.tombstones) });
     this.#openTransaction = null;
   }

@@ -14,9 +14,9 @@
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import type { Engine, EngineOperation, EngineReader } from '../engine.ts';
-import type { Transaction } from '../isolated-engine.ts';
 import { keyAfter } from '../key-range.ts';
 import {
+  type Applied,
   appliedRowKey,
   decodeApplied,
   isRemovalInProgress,
@@ -60,8 +60,12 @@ export function spanning(earlier: PrewrittenRows | null, later: PrewrittenRows):
 /**
  * Deletes the current rows of the keys whose delete events are prewritten, in several writes.
  */
-export async function removeDeletedKeys({ engine, write, before }: Transaction, revision: number): Promise<void> {
-  await write([putAppliedWhileRemoving(before.meta.applied)]);
+export async function removeDeletedKeys(
+  { engine, write }: { readonly engine: EngineReader; readonly write: Engine['write'] },
+  revision: number,
+  written: Applied,
+): Promise<void> {
+  await write([putAppliedWhileRemoving(written)]);
   for await (const events of eventsAt(engine, revision, PAGE_ROWS)) {
     await write(events.map(({ item }) => ({ kind: 'Delete', key: currentKey(item.key) })));
   }
