@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { spinUntil } from '../../test/harness/spin-until.ts';
+import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
 import { ByteWriter } from './codec/byte-writer.ts';
 import { DamagedRecord } from './errors.ts';
 import { Store } from './store.ts';
@@ -184,6 +186,26 @@ test('a failed round trip rejects only its own reads', async () => {
   await assert.rejects(subject.store.reads.range(range('a')), /broken/);
   subject.engine.getMany = getMany;
   assert.equal((await subject.store.reads.range(range('a'))).count, 1);
+});
+
+test('a hung engine retains a bounded number of canceled gets', async () => {
+  const subject = await StoreUnderTest.create();
+  await subject.apply(put('a', '1'));
+  await subject.reopen();
+  const { getMany } = subject.engine;
+  const disk = Promise.withResolvers<void>();
+  subject.engine.getMany = (...wanted) => disk.promise.then(() => getMany.apply(subject.engine, wanted));
+  const admission = testAdmission();
+  const client = testClient(admission);
+  const requests = Array.from({ length: 10_000 }, () => admission.begin(client, 'get'));
+  let pending = requests.length;
+  const gets = requests.map((request) => subject.store.reads.range(range('a'), { request }).finally(() => pending--));
+  const outcomes = Promise.allSettled(gets);
+  for (const request of requests.slice(0, -1)) request.end('CANCELLED');
+  await spinUntil(() => pending < 3000);
+  disk.resolve();
+  await outcomes;
+  assert.equal((await gets.at(-1)!).count, 1);
 });
 
 test('a small value stored only in history is read once', async () => {

@@ -26,6 +26,8 @@ export type PointReadHooks = {
 /** Two round trips run concurrently, so that a read that waits for the disk does not block all other reads. */
 const MAX_TRIPS = 2;
 const MAX_KEYS_PER_TRIP = 256;
+/** A read waits here even after its request has ended. Further reads queue as paced reads, which can be canceled. */
+const MAX_WAITING = 8 * MAX_KEYS_PER_TRIP;
 /** Larger values would delay the other reads of their round trip. */
 const MAX_BATCHED_VALUE_BYTES = 128 << 10;
 
@@ -42,6 +44,7 @@ export class PointReads {
   }
 
   read(range: Range, context: ReadContext): Promise<RangeResult> {
+    if (this.#waiting.length >= MAX_WAITING) return this.#hooks.readAlone(range, context);
     return new Promise((resolve, reject) => {
       this.#waiting.push({ range, context, resolve, reject });
       if (this.#isScheduled || this.#trips >= MAX_TRIPS) return;
