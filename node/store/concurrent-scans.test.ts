@@ -51,16 +51,3 @@ test('large items are read few at a time, and their memory is reported', async (
   assert.ok(peak.items * itemBytes <= 8 << 20, `${peak.items} items were requested at once`);
   assert.ok(retained >= 16 << 20 && retained <= 24 << 20, `${retained} bytes are held`);
 });
-
-test('a failure is reported only after the other scans have ended', async () => {
-  const ended: string[] = [];
-  const scanOf = (page: Scan<number>['page']): Scan<number> => ({ maxItems: 10, itemBytes: 1, page });
-  const failing = scanOf(() => Promise.reject(new Error('the disk failed')));
-  const slow = scanOf(async () => {
-    await new Promise(setImmediate);
-    ended.push('slow');
-    return { items: [], isComplete: true };
-  });
-  await assert.rejects(scanConcurrently([failing, slow], { maxItems: 100, bytesOf: () => 1 }), /the disk failed/);
-  assert.deepEqual(ended, ['slow']);
-});

@@ -64,10 +64,7 @@ export async function scanConcurrently<Item>(
   };
   for (let open = cursors; open.length > 0 && held.items < maxItems && held.bytes < MAX_HELD_BYTES; ) {
     // A wave takes half of the budget, so that the next one can complete the first ranges.
-    const wave = nextWave(open, maxItems / 2).map(advance);
-    // The caller may close its snapshot after a failure, so no scan may still be running then.
-    await Promise.allSettled(wave);
-    await Promise.all(wave);
+    await Promise.all(nextWave(open, maxItems / 2).map(advance));
     open = open.filter(({ scan, items, isComplete }) => !isComplete && items.length < scan.maxItems);
   }
   return cursors.map(({ items, isComplete }) => ({ items, isComplete }));

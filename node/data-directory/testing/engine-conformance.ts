@@ -55,6 +55,8 @@ export function engineConformance({ name, create, createToCrash = create, runs, 
       );
     });
 
+    test('reads that outlast their snapshot never see later writes', () => within(create, outlasts));
+
     test('a page ends at the row limit, or after the row that reaches the byte limit', () => within(create, pages));
 
     test('a paged scan sees a consistent view, can be abandoned, and fails when its reader is closed', () =>
@@ -195,6 +197,22 @@ async function stays(harness: EngineHarness, first: EngineOperation[], second: E
   for (const { key, value } of before) assert.deepEqual(await snapshot.get(key), value);
   assert.deepEqual(await everything(engine), modelRows(afterBatch(afterBatch(new Map(), first), second)));
   await snapshot.close();
+  await engine.close();
+}
+
+async function outlasts(harness: EngineHarness): Promise<void> {
+  const engine = await harness.open();
+  const rows = Array.from({ length: 3000 }, (_, n) => ({ key: Buffer.from(`k${1000 + n}`), value: Buffer.from('1') }));
+  const range = { from: Buffer.from('k'), to: Buffer.from('l') };
+  await engine.write(rows.map((row) => ({ kind: 'Put', ...row })));
+  const snapshot = engine.snapshot();
+  await engine.write([{ kind: 'DeleteRange', ...range }]);
+  const scans = Promise.all(Array.from({ length: 8 }, () => snapshot.scan(range, { limit: rows.length })));
+  const values = snapshot.getMany(rows.map(({ key }) => key));
+  await snapshot.close();
+  await engine.flush();
+  for (const scanned of await scans) assert.deepEqual(scanned, rows);
+  assert.ok((await values).every((value) => value !== null));
   await engine.close();
 }
 
