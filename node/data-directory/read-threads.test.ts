@@ -5,7 +5,7 @@ import { setImmediate } from 'node:timers/promises';
 import { temporaryDirectory } from '../../test/harness/temporary-directory.ts';
 import type { Pacer } from '../admission/pacer.ts';
 import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
-import type { EngineReader, Lifetime } from '../store/engine.ts';
+import type { EngineReader, RequestLifetime } from '../store/engine.ts';
 import { pacedRead, type WrapReader } from '../store/reads/paced-read.ts';
 import { reportingDamage } from './damage-reporting.ts';
 import { DataDamaged } from './errors.ts';
@@ -13,7 +13,7 @@ import { parsePoolSize, ReadThreads } from './read-threads.ts';
 import { openRocksDbEngine, RocksDbReader } from './rocksdb-engine.ts';
 
 const KEYS = Array.from({ length: 101 }, (_, n) => Buffer.from(`${n}`));
-const ENDLESS: Lifetime = { onEnd: () => () => {} };
+const ENDLESS: RequestLifetime = { onEnd: () => () => {} };
 const RANGE = { from: Buffer.from('0'), to: Buffer.from('z') };
 
 /** A confined reader on which each key is its own value, and each read occupies a thread for a moment. */

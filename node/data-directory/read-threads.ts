@@ -6,7 +6,7 @@
  * One request can queue hundreds of reads (store/concurrent-scans.ts). Requests therefore take turns. An ended
  * request has no turn or reservation that would limit its reads, so they leave the queue at once.
  */
-import type { EngineReader, Lifetime, Row } from '../store/engine.ts';
+import type { EngineReader, RequestLifetime, Row } from '../store/engine.ts';
 
 const LIBUV_THREADS = { default: 4, max: 1024 };
 /** Each part of a lookup costs a round trip through the binding. */
@@ -18,9 +18,9 @@ export function parsePoolSize(value: string | undefined): number {
   return Math.min(LIBUV_THREADS.max, Math.max(1, Number.parseInt(value, 10) || 1));
 }
 
-/** The reads of one request. */
+/** The reads of one request from one snapshot. */
 type Caller = {
-  readonly request: Lifetime;
+  readonly request: RequestLifetime;
   readonly waiters: PromiseWithResolvers<void>[];
   stopListening: (() => void) | null;
 };
@@ -43,7 +43,7 @@ export class ReadThreads {
   }
 
   /** @param snapshot must not change, because the parts of a lookup read it at different times */
-  confine(snapshot: EngineReader, request: Lifetime): EngineReader {
+  confine(snapshot: EngineReader, request: RequestLifetime): EngineReader {
     const caller: Caller = { request, waiters: [], stopListening: null };
     return {
       get: (key) => this.#run(caller, () => snapshot.get(key)),

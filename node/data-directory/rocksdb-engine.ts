@@ -14,9 +14,9 @@ import type {
   EngineReader,
   EngineSnapshot,
   KeyRange,
-  Lifetime,
   PageOptions,
   ReclaimOptions,
+  RequestLifetime,
   Row,
   ScanOptions,
 } from '../store/engine.ts';
@@ -212,7 +212,7 @@ class RocksDbSnapshot extends RocksDbReader implements EngineSnapshot {
     open.add(this);
   }
 
-  forClient(request: Lifetime): EngineReader {
+  forClient(request: RequestLifetime): EngineReader {
     return readThreads.confine(this, request);
   }
 

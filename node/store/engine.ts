@@ -46,7 +46,7 @@ export type PageOptions = {
   readonly avoidsReadAhead?: boolean;
 };
 
-export type Lifetime = Pick<Pacer, 'onEnd'>;
+export type RequestLifetime = Pick<Pacer, 'onEnd'>;
 
 /**
  * Reads rows. Each `getMany`, `scan` or iteration over `pages` sees a single point in time, so it sees all of a batch
@@ -84,11 +84,12 @@ export interface EngineReader {
    * The same rows, read within the clients' share of the engine's threads. A read fails if the request ends while it
    * waits for a thread. Only snapshots implement this.
    */
-  forClient?(request: Lifetime): EngineReader;
+  forClient?(request: RequestLifetime): EngineReader;
 }
 
 /** A point-in-time view of the rows, held until `close`. */
 export interface EngineSnapshot extends EngineReader {
+  /** Reads may still be in progress, as after the failure of one of them. Each returns the snapshot's rows, or fails. */
   close(): Promise<void>;
 }
 
