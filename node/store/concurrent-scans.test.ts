@@ -51,3 +51,13 @@ test('large items are read few at a time, and their memory is reported', async (
   assert.ok(peak.items * itemBytes <= 8 << 20, `${peak.items} items were requested at once`);
   assert.ok(retained >= 16 << 20 && retained <= 24 << 20, `${retained} bytes are held`);
 });
+
+test('one failed scan fails the call', async () => {
+  const failing: Scan<number> = {
+    maxItems: 10,
+    itemBytes: 1,
+    page: () => Promise.reject(new Error('the disk failed')),
+  };
+  const scans = [...scansOf([5, 5], 1).scans, failing];
+  await assert.rejects(scanConcurrently(scans, { maxItems: 100, bytesOf: () => 1 }), /the disk failed/);
+});
