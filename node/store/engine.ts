@@ -89,7 +89,7 @@ export interface EngineReader {
 
 /** A point-in-time view of the rows, held until `close`. */
 export interface EngineSnapshot extends EngineReader {
-  /** Reads may still be in progress, as after the failure of one of them. Each returns the snapshot's rows, or fails. */
+  /** A `scan` or `getMany` in progress still returns the snapshot's rows. `pages` and later reads can fail. */
   close(): Promise<void>;
 }
 

@@ -211,7 +211,10 @@ async function outlasts(harness: EngineHarness): Promise<void> {
   const values = snapshot.getMany(rows.map(({ key }) => key));
   await snapshot.close();
   await engine.flush();
-  for (const scanned of await scans) assert.deepEqual(scanned, rows);
+  for (const scanned of await scans) {
+    assert.equal(scanned.length, rows.length);
+    assert.deepEqual(scanned, rows);
+  }
   assert.ok((await values).every((value) => value !== null));
   await engine.close();
 }
