@@ -17,7 +17,7 @@ export const PUBLISHED: Measurements = {
   'node-clients': bench('etcd', '--rounds', '3', '--only', 'node client'),
   stores: bench('stores', '--stores', '3MB,30MB,100MB,1GB,30MB-small'),
   'stores-tls': bench('stores', '--members', '3', '--tls'),
-  'large-requests': bench('etcd', '--rounds', '3', '--only', 'large values,bulk'),
+  'large-requests': bench('etcd', '--rounds', '3', '--only', 'large values,bulk,list 30'),
   'large-stores': bench('large', '--etcd', '--rounds', '3', '--scale', '0.1', '--only', 'fill,restart,pages'),
   'large-deletes': bench('large', '--etcd', '--scale', '0.1', '--only', 'delete'),
   compaction: bench('large', '--etcd', '--scale', '0.03', '--only', 'compaction,overwrites'),
