@@ -7,6 +7,7 @@ import type { StoreOptions } from '../store.ts';
 import { del, pull, pullFrom, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import { batchesOf } from '../testing/watch-batches.ts';
 import type { Watch, WatchBatch } from '../types.ts';
+import { HistoryReader } from './history-reader.ts';
 import { nextBatch } from './next-batch.ts';
 
 /** Reopens the store to empty its recent events, and counts the engine reads from then on. */
@@ -187,6 +188,33 @@ test('a watch gets a put under a pending range tombstone immediately', async () 
   assert.equal(subject.store.isSettled, false);
   await subject.store.settle();
   assert.deepEqual(eventsOf(await range!).length, 501);
+});
+
+test('a watch does not join a scan that began before the events of a large delete existed', async (t) => {
+  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 10, recentEvents: 4 });
+  await putMany(subject, 3000);
+  const keys = Array.from({ length: 300 }, (_, n) => `d${100 + n}`);
+  await subject.applyAll(keys.map((key) => put(key, 'v')));
+  await subject.apply(del('d', 'e'));
+  const { store, engine } = subject;
+  const add = t.mock.method(HistoryReader.prototype, 'add');
+  const scan = { started: Promise.withResolvers<void>(), resumed: Promise.withResolvers<void>() };
+  const pages = engine.pages.bind(engine);
+  async function* pausedPages(...wanted: Parameters<typeof pages>) {
+    scan.started.resolve();
+    await scan.resumed.promise;
+    yield* pages(...wanted);
+  }
+  t.mock.method(engine, 'pages', pausedPages, { times: 1 });
+  const first = pull(watchFrom(subject, 2, 'k7'), { through: store.revision });
+  await scan.started.promise;
+  await store.settle();
+  const second = pull(watchFrom(subject, 3, 'd', 'e'), { through: store.revision });
+  while (add.mock.callCount() < 2) await setImmediate();
+  scan.resumed.resolve();
+  await first;
+  const deletes = keys.map((key) => `${store.revision}:${key}`);
+  assert.deepEqual(eventsOf(await second).slice(keys.length), deletes);
 });
 
 test('compaction during a scan fails only the watches that wait for a later scan of the compacted events', async () => {
