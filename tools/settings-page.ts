@@ -46,7 +46,7 @@ RocksDB's buffers and cache take about 65 MiB. This table gives the upper bound 
 | Cache of the latest versions of other keys | 16 MiB |
 | Cache of large values and encoded lists | 1/16 of the memory budget, up to 6 MiB. It counts as used. |
 | Sizes of overwritten values, with a backend quota | 1/64 of the memory budget at startup, up to 4 MiB. It counts toward that budget. |
-| Keys of leases with up to four keys of up to 256 bytes | 1/64 of the memory budget at startup, up to 4 MiB. It counts toward that budget. |
+| Keys of leases with up to four keys, each of up to 256 bytes | 1/64 of the memory budget at startup, up to 4 MiB. It counts toward that budget. |
 | Keys of other leases, if the cluster has users | 16 MiB |
 | Filter for missing keys | 2 bytes per key, up to 32 MiB |
 | Leases | About 200 bytes each, or 500 on the leader |

@@ -212,6 +212,7 @@ async function outlasts(harness: EngineHarness): Promise<void> {
   await snapshot.close();
   await engine.flush();
   for (const scanned of await scans) {
+    // Compare the lengths first, because a diff of thousands of missing rows takes minutes.
     assert.equal(scanned.length, rows.length);
     assert.deepEqual(scanned, rows);
   }
