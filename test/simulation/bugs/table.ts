@@ -64,7 +64,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (index <= log.committed || log.termAt(index) !== core.term) return;',
     replace: 'if (index <= log.committed) return;',
     seeds: 200,
-    lastFoundBy: 4,
+    lastFoundBy: 10,
   },
   {
     name: 'counts a learner',
@@ -83,7 +83,7 @@ export const bugs: readonly Bug[] = [
     find: 'return quorum.leaving === null ? current : Math.min(current, majorityIndex(quorum.leaving, acknowledged));',
     replace: 'return current;',
     seeds: 200,
-    lastFoundBy: 3,
+    lastFoundBy: 1,
   },
   {
     name: 'acknowledges entries before they are durable',
@@ -119,7 +119,7 @@ export const bugs: readonly Bug[] = [
     find: 'const coveredIndex = appliedIndex();\n    await flush();',
     replace: 'await flush();\n    const coveredIndex = appliedIndex();',
     seeds: 200,
-    lastFoundBy: 31,
+    lastFoundBy: 27,
   },
   {
     name: 'truncates applied entries without a flush',
@@ -147,7 +147,7 @@ export const bugs: readonly Bug[] = [
     find: '      await engine.flush();\n',
     replace: '',
     seeds: 1000,
-    lastFoundBy: 461,
+    lastFoundBy: 254,
   },
   {
     name: 'reports its incarnation before it is durable',
@@ -174,7 +174,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#waiting.push(read);',
     replace: '    ((this.#rounds.at(-1)?.reads as Read[]) ?? this.#waiting).push(read);',
     seeds: 400,
-    lastFoundBy: 196,
+    lastFoundBy: 113,
   },
   {
     name: 'serves linearizable reads before it has committed in its term',
@@ -201,7 +201,7 @@ export const bugs: readonly Bug[] = [
     find: '  if (known !== null) return known;\n',
     replace: '',
     seeds: 50,
-    lastFoundBy: 5,
+    lastFoundBy: 2,
   },
   {
     name: 'retries a write whose outcome is unknown',
@@ -210,7 +210,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (pending.isIdempotent) again.push(pending);',
     replace: 'if (pending.sequence > 0) again.push(pending);',
     seeds: 1000,
-    lastFoundBy: 29,
+    lastFoundBy: 2,
   },
   {
     name: 'sends followers a commit index beyond their match index',
@@ -246,7 +246,7 @@ export const bugs: readonly Bug[] = [
     find: 'const tail = replica.unappliedEntries();',
     replace: 'const tail = replica.unappliedEntries().slice(0, 0);',
     seeds: 250,
-    lastFoundBy: 12,
+    lastFoundBy: 13,
   },
   {
     name: 'reports a recovery before it is durable',
@@ -337,7 +337,7 @@ export const bugs: readonly Bug[] = [
     find: '      this.resumeFrom(batch.first);\n',
     replace: '      this.resumeFrom(startOf(batch.batch.revision + 1));\n',
     seeds: 100,
-    lastFoundBy: 5,
+    lastFoundBy: 2,
   },
   {
     name: 'renews a lease that is expiring',
@@ -346,7 +346,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (lease === undefined || lease.isExpiring) return false;',
     replace: 'if (lease === undefined) return false;',
     seeds: 200,
-    lastFoundBy: 28,
+    lastFoundBy: 26,
   },
   {
     name: 'does not time existing leases after an election',
@@ -364,7 +364,7 @@ export const bugs: readonly Bug[] = [
     find: 'known.filter((keyText) => !attachments.has(keyText))',
     replace: '[]',
     seeds: 200,
-    lastFoundBy: 17,
+    lastFoundBy: 18,
   },
   {
     name: 'counts keys at a different index than it reads them',
@@ -373,7 +373,7 @@ export const bugs: readonly Bug[] = [
     find: '{ meta, counts, tombstones:',
     replace: '{ meta, tombstones:',
     seeds: 200,
-    lastFoundBy: 5,
+    lastFoundBy: 6,
   },
   {
     name: 'restarts the event numbering of a large delete after a crash',
@@ -382,7 +382,7 @@ export const bugs: readonly Bug[] = [
     find: 'nextSub: numbered % HAS_AUTHOR,',
     replace: 'nextSub: 0,',
     seeds: 200,
-    lastFoundBy: 9,
+    lastFoundBy: 6,
   },
   {
     name: 'puts a key into a range that is still being deleted',
@@ -391,7 +391,7 @@ export const bugs: readonly Bug[] = [
     find: "(kind === 'Put' ? [key] : [])",
     replace: "(kind === 'Put' ? [] : [])",
     seeds: 50,
-    lastFoundBy: 5,
+    lastFoundBy: 6,
   },
   {
     name: 'numbers the events of a large delete in processing order instead of key order',
@@ -400,7 +400,7 @@ export const bugs: readonly Bug[] = [
     find: 'sub: blockSub + rowsInBlock + hole.sub',
     replace: 'sub: tombstone.nextSub + hole.sub',
     seeds: 200,
-    lastFoundBy: 6,
+    lastFoundBy: 61,
   },
   {
     name: 'skips the events of a large delete that it has created early for a narrow watch',
@@ -497,7 +497,7 @@ export const bugs: readonly Bug[] = [
         async *pages(range, options) { yield* (await live()).pages(range, options); },
       }));`,
     seeds: 400,
-    lastFoundBy: 111,
+    lastFoundBy: 30,
   },
   {
     name: 'lets a watch join a scan that lacks the events of a large delete',
@@ -506,7 +506,7 @@ export const bugs: readonly Bug[] = [
     find: '(this.#view === null || hasEventsFor(this.#view, watcher))',
     replace: 'true',
     seeds: 3000,
-    lastFoundBy: 468,
+    lastFoundBy: 821,
   },
   {
     name: 'checks permissions only before it has caught up',
@@ -515,7 +515,7 @@ export const bugs: readonly Bug[] = [
     find: '      else this.#checkUntilEnd(invocation.name, check);\n',
     replace: '',
     seeds: 200,
-    lastFoundBy: 20,
+    lastFoundBy: 23,
   },
   {
     name: 'leaves a new watch out of a pending progress request',
@@ -524,7 +524,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#progress?.add(watch);\n',
     replace: '',
     seeds: 100,
-    lastFoundBy: 5,
+    lastFoundBy: 11,
   },
   {
     name: 'reports progress below an event that it has sent',
