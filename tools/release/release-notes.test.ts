@@ -29,6 +29,10 @@ test('the notes contain only the released version, with relative links as paths'
   assert.doesNotMatch(notes, /Old\.|Candidate\.|2027/);
 });
 
+test('the Helm command cannot upgrade, which would keep the image tag of the installed release', () => {
+  assert.deepEqual(notesFor('1.1.0').match(/^\$ helm \w+/gm), ['$ helm install']);
+});
+
 test('a version without a changelog section cannot be released', () => {
   assert.throws(() => notesFor('1.2.0'), /CHANGELOG\.md has no section "## 1\.2\.0"/);
 });

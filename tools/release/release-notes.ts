@@ -17,8 +17,8 @@ Before you upgrade, apply the steps below. docs/guides/upgrading.md has the proc
 
 ## Do members restart?
 
-**Yes**, when the operator is upgraded from ${lastVersion}. It rolls out its new image to every cluster without \`spec.image\`:
-one cluster at a time, one member at a time, and the leader last. A cluster with \`spec.image\` keeps its image, and its
+**Yes**, when the operator is upgraded from ${lastVersion}. It rolls out its new image to every cluster without \`spec.image\` or
+\`spec.version\`: one cluster at a time, one member at a time, and the leader last. Any other cluster keeps its image, and its
 members ${isTemplateChanged ? 'restart anyway, because their pod template has changed' : 'do not restart'}.
 
 ## Changes since ${lastVersion}
@@ -27,9 +27,11 @@ ${withoutRelativeLinks(sectionOf(version, changelog))}
 
 ## Install
 
+These commands are for a new installation. To upgrade, follow docs/guides/upgrading.md.
+
 \`\`\`console
 $ sha256sum --check SHA256SUMS
-$ helm upgrade --install quorate quorate-chart-${version}.tgz --namespace quorate-system --create-namespace
+$ helm install quorate quorate-chart-${version}.tgz --namespace quorate-system --create-namespace
 \`\`\`
 
 Without Helm, run \`kubectl apply --server-side -f operator.yaml\`. For air-gapped clusters, \`images.txt\` names the image to
