@@ -94,7 +94,9 @@ const REFUSED_REQUESTS: readonly (readonly [request: string, init?: RequestInit]
   ['GET /v1/watch'],
   ['GET /v1/watch?key=a&start_revision='],
   ...['if-match', 'if-none-match'].flatMap((name) =>
-    ['', '""'].map((value) => ['PUT /v1/kv/a', { headers: { [name]: value } }] as const),
+    ['PUT /v1/kv/a', 'DELETE /v1/kv/a'].flatMap((line) =>
+      ['', '""'].map((value) => [line, { headers: { [name]: value } }] as const),
+    ),
   ),
   ...[
     { then: [{ delete: { key_base64: '', prefix: true } }] },

@@ -233,6 +233,12 @@ test('a conditional read of an unchanged value returns 304', async (t) => {
   assert.equal((await request('/v1/kv/a', { headers: { 'if-match': '"2"' } })).status, 412);
 });
 
+test('a poller that has no revision yet can send an empty tag', async (t) => {
+  const { request, put } = await startTestApi(t);
+  await put('/v1/kv/a', 'one');
+  assert.equal(await (await request('/v1/kv/a', { headers: { 'if-none-match': '""' } })).text(), 'one');
+});
+
 test('a key can be attached only to an existing lease', async (t) => {
   const { request, put, post } = await startTestApi(t);
   await post('/v1/leases', { id: '7', ttl_seconds: 60 });

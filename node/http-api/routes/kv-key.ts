@@ -70,7 +70,7 @@ export async function serveKeyInPath(exchange: Exchange): Promise<void> {
 /** @param query the request's query, which may contain the parameters in `inQuery` */
 export async function getKey(exchange: Exchange, keys: Keys, query: Query): Promise<void> {
   const revision = query.integer('revision', 1) ?? 0;
-  const conditions = preconditions(exchange.request.headers);
+  const conditions = preconditions(exchange.request.headers, 'Read');
   const { items, revision: storeRevision } = await exchange.member.range(
     rangeOf(keys, revision),
     readOptions(query, exchange),
@@ -103,7 +103,7 @@ export async function getKey(exchange: Exchange, keys: Keys, query: Query): Prom
 export async function putKey(exchange: Exchange, { key }: Keys, query: Query): Promise<void> {
   const lease = query.has('lease') ? parseLeaseId(query.text('lease'), "the parameter 'lease'") : 0n;
   const returnPrevious = query.flag('prev', false);
-  const conditions = preconditions(exchange.request.headers);
+  const conditions = preconditions(exchange.request.headers, 'Write');
   const value = await readBody(exchange, exchange.api.limits.maxRequestBytes);
   const put: Put = { kind: 'Put', key, value, lease, returnPrevious };
   const result = await write(exchange, put, conditions, query, value);
@@ -119,7 +119,7 @@ export async function putKey(exchange: Exchange, { key }: Keys, query: Query): P
 
 export async function deleteKey(exchange: Exchange, keys: Keys, query: Query): Promise<void> {
   const command: DeleteRange = { kind: 'DeleteRange', ...keys, returnPrevious: query.flag('prev', false) };
-  const result = await write(exchange, command, preconditions(exchange.request.headers), query, null);
+  const result = await write(exchange, command, preconditions(exchange.request.headers, 'Write'), query, null);
   if (result === null) return;
   if (result.kind !== 'DeleteRange') throw new Error(`unexpected result ${result.kind} for a delete`);
   exchange.pagedJson(deleteToJson(result, command.returnPrevious));

@@ -78,7 +78,7 @@ export async function putKeyInQuery(exchange: Exchange): Promise<void> {
 export async function deleteRange(exchange: Exchange): Promise<void> {
   const one = keyInQuery(exchange, 'delete');
   if (one !== null) return deleteKey(exchange, one.keys, one.query);
-  if (preconditions(exchange.request.headers) !== null) {
+  if (preconditions(exchange.request.headers, 'Write') !== null) {
     throw invalid('If-Match and If-None-Match apply to a single key; use /v1/txn to delete a range conditionally');
   }
   const query = exchange.query(deleteParameters);

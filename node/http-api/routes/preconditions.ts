@@ -24,17 +24,19 @@ type Revisions = 'Any' | readonly number[];
 
 export type Preconditions = { readonly match: Revisions | null; readonly noneMatch: Revisions | null };
 
+type Access = 'Read' | 'Write';
+
 /** Maximum number of revisions per condition. Each becomes a compare in the log entry. */
 const MAX_REVISIONS = 128;
 
 /** @returns null if the request has no preconditions */
-export function preconditions(headers: IncomingHttpHeaders): Preconditions | null {
+export function preconditions(headers: IncomingHttpHeaders, access: Access): Preconditions | null {
   const match = headers['if-match'];
   const noneMatch = headers['if-none-match'];
   if (match === undefined && noneMatch === undefined) return null;
   return {
-    match: match === undefined ? null : parseRevisions(match, 'If-Match'),
-    noneMatch: noneMatch === undefined ? null : parseRevisions(noneMatch, 'If-None-Match'),
+    match: match === undefined ? null : parseRevisions(match, 'If-Match', access),
+    noneMatch: noneMatch === undefined ? null : parseRevisions(noneMatch, 'If-None-Match', access),
   };
 }
 
@@ -82,10 +84,10 @@ function matches(revisions: Revisions, modRevision: number): boolean {
 }
 
 /** Parses the revisions in a header. Tags that are not revisions can never match, and are dropped. */
-function parseRevisions(text: string, header: string): Revisions {
+function parseRevisions(text: string, header: string, access: Access): Revisions {
   const tags = parseEntityTags(text);
-  // An empty tag matches nothing, so `If-None-Match` would be no condition.
-  if (tags === null || (tags !== 'Any' && tags.every((tag) => tag === ''))) {
+  // An empty tag matches nothing, so a write with `If-None-Match` would have no condition.
+  if (tags === null || (access === 'Write' && tags !== 'Any' && tags.every((tag) => tag === ''))) {
     throw invalid(`${header} is '${text}'; it must be * or revisions in double quotes, such as "123"`);
   }
   if (tags === 'Any') return tags;
