@@ -25,6 +25,10 @@ const EXPLANATIONS: ReadonlyMap<string, string> = new Map([
     'invalid auth management',
     'the root user and the root role are required while authentication is enabled; run quorate auth disable first',
   ],
+  [
+    'authentication is not enabled',
+    'authentication is not enabled, so no user can log in; pass the admin token instead, as with --token-file',
+  ],
   ['no leader', 'no leader is known: a quorum of members is unreachable, or an election is in progress'],
   ['permission denied', 'permission denied: this call requires the root role'],
 ]);

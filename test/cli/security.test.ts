@@ -95,6 +95,8 @@ test('only administrative requests need the admin token', async () => {
   const refused = await run(['snapshot', 'save', `${directory.path}/backup`, ...shared]);
   assert.equal(refused.code, 1);
   assert.match(refused.stderr, /^quorate: .*administrative call.*; check --user, --token-file, or --cert and --key\n$/);
+  const asUser = await run(['auth', 'enable', ...shared, '--user=root:secret']);
+  assert.match(asUser.stderr, /^quorate: authentication is not enabled, so no user can log in; .* the admin token/);
   const allowed = await run(['snapshot', 'save', `${directory.path}/backup`, ...shared, `--token-file=${tokenFile}`]);
   assert.equal(allowed.code, 0, allowed.stderr);
 });
