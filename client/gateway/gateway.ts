@@ -27,7 +27,7 @@ const EXPLANATIONS: ReadonlyMap<string, string> = new Map([
   ],
   [
     'authentication is not enabled',
-    'authentication is not enabled, so no user can log in; pass the admin token instead, as with --token-file',
+    'authentication is not enabled, so no user can log in; omit --user, and pass the admin token if there is one',
   ],
   ['no leader', 'no leader is known: a quorum of members is unreachable, or an election is in progress'],
   ['permission denied', 'permission denied: this call requires the root role'],
