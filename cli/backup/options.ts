@@ -2,9 +2,10 @@
 import { type Command, Option } from 'commander';
 import type { ArchiveKeys } from '../../backup/archive/encryption.ts';
 import type { StoreOptions } from '../../backup/destination/open.ts';
+import { parseDestination } from '../arguments/destination.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { readDocument } from '../terminal/input.ts';
-import { parseDataDirectory, parsePositive } from '../terminal/values.ts';
+import { parsePositive } from '../terminal/values.ts';
 
 /** The object store options, which are passed to `openDestination`. */
 type DestinationOptions = Omit<StoreOptions, 'retryPolicy'>;
@@ -32,7 +33,7 @@ export const TIMELINE = [
 
 export function addBackupOptions(command: Command): void {
   command
-    .requiredOption('--to <DESTINATION>', ADDRESS, parseAddress)
+    .requiredOption('--to <DESTINATION>', ADDRESS, parseDestination)
     .option(...S3_ENDPOINT)
     .option(...KEY_FILE);
   addConnectionOptions(command);
@@ -40,7 +41,7 @@ export function addBackupOptions(command: Command): void {
 
 export function addStoredOptions(command: Command): void {
   command
-    .requiredOption('--from <DESTINATION>', ADDRESS, parseAddress)
+    .requiredOption('--from <DESTINATION>', ADDRESS, parseDestination)
     .option(...S3_ENDPOINT)
     .option('--cluster-id <ID>', 'cluster to use if the location contains backups of several clusters')
     .option('--json', 'print JSON');
@@ -49,7 +50,7 @@ export function addStoredOptions(command: Command): void {
 /** For a command that reads backups only on request, and also connects to a cluster. */
 export function addBackupSourceOptions(command: Command): void {
   const options = [
-    new Option('--from <DESTINATION>', `read the state from this ${ADDRESS}`).argParser(parseAddress),
+    new Option('--from <DESTINATION>', `read the state from this ${ADDRESS}`).argParser(parseDestination),
     new Option(...S3_ENDPOINT),
     new Option(...KEY_FILE),
     new Option('--cluster-id <ID>', 'cluster whose backups to read (default: the live cluster)'),
@@ -62,9 +63,4 @@ export async function readKeys({ encryptionKeyFile: file }: KeyOptions): Promise
   if (file === undefined) return [];
   const { parseKeys } = await import('../../backup/archive/encryption.ts');
   return parseKeys(file, await readDocument(file));
-}
-
-/** Leaves URLs unchanged: `openDestination` validates them. */
-function parseAddress(text: string): string {
-  return text.includes('://') ? text : parseDataDirectory(text);
 }

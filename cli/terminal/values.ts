@@ -62,6 +62,7 @@ export function parseLease(text: string): string {
  * path.
  */
 export function parseDataDirectory(directory: string): string {
+  if (directory.trim() === '') throw new InvalidArgumentError('It must not be empty.');
   const mistake = unexpandedPathProblem(directory);
   if (mistake === null || existsSync(join(directory, 'cluster.json'))) return directory;
   throw new InvalidArgumentError(`It ${mistake}.`);
