@@ -33,7 +33,7 @@ async function renewOnStalledMember(t: TestContext, fault: 'noProgress' | 'stora
 test('while the member waits for a snapshot, the client keeps its lease', async (t) => {
   const { member, keepAlive, openKeepAlive } = await renewOnStalledMember(t, 'noProgress');
   for (let seconds = 0; seconds < 3 * TTL_SECONDS; seconds++) {
-    member.machine.aheadMs += 1000;
+    member.machine.leadFor(1000);
     keepAlive.send({ ID: LEASE });
     assert.equal(Number((await keepAlive.next())['TTL']), TTL_SECONDS);
   }
@@ -45,7 +45,7 @@ test('while the disk hangs, the client loses its lease', async (t) => {
   await assert.rejects(openKeepAlive().next(), /no leader/);
   assert.equal((await keepAlive.ended).message, NO_LEADER);
   await until('the lease to expire', () => {
-    member.machine.aheadMs += 500;
+    member.machine.leadFor(500);
     return member.store.lease(BigInt(LEASE)) === null;
   });
 });

@@ -38,8 +38,7 @@ function grant(member: LocalMember, id: LeaseId, hours: number): Promise<unknown
 
 /** Skips time on a leader, and lets it expire the leases that are then due. */
 function skipHours(machine: TestMachine, hours: number): void {
-  machine.aheadMs += hours * HOUR_MS;
-  machine.member.replica!.leadership.tick();
+  machine.leadFor(hours * HOUR_MS);
 }
 
 async function hoursLeft(member: LocalMember, id: LeaseId): Promise<number> {

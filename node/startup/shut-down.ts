@@ -20,7 +20,7 @@ export async function shutDown(member: LocalMember, port: ClientPort | null, sto
   // The other half remains for closing the store. Docker kills a container after the default stop timeout.
   const listsDeadlineMs = performance.now() + stopTimeoutMs / 2;
   await handOver(member);
-  member.replica?.leadership.freezeLeases();
+  member.replica?.leadership.leaseTime.freeze();
   if (port === null) return stopMember(member, stopTimeoutMs);
   // GOAWAY comes first, so that the waiters retry on another member.
   const closed = port.server.close(stopTimeoutMs);

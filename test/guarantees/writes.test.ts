@@ -211,14 +211,14 @@ test('a lease lasts for its TTL after a renewal on any API and member, and then 
       () => onMember('lease keep-alive 7 --once'),
     ];
     for (const renew of renewals) {
-      leader.aheadMs += ttlMs / 2;
+      leader.leadFor(ttlMs / 2);
       await renew();
       assert.ok((await remainingMs()) > 0.9 * ttlMs, String(renew));
     }
   }
   assert.equal(await quorate('get k'), 'v');
   await until('both keys expire', async () => {
-    leader.aheadMs += ttlMs;
+    leader.leadFor(ttlMs);
     return (await quorate('get k --prefix')) === '';
   });
 });

@@ -18,6 +18,8 @@ export type FaultRates = {
   readonly messagePoint: number | null;
   readonly crashAll: number | null;
   readonly pause: number | null;
+  /** Any set of members is paused at once, which may leave no quorum. */
+  readonly pauseTogether: number | null;
   readonly partition: number | null;
   /** The leader is temporarily partitioned. The other members notice immediately, but the leader does not. */
   readonly depose: number | null;
@@ -244,6 +246,7 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
       messagePoint: isContested ? random.between(20, 200) : often(0.5, 300, 2_000),
       crashAll: often(0.3, 2_000, 6_000),
       pause: often(0.4, 500, 3_000),
+      pauseTogether: random.fork('pauseTogether').chance(0.15) ? 1_000 : null,
       partition: often(0.6, 300, 3_000),
       depose: isDeposed ? random.between(500, 1_500) : often(0.3, 1_000, 4_000),
       congestion: random.fork('congestion').pick([null, null, null, 700]),

@@ -13,6 +13,7 @@ import type { FaultRates } from '../plan.ts';
 import type { Random } from '../random.ts';
 import { call, sleep } from './calls.ts';
 import type { DiskLossBudget } from './disk-loss-budget.ts';
+import { pauseTogether } from './outage.ts';
 
 /**
  * Operations at which a crash is likely to expose bugs: file creation, log truncation, snapshot installation and record
@@ -68,6 +69,7 @@ export class Faults {
         for (const machine of this.#cluster.machines) this.crash(machine, random);
       },
       pause: (random) => this.#pause(this.#some(random), random),
+      pauseTogether: (random) => this.#pauseTogether(random),
       partition: (random) => this.#partition(random),
       depose: (random) => this.#depose(random),
       congestion: (random) => this.#congest(this.#some(random), random),
@@ -210,6 +212,12 @@ export class Faults {
       random.pick([20, 300, 2_000, 5_000]),
       () => this.#arePermanent || life.resume(),
     );
+  }
+
+  #pauseTogether(random: Random): Promise<void> {
+    const { machines } = this.#cluster;
+    const chosen = random.shuffled(machines).slice(0, random.integer(1, machines.length));
+    return pauseTogether(this.#cluster, chosen, random.pick([300, 2_000, 4_000]), () => this.#isOver);
   }
 
   #partition(random: Random): void {

@@ -349,6 +349,15 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 26,
   },
   {
+    name: 'counts a pause against leases',
+    finds: /its holder was promised/,
+    file: 'node/server/leader/lease-time.ts',
+    find: 'Math.min(clockMs - this.#contact.clockMs, this.#maxGapMs)',
+    replace: '(clockMs - this.#contact.clockMs)',
+    seeds: 300,
+    lastFoundBy: 1,
+  },
+  {
     name: 'does not time existing leases after an election',
     finds: /leases without keep-alives expire/,
     file: 'node/server/leader/lease-manager.ts',

@@ -270,6 +270,19 @@ export class Oracle {
     );
   }
 
+  /** Stops the countdown of the current guarantees at `stopMs`. The returned function extends the stop until now. */
+  leasesStopAt(stopMs: number): () => void {
+    const guarantees = [...this.#leaseHeldUntilMs].filter(([, untilMs]) => untilMs > stopMs);
+    return () => {
+      const stoppedMs = this.#world.nowMs - stopMs;
+      if (stoppedMs <= 0) return;
+      for (const [lease, untilMs] of guarantees) {
+        this.#world.count('leases extended by an outage');
+        this.#guarantee(lease, untilMs + stoppedMs);
+      }
+    };
+  }
+
   #checkExpiry(leases: readonly LeaseId[]): void {
     for (const id of leases) {
       const untilMs = this.#leaseHeldUntilMs.get(id) ?? 0;
@@ -310,8 +323,12 @@ export class Oracle {
 
   #promise(lease: LeaseId, fromMs: number, ttlSeconds: number): number {
     const untilMs = fromMs + ttlSeconds * 1000 * this.#leastTimeShare;
-    this.#leaseHeldUntilMs.set(lease, Math.max(untilMs, this.#leaseHeldUntilMs.get(lease) ?? 0));
+    this.#guarantee(lease, untilMs);
     return untilMs;
+  }
+
+  #guarantee(lease: LeaseId, untilMs: number): void {
+    this.#leaseHeldUntilMs.set(lease, Math.max(untilMs, this.#leaseHeldUntilMs.get(lease) ?? 0));
   }
 
   /**

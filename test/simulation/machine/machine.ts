@@ -172,7 +172,7 @@ export class Machine {
     const process = this.#process;
     if (process?.member == null) return;
     this.#note('is told to stop');
-    process.member.replica?.leadership.freezeLeases();
+    process.member.replica?.leadership.leaseTime.freeze();
     await process.member.stop();
     if (this.#process === process) this.kill();
   }
