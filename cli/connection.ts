@@ -32,12 +32,16 @@ export type ConnectionOptions = {
 /** @param timeout the command's default for --timeout */
 export function addConnectionOptions(command: Command, timeout = '5s'): Command {
   const options = [
-    new Option(
+    clusterOption(
       '--connection <FILE>',
       'connection file with the endpoints and credentials, as written by quorate cert; other flags override it',
-    ).env('QUORATE_CONNECTION'),
-    new Option('--endpoints <URL,...>', 'client URLs of the members, or HOST:PORT; the command fails over between them')
-      .env('QUORATE_ENDPOINTS')
+      'QUORATE_CONNECTION',
+    ),
+    clusterOption(
+      '--endpoints <URL,...>',
+      'client URLs of the members, or HOST:PORT; the command fails over between them',
+      'QUORATE_ENDPOINTS',
+    )
       .argParser(parseEndpointsOrAddresses)
       .default([...defaultEndpoints], 'the endpoints of quorate up'),
     new Option('--timeout <TIME>', 'timeout for the command, including retries; the default excludes data transfers')
@@ -64,13 +68,37 @@ export function addConnectionOptions(command: Command, timeout = '5s'): Command 
   return command.hook('preAction', async (_, acting) => {
     await applyConnectionFile(acting);
     const isGiven = (option: string) => (acting.getOptionValueSource(option) ?? 'default') !== 'default';
-    // A container's health check means the local member, whatever the environment says for etcdctl.
-    if (!isGiven('endpoints') && acting.name() !== 'health') assertDefaultClusterIsMeant();
+    const doubt = WORK_WITHOUT_NAMED_CLUSTER.has(acting.name()) ? null : findDoubtAboutCluster(acting);
+    if (doubt !== null) throw new UserError(doubt, 2);
     for (const warning of describeIgnoredVariables(process.env, isGiven)) printWarning(warning);
     acting.setOptionValue('isTimeoutGiven', isGiven('timeout'));
     preferCommandLine(acting);
     addSchemes(acting);
   });
+}
+
+const CLUSTER_VARIABLES = ['QUORATE_ENDPOINTS', 'QUORATE_CONNECTION'] as const;
+
+/** A container's health check means the local member, and `version` also reports on the program itself. */
+const WORK_WITHOUT_NAMED_CLUSTER: ReadonlySet<string> = new Set(['health', 'version']);
+
+/** An empty variable sets nothing. It is an error only if nothing else names the cluster. */
+function clusterOption(flags: string, description: string, variable: (typeof CLUSTER_VARIABLES)[number]): Option {
+  const option = new Option(flags, description);
+  return process.env[variable] === '' ? option : option.env(variable);
+}
+
+/** Explains why the command would connect to the default cluster by mistake; null if nothing suggests that. */
+export function findDoubtAboutCluster(command: Command): string | null {
+  if (command.getOptionValueSource('endpoints') !== 'default') return null;
+  const empty = CLUSTER_VARIABLES.find((name) => process.env[name] === '');
+  if (empty !== undefined) return `${empty} is empty: set it, or unset it to connect to ${defaultEndpoints[0]}`;
+  const variable = findOtherClusterVariable(process.env, defaultEndpoints);
+  if (variable === null) return null;
+  return (
+    `${variable} is set, but quorate does not read it, and would connect to ${defaultEndpoints[0]}: ` +
+    'choose the cluster with QUORATE_ENDPOINTS or --endpoints'
+  );
 }
 
 /** The options that a connection file can set. */
@@ -107,16 +135,6 @@ async function applyConnectionFile(command: Command): Promise<void> {
     if (values[name] !== undefined && command.getOptionValueSource(name) !== 'cli')
       command.setOptionValueWithSource(name, values[name], 'config');
   }
-}
-
-function assertDefaultClusterIsMeant(): void {
-  const variable = findOtherClusterVariable(process.env, defaultEndpoints);
-  if (variable === null) return;
-  throw new UserError(
-    `${variable} is set, but quorate does not read it, and would connect to ${defaultEndpoints[0]}: ` +
-      'choose the cluster with QUORATE_ENDPOINTS or --endpoints',
-    2,
-  );
 }
 
 /** As in etcdctl, `HOST:PORT` means TLS if the command has certificates. */

@@ -15,8 +15,7 @@ test('formats key ranges as they were given', () => {
     [['app/', undefined, { prefix: true }], keys('app/', 'app0'), 'app/ --prefix'],
     [['é', undefined, { prefix: true }], keys('é', 'ê'), 'é --prefix'],
     [['a', undefined, { fromKey: true }], keys('a', '\0'), 'a --from-key'],
-    [['', undefined, { prefix: true }], keys('\0', '\0'), "'' --prefix"],
-    [['', undefined, { fromKey: true }], keys('\0', '\0'), "'' --prefix"],
+    [[undefined, undefined, { all: true }], keys('\0', '\0'), '--all'],
   ];
   for (const [given, granted, shown] of cases) {
     assert.deepEqual(grantedKeys(...given), granted);

@@ -209,9 +209,10 @@ export async function runQuorate(args: readonly string[]): Promise<void> {
         2,
       );
     }
-    // An empty variable counts as unset, because that is how Compose files and manifests omit one.
+    // An empty variable counts as unset, because that is how Compose files and manifests omit one. The
+    // variables that name the cluster stay, because connection.ts must not take an empty one for the default cluster.
     for (const [name, value] of Object.entries(process.env)) {
-      if (name.startsWith('QUORATE_') && value === '') delete process.env[name];
+      if (/^QUORATE_(?!ENDPOINTS$|CONNECTION$)/.test(name) && value === '') delete process.env[name];
     }
     if (args[0] === 'etcd') return await (await import('./etcd/run.ts')).runEtcd(args.slice(1));
     const isCompleting = args[0] === '__complete';

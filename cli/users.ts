@@ -1,7 +1,7 @@
 /** Connects to the auth API, and reads the permissions of roles. */
 import { AuthApi } from '../client/gateway/auth-api.ts';
 import { type ConnectionOptions, clientOptions } from './connection.ts';
-import type { GrantedKeys } from './granted-keys.ts';
+import { ALL_KEYS, type GrantedKeys } from './granted-keys.ts';
 import { warnIfUnknown } from './unknown-outcome.ts';
 
 class AdvisingAuthApi extends AuthApi {
@@ -18,9 +18,6 @@ export async function connectToUsers(options: ConnectionOptions): Promise<AuthAp
 export type Permission = GrantedKeys & { readonly right: 'read' | 'write' | 'readwrite' };
 
 type PermissionMessage = GrantedKeys & { readonly permType?: 'WRITE' | 'READWRITE' };
-
-/** The range from the lowest key, without an upper bound. */
-const ALL_KEYS: GrantedKeys = { key: 'AA==', range_end: 'AA==' };
 
 export async function permissionsOf(users: AuthApi, role: string): Promise<Permission[]> {
   // The root role can be granted without being created.

@@ -3,6 +3,7 @@
 import { visitChanges } from '../../backup/log/changes.ts';
 import { selectTimeline } from '../../backup/timelines/select.ts';
 import type { KeyChange } from '../../client/keys/history.ts';
+import { selectKeysToRead } from '../arguments/keys.ts';
 import { authorOf, shownValue, timeOf } from '../blame/cells.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
@@ -12,10 +13,11 @@ import { inScratchDirectory } from './scratch-directory.ts';
 
 export type BlameOptions = TimelineOptions & { prefix?: true; since?: Date };
 
-export async function blame(name: string, options: BlameOptions): Promise<void> {
-  const wanted = Buffer.from(name);
+export async function blame(name: string | undefined, options: BlameOptions): Promise<void> {
+  const selection = selectKeysToRead(name, options);
+  const wanted = Buffer.from(selection.key);
   const isWanted = (key: Buffer): boolean =>
-    options.prefix ? key.subarray(0, wanted.length).equals(wanted) : key.equals(wanted);
+    selection.isPrefix ? key.subarray(0, wanted.length).equals(wanted) : key.equals(wanted);
   const { catalog, records } = selectTimeline(await timelinesOf(options), options);
   await inScratchDirectory((scratchDirectory) =>
     visitChanges({

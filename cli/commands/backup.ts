@@ -89,8 +89,8 @@ Verification and restore unpack the backup in TMPDIR, which needs enough free sp
     command
       .command('blame')
       .description('Show who changed a key and when, from the archived log.')
-      .argument('<KEY>')
-      .option('--prefix', 'include all keys that start with KEY')
+      .argument('[KEY]')
+      .option('--prefix', 'include all keys that start with KEY; without KEY, all keys')
       .option('--since <TIME>', 'start time: 2026-12-01, 14:05 (today), or 2026-12-18T14:05:00Z', parseSince)
       .option(...TIMELINE)
       .option(...KEY_FILE)
@@ -99,7 +99,9 @@ Verification and restore unpack the backup in TMPDIR, which needs enough free sp
         `
 Prints one line per change, oldest first, with tab-separated revision, time, user, key and value.`,
       )
-      .action(async (key: string, options: BlameOptions) => (await import('../backup/blame.ts')).blame(key, options)),
+      .action(async (key: string | undefined, options: BlameOptions) =>
+        (await import('../backup/blame.ts')).blame(key, options),
+      ),
   );
   addStoredOptions(
     command

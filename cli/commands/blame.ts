@@ -1,6 +1,7 @@
 /** `quorate blame` */
 import type { Command } from 'commander';
 import { UserError } from '../../platform/text/user-error.ts';
+import { selectKeysToRead } from '../arguments/keys.ts';
 import { authorOf, shownValue, timeOf } from '../blame/cells.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines } from '../terminal/output.ts';
@@ -13,8 +14,8 @@ type Options = ConnectionOptions & { limit: number; prefix?: true };
 export function define(command: Command): void {
   addConnectionOptions(
     command
-      .argument('<KEY>')
-      .option('--prefix', 'show the changes of all keys that start with KEY')
+      .argument('[KEY]')
+      .option('--prefix', 'show the changes of all keys that start with KEY; without KEY, of all keys')
       .option('--limit <N>', 'maximum number of changes to show', parsePositive, 100)
       .addHelpText(
         'after',
@@ -32,20 +33,22 @@ Examples:
   );
 }
 
-async function blame(key: string, { limit, prefix, ...options }: Options): Promise<void> {
+async function blame(name: string | undefined, { limit, ...options }: Options): Promise<void> {
+  const { key, isPrefix } = selectKeysToRead(name, options);
   const client = await connect(options);
   const rows: Cell[][] = [];
   let count = 0;
-  for await (const change of client.history(key, { limit: Math.min(limit, 100), prefix: prefix === true })) {
+  for await (const change of client.history(key, { limit: Math.min(limit, 100), prefix: isPrefix })) {
     const { modRevision, keyBytes } = change.item;
     if (options.json) printJson(change);
-    else rows.push([modRevision, timeOf(change), authorOf(change), ...(prefix ? [keyBytes] : []), shownValue(change)]);
+    else
+      rows.push([modRevision, timeOf(change), authorOf(change), ...(isPrefix ? [keyBytes] : []), shownValue(change)]);
     count += 1;
     if (count === limit) break;
   }
   if (count === 0) {
-    const what = prefix ? `under '${printable(key)}' since the last compaction` : `for key '${printable(key)}'`;
+    const what = isPrefix ? `under '${printable(key)}' since the last compaction` : `for key '${printable(key)}'`;
     throw new UserError(`no history found ${what}`, 1, 'key_not_found');
   }
-  if (!options.json) printLines(renderTable(['REVISION', 'TIME', 'USER', ...(prefix ? ['KEY'] : []), 'VALUE'], rows));
+  if (!options.json) printLines(renderTable(['REVISION', 'TIME', 'USER', ...(isPrefix ? ['KEY'] : []), 'VALUE'], rows));
 }

@@ -1,6 +1,7 @@
 /** `quorate del` */
 import type { Command } from 'commander';
 import { UserError } from '../../platform/text/user-error.ts';
+import { type SelectionFlags, selectKeysToChange } from '../arguments/keys.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
@@ -8,7 +9,7 @@ import { parseWhole } from '../terminal/values.ts';
 import { warnIfUnknown } from '../unknown-outcome.ts';
 import { suggestPrefix } from '../usage-advice.ts';
 
-type Options = ConnectionOptions & { prefix?: true; all?: true; ifRevision?: number; prev?: true };
+type Options = ConnectionOptions & SelectionFlags & { ifRevision?: number; prev?: true };
 
 export function define(command: Command): void {
   addConnectionOptions(
@@ -30,21 +31,20 @@ Examples:
   );
 }
 
-async function del(key: string | undefined, options: Options): Promise<void> {
-  const isEverything = key === undefined || (key === '' && options.prefix === true);
-  if (isEverything !== (options.all === true)) throw new UserError('specify a key, or use --all to delete all keys', 2);
-  if (options.ifRevision !== undefined && (options.prefix || options.all))
+async function del(name: string | undefined, options: Options): Promise<void> {
+  const { key, isPrefix } = selectKeysToChange(name, options);
+  if (options.ifRevision !== undefined && isPrefix)
     throw new UserError('--if-revision cannot be used with --prefix or --all', 2);
   const { ifRevision, prev } = options;
   const client = await connect(options);
   const response = await warnIfUnknown('the delete may have been applied: check with quorate get', (call) => {
     if (options.all) return client.deleteAll({ ...call, prev });
-    return options.prefix
-      ? client.deletePrefix(key!, { ...call, prev })
-      : client.delete(key!, { ...call, ...(ifRevision !== undefined && { ifRevision }), prev });
+    return isPrefix
+      ? client.deletePrefix(key, { ...call, prev })
+      : client.delete(key, { ...call, ...(ifRevision !== undefined && { ifRevision }), prev });
   });
-  const advice = response.deleted > 0 || options.all || options.prefix ? null : suggestPrefix(key!);
-  if (advice !== null) printWarning(`key '${printable(key!)}' not found; ${advice}`);
+  const advice = response.deleted > 0 || isPrefix ? null : suggestPrefix(key);
+  if (advice !== null) printWarning(`key '${printable(key)}' not found; ${advice}`);
   if (options.json) return printJson(response);
   printLines([
     `deleted ${response.deleted} at revision ${response.revision}`,

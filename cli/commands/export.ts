@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { jsonField } from '../../client/bytes.ts';
 import { CompactedError } from '../../client/errors.ts';
 import { UserError } from '../../platform/text/user-error.ts';
+import { parseKey } from '../arguments/keys.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { EXPORT_BEGIN, EXPORT_END } from '../import/entries.ts';
 import { Progress } from '../terminal/output.ts';
@@ -15,7 +16,7 @@ type ExportOptions = ConnectionOptions & { readonly revision?: number; readonly 
 export function define(command: Command): void {
   addConnectionOptions(
     command
-      .argument('[PREFIX]', 'export the keys that start with PREFIX (default: all keys)', '')
+      .argument('[PREFIX]', 'export the keys that start with PREFIX (default: all keys)', parseKey)
       .option('--revision <N>', 'export this past revision', parsePositive)
       .option(
         '--serializable',
@@ -31,7 +32,7 @@ Examples:
   quorate export config/ > config.jsonl
   quorate export config/ | quorate import - --to-prefix staging/`,
       )
-      .action(exportKeys),
+      .action((prefix: string | undefined, options: ExportOptions) => exportKeys(prefix ?? '', options)),
     '30s',
   );
 }

@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
 import { UserError } from '../../platform/text/user-error.ts';
+import { selectKeysToRead } from '../arguments/keys.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines, printValue } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
@@ -47,26 +48,21 @@ Examples:
   );
 }
 
-async function get(key: string | undefined, options: Options): Promise<void> {
-  if (key === undefined && options.prefix === undefined)
-    throw new UserError('specify a key, or use --prefix for all keys', 2);
-  if (options.prefix && options.default !== undefined) throw new UserError('--default cannot be used with --prefix', 2);
+async function get(name: string | undefined, options: Options): Promise<void> {
+  const { key, isPrefix } = selectKeysToRead(name, options);
+  if (isPrefix && options.default !== undefined) throw new UserError('--default cannot be used with --prefix', 2);
   const client = await connect(options);
-  if (options.prefix) return getMany(client, key ?? '', options);
+  if (isPrefix) return getMany(client, key, options);
   for (const other of ['keysOnly', 'count', 'limit'] as const) {
     if (options[other] !== undefined) throw new UserError('--keys-only, --count and --limit require --prefix', 2);
   }
-  const item = await client.get(key!, readOptions(options));
+  const item = await client.get(key, readOptions(options));
   if (item === null) {
     const value = options.default;
     if (value !== undefined)
       return options.json ? printJson({ key, value, is_default: true }) : printValue(Buffer.from(value));
-    const advice = suggestPrefix(key!);
-    throw new UserError(
-      `key '${printable(key!)}' not found${advice === null ? '' : `; ${advice}`}`,
-      1,
-      'key_not_found',
-    );
+    const advice = suggestPrefix(key);
+    throw new UserError(`key '${printable(key)}' not found${advice === null ? '' : `; ${advice}`}`, 1, 'key_not_found');
   }
   if (options.json) printJson(item);
   else printValue(item.valueBytes);

@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import type { ApiLimitedPrefix } from '../../client/api/quotas.ts';
 import { UserError } from '../../platform/text/user-error.ts';
+import { parseKey } from '../arguments/keys.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines, printOutcome } from '../terminal/output.ts';
 import { formatBytes, renderTable } from '../terminal/table.ts';
@@ -24,7 +25,7 @@ Writes that would exceed a quota are rejected. Deletes, and writes outside the p
     command
       .command('set')
       .description('Set the quota for keys that start with PREFIX, replacing any existing quota.')
-      .argument('<PREFIX>')
+      .argument('<PREFIX>', 'the prefix of the quota', parseKey)
       .option('--keys <N>', 'maximum number of keys', parsePositive)
       .option('--bytes <SIZE>', 'maximum total size of keys and values, such as 256MiB', parseSizeBytes)
       .option('--writes-per-second <N>', 'maximum number of keys written per second', parsePositive)
@@ -32,7 +33,11 @@ Writes that would exceed a quota are rejected. Deletes, and writes outside the p
   );
   addConnectionOptions(command.command('list').description('List all quotas with their current usage.').action(list));
   addConnectionOptions(
-    command.command('remove').description('Remove the quota of a prefix.').argument('<PREFIX>').action(remove),
+    command
+      .command('remove')
+      .description('Remove the quota of a prefix.')
+      .argument('<PREFIX>', 'the prefix of the quota', parseKey)
+      .action(remove),
   );
 }
 

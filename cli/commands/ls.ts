@@ -1,6 +1,7 @@
 /** `quorate ls` */
 import type { Command } from 'commander';
 import { jsonField } from '../../client/bytes.ts';
+import { parseKey } from '../arguments/keys.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printOutcome } from '../terminal/output.ts';
 
@@ -10,7 +11,7 @@ const PAGE_KEYS = 250;
 export function define(command: Command): void {
   addConnectionOptions(
     command
-      .argument('[PREFIX]', 'the prefix to list (default: the top level)', '')
+      .argument('[PREFIX]', 'the prefix to list (default: the top level)', parseKey)
       .addHelpText(
         'after',
         `
@@ -20,7 +21,7 @@ Examples:
   quorate ls
   quorate ls config/`,
       )
-      .action(list),
+      .action((prefix: string | undefined, options: ConnectionOptions) => list(prefix ?? '', options)),
   );
 }
 

@@ -2,6 +2,7 @@
 import { existsSync, fstatSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { UserError } from '../../platform/text/user-error.ts';
+import { parseKey } from '../arguments/keys.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { readInput } from '../terminal/input.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
@@ -14,7 +15,7 @@ type Options = ConnectionOptions & { lease?: string; ttl?: number; ifRevision?: 
 export function define(command: Command): void {
   addConnectionOptions(
     command
-      .argument('<KEY>')
+      .argument('<KEY>', 'the key', parseKey)
       .argument(
         '[VALUE]',
         'the value; if omitted or -, it is read from standard input, which may be empty only if it is a file',

@@ -1,7 +1,7 @@
 /** `quorate role` */
 import { Argument, type Command } from 'commander';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
-import { describeKeys, grantedKeys, type KeysOptions } from '../granted-keys.ts';
+import { describeKeys, grantedKeys, type KeysOptions, revokedKeys } from '../granted-keys.ts';
 import { printJson, printLines, printOutcome } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { renderTable } from '../terminal/table.ts';
@@ -17,6 +17,7 @@ Examples:
   quorate role add app
   quorate role grant-permission app readwrite app/ --prefix
   quorate role grant-permission app read greeting
+  quorate role grant-permission auditor read --all
   quorate role get app
   quorate user grant-role me app`,
   );
@@ -55,10 +56,11 @@ Examples:
 
 function withKeys(command: Command): Command {
   return command
-    .argument('<KEY>')
+    .argument('[KEY]')
     .argument('[END]', 'end of the key range (exclusive)')
     .option('--prefix', 'all keys that start with KEY')
-    .option('--from-key', 'all keys greater than or equal to KEY');
+    .option('--from-key', 'all keys greater than or equal to KEY')
+    .option('--all', 'all keys');
 }
 
 async function add(role: string, options: ConnectionOptions): Promise<void> {
@@ -87,7 +89,7 @@ async function list(options: ConnectionOptions): Promise<void> {
 async function grant(
   role: string,
   right: string,
-  key: string,
+  key: string | undefined,
   end: string | undefined,
   options: ConnectionOptions & KeysOptions,
 ): Promise<void> {
@@ -99,11 +101,11 @@ async function grant(
 
 async function revoke(
   role: string,
-  key: string,
+  key: string | undefined,
   end: string | undefined,
   options: ConnectionOptions & KeysOptions,
 ): Promise<void> {
-  const keys = grantedKeys(key, end, options);
+  const keys = revokedKeys(key, end, options);
   await (await connectToUsers(options)).change('role/revoke', { role, ...keys });
   printOutcome(options, { role, ...keys }, `revoked the permission of role '${role}' for ${describeKeys(keys)}`);
 }

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { QuorateError } from '../../client/errors.ts';
 import { VERSION } from '../../platform/process/version.ts';
-import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, connect, findDoubtAboutCluster } from '../connection.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 
 /** The timeout for the cluster's version. It is short because there may be no cluster. */
@@ -22,18 +22,24 @@ Examples:
   );
 }
 
-async function version(options: ConnectionOptions): Promise<void> {
-  const client = await connect(options);
-  const member = await client.version().then(
-    ({ quorate }) => ({ quorate }),
-    (error: unknown) => {
-      if (error instanceof QuorateError) return { quorate: null, why: error.message };
-      throw error;
-    },
-  );
+type MemberVersion = { readonly quorate: string } | { readonly quorate: null; readonly why: string };
+
+async function version(options: ConnectionOptions, command: Command): Promise<void> {
+  const doubt = findDoubtAboutCluster(command);
+  const member: MemberVersion = doubt === null ? await askMember(options) : { quorate: null, why: doubt };
   if (options.json) {
     return printJson({ quorate: VERSION.quorate, node: process.versions.node, member: member.quorate });
   }
   const ofMember = 'why' in member ? `unknown: ${member.why}` : member.quorate;
   printLines([`quorate ${VERSION.quorate} (Node ${process.versions.node})`, `member  ${ofMember}`]);
+}
+
+async function askMember(options: ConnectionOptions): Promise<MemberVersion> {
+  const client = await connect(options);
+  try {
+    return { quorate: (await client.version()).quorate };
+  } catch (error) {
+    if (error instanceof QuorateError) return { quorate: null, why: error.message };
+    throw error;
+  }
 }

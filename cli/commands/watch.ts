@@ -1,7 +1,7 @@
 /** `quorate watch` */
 import type { Command } from 'commander';
 import type { WatchEvent } from '../../client/watches/watch.ts';
-import { UserError } from '../../platform/text/user-error.ts';
+import { selectKeysToRead } from '../arguments/keys.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { interruption } from '../interruption.ts';
 import { printJson, printLines } from '../terminal/output.ts';
@@ -34,13 +34,12 @@ Examples:
   );
 }
 
-async function watch(key: string | undefined, options: Options): Promise<void> {
-  if (key === undefined && options.prefix === undefined)
-    throw new UserError('specify a key, or use --prefix for all keys', 2);
+async function watch(name: string | undefined, options: Options): Promise<void> {
+  const { key, isPrefix } = selectKeysToRead(name, options);
   const { startRevision, prev } = options;
   const client = await connect(options);
   const signal = interruption();
-  const keys = options.prefix ? { prefix: key ?? '' } : { key: key! };
+  const keys = isPrefix ? { prefix: key } : { key };
   let left = options.count ?? Number.POSITIVE_INFINITY;
   for await (const { revision, events } of client.watch({ ...keys, startRevision, prev, signal })) {
     for (const event of events.slice(0, left)) {

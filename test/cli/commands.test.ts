@@ -53,7 +53,7 @@ describe('quorate with a cluster', () => {
     assert.match(await refused(['get', 'kv/nothing']), /key 'kv\/nothing' not found/);
     assert.match(await ok(['del', 'kv/', '--prefix']), /^deleted 2 at revision \d+\n$/);
     assert.match(await ok(['del', 'kv/a']), /^deleted 0 /);
-    assert.match((await cluster.run(['del', '', '--prefix'])).stderr, /use --all to delete all keys\n$/);
+    assert.match((await cluster.run(['del', '', '--prefix'])).stderr, /use --all for all keys\n$/);
   });
 
   test('watch prints changes across several members', async () => {
@@ -227,7 +227,7 @@ test('usage errors get one line and exit code 2', async () => {
   // In a checkout, `up` would find the cluster of an earlier `npm start`.
   await using directory = await temporaryDirectory();
   for (const [args, message] of [
-    [['get'], /specify a key/],
+    [['get'], /the key is missing/],
     [['put', 'a', 'b', '--if-revision', 'x'], /argument 'x' is invalid\. It must be a whole number/],
     [['get', 'a', '--endpoints', 'localhost'], /'localhost' is not a URL such as http:/],
     [['gte', 'a'], /unknown command 'gte'/],

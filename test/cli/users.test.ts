@@ -79,7 +79,7 @@ describe('users, roles and permissions', () => {
     const table = 'ROLE  RIGHT      KEYS\napp   read       a\napp   readwrite  app/ --prefix\n';
     assert.equal(await ok(['user', 'get', 'app', ...app]), table);
     assert.equal(await ok(['role', 'get', 'app', ...app]), table.replace(/^(ROLE|app) +/gm, ''));
-    assert.match(await ok(['user', 'get', 'root', ...root]), /^root +readwrite +'' --prefix$/m);
+    assert.match(await ok(['user', 'get', 'root', ...root]), /^root +readwrite +--all$/m);
     assert.deepEqual(JSON.parse(await ok(['user', 'list', '--json', ...root])), ['app', 'root']);
     await ok(['role', 'revoke-permission', 'app', 'app/', '--prefix', ...root]);
     assert.match(await refused(['get', 'app/x', ...app]), /lacks read permission/);

@@ -91,6 +91,8 @@ function parseRevisions(text: string, header: string, access: Access): Revisions
     throw invalid(`${header} is '${text}'; it must be * or revisions in double quotes, such as "123"`);
   }
   if (tags === 'Any') return tags;
+  if (access === 'Write' && tags.includes('*'))
+    throw invalid(`${header} is '${text}', which matches no revision; send * without quotes: ${header}: *`);
   const revisions = new Set(tags.filter((tag) => /^\d{1,16}$/.test(tag)).map(Number));
   if (revisions.size > MAX_REVISIONS) throw invalid(`${header} can list at most ${MAX_REVISIONS} revisions`);
   return [...revisions].filter(Number.isSafeInteger);
