@@ -171,13 +171,14 @@ export async function connect(options: ConnectionOptions): Promise<Client> {
 export async function clientOptions(options: ConnectionOptions): Promise<ClientOptions> {
   const { endpoints, timeout: timeoutMs } = options;
   const readCertificates = await certificatesOf(options);
-  const fetch = readCertificates === null ? undefined : (await import('../client/tls.ts')).tlsFetch(readCertificates);
+  const { nodeFetch } = await import('../client/node/node-fetch.ts');
   return {
     endpoints,
     timeoutMs,
     timeoutExcludesTransfers: options.isTimeoutGiven !== true,
     ...(await credentials(options)),
-    fetch,
+    // The global `fetch` blocks ports such as 6000 and 10080.
+    fetch: nodeFetch(readCertificates ?? {}),
     onRetry: announceRetries(timeoutMs),
   };
 }

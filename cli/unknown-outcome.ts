@@ -3,7 +3,7 @@
  * elsewhere, or restore an older backup.
  */
 import { type InternalCallOptions, ON_FAILURE } from '../client/calls/caller.ts';
-import { classifyConnectionError, describeConnectionFailure } from '../client/calls/connection-errors.ts';
+import { describeConnectionFailure } from '../client/calls/connection-errors.ts';
 import { failureOfResponse, isInDoubt } from '../client/calls/retry.ts';
 import { QuorateError } from '../client/errors.ts';
 
@@ -33,5 +33,5 @@ export async function warnIfUnknown<T>(
 function mayHaveBeenApplied(error: QuorateError): boolean {
   if (error.code !== 'unreachable')
     return error.code === 'internal' || failureOfResponse(error, null).certainty === 'Unknown';
-  return describeConnectionFailure(error, '').wasConnected && classifyConnectionError(error) !== 'Certificate';
+  return describeConnectionFailure(error, '').wasConnected;
 }

@@ -1,7 +1,7 @@
 /** Bootstraps and observes the members of a local cluster. */
 import { type Client, createClient } from '../../client/client.ts';
 import { formCluster } from '../../client/cluster/bootstrap.ts';
-import { directFetch } from '../../platform/runtime/proxy/direct-fetch.ts';
+import { nodeFetch } from '../../client/node/node-fetch.ts';
 import { type MemberView, viewEndpoints } from '../members-view.ts';
 import type { PlannedMember } from './plan.ts';
 
@@ -45,5 +45,5 @@ export function describeWait(members: readonly LocalMember[]): string {
 }
 
 function connect(plans: readonly PlannedMember[]): Client {
-  return createClient({ endpoints: plans.map(({ endpoint }) => endpoint), fetch: directFetch });
+  return createClient({ endpoints: plans.map(({ endpoint }) => endpoint), fetch: nodeFetch() });
 }

@@ -11,3 +11,17 @@ test('a connection that is closed or reset on loopback may be a published port w
     assert.doesNotMatch(describeConnectionFailure(error, 'http://demo-0.demo:2379').why, /published port/);
   }
 });
+
+test('a failure before the connection is ready proves that nothing was sent', async () => {
+  const wasConnected = (cause: unknown) =>
+    describeConnectionFailure(new TypeError('fetch failed', { cause }), 'http://member').wasConnected;
+  const failure = (code: string, syscall?: string) => Object.assign(new Error(code), { code, syscall });
+  assert.equal(wasConnected(await fetch('http://127.0.0.1:10080').catch((error: unknown) => error)), false);
+  for (const code of ['ETIMEDOUT', 'EHOSTUNREACH', 'ECONNRESET']) {
+    assert.equal(wasConnected(failure(code, 'connect')), false, code);
+    assert.equal(wasConnected(failure(code, 'read')), true, code);
+  }
+  assert.equal(wasConnected(failure('EAI_FAIL', 'getaddrinfo')), false);
+  assert.equal(wasConnected(failure('CERT_HAS_EXPIRED')), false);
+  assert.equal(wasConnected(new Error('no response within 5000 ms')), true);
+});

@@ -14,6 +14,9 @@ const NOT_CONNECTED = new Map([
 /** Deno's errors have no code, so only this text shows that no connection was established. It captures the reason. */
 const DENO_NOT_CONNECTED = /client error \(Connect\): tcp connect error: (.*)/;
 
+/** The message of `fetch` for a port that the Fetch standard blocks, such as 6000. */
+const BLOCKED_PORT = 'bad port';
+
 /** OpenSSL's error codes for a certificate that does not chain to a trusted CA. */
 const UNTRUSTED: ReadonlySet<string> = new Set([
   'DEPTH_ZERO_SELF_SIGNED_CERT',
@@ -47,17 +50,33 @@ export type ConnectionFailure = {
 export function describeConnectionFailure(exception: unknown, url: string): ConnectionFailure {
   const errors = errorsWithin(exception);
   const code = findCode(errors);
-  const notConnected = NOT_CONNECTED.get(code ?? '');
-  if (notConnected !== undefined) {
-    // An established connection fails with the same codes when the route is lost, possibly after the request was sent.
-    const wasConnected = errors.some(({ syscall }) => syscall === 'read' || syscall === 'write');
-    return { wasConnected, why: notConnected };
-  }
+  const wasConnected = !isUnsent(errors, code ?? '');
   const message = errors.findLast((error) => error.message !== '')?.message ?? String(exception);
-  const [, denoReason] = DENO_NOT_CONNECTED.exec(message) ?? [];
-  if (denoReason !== undefined) return { wasConnected: false, why: denoReason };
+  const notConnected = NOT_CONNECTED.get(code ?? '') ?? DENO_NOT_CONNECTED.exec(message)?.[1];
+  if (notConnected !== undefined) return { wasConnected, why: notConnected };
   const why = mistakeBehind(errors, code, url) ?? (code === undefined ? message : `${message} (${code})`);
-  return { wasConnected: true, why: LOOPBACK_URL.test(url) ? withPublishedPortHint(why, errors) : why };
+  return { wasConnected, why: LOOPBACK_URL.test(url) ? withPublishedPortHint(why, errors) : why };
+}
+
+const unsentErrors = new WeakSet<Error>();
+
+/** Lets a transport record that a request failed before it had a connection. A timeout does not show that itself. */
+export function markAsUnsent(error: unknown): void {
+  if (isError(error)) unsentErrors.add(error);
+}
+
+/** Whether the errors prove that the request never reached a member. */
+function isUnsent(errors: readonly SystemError[], code: string): boolean {
+  if (CERTIFICATE_CODE.test(code) || errors.some((error) => unsentErrors.has(error))) return true;
+  // An established connection fails with the same codes when the route is lost, possibly after the request was sent.
+  if (NOT_CONNECTED.has(code)) return !errors.some(({ syscall }) => syscall === 'read' || syscall === 'write');
+  return errors.some(
+    ({ syscall, message }) =>
+      syscall === 'connect' ||
+      syscall === 'getaddrinfo' ||
+      message === BLOCKED_PORT ||
+      DENO_NOT_CONNECTED.test(message),
+  );
 }
 
 /** On loopback, Docker's proxy accepts the connection. If the container refuses it, the proxy closes or resets it. */
@@ -71,6 +90,8 @@ function withPublishedPortHint(why: string, errors: readonly SystemError[]): str
 function mistakeBehind(errors: readonly SystemError[], code: string | undefined, url: string): string | null {
   if (errors.some(({ name }) => name === 'HTTPParserError'))
     return "the server does not speak HTTP; check that this is a member's client port";
+  if (errors.some(({ message }) => message === BLOCKED_PORT))
+    return 'fetch blocks this port; use another port, or nodeFetch on Node.js';
   if (code === 'ERR_SSL_WRONG_VERSION_NUMBER') return 'the server does not speak TLS; try http:// instead of https://';
   if (code !== undefined && UNTRUSTED.has(code))
     return `the server's certificate is not signed by a trusted CA; trust the CA that issued it (${code})`;

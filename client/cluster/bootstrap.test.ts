@@ -165,6 +165,8 @@ test('formCluster can be aborted, and sends nothing while a member is unavailabl
     },
   });
   await assert.rejects(forming, { name: 'AbortError' });
-  assert.deepEqual(waits, ['waiting for http://127.0.0.1:1 (bad port)']);
+  assert.deepEqual(waits, [
+    'waiting for http://127.0.0.1:1 (fetch blocks this port; use another port, or nodeFetch on Node.js)',
+  ]);
   assert.ok(member.asked.every(({ path }) => path === '/v1/status'));
 });

@@ -26,16 +26,20 @@ export function withConnectTimeout<T extends Agent>(agent: T, readyEvent: 'conne
   return agent;
 }
 
+const connecting = new WeakSet<Socket>();
+
+/** Whether a request cannot have been sent on this socket yet. Null: the agent has not assigned one. */
+export function isUnconnected(socket: Socket | null): boolean {
+  return socket === null || connecting.has(socket);
+}
+
 function limitWait(socket: Socket, readyEvent: string): void {
   // The error means "not sent", so it must not depend on `clearTimeout`, which an application's tests may have replaced.
-  let isWaiting = true;
+  connecting.add(socket);
   const timer = setTimeout(() => {
-    if (isWaiting)
+    if (connecting.has(socket))
       socket.destroy(Object.assign(new Error('connection timed out'), { code: 'UND_ERR_CONNECT_TIMEOUT' }));
   }, CONNECT_TIMEOUT_MS);
-  const stopWaiting = (): void => {
-    isWaiting = false;
-    clearTimeout(timer);
-  };
-  socket.once(readyEvent, stopWaiting).once('close', stopWaiting);
+  socket.once(readyEvent, () => connecting.delete(socket));
+  for (const event of [readyEvent, 'close']) socket.once(event, () => clearTimeout(timer));
 }

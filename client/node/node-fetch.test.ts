@@ -126,14 +126,24 @@ for (const scheme of ['http', 'https']) {
   });
 }
 
-test('fails like fetch during a TLS handshake', async (t) => {
+test('fails like fetch during a TLS handshake, and knows that nothing was sent', async (t) => {
   for (const url of [
     await listenOnTcp(t, (socket) => socket.end()),
     await listenOnTcp(t, (socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n')),
     await listenOnTcp(t, (socket) => socket.resetAndDestroy()),
     await listen(t, () => assert.fail('sent to the wrong host'), await issuePem(t, 'other.example')),
   ])
-    assert.deepEqual(await readOutcome(ours(url, {})), await readOutcome(theirs(url, {})));
+    assert.deepEqual(await readOutcome(ours(url, {})), {
+      ...(await readOutcome(theirs(url, {}))),
+      wasConnected: false,
+    });
+});
+
+test('a write that timed out while it was connecting moves to the next member, even if it cannot be repeated', async (t) => {
+  const endpoints = [await listenOnTcp(t, () => {}), (await startTestApi(t)).url];
+  const client = createClient({ endpoints, fetch: nodeFetch(trust), attemptTimeoutMs: 1_000 });
+  await client.put('a', '1', { idempotencyKey: null });
+  assert.equal((await client.get('a'))?.version, 1);
 });
 
 test('a stalled TLS handshake times out as an unsent request', async (t) => {

@@ -1,7 +1,8 @@
 /** Sends one request through `node:http`, with the errors of `fetch`. It never sends a request again. */
 import type { Agent, IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { AGENT_OPTIONS, withConnectTimeout } from './agent.ts';
+import { markAsUnsent } from '../calls/connection-errors.ts';
+import { AGENT_OPTIONS, isUnconnected, withConnectTimeout } from './agent.ts';
 
 // An import would evaluate the module's `WebSocket` export, which loads `fetch`.
 const http = process.getBuiltinModule('node:http');
@@ -38,8 +39,12 @@ export function sendRequest(
     let message: IncomingMessage | undefined;
     const fail = (error: Error): void => {
       if (message?.complete) return;
-      if (signal?.aborted) reject(signal.reason);
-      else reject(new TypeError('fetch failed', { cause: toFetchCause(error, outgoing.socket) }));
+      const { socket } = outgoing;
+      const reason = signal?.aborted
+        ? signal.reason
+        : new TypeError('fetch failed', { cause: toFetchCause(error, socket) });
+      if (isUnconnected(socket)) markAsUnsent(reason);
+      reject(reason);
       (message ?? outgoing).destroy(error);
     };
     const abort = () => fail(signal?.reason);
