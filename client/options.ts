@@ -123,7 +123,7 @@ export type PutOptions = WriteOptions & {
    * Writes only if this is the key's modification revision, which is 0 for a missing key. Otherwise the call fails with
    * `precondition_failed`. An explicit `undefined` is rejected, unless `ifAbsent` is true.
    */
-  readonly ifRevision?: number | undefined;
+  readonly ifRevision?: number;
   /** Writes only if the key does not exist. Otherwise the call fails with `precondition_failed`. */
   readonly ifAbsent?: boolean | undefined;
 };
@@ -163,7 +163,7 @@ export type RangeOptions = GetOptions & {
    * Selects the keys with this prefix. If it is empty or omitted, only `from` and `to` limit the range. Without those, an
    * explicit `undefined` is rejected.
    */
-  readonly prefix?: Bytes | undefined;
+  readonly prefix?: Bytes;
   /** The first key of the range, inclusive. It can be combined with `prefix`. */
   readonly from?: Bytes | undefined;
   /** The end of the range, exclusive. */

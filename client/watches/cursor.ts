@@ -5,19 +5,33 @@
 
 import { apiHeaders } from '../api/headers.ts';
 import type { ApiRangeResponse } from '../api/keys.ts';
+import { checkArgument, textOrBytes } from '../arguments.ts';
 import { type Bytes, toBytes } from '../bytes.ts';
 import type { Caller, InternalCallOptions } from '../calls/caller.ts';
 import { readRequest } from '../calls/requests.ts';
+import { QuorateError } from '../errors.ts';
 import { rangeOfKey, rangeQuery } from '../keys/reads.ts';
 
 /** A revision that is known to exist, and its history. The history is null if it is unknown. */
 export type Cursor = { readonly revision: number; readonly history: string | null };
 
-export type WatchedKeys = { readonly key: Bytes } | { readonly prefix: Bytes };
+export type WatchedKey = { readonly key: Bytes; readonly prefix?: undefined };
+export type WatchedPrefix = { readonly prefix: Bytes; readonly key?: never };
+export type WatchedKeys = WatchedKey | WatchedPrefix;
+
+/** Picks the key or the prefix from a call's options. An undefined one would select all keys. */
+export function watchedKeysOf(options: WatchedKeys): WatchedKeys {
+  const name = 'key' in options ? 'key' : 'prefix';
+  checkArgument(name, options[name], textOrBytes);
+  if (options.key === undefined) return { prefix: options.prefix };
+  if (options.prefix !== undefined)
+    throw new QuorateError('invalid_request', "pass either 'key' or 'prefix', not both");
+  return { key: options.key };
+}
 
 /** Reads the cluster's newest revision linearizably. It requires only the permission to read `keys`. */
 export function readCursor(caller: Caller, keys: WatchedKeys, options: InternalCallOptions): Promise<Cursor> {
-  const first = 'key' in keys ? keys.key : keys.prefix;
+  const first = keys.key ?? keys.prefix;
   const query = rangeQuery({ ...rangeOfKey(toBytes(first).length === 0 ? '\0' : first), keysOnly: true });
   return caller.call(readRequest('/v1/kv', query), options, async ({ response, json }) => ({
     revision: (json as ApiRangeResponse).revision,

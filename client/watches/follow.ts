@@ -5,7 +5,7 @@
  * A cluster that was rolled back looks unchanged once new writes have passed the old revision. So after a long gap, the
  * keys are compared with the cluster's keys at the last delivered revision. If they match, the watch can resume.
  */
-import { abortSignal, checkArgument, checkOptions, type Kinds, textOrBytes } from '../arguments.ts';
+import { abortSignal, checkOptions, type Kinds, textOrBytes } from '../arguments.ts';
 import { type Bytes, jsonField } from '../bytes.ts';
 import { type Caller, type InternalCallOptions, IS_ESTABLISHED } from '../calls/caller.ts';
 import { isOutage } from '../calls/retry.ts';
@@ -13,7 +13,7 @@ import { HistoryChangedError, QuorateError, type QuorateErrorCode } from '../err
 import type { KeyValue } from '../keys/key-value.ts';
 import { rangeOfKey, readPages } from '../keys/reads.ts';
 import { waitMs } from '../wait.ts';
-import { readCursor, type WatchedKeys } from './cursor.ts';
+import { readCursor, type WatchedKeys, watchedKeysOf } from './cursor.ts';
 import { interruptible } from './interruptible.ts';
 import { type Connection, Watch } from './watch.ts';
 
@@ -54,11 +54,7 @@ export function follow(
 ): AsyncGenerator<KeyValue | null | ReadonlyMap<string, KeyValue>, void, void> {
   return interruptible(options, async function* (signal) {
     checkOptions(options, followOptions);
-    // Reject an undefined key or prefix, which would select all keys.
-    if ('key' in options) checkArgument('key', options.key, textOrBytes);
-    else checkArgument('prefix', options.prefix, textOrBytes);
-    // A spread would drop an inherited key or prefix.
-    const keys = 'key' in options ? { key: options.key } : { prefix: options.prefix };
+    const keys = watchedKeysOf(options);
     for await (const { items, changedKeys } of states(caller, { ...keys, signal })) {
       options[ON_CHANGED_KEYS]?.(changedKeys);
       yield 'key' in options ? (items.values().next().value ?? null) : items;
@@ -122,7 +118,7 @@ async function read(
   const items = new Map<string, KeyValue>();
   let revision = 0;
   let areAllExpected = true;
-  const range = 'key' in keys ? rangeOfKey(keys.key) : { prefix: keys.prefix };
+  const range = keys.key === undefined ? { prefix: keys.prefix } : rangeOfKey(keys.key);
   for await (const page of readPages(caller, { ...range, ...call, revision: atRevision })) {
     revision = page.revision;
     for (const item of page.items) {

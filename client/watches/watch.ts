@@ -6,13 +6,13 @@
 import { apiHeaders } from '../api/headers.ts';
 import type { ApiWatchEvents, ApiWatchProgress } from '../api/watches.ts';
 import { abortSignal, checkOptions, flag, type Kinds, textOrBytes, wholeNumber } from '../arguments.ts';
-import { type Bytes, setParameter } from '../bytes.ts';
+import { setParameter } from '../bytes.ts';
 import { type Caller, IS_ESTABLISHED } from '../calls/caller.ts';
 import { isOutage, isTokenRefused, isTransientError } from '../calls/retry.ts';
 import { errorFromResponse, HistoryChangedError } from '../errors.ts';
 import { KeyValue } from '../keys/key-value.ts';
 import { waitMs } from '../wait.ts';
-import { type Cursor, readCursor, relationOf, type WatchedKeys } from './cursor.ts';
+import { type Cursor, readCursor, relationOf, type WatchedKeys, watchedKeysOf } from './cursor.ts';
 import { EventStream, type ServerEvent } from './event-stream.ts';
 import { GapDetector } from './gap-detector.ts';
 import { interruptible } from './interruptible.ts';
@@ -28,7 +28,7 @@ export type WatchOptions = WatchedKeys & {
   readonly signal?: AbortSignal | undefined;
 };
 
-const watchOptions: Kinds<WatchOptions & { key: Bytes; prefix: Bytes }> = {
+const watchOptions: Kinds<WatchOptions> = {
   key: textOrBytes,
   prefix: textOrBytes,
   startRevision: wholeNumber,
@@ -234,8 +234,9 @@ export class Watch implements AsyncIterable<WatchBatch> {
   async #connect(signal: AbortSignal | undefined): Promise<EventStream> {
     const { prev } = this.#options;
     const query = new URLSearchParams();
-    if ('key' in this.#options) setParameter(query, 'key', this.#options.key);
-    else setParameter(query, 'prefix', this.#options.prefix);
+    const keys = watchedKeysOf(this.#options);
+    if (keys.key === undefined) setParameter(query, 'prefix', keys.prefix);
+    else setParameter(query, 'key', keys.key);
     if (this.#next !== null) query.set('start_revision', String(this.#next));
     if (prev === true) query.set('prev', 'true');
     const headers = { accept: 'text/event-stream' };
