@@ -2,10 +2,10 @@
 
 import { createWriteStream, existsSync } from 'node:fs';
 import { mkdir, open, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Command, Option } from 'commander';
+import { compressionOf } from '../../node/migration/snapshot-file/compressed.ts';
 import { createAtomically, withTemporary } from '../../platform/process/atomic-files.ts';
 import { explainFileError, formatFailure } from '../../platform/runtime/source-failure.ts';
 import { UserError } from '../../platform/text/user-error.ts';
@@ -70,7 +70,7 @@ status, fetch and restore also accept snapshots from etcdctl snapshot save, and 
     .command('fetch')
     .description('Download and verify a snapshot.')
     .argument('<URL>', 'an http, https or file URL')
-    .argument('<FILE>', 'file to create; it is reused only if FILE.source shows that it was fetched from the same URL')
+    .argument('<FILE>', 'file to create; if an earlier fetch created it, it must equal the snapshot at URL')
     .option('--token-file <FILE>', 'file with the shared secret of quorate backup restore --serve')
     .addOption(
       new Option('--report-file <FILE>', "write the snapshot's cluster ID and revision to this file as JSON").env(
@@ -152,7 +152,7 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
 }
 
 async function status(file: string, options: { json?: true }): Promise<void> {
-  const { header, rowCount, sizeBytes, hash, clusterId } = await withSnapshotFile(file, tmpdir(), async (given) => {
+  const { header, rowCount, sizeBytes, hash, clusterId } = await withReadableSnapshot(file, async (given) => {
     const ofEtcd = await summaryOfEtcd(given);
     // An etcd snapshot has no cluster ID.
     if (ofEtcd !== null) return { ...ofEtcd, clusterId: null };
@@ -193,6 +193,16 @@ async function withSnapshotFile<T>(file: string, directory: string, use: (file: 
     await pipeline(process.stdin, createWriteStream(copy, { mode: 0o600 }));
     return withDecompressed(copy, directory, use);
   });
+}
+
+/** Like `withSnapshotFile`, but needs a writable TMPDIR only if the snapshot must be copied. */
+async function withReadableSnapshot<T>(file: string, use: (file: string) => Promise<T>): Promise<T> {
+  if (file !== '-') {
+    await assertReadable(file);
+    if ((await compressionOf(file)) === null) return use(file);
+  }
+  const { inScratchDirectory } = await import('../backup/scratch-directory.ts');
+  return inScratchDirectory((directory) => withSnapshotFile(file, directory, use));
 }
 
 /** The errors do not quote the path, because it may be a URL with a secret. */

@@ -47,7 +47,7 @@ test('recovers a compacted prefix from an encrypted archive, while a lock under 
     });
     piped.child.stdout!.destroy();
     const stopped = await piped.ended;
-    const leftovers = (await readdir(scratch.path)).filter((name) => name.startsWith('quorate-backup'));
+    const leftovers = (await readdir(scratch.path)).filter((name) => name.startsWith('quorate-scratch'));
     assert.deepEqual([stopped.code, leftovers], [1, []]);
     assert.match(stopped.stderr, /standard output was closed/);
 
