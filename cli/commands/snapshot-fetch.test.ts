@@ -48,7 +48,7 @@ function snapshotAt(revision: number): Buffer {
 
 const CONTENT = snapshotAt(7);
 
-test('a restarted command reuses its file, and repeats its report', async (t) => {
+test('a repeated command compares its file with the source, and repeats its report', async (t) => {
   let requests = 0;
   const { url, directory } = await serve(t, (_, response) => {
     requests += 1;
@@ -62,9 +62,23 @@ test('a restarted command reuses its file, and repeats its report', async (t) =>
   assert.equal(statSync(file).mode & 0o777, 0o600);
   assert.doesNotMatch(readFileSync(`${file}.source`, 'utf8'), /secret/);
   assert.deepEqual(await fetchSnapshot(withSecrets, file), { isNew: false, report });
-  assert.equal(requests, 1);
+  assert.equal(requests, 2);
   rmSync(file);
   assert.equal((await fetchSnapshot(url, file)).isNew, true, 'a record without its file is replaced');
+});
+
+test('a file is not taken for the snapshot if its source has changed or is gone, except by an init container', async (t) => {
+  let content: Buffer | null = CONTENT;
+  const { url, directory } = await serve(t, (_, response) => response.writeHead(content ? 200 : 404).end(content));
+  const file = join(directory, 'snapshot');
+  const { report } = await fetchSnapshot(url, file);
+  content = snapshotAt(8);
+  await assert.rejects(fetchSnapshot(url, file), /differs from the snapshot that the source has now: remove it/);
+  content = null;
+  await assert.rejects(fetchSnapshot(url, file), /returned HTTP 404/);
+  assert.deepEqual(await fetchSnapshot(url, file, { reportFile: '/dev/termination-log' }), { isNew: false, report });
+  assert.deepEqual(readFileSync(file), CONTENT);
+  assert.deepEqual(readdirSync(directory), ['snapshot', 'snapshot.source']);
 });
 
 test('a named source is reused after its URL was erased', async (t) => {

@@ -8,7 +8,7 @@ import { RequestError } from '../../platform/runtime/request-error.ts';
 import { explainFileError, formatFailure } from '../../platform/runtime/source-failure.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { readToken } from '../connection.ts';
-import { createOnce, type Report } from '../snapshot/source-record.ts';
+import { createOnce, createOrCompare, type Report } from '../snapshot/source-record.ts';
 import { dataRevisionOf, verifyNativeSnapshot } from '../snapshot/verify.ts';
 import { printLines } from '../terminal/output.ts';
 import { convertInPlace } from './snapshot-conversion.ts';
@@ -21,21 +21,25 @@ export type FetchOptions = {
   source?: string;
 };
 
+/** The report file of the operator's init containers. */
+const TERMINATION_LOG = '/dev/termination-log';
+
 export async function fetchCommand(url: string, file: string, options: FetchOptions): Promise<void> {
   const { isNew, report } = await fetchSnapshot(url, file, options);
   if (options.reportFile !== undefined) await writeFile(options.reportFile, JSON.stringify(report));
-  printLines([
-    isNew ? `fetched ${file}` : `${file} was already fetched from this source; to fetch it again, remove it`,
-  ]);
+  printLines([isNew ? `fetched ${file}` : `${file} already holds this snapshot`]);
 }
 
 /** @throws UserError if the download fails, in which case no file is left behind */
 export function fetchSnapshot(
   url: string,
   file: string,
-  { tokenFile, preserveRevisions = false, source }: FetchOptions = {},
+  { tokenFile, reportFile, preserveRevisions = false, source }: FetchOptions = {},
 ): ReturnType<typeof createOnce> {
-  return createOnce(file, [source || withoutLogin(url), preserveRevisions], async (unfinished) => {
+  // An init container restarts with its pod's snapshot, possibly after the operator has removed the source.
+  const isInitContainer = Boolean(source) || reportFile === TERMINATION_LOG;
+  const create = isInitContainer ? createOnce : createOrCompare;
+  return create(file, [source || withoutLogin(url), preserveRevisions], async (unfinished) => {
     const about = await (tokenFile === undefined ? download(url, unfinished) : fetchServed(url, unfinished, tokenFile));
     await convertInPlace(unfinished, preserveRevisions);
     const { header, hash } = await verifyNativeSnapshot(unfinished);

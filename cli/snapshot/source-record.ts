@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import * as z from 'zod';
-import { createAtomically, writeAtomically } from '../../platform/process/atomic-files.ts';
+import { createAtomically, withTemporary, writeAtomically } from '../../platform/process/atomic-files.ts';
 import { syncFile } from '../../platform/process/sync-file.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { readDocument } from '../terminal/input.ts';
@@ -25,17 +25,16 @@ type SourceRecord = z.output<typeof schema>;
 /** Describes a snapshot to the user or the operator. */
 export type Report = SourceRecord['report'];
 
+/** Writes the snapshot to a temporary path. */
+type Create = (unfinished: string) => Promise<{ readonly hash: string; readonly report: Report }>;
+type Outcome = { readonly isNew: boolean; readonly report: Report };
+
 /**
  * Creates a snapshot file, unless an identical request has already created it.
  * @param request everything that determines the snapshot, as a JSON value
- * @param create a function that writes the snapshot to a temporary path, and returns its hash and its report
  * @throws UserError if another file is in the way
  */
-export async function createOnce(
-  file: string,
-  request: unknown,
-  create: (unfinished: string) => Promise<{ readonly hash: string; readonly report: Report }>,
-): Promise<{ readonly isNew: boolean; readonly report: Report }> {
+export async function createOnce(file: string, request: unknown, create: Create): Promise<Outcome> {
   const recordFile = `${file}.source`;
   const request_sha256 = createHash('sha256').update(JSON.stringify(request)).digest('hex');
   const record = await readRecord(recordFile);
@@ -53,6 +52,18 @@ export async function createOnce(
     await writeAtomically(recordFile, text, 0o600);
     return { isNew: true, report };
   });
+}
+
+/**
+ * Like `createOnce`, for a source that may have changed. It creates the snapshot again, to compare it with the file.
+ * @throws UserError if they differ
+ */
+export async function createOrCompare(file: string, request: unknown, create: Create): Promise<Outcome> {
+  const outcome = await createOnce(file, request, create);
+  if (outcome.isNew) return outcome;
+  const { hash, report } = await withTemporary(`${file}.unfinished`, create);
+  if (hash !== (await hashOf(file))) throw inTheWay(file, 'differs from the snapshot that the source has now');
+  return { isNew: false, report };
 }
 
 function inTheWay(file: string, why: string): UserError {

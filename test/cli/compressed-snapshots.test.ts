@@ -27,8 +27,10 @@ for (const [name, bytes] of Object.entries({ gzipped, zipped: zipOf({ snapshot: 
     assert.equal(await revisionFrom(['status', '-'], bytes), 57);
     assert.equal(await revisionFrom(['restore', file, '--members=1', `--data-dir=${directory.path}/data`]), 57);
     assert.deepEqual((await readdir(`${directory.path}/data`)).sort(), ['cluster.json', 'm1']);
-    const { code, stderr } = await run(['snapshot', 'fetch', pathToFileURL(file).href, fetched]);
-    assert.equal(code, 0, stderr);
+    for (const expected of [/^fetched/, /already holds this snapshot/]) {
+      const { stdout, stderr } = await run(['snapshot', 'fetch', pathToFileURL(file).href, fetched]);
+      assert.match(stdout, expected, stderr);
+    }
     // This is Quorate's own format, as `quorate snapshot save - | gzip` writes it.
     assert.equal(await revisionFrom(['status', '-'], gzipSync(await readFile(fetched))), 57);
     assert.deepEqual((await readdir(directory.path)).sort(), ['data', 'fetched', 'fetched.source', 'file']);
