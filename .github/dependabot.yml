@@ -5,7 +5,6 @@ updates:
     schedule: { interval: weekly }
     groups:
       development: { dependency-type: development }
-      node: { patterns: ["node-linux-*", "node-bin-darwin-*"] }
   - package-ecosystem: github-actions
     directories: [/, /.github/actions/setup]
     schedule: { interval: monthly }

@@ -1,7 +1,7 @@
 /**
  * Dynamic configuration: every instance of a program sees each change.
  *
- *     node tools/run.cjs examples/configuration.ts    in one terminal, and in another:
+ *     node examples/configuration.ts    in one terminal, and in another:
  *     npx quorate put config/color green
  */
 import { createClient } from 'quorate/client';

@@ -1,7 +1,7 @@
 /**
  * A shared counter that loses no increment. If another client writes first, the update is retried with the new value.
  *
- *     node tools/run.cjs examples/counter.ts 100        in three terminals
+ *     node examples/counter.ts 100        in three terminals
  */
 import { createClient } from 'quorate/client';
 import { endpoints } from './endpoints.ts';

@@ -1,7 +1,7 @@
 /**
  * Typed feature flags: every instance sees each change, and an invalid value never replaces a valid one.
  *
- *     node tools/run.cjs examples/feature-flags.ts    in one terminal, and in another:
+ *     node examples/feature-flags.ts    in one terminal, and in another:
  *     npx quorate put flags/checkout '{"enabled": true, "percent": 25}'
  *     npx quorate put flags/checkout '{"enabled": "yes"}'
  */

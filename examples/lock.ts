@@ -2,7 +2,7 @@
  * A lock with a fencing token. A lock alone cannot exclude other writers, because a paused holder does not know that
  * its lease has expired. So every protected write checks the token, and a former holder's write is rejected.
  *
- *     node tools/run.cjs examples/lock.ts Alice & node tools/run.cjs examples/lock.ts Bob
+ *     node examples/lock.ts Alice & node examples/lock.ts Bob
  */
 import { acquireLock, type Client, compare, createClient, type Lock, operation } from 'quorate/client';
 import { endpoints } from './endpoints.ts';

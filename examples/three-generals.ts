@@ -2,7 +2,7 @@
  * Three generals agree on a time to attack. Each proposes a different time, the first proposal wins, and all generals
  * see the same decision, whichever member they ask and even if a member is down.
  *
- *     node tools/run.cjs examples/three-generals.ts
+ *     node examples/three-generals.ts
  */
 import { type Client, compare, createClient, operation } from 'quorate/client';
 import { endpoints } from './endpoints.ts';

@@ -19,10 +19,10 @@ Each flag is [mapped](#mapped-flags), [refused](#refused-flags) or [ignored](#ig
 
 | Where | How |
 |---|---|
-| Host | Link the program under etcd's name: \`ln -s "$(command -v quorate-etcd)" /usr/local/bin/etcd\`. npm does not install this link, because it would shadow a real etcd. A link to \`quorate\` works too, but under systemd it needs Node.js 22.15 or later on the \`PATH\`. A copy of \`quorate-etcd\` needs \`quorate\` on the \`PATH\`. |
+| Host | Link the program under etcd's name: \`ln -s "$(command -v quorate-etcd)" /usr/local/bin/etcd\`. npm does not install this link, because it would shadow a real etcd. A link to \`quorate\` works too. A copy of \`quorate-etcd\` needs \`quorate\` on the \`PATH\`. |
 | Container | The image has \`/usr/local/bin/etcd\`. Use \`etcd\` or that path as the entrypoint, or as the first word of the command. |
 | Container without a command | The image starts as etcd if \`ETCD_LISTEN_CLIENT_URLS\` or \`ETCD_CONFIG_FILE\` is set. It starts \`quorate node\` instead if that command's addresses or data are present. |
-| systemd | Start that link, or \`quorate-etcd\`. \`Type=notify\` works with the Node.js version that npm installs with Quorate on Linux with glibc. Elsewhere, use \`Type=exec\`. |
+| systemd | Start that link, or \`quorate-etcd\`. With the npm package, \`Type=notify\` needs Node.js 26.15 or later on the service's \`PATH\`. |
 
 The [etcd-compatible image](images.md) replaces etcd's or Bitnami's image as it is. The default image [needs some changes](../migration/in-place.md#a-single-member).
 If \`/bitnami/etcd\` exists there, a new member requires \`--data-dir\`.

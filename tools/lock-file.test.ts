@@ -2,16 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import {
-  engineRestrictedPackages,
-  fixedLockFile,
-  type LockFile,
-  missingPackages,
-  packagesWithInstallScripts,
-} from './lock-file.ts';
+import { fixedLockFile, type LockFile, missingPackages, packagesWithInstallScripts } from './lock-file.ts';
 import { externalPackages } from './package/external-packages.ts';
 
-const hint = 'run: node tools/run.cjs tools/fix-lock-file.ts';
+const hint = 'run: node tools/fix-lock-file.ts';
 const text = readFileSync(path.join(import.meta.dirname, '../package-lock.json'), 'utf8');
 
 test('the lock file lists the builds for every platform, so that npm ci works with any registry', () => {
@@ -19,22 +13,13 @@ test('the lock file lists the builds for every platform, so that npm ci works wi
   assert.deepEqual(missing, [], hint);
 });
 
-test('no optional package requires a Node version, so that an older Node installs the tools that the pinned one runs', () => {
-  assert.deepEqual(engineRestrictedPackages(JSON.parse(text) as LockFile), [], hint);
-});
-
 test('no package runs an install script', () => {
   assert.deepEqual(packagesWithInstallScripts(JSON.parse(text) as LockFile), [], hint);
 });
 
-test('no package replaces the node that npm scripts run', () => {
-  const { packages } = JSON.parse(text) as LockFile;
-  for (const [place, { bin }] of Object.entries(packages)) assert.equal(bin?.['node'], undefined, `${place}: ${hint}`);
-});
-
 test('every downloaded package has an integrity hash', () => {
-  for (const [place, { link, integrity }] of Object.entries((JSON.parse(text) as LockFile).packages)) {
-    if (!place.startsWith('node_modules/') || link) continue;
+  for (const [place, { integrity }] of Object.entries((JSON.parse(text) as LockFile).packages)) {
+    if (place === '') continue;
     assert.ok(integrity, `${place}: add the output of npm view NAME@VERSION dist.integrity`);
   }
 });
@@ -53,7 +38,7 @@ test('a package that the bundles load has one version, so that a checkout runs t
  */
 test("the npm package's dependencies support every Node that package.json allows", () => {
   const { packages } = JSON.parse(text) as LockFile;
-  const oldest = /^>=(\d+)\.(\d+)$/.exec((packages['']!.engines as { readonly node: string }).node)!;
+  const oldest = /^>=(\d+)(?:\.(\d+))?$/.exec((packages['']!.engines as { readonly node: string }).node)!;
   const rankOf = (major: string, minor = '0'): number => Number(major) * 1000 + Number(minor);
   const restricted = Object.entries(packages).filter(([, { dev, engines }]) => {
     const wanted = (engines as { readonly node?: string } | undefined)?.node ?? '*';
@@ -109,14 +94,4 @@ test('a package that the registry lacked is added with its platform', () => {
 test('the install script of a package is disabled', () => {
   const lock = { packages: { a: { version: '1.0.0', hasInstallScript: true } } };
   assert.deepEqual(fixedLockFile(lock).packages, { a: { version: '1.0.0' } });
-});
-
-test('the Node requirement is removed from optional packages only', () => {
-  const lock = {
-    packages: { a: { version: '1.0.0', optional: true, engines: { node: '>=22' } }, b: { engines: { node: '>=22' } } },
-  };
-  assert.deepEqual(fixedLockFile(lock).packages, {
-    a: { version: '1.0.0', optional: true },
-    b: { engines: { node: '>=22' } },
-  });
 });

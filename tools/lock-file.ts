@@ -2,13 +2,9 @@
  * Finds and fixes entries in package-lock.json that would break an installation:
  * - npm omits optional packages for other platforms if the registry lacked them when the lock file was written. Every
  *   later `npm ci` then fails with "Missing: … from lock file".
- * - npm silently skips an optional package if the Node that runs npm is too old for it. The package would work, because
- *   Quorate runs under its own pinned Node.
  * - npm runs a package's install script if the lock file says that it has one. Our dependencies work without their
  *   scripts. If a system library is missing, such a script could fail the installation with an error from a package
  *   that the user has never heard of.
- * - npm links the pinned Node into `node_modules/.bin` if the lock file lists its executable. Scripts would then start it
- *   without the launcher, which provides libatomic.
  */
 
 type Package = {
@@ -17,8 +13,6 @@ type Package = {
   readonly optional?: boolean;
   readonly peer?: boolean;
   readonly integrity?: string;
-  readonly link?: boolean;
-  readonly bin?: Record<string, string>;
   readonly engines?: unknown;
   readonly hasInstallScript?: boolean;
   readonly optionalDependencies?: Record<string, string>;
@@ -37,32 +31,18 @@ export function missingPackages(lock: LockFile): Missing[] {
   );
 }
 
-/** The locations of the packages that npm would skip under an older Node. */
-export function engineRestrictedPackages(lock: LockFile): string[] {
-  return Object.keys(lock.packages).filter((place) => {
-    const { optional, engines } = lock.packages[place]!;
-    return optional === true && engines !== undefined;
-  });
-}
-
 export function packagesWithInstallScripts(lock: LockFile): string[] {
   return Object.keys(lock.packages).filter((place) => lock.packages[place]!.hasInstallScript === true);
 }
 
-/**
- * Returns the lock file with a platform-specific entry for each missing package, no Node requirements on optional
- * packages, no install scripts, and no executable named `node`.
- */
+/** Returns the lock file with a platform-specific entry for each missing package, and no install scripts. */
 export function fixedLockFile(lock: LockFile): LockFile {
   const added = missingPackages(lock).map(({ name, version, dev }): [string, Package] => [
     `node_modules/${name}`,
     { version, ...platformIn(name), ...(dev ? { dev } : {}), optional: true },
   ]);
-  const restricted = new Set(engineRestrictedPackages(lock));
   const kept = Object.entries(lock.packages).map(([place, entry]): [string, Package] => {
     const { hasInstallScript: _script, ...fixed } = entry;
-    if (restricted.has(place)) delete fixed.engines;
-    if (fixed.bin?.['node'] !== undefined) delete fixed.bin;
     return [place, fixed];
   });
   const packages = [...kept, ...added].sort(([a], [b]) => a.localeCompare(b, 'en'));

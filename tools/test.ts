@@ -40,6 +40,8 @@ const LOCAL_WORKERS = countWorkers(readCapacity(), GIB_PER_WORKER);
 process.env['NODE_COMPILE_CACHE'] ??= compileCacheDirectory;
 // Some tests copy the tree. A portable cache also serves the copies.
 process.env['NODE_COMPILE_CACHE_PORTABLE'] ??= '1';
+// As in the product. Some tests download programs, and a company's proxy may have its own CA.
+process.env['NODE_USE_SYSTEM_CA'] ??= '1';
 process.env['PATH'] = [...programDirectories, process.env['PATH']].join(path.delimiter);
 
 const selection = readSelection(process.argv.slice(2));

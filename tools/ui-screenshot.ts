@@ -1,4 +1,4 @@
-/** Takes the manual's screenshot of a running cluster: `node tools/run.cjs tools/ui-screenshot.ts [URL] [FILE]`. */
+/** Takes the manual's screenshot of a running cluster: `node tools/ui-screenshot.ts [URL] [FILE]`. */
 import { chromium } from 'playwright-core';
 
 const [url = 'http://127.0.0.1:2379', path = 'docs/images/ui.png'] = process.argv.slice(2);

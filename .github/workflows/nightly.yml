@@ -30,6 +30,9 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: package.json
       - run: npm ci
       - run: npm run sim -- ${{ matrix.arguments }} --from $((GITHUB_RUN_NUMBER * 10000))
 
@@ -47,6 +50,9 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: package.json
       - run: npm ci
       # Some mutants are equivalent to the original code, so no test can kill all of them.
       - run: npm run mutate -- --count 100 --seed "$GITHUB_RUN_NUMBER" --min-percent 70 ${{ matrix.paths }}
@@ -58,6 +64,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: package.json
       - run: npm ci
       - run: npm run bench -- allocations
       - run: npm run bench -- promotions
@@ -67,6 +76,9 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: package.json
       - run: npm ci
       - run: npm run soak -- --minutes 60 --seed "$GITHUB_RUN_NUMBER" --keep-going
       - if: failure()
@@ -86,6 +98,9 @@ jobs:
         with:
           go-version-file: test/etcd/robustness/etcd-tests/go.mod
           cache-dependency-path: test/etcd/robustness/etcd-tests/go.sum
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: package.json
       - run: npm ci
       - run: npm run robustness -- --minutes 60
       - if: failure()

@@ -23,8 +23,9 @@ jobs:
     timeout-minutes: 15
     steps:
       - uses: actions/checkout@v5
-      - name: Remove libatomic, which a minimal Debian or Ubuntu lacks
-        run: sudo rm -f /usr/lib/*/libatomic.so.1*
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: package.json
       - run: npm ci
       - run: npm test
 
@@ -35,10 +36,9 @@ jobs:
     continue-on-error: true
     steps:
       - uses: actions/checkout@v5
-      # The launcher falls back to this version if the pinned Node.js does not start.
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version-file: package.json
       - run: npm ci
       - run: npm test
 
@@ -52,7 +52,7 @@ jobs:
     timeout-minutes: 90
     # The packaging tests need Debian 12, and some tests mount file systems.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init --privileged --sysctl net.ipv6.conf.lo.disable_ipv6=0
     steps:
       - uses: actions/checkout@v5

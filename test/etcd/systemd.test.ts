@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
@@ -19,14 +19,12 @@ test('the main process notifies systemd once it accepts writes, and stops cleanl
   await using directory = await temporaryDirectory();
   const [link, socket, logFile] = ['etcd', 'notify', 'log'].map((name) => join(directory.path, name));
   symlinkSync(join(BIN, 'quorate-etcd'), link!);
-  // The Node on the PATH must not matter, because an old one would run the member as a child process.
-  writeFileSync(join(directory.path, 'node'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
   await using systemd = await listen(socket!);
   const port = await freePorts(2);
   const [client, peer] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${port + 1}`];
   const args = ['-name', 'a', '-listen-client-urls', client, '-advertise-client-urls', client, '--snapshot-count=5'];
   const env = {
-    PATH: `${directory.path}:${process.env['PATH']}`,
+    PATH: process.env['PATH'],
     NOTIFY_SOCKET: socket!,
     ETCD_DATA_DIR: join(directory.path, 'data'),
     ETCD_LISTEN_PEER_URLS: peer,

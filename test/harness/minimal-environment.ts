@@ -1,6 +1,6 @@
 /**
- * The environment for a child process that must not inherit the user's variables. It keeps the launcher's library path,
- * without which Node.js does not start on a system that lacks libatomic.
+ * The environment for a child process that must not inherit the user's variables. It keeps the library path, which
+ * an older system needs for RocksDB.
  */
 export function minimalEnvironment(variables: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv {
   const { PATH, LD_LIBRARY_PATH } = process.env;

@@ -25,7 +25,7 @@ test('the single-file binary builds reproducibly and runs with nothing on PATH, 
   assert.equal(made.licenses.match(/^undici /gm)?.length, 1);
   const programs = ['one', 'two'].map((name) => {
     mkdirSync(path.join(directory, name));
-    return singleFile(made, process.execPath, path.join(directory, name));
+    return singleFile(made, { builder: process.execPath, program: process.execPath }, path.join(directory, name));
   });
   const [first, second] = programs.map((program) => readFileSync(program));
   assert.ok(first!.equals(second!));

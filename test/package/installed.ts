@@ -8,8 +8,8 @@ import { promisify } from 'node:util';
 
 const runFile = promisify(execFile);
 
-/** The oldest Node that can `require()` ES modules. */
-export const OLDEST_NODE = '20.19.0';
+/** The oldest Node.js that `engines` allows. */
+export const OLDEST_NODE = '26.0.0';
 
 export class Project implements AsyncDisposable {
   readonly directory: string;

@@ -1,6 +1,6 @@
 // @test {"releaseOnly": true}
 
-/** Runs members without the pinned Node, as on macOS, with the oldest version that the launcher accepts. */
+/** Runs members with the oldest supported Node.js. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { on, once } from 'node:events';
@@ -23,14 +23,13 @@ import { etcdCommand, quorateCommand } from '../harness/member-commands.ts';
 import { makeClusterDirectory, ProcessCluster } from '../harness/process-cluster.ts';
 import { until } from '../harness/until.ts';
 import { copyCheckout } from './copy-checkout.ts';
-import { Project } from './installed.ts';
+import { OLDEST_NODE, Project } from './installed.ts';
 
-const VERSION = '24.0.0';
 const START_TIMEOUT_MS = 60_000;
 /** The default is too short for a busy machine. */
 const TIMEOUT = '--timeout=60s';
 
-describe(`on Node ${VERSION}`, {
+describe(`on Node ${OLDEST_NODE}`, {
   skip: process.platform !== 'linux' && 'platform: npm has no Node of another version here',
   timeout: 20 * 60_000,
 }, () => {
@@ -39,12 +38,12 @@ describe(`on Node ${VERSION}`, {
 
   before(async () => {
     project = await Project.create();
-    await project.install(`oldest-node@npm:node-linux-${process.arch}@${VERSION}`);
+    await project.install(`oldest-node@npm:node-linux-${process.arch}@${OLDEST_NODE}`);
     node = realpathSync(project.path('node_modules/oldest-node/bin/node'));
     copyCheckout(project.path('trees/checkout'));
     cpSync(path.join(root, 'bin'), project.path('trees/package/bin'), { recursive: true });
     await compileProduct(project.path('trees/package/dist'));
-    // Imports find the dependencies above a tree, but the launcher does not look for the pinned Node there.
+    // Imports find the dependencies above a tree.
     symlinkSync(path.join(root, 'node_modules'), project.path('trees/node_modules'));
   });
 

@@ -21,7 +21,7 @@ import { copyCheckout } from './copy-checkout.ts';
 import { OLDEST_NODE, Project } from './installed.ts';
 
 const root = path.join(import.meta.dirname, '../..');
-const MAX_INSTALLED_MIB = 320;
+const MAX_INSTALLED_MIB = 160;
 
 describe('the npm packages', {
   skip: process.platform !== 'linux' && 'platform: npm has no Node of another version here',
@@ -40,7 +40,6 @@ describe('the npm packages', {
       tarballCountsAtSteps.push(readdirSync(project.path('tarballs')).length);
     });
     const node = `node-linux-${process.arch}`;
-    // Install an old Node under an alias, next to the one that the package includes.
     await project.install(tarballs.quorate, tarballs.client, `oldest-node@npm:${node}@${OLDEST_NODE}`);
     oldestNode = project.path('node_modules/oldest-node/bin/node');
     const port = await freePorts(6);
@@ -84,16 +83,14 @@ describe('the npm packages', {
     assert.match(licenses, /^@kubernetes\/client-node [\d.]+: Apache-2.0$/m);
   });
 
-  test('neither the bundled packages nor the pinned Node are installed as dependencies', () => {
-    for (const name of [...bundledOnly, `node-linux-${process.arch}`]) {
-      assert.ok(!existsSync(project.path(`node_modules/${name}`)), name);
-    }
+  test('the bundled packages are not installed as dependencies', () => {
+    for (const name of bundledOnly) assert.ok(!existsSync(project.path(`node_modules/${name}`)), name);
   });
 
   test('only the bundles of the operator and the plugin contain client-node', () => {
     const containing = filesOf(tarballs.quorate).filter(
       (file) =>
-        !/\/bin\/node$|\.code-cache$/.test(file) &&
+        !file.endsWith('.code-cache') &&
         readFileSync(project.path(`node_modules/quorate/${file}`), 'utf8').includes('@kubernetes/client-node/dist/'),
     );
     assert.deepEqual(containing, ['dist/cli/commands/operator.js', 'dist/kubectl/main.js']);
@@ -200,15 +197,13 @@ describe('the npm packages', {
   for (const { npm: arch } of platforms) {
     test(`the package for ${arch} has the universal package's files, and no binaries for another platform`, () => {
       const files = filesOf(tarballs[arch]);
-      const isBinary = (file: string): boolean => /^dist\/node-|\/prebuilds\//.test(file);
+      const isBinary = (file: string): boolean => file.includes('/prebuilds/');
       const isCodeCache = (file: string): boolean => file.endsWith('.code-cache');
       assert.equal(files.filter(isCodeCache).length, arch === process.arch ? 3 : 0);
       const isProgramFile = (file: string): boolean =>
         !isBinary(file) && !isCodeCache(file) && !file.startsWith('node_modules/');
       assert.deepEqual(files.filter(isProgramFile), filesOf(tarballs.quorate).filter(isProgramFile));
       assert.deepEqual(files.filter(isBinary), [
-        `dist/node-linux-${arch}/LICENSE`,
-        `dist/node-linux-${arch}/bin/node`,
         `node_modules/rocksdb-native/prebuilds/linux-${arch}/rocksdb-native.node`,
       ]);
     });
@@ -268,7 +263,7 @@ describe('the npm packages', {
     }
     mkdirSync(project.path('of-git'));
     const pack = ['pack', '--prefer-offline', '--pack-destination=of-git', `git+file://${repository}`];
-    await project.run('npm', pack, { PATH: `${path.dirname(process.execPath)}:${process.env['PATH']}` });
+    await project.run('npm', pack);
     const packed = project.path(`of-git/${path.basename(tarballs.quorate)}`);
     assert.deepEqual(filesOf(packed), filesOf(tarballs.quorate));
   });

@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { TYPES_CACHE } from '../../tools/checks.ts';
+import { SHIPPED_NODE_VERSION } from '../../tools/package/shipped-node.ts';
 import { BareRoot } from './bare-root.ts';
 
 const workTree = path.join(import.meta.dirname, '../..');
@@ -18,7 +19,7 @@ before(
     root = BareRoot.create();
     root.copyWorkTree(workTree, 'quorate');
     root.copyRegistryAccess();
-    root.setLibatomic('missing');
+    root.installNode('node', { node: SHIPPED_NODE_VERSION, npm: '11' });
   },
   { timeout: 10 * minutes },
 );
@@ -27,7 +28,7 @@ after(() => root?.remove());
 
 /** Runs a script in the copied work tree as the ordinary user. By default, only loopback is reachable. */
 function type(script: string, network: 'host' | 'loopback' = 'loopback', timeoutMs = 4 * minutes): string {
-  const { status, output } = root.run(`cd ~/quorate; ${script}`, network, timeoutMs);
+  const { status, output } = root.run(`PATH=~/node/bin:$PATH; cd ~/quorate; ${script}`, network, timeoutMs);
   assert.equal(status, 0, output);
   return output;
 }
@@ -39,27 +40,10 @@ test('the README names the commands that are tested here', () => {
   }
 });
 
-test('without libatomic1, npm ci fetches it and succeeds without warnings', () => {
-  assert.match(type('test "$(id -u)" != 0; node --version'), /^v18\./);
-  const installed = type('npm ci', 'host', 6 * minutes);
+test('npm ci succeeds without warnings', () => {
+  const installed = type('test "$(id -u)" != 0 && npm ci', 'host', 6 * minutes);
   assert.match(installed, /added \d+ packages/);
-  assert.match(installed, /libatomic1 was unpacked/);
   assert.doesNotMatch(installed, /warn|error|vulnerab|deprecated/i);
-});
-
-test('without a Debian mirror, the setup succeeds, and npm start names the missing library in one line', () => {
-  type('mv node_modules/.lib ~/lib');
-  try {
-    assert.match(type('npm run postprepare --silent'), /^quorate: .* cannot be downloaded \(apt-get: .*libatomic1\n$/);
-    const { status, output } = root.run('cd ~/quorate; npm start --silent', 'loopback', minutes);
-    assert.equal(
-      output,
-      'quorate: this program needs the library libatomic.so.1, which is not installed. Run: sudo apt-get install -y libatomic1\n',
-    );
-    assert.equal(status, 1);
-  } finally {
-    type('mv -T ~/lib node_modules/.lib');
-  }
 });
 
 test('the whole of npm test passes', () => {

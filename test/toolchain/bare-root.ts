@@ -4,14 +4,24 @@
  */
 import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { runCommand } from '../../tools/run-command.ts';
 import { cacheDirectory } from '../../tools/test-runner/cache-directory.ts';
 
 const SUITE = 'bookworm';
-/** The packages that the README requires, and libatomic, which tests can hide. Debian's Node is an old version. */
-const PREREQUISITES = ['nodejs', 'npm', 'libatomic1', 'ca-certificates'];
+/** Debian has no Node.js 26, so `installNode` adds it. */
+const PREREQUISITES = ['libatomic1', 'ca-certificates'];
 const options = [
   '--variant=minbase',
   `--include=${PREREQUISITES.join(',')}`,
@@ -24,6 +34,8 @@ const options = [
 
 /** The ordinary user's home directory inside the root file system. */
 const HOME = '/home/newcomer';
+
+const INSTALL_TIMEOUT_MS = 5 * 60_000;
 
 export type Network = 'host' | 'loopback';
 
@@ -107,11 +119,21 @@ export class BareRoot {
     return { status: result.status, output: `${result.stdout}${result.stderr}` };
   }
 
-  /** Hides the library from the dynamic loader, or puts it back. */
-  setLibatomic(state: 'installed' | 'missing'): void {
-    const [visible, hidden] = ['"$1"/usr/lib/$(uname -m)-linux-gnu', '"$1"/root'];
-    const [from, to] = state === 'missing' ? [visible, hidden] : [hidden, visible];
-    this.#asRoot(`test -e ${to}/libatomic.so.1 || mv ${from}/libatomic.so.1* ${to}`, [this.#directory]);
+  /** Installs Node.js and a major version of npm from the registry, with their commands in `~/PREFIX/bin`. */
+  installNode(prefix: string, versions: Readonly<Record<'node' | 'npm', string>>): void {
+    using scratch = mkdtempDisposableSync(path.join(os.tmpdir(), 'quorate-node-'));
+    const packages = { node: `node-linux-${process.arch}@${versions.node}`, npm: `npm@${versions.npm}` };
+    for (const [name, spec] of Object.entries(packages)) {
+      const file = runCommand('npm', ['pack', '--silent', spec], { cwd: scratch.path }).trim();
+      this.copyFile(path.join(scratch.path, file), `${prefix}/${name}.tgz`);
+    }
+    const script = `set -e; cd ~/${prefix}
+      tar -xzf node.tgz --strip-components=1 package/bin/node
+      tar -xzf npm.tgz
+      for name in npm npx; do ln -s ../package/bin/$name-cli.js bin/$name; done
+      chmod +x bin/*`;
+    const { status, output } = this.run(script, 'loopback', INSTALL_TIMEOUT_MS);
+    if (status !== 0) throw new Error(`cannot install Node.js ${versions.node}: ${output}`);
   }
 
   remove(): void {

@@ -6,6 +6,9 @@ import { test } from 'node:test';
 import { Program } from '../cli/testing/program.ts';
 import { startTrustedServer } from '../kubectl/trusted-server.ts';
 
+// The test runner sets the variable, which would hide the default.
+delete process.env['NODE_USE_SYSTEM_CA'];
+
 const bin = (name: string): string => join(import.meta.dirname, '../../bin', name);
 
 test('a server certificate from a private CA is accepted if the system trusts that CA', async () => {

@@ -31,7 +31,7 @@ export async function releasedTree({ commit }: Release): Promise<string> {
   return directory;
 }
 
-/** The path of a tree's `quorate` launcher, which runs under any Node. */
+/** The path of a tree's `quorate` launcher. */
 export function programOf(tree: string): string {
   return join(tree, 'bin/quorate.cjs');
 }

@@ -4,7 +4,7 @@
 export function isModuleFileWanted(file: string, arch: string): boolean {
   const build = /^rocksdb-native\/prebuilds\/([^/]+)/.exec(file)?.[1];
   if (build !== undefined && build !== `linux-${arch}`) return false;
-  // Skip npm's own files and the Node packages. The image has Node in /usr/local/bin.
-  if (/^(?:\.bin|\.package-lock\.json|node-linux-[^/]+)(?:\/|$)/.test(file)) return false;
+  // Skip npm's own files.
+  if (/^(?:\.bin|\.package-lock\.json)(?:\/|$)/.test(file)) return false;
   return /(?:^|\/)licen[cs]e[^/]*$/i.test(file) || !/\.(?:d\.[cm]?ts|map|bare|md|cc)$/.test(file);
 }

@@ -2,10 +2,10 @@
 import path from 'node:path';
 import { type ArchiveEntry, filesBelow } from '../archive/entries.ts';
 import { compileProduct } from '../package/compile.ts';
-import { isPinnedNode } from '../package/node-binary.ts';
+import { canRunShippedNode, fetchShippedNode, SHIPPED_NODE_VERSION } from '../package/shipped-node.ts';
 import { isForeignCodeCache } from '../package/write-code-caches.ts';
 import { isModuleFileWanted } from './module-files.ts';
-import { fetchNode, installModules, pinnedNodeVersion } from './npm-packages.ts';
+import { installModules } from './npm-packages.ts';
 import type { Platform } from './platforms.ts';
 
 /** The paths of a platform's Node binary and of its license. */
@@ -22,14 +22,14 @@ export type ProgramParts<Own extends PlatformParts = PlatformParts> = {
 
 /** @param directory the output directory, which is created */
 export async function fetchProgramParts(directory: string, targets: readonly Platform[]): Promise<ProgramParts> {
-  const program = path.join(directory, 'program');
-  await compileProduct(program, { hasCodeCaches: isPinnedNode(process) });
-  const modules = installModules(path.join(directory, 'modules'));
-  const fetchOwn = (platform: Platform): PlatformParts => {
-    const { program: node, license: nodeLicense } = fetchNode(platform, path.join(directory, platform.npm));
+  const platforms = targets.map((platform): PlatformParts => {
+    const { program: node, license: nodeLicense } = fetchShippedNode(platform.npm, directory);
     return { platform, node, nodeLicense };
-  };
-  return { program, modules, nodeVersion: pinnedNodeVersion(), platforms: targets.map(fetchOwn) };
+  });
+  const program = path.join(directory, 'program');
+  await compileProduct(program, platforms.find(({ platform }) => canRunShippedNode(platform.npm))?.node ?? null);
+  const modules = installModules(path.join(directory, 'modules'));
+  return { program, modules, nodeVersion: SHIPPED_NODE_VERSION, platforms };
 }
 
 /** @param home the program's directory in the archive */

@@ -1,6 +1,6 @@
 /**
  * Builds the standalone `kubectl quorate` plugin and its krew manifest. Each Linux build is a single executable that
- * includes Node. The macOS build requires an installed Node, because npm has no macOS binary of the pinned version.
+ * includes Node. The macOS build is a script for the installed Node.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -12,16 +12,16 @@ import { buffer } from 'node:stream/consumers';
 import { createGzip } from 'node:zlib';
 import type { ArchiveEntry } from '../archive/entries.ts';
 import { tarOf } from '../archive/tar.ts';
-import { nodeFor } from '../package/node-binary.ts';
+import { canRunShippedNode, fetchShippedNode } from '../package/shipped-node.ts';
 import { type Bundle, bundle } from './bundle.ts';
 import { krewManifest, type PluginArchive } from './krew-manifest.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 
-/** The platforms, with their names in Node's npm packages and in krew's selectors. */
+/** The Linux architectures, with their names in Node's npm packages and in krew's selectors. */
 const platforms = [
-  { node: 'linux-x64', os: 'linux', arch: 'amd64' },
-  { node: 'linux-arm64', os: 'linux', arch: 'arm64' },
+  { npm: 'x64', arch: 'amd64' },
+  { npm: 'arm64', arch: 'arm64' },
 ] as const;
 
 /** The file name of the bundle, which is written next to the executable built from it. */
@@ -58,11 +58,13 @@ export async function buildKubectl(
   try {
     const bundled = await bundle();
     const archives: PluginArchive[] = [];
-    for (const { node, os: system, arch } of platforms) {
-      const { program, license } = nodeFor(node, work);
-      const executable = singleFile(bundled, program, work);
+    const nodes = platforms.map((platform) => ({ ...platform, ...fetchShippedNode(platform.npm, work) }));
+    const builder = nodes.find(({ npm }) => canRunShippedNode(npm))?.program;
+    if (builder === undefined) throw new Error('cannot build the kubectl plugin here: use Linux on x64 or arm64');
+    for (const { npm, arch, program, license } of nodes) {
+      const executable = singleFile(bundled, { builder, program }, work);
       const licenses = `${bundled.licenses}\n${'-'.repeat(80)}\n\nNode.js\n\n${readFileSync(license, 'utf8')}`;
-      archives.push({ os: system, arch, ...(await write(node, executable, licenses)) });
+      archives.push({ os: 'linux', arch, ...(await write(`linux-${npm}`, executable, licenses)) });
     }
     archives.push({
       os: 'darwin',
@@ -79,10 +81,14 @@ export async function buildKubectl(
 
 /**
  * Builds a single executable from the bundle and `program`, a Node binary. That binary is never run, so it may be for
- * another architecture.
+ * another architecture. `builder` must have the same version, because the format of the embedded data depends on it.
  * @returns the path of the executable, in `directory`
  */
-export function singleFile({ code }: Bundle, program: string, directory: string): string {
+export function singleFile(
+  { code }: Bundle,
+  { builder, program }: Readonly<Record<'builder' | 'program', string>>,
+  directory: string,
+): string {
   const output = 'kubectl-quorate';
   writeFileSync(path.join(directory, SCRIPT), code);
   rmSync(path.join(directory, output), { force: true });
@@ -99,7 +105,7 @@ export function singleFile({ code }: Bundle, program: string, directory: string)
   );
   // Use relative paths: the file names are embedded in the executable, so absolute paths would make the build
   // irreproducible.
-  execFileSync(process.execPath, ['--build-sea', 'sea.json'], { cwd: directory, stdio: 'pipe' });
+  execFileSync(builder, ['--build-sea', 'sea.json'], { cwd: directory, stdio: 'pipe' });
   return path.join(directory, output);
 }
 

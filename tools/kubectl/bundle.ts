@@ -19,7 +19,7 @@ export async function bundle(): Promise<Bundle> {
     // A single executable cannot import files. With the `cjs` format, only Node's built-in modules are loaded at run
     // time.
     format: 'cjs',
-    target: 'node24',
+    target: 'node26',
     plugins: [trimClientNode],
     minifySyntax: true,
     legalComments: 'none',

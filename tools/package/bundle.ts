@@ -48,7 +48,7 @@ async function writeBundle(entryPoint: string, directory: string): Promise<reado
     write: false,
     metafile: true,
     platform: 'node',
-    target: 'node24',
+    target: 'node26',
     // An ES module would load every external package and built-in module up front.
     format: 'cjs',
     supported: { 'dynamic-import': false },

@@ -18,8 +18,7 @@ export function clientManifest({ version, license, engines, dependencies }: Prod
     type: 'module',
     engines,
     sideEffects: false,
-    // Node versions that support `module-sync` use the ES module for both `import` and `require()`, so that a program
-    // loads only one copy.
+    // With `module-sync`, Node.js loads one copy for both `import` and `require()`. Jest needs the CommonJS build.
     exports: {
       '.': { 'module-sync': './index.js', require: './commonjs/index.js', default: './index.js' },
       './node': { 'module-sync': './node/index.js', require: './commonjs/node/index.js', default: './node/index.js' },

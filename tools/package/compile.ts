@@ -24,12 +24,13 @@ const serverBundles = ['cli/commands/node.js', 'cli/commands/operator.js', 'cli/
  * Writes the bundles, their assets, and the list and licenses of the bundled packages. The entry point is `cli/main.js`,
  * and the remaining packages are resolved from a `node_modules` above it.
  * @param directory created if missing; existing files with other names are kept
- * @param hasCodeCaches false if another Node than this one will run the program
+ * @param node the Node.js for which to write code caches, which no other version can load; null for none
  * @throws {Error} with the compiler's output if it fails
  */
-export async function compileProduct(directory: string, { hasCodeCaches = true } = {}): Promise<void> {
+export async function compileProduct(directory: string, node: string | null = process.execPath): Promise<void> {
   const bundled = await bundleProgram(directory);
-  if (hasCodeCaches) writeCodeCaches(serverBundles.map((bundle) => path.join(directory, bundle)));
+  const cached = serverBundles.map((bundle) => path.join(directory, bundle));
+  if (node !== null) writeCodeCaches(cached, node);
   writeJson(path.join(directory, BUNDLED_PACKAGES), { packages: lockEntriesOf(bundled) });
   writeFileSync(path.join(directory, 'THIRD-PARTY-LICENSES'), licensesOf(bundled));
   for (const asset of assets) {
@@ -72,7 +73,7 @@ export function compileFixture(directory: string): void {
     outdir,
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     define: { 'import.meta.dirname': '__dirname' },
   });
   runCompiler(['--project', path.join(import.meta.dirname, 'tsconfig.fixture.json'), '--outDir', outdir, '--noCheck']);

@@ -1,4 +1,4 @@
-/** Derives the npm package for one Linux architecture from the universal one, half of which is for other platforms. */
+/** Derives the npm package for one Linux architecture from the universal one, which installs RocksDB for every platform. */
 import { createWriteStream, existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
@@ -25,14 +25,9 @@ type Manifest = { readonly version: string; readonly dependencies?: Readonly<Rec
  */
 export async function packForLinux(universal: string, arch: string, directory: string): Promise<string> {
   const manifest = { ...readManifest(universal), os: ['linux'], cpu: [arch], bundleDependencies: [BINDING] };
-  const isOtherNode = (file: string): boolean => /^dist\/node-[^/]+$/.test(file) && file !== `dist/node-linux-${arch}`;
   const entries = [
     { path: 'package/package.json', content: { text: `${JSON.stringify(manifest, null, 2)}\n` } },
-    ...filesBelow(
-      universal,
-      'package',
-      (file) => file !== 'package.json' && !isOtherNode(file) && !isForeignCodeCache(file, arch),
-    ),
+    ...filesBelow(universal, 'package', (file) => file !== 'package.json' && !isForeignCodeCache(file, arch)),
     // npm installs nothing for a bundled dependency, so the tarball needs the dependencies of the binding too.
     ...listWithDependencies(path.join(modules, BINDING)).flatMap((installed) => listModuleFiles(installed, arch)),
   ];

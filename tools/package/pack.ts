@@ -24,7 +24,7 @@ export async function packPackages(directory: string, onStep: (step: string) => 
   try {
     onStep('Building quorate-client');
     const client = packClient(directory);
-    onStep('Building quorate for all platforms, which downloads Node.js and takes the longest');
+    onStep('Building quorate for all platforms');
     const quorate = pack(root, directory);
     runCommand('tar', ['-xzf', path.resolve(quorate), '-C', work]);
     const universal = path.join(work, 'package');

@@ -11,7 +11,7 @@ const SOURCE = 'const fail = () => new Error("first"); return fail();';
 function createBundle(t: TestContext): string {
   const bundle = path.join(createTestDirectory(t), 'bundle.js');
   writeFileSync(bundle, SOURCE);
-  writeCodeCaches([bundle]);
+  writeCodeCaches([bundle], process.execPath);
   return bundle;
 }
 

@@ -7,9 +7,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { cachePathOf, compileBundle, computeChecksum } from '../../cli/code-cache.ts';
 
-export function writeCodeCaches(bundles: readonly string[]): void {
+/** @param node the executable that will load the caches */
+export function writeCodeCaches(bundles: readonly string[], node: string): void {
   // Without this flag, the bytes depend on V8's random hash seed. Any other flag could make V8 reject the cache.
-  execFileSync(process.execPath, ['--predictable', import.meta.filename, ...bundles], {
+  execFileSync(node, ['--predictable', import.meta.filename, ...bundles], {
     env: { LD_LIBRARY_PATH: process.env['LD_LIBRARY_PATH'] },
   });
 }

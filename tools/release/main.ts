@@ -39,7 +39,6 @@ try {
   };
   const problems = findReleaseProblems(version, options);
   if (problems.length > 0) throw new Error(problems.join('\n'));
-  preferPinnedNode();
   await release(options);
   for (const name of readdirSync(options.out)) {
     console.log(`${(statSync(path.join(options.out, name)).size / 1e6).toFixed(1).padStart(7)} MB  ${name}`);
@@ -48,13 +47,6 @@ try {
   // The message says what blocks the release; a stack trace would not help.
   console.error((error as Error).message);
   process.exitCode = 1;
-}
-
-/**
- * Makes npm run under the same pinned Node as this process. Another Node version may compress the tarballs differently.
- */
-function preferPinnedNode(): void {
-  process.env['PATH'] = `${path.dirname(process.execPath)}${path.delimiter}${process.env['PATH']}`;
 }
 
 async function release({ out, repository, signingKey, mirrors }: ReleaseOptions): Promise<void> {

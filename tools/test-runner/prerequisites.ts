@@ -57,9 +57,9 @@ export const prerequisites = {
   // The test machines share this machine's programs, and reach no mirror.
   systemd: programs(['systemctl', 'sudo', 'adduser', 'ip'], fromApt('systemd sudo adduser iproute2')),
   'system-node': {
-    description: 'a Node in /usr/bin or /usr/local/bin, besides the pinned one',
-    isMet: () => ['/usr/bin/node', '/usr/local/bin/node'].some(isInstalled),
-    remedy: fromApt('nodejs'),
+    description: 'this Node.js in /usr/bin or /usr/local/bin, where a service finds it',
+    isMet: () => /^\/usr(?:\/local)?\/bin\/node$/.test(process.execPath),
+    remedy: { advice: 'see https://nodejs.org/en/download' },
   },
   micromamba: programs(['micromamba'], {
     advice: 'see https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html',

@@ -80,7 +80,7 @@ export class EtcdSuite {
 /** `bin/quorate-etcd` would load a checkout's sources, which uses up much of the ten seconds that most tests allow. */
 async function writeLauncher(directory: string): Promise<string> {
   const path = join(directory, 'quorate-etcd');
-  // The tests give their servers a new environment, in which Node.js might not find libatomic.
+  // The tests give their servers a new environment, in which RocksDB might not find its libraries.
   const words = ['env', `LD_LIBRARY_PATH=${process.env['LD_LIBRARY_PATH'] ?? ''}`, process.execPath, CLI];
   const command = words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
   await writeFile(path, `#!/bin/sh\nexec ${command} etcd "$@"\n`, { mode: 0o755 });

@@ -1,0 +1,35 @@
+/**
+ * Ends the process with one line if Quorate cannot run here. An old Node.js must get this far, so the files in `bin/`
+ * use only the syntax of Node.js 12, and load this file before any built-in module.
+ */
+'use strict';
+
+// biome-ignore lint/style/useNodejsImportProtocol: Node.js 12 does not know the prefix
+const { fstatSync, writeSync } = require('fs');
+
+const OLDEST_MAJOR = 26;
+
+/** As in platform/process/journal.ts, the prefix marks the line as an error in systemd's journal. */
+function fail(message) {
+  const { dev, ino } = fstatSync(2, { bigint: true });
+  writeSync(2, `${process.env.JOURNAL_STREAM === `${dev}:${ino}` ? '<3>' : ''}quorate: ${message}\n`);
+  process.exit(1);
+}
+
+/** Members and tests do not run on Windows, but client commands do. */
+function refuseWindows() {
+  if (process.platform !== 'win32') return;
+  fail('Windows is not supported. Use WSL 2: https://learn.microsoft.com/windows/wsl/install');
+}
+
+if (Number.parseInt(process.versions.node, 10) < OLDEST_MAJOR) {
+  fail(
+    `${process.execPath} is Node.js ${process.versions.node}. Install Node.js ${OLDEST_MAJOR} or later, and put it ` +
+      'first on the PATH: https://nodejs.org/en/download',
+  );
+}
+
+// `npm start` runs this file first, because cmd.exe has no `exec`.
+if (require.main === module) refuseWindows();
+
+module.exports = { fail, refuseWindows };
