@@ -11,7 +11,7 @@ import { UserError } from '../platform/text/user-error.ts';
 import { explainBindingError } from './binding-error.ts';
 import { completeWord, resolveWords, typedWords } from './command-line.ts';
 import { printLines } from './terminal/output.ts';
-import { type ErrorTexts, reportError } from './terminal/report-error.ts';
+import { type ErrorTexts, omitExcessArguments, reportError } from './terminal/report-error.ts';
 import { addUsageAdvice } from './usage-advice.ts';
 
 type Definition = {
@@ -250,7 +250,7 @@ export async function quorateProgram(
     .addHelpText('after', examples)
     .exitOverride()
     .configureOutput({
-      outputError: (message, write) => write(hideCredentials(explainError(message))),
+      outputError: (message, write) => write(hideCredentials(explainError(omitExcessArguments(message)))),
       writeErr: (text) => writeStandardError('error', text.replace(/^error: /, 'quorate: ')),
     })
     .showHelpAfterError('(use --help for usage)');

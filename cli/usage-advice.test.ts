@@ -24,6 +24,8 @@ for (const [line, advice] of [
   ['get -recurse k', /--prefix/],
   ['history k', /quorate blame/],
   ['put jvm -Xmx512m', /-- KEY VALUE/],
+  ['put k my secret', /but got 3: quote a value that contains spaces\n$/],
+  ['user add bob secret', /but got 2\.\n$/],
   ['put k v --leese 1', /Did you mean --lease/],
 ] as const) {
   test(`quorate ${line} names the next step`, async (t) => {

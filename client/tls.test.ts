@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { issue, makeCa, makeTlsPaths } from '../node/transport/testing/certificates.ts';
@@ -34,6 +37,19 @@ for (const createFetch of [tlsFetch, nodeFetch]) {
     await issue(issuingCa, own, ['admin.example']);
     assert.equal((await client.cluster()).members.length, 1);
     await watch.close();
+  });
+
+  test(`${createFetch.name} uses HTTP/1.1 with a load balancer that prefers HTTP/2`, async (t) => {
+    const files = makeTlsPaths(t);
+    await issue(await makeCa('authority'), files, ['127.0.0.1']);
+    const [ca, cert, key] = [files.caPath, files.certPath, files.keyPath].map((file) => readFileSync(file, 'utf8'));
+    const server = createServer({ cert, key, ALPNProtocols: ['h2', 'http/1.1'] }, ({ httpVersion }, response) =>
+      response.end(httpVersion),
+    );
+    t.after(() => server.close().closeAllConnections());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const response = await createFetch({ ca })(`https://127.0.0.1:${(server.address() as AddressInfo).port}`, {});
+    assert.equal(await response.text(), '1.1');
   });
 
   test(`the errors of ${createFetch.name} explain TLS configuration mistakes`, async (t) => {

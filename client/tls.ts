@@ -18,7 +18,7 @@ export type ClientTls = {
  */
 export function tlsFetch(tls: ClientTls | (() => ClientTls)): typeof globalThis.fetch {
   if (process.versions['bun'] !== undefined) return bunFetch(typeof tls === 'function' ? tls : () => tls);
-  const dispatcher = new Agent({ connect: typeof tls === 'function' ? connectorOf(tls) : outgoingTlsOptions(tls) });
+  const dispatcher = new Agent({ connect: typeof tls === 'function' ? rereadingConnector(tls) : connectorOf(tls) });
   // Node's types and undici's both declare fetch, and TypeScript treats the declarations as incompatible.
   const withCertificates = (url: string, init: Parameters<typeof undiciFetch>[1]) =>
     undiciFetch(url, { ...init, dispatcher });
@@ -30,10 +30,15 @@ function bunFetch(read: () => ClientTls): typeof globalThis.fetch {
   return async (url, init) => fetch(url, { ...init, tls: outgoingTlsOptions(read()) } as RequestInit);
 }
 
-function connectorOf(read: () => ClientTls): buildConnector.connector {
+/** With HTTP/1.1, a request that times out closes its connection. HTTP/2 would reuse a dead one for the retry. */
+function connectorOf(tls: ClientTls): buildConnector.connector {
+  return buildConnector({ ...outgoingTlsOptions(tls), allowH2: false });
+}
+
+function rereadingConnector(read: () => ClientTls): buildConnector.connector {
   return (options, callback) => {
     try {
-      buildConnector(outgoingTlsOptions(read()))(options, callback);
+      connectorOf(read())(options, callback);
     } catch (error) {
       // During a renewal, a file can be missing or the key can belong to another certificate.
       callback(error as Error, null);

@@ -54,7 +54,7 @@ async function recentPuts(session: Session): Promise<readonly KeyValue[]> {
   // Time out, because the standby's revision may have no events, and the watch would then wait for the next write.
   let activeMs = clock.nowMs();
   const abortWhenIdle = async (): Promise<void> => {
-    for (let seenMs = -1; seenMs !== activeMs && !done.signal.aborted; ) {
+    for (let seenMs = -1; seenMs !== activeMs && !done.signal.aborted;) {
       seenMs = activeMs;
       await pause(clock, Math.max(0, seenMs + RECENT_IDLE_MS - clock.nowMs()), done.signal);
     }

@@ -53,20 +53,6 @@ test("the npm package's dependencies support every Node that package.json allows
   );
 });
 
-/**
- * A project that installs from a git URL ignores our overrides, so it gets versions that the lock file does not show,
- * such as an undici that requires Node 22. npm skips an optional package without a warning if its Node is too old.
- */
-test('a package whose dependencies are overridden is optional', () => {
-  const { packages } = JSON.parse(text) as LockFile;
-  const { overrides } = JSON.parse(readFileSync(path.join(import.meta.dirname, '../package.json'), 'utf8'));
-  const required = Object.keys(overrides).filter((name) => {
-    const { optional, dev } = packages[`node_modules/${name}`]!;
-    return !optional && !dev;
-  });
-  assert.deepEqual(required, [], 'move them to optionalDependencies');
-});
-
 test('no runtime package is only a peer dependency, which Yarn would not install', () => {
   const { packages } = JSON.parse(text) as LockFile;
   const peers = Object.keys(packages).filter((place) => packages[place]!.peer && !packages[place]!.dev);

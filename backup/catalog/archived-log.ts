@@ -117,7 +117,7 @@ export class ArchivedLog {
   async *entriesAfter(index: number, writer: number | null = null): AsyncGenerator<readonly Entry[], void> {
     const reached = { index, writer };
     const usable = new Set(await this.spans());
-    for (let chain = chainAfter([...usable], index).toReversed(); chain.length > 0; ) {
+    for (let chain = chainAfter([...usable], index).toReversed(); chain.length > 0;) {
       const span = chain.pop()!;
       if (yield* this.#readAfter(span, reached)) continue;
       usable.delete(span);
@@ -222,7 +222,7 @@ function mayMatch(a: number | null, b: number | null): boolean {
 
 async function* chunksOf(entries: readonly Entry[]): AsyncGenerator<Uint8Array, void> {
   let number = 1;
-  for (let from = 0; from < entries.length; ) {
+  for (let from = 0; from < entries.length;) {
     let through = from;
     for (let bytes = 0; through < entries.length && bytes < CHUNK_BYTES; through++)
       bytes += entries[through]!.data.length;

@@ -23,9 +23,9 @@ test('the chain ends at the first gap and omits redundant spans', () => {
   assert.equal(chain('4-9', 1), '');
 });
 
-test('the chain covers all contiguous entries for arbitrary spans', () => {
+test('the chain covers all contiguous entries for arbitrary spans', async () => {
   const span = fc.tuple(fc.integer({ min: 1, max: 30 }), fc.integer({ min: 0, max: 6 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(span), fc.integer({ min: 0, max: 30 }), (drawn, index) => {
       const spans: Span[] = drawn.map(([first, more]) => ({ first, last: first + more }));
       let reach = index;

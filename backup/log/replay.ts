@@ -39,7 +39,7 @@ export async function replay(
         entry.index > index || (position !== undefined && isAfter(entry, position)) || leadsBeyond(entry, last),
     );
     const wanted = end === -1 ? entries : entries.slice(0, end);
-    for (let from = 0; from < wanted.length && store.revision < last; ) {
+    for (let from = 0; from < wanted.length && store.revision < last;) {
       // Limit the batch to the number of revisions left before the target. An entry normally adds at most one revision,
       // so the batch cannot overshoot. `mayLeap` detects the exceptions.
       const next = wanted.slice(from, from + Math.min(BATCH_ENTRIES, last - store.revision));

@@ -30,7 +30,7 @@ export async function withRestoredKeys(
 }
 
 async function* readKeys(store: Store, keys: Keys): AsyncGenerator<RestoredKey> {
-  for (let rest = keys; ; ) {
+  for (let rest = keys; ;) {
     const { items, more } = await store.reads.range({ ...rangeOf(rest), ...PAGE });
     for (const { key, value, lease } of items)
       yield { keyBytes: key, valueBytes: value, lease: lease === 0n ? null : String(lease) };

@@ -31,7 +31,7 @@ export class Acknowledged {
       await until(`${member.endpoint} to catch up`, () => hasCaughtUp(member));
       await withClient(member, async ({ kv }) => {
         let key = Buffer.from([0]);
-        for (let more = true; more; ) {
+        for (let more = true; more;) {
           const page = await kv.range({ key, range_end: Buffer.from([0]), limit: PAGE_KEYS, keys_only: true });
           for (const { key: found } of page.kvs) missing.delete(found.toString('latin1'));
           more = page.more;

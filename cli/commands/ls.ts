@@ -29,7 +29,7 @@ async function list(prefix: string, options: ConnectionOptions): Promise<void> {
   const client = await connect(options);
   let from: Buffer | undefined;
   let revision: number | undefined;
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     const range = { prefix, from, revision, keysOnly: true, limit: PAGE_KEYS };
     const page = (await client.pages(range).next()).value!;
     revision ??= page.revision;

@@ -29,7 +29,7 @@ export async function waitUntilHealthy(
   { forMs, interrupted, onWait }: WaitOptions,
 ): Promise<ApiCluster> {
   const endMs = performance.now() + forMs;
-  for (let lastReported: string | null = null; ; ) {
+  for (let lastReported: string | null = null; ;) {
     try {
       return await clusterIfHealthy(client, Math.max(1, Math.min(RESPONSE_TIMEOUT_MS, endMs - performance.now())));
     } catch (error) {

@@ -22,14 +22,10 @@ for (const [how, save] of Object.entries(savings)) {
 test('a JSON object has the text that JSON.parse reads', async () => {
   const text = fc.oneof(fc.string({ minLength: 1 }), fc.string({ unit: 'binary', minLength: 1 }));
   await fc.assert(
-    fc.asyncProperty(
-      fc.dictionary(text, text, { minKeys: 1 }),
-      fc.constantFrom('', ' ', '\t'),
-      async (object, indent) => {
-        const expected = Object.entries(object).map((pair) => pair.join('='));
-        assert.deepEqual(await read(indent + JSON.stringify(object, null, indent), { format: 'json' }), expected);
-      },
-    ),
+    fc.property(fc.dictionary(text, text, { minKeys: 1 }), fc.constantFrom('', ' ', '\t'), async (object, indent) => {
+      const expected = Object.entries(object).map((pair) => pair.join('='));
+      assert.deepEqual(await read(indent + JSON.stringify(object, null, indent), { format: 'json' }), expected);
+    }),
   );
 });
 
@@ -45,7 +41,7 @@ test('a list is one JSON value, whose numbers keep their digits', async () => {
   const yaml = 'x: &x {p: 80}\na:\n  - [007, 0x1F, .5, no, True, ~, !!str 5]\n  -\n  - <<: *x\n    q:\n';
   assert.deepEqual(await read(yaml), ['x/p=80', 'a=[["007","0x1F",".5","no",true,null,"5"],null,{"p":80,"q":null}]']);
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.jsonValue({ maxDepth: 2 }), { maxLength: 3 }), async (a) => {
+    fc.property(fc.array(fc.jsonValue({ maxDepth: 2 }), { maxLength: 3 }), async (a) => {
       assert.deepEqual(await read(JSON.stringify({ a }, null, 1)), [`a=${JSON.stringify(a)}`]);
     }),
   );

@@ -56,7 +56,7 @@ export class Preflight {
   }
 
   async #checkPermissions(writes: readonly Entry[]): Promise<void> {
-    for (let rest = writes; rest.length > 0 && !this.#isFull && !this.#areAllWritesRefused; ) {
+    for (let rest = writes; rest.length > 0 && !this.#isFull && !this.#areAllWritesRefused;) {
       const failure = await catchRefusal(assertWritable(this.#client, rest));
       if (failure === null) return;
       const isUserReadOnly = failure.cause instanceof ReadOnlyUserError;

@@ -39,7 +39,7 @@ export async function unchangedChunks(source: FileHandle, name: string): Promise
 }
 
 async function* chunksOf(source: FileHandle): AsyncGenerator<Buffer> {
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     const { buffer, bytesRead } = await source.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, position);
     if (bytesRead === 0) return;
     position += bytesRead;

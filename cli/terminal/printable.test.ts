@@ -31,11 +31,11 @@ test('invalid UTF-8 shows its bytes', () => {
   assert.equal(printable(bytes, false), '"ü\\udcff\\udcc3"');
 });
 
-test('in a pipe, text with control characters is a JSON string in one line without tabs', () => {
+test('in a pipe, text with control characters is a JSON string in one line without tabs', async () => {
   assert.equal(printable('name: web\nport:\t80\n', false), '"name: web\\nport:\\t80\\n"');
   const controls = fc.constantFrom('\n', '\r', '\t', '\0', '\u001b', '\u007f', '\u0085', '\u2028', '\u2029');
   const graphemes = fc.string({ unit: 'grapheme' });
-  fc.assert(
+  await fc.assert(
     fc.property(graphemes, controls, graphemes, (before, control, after) => {
       const text = before + control + after;
       const shown = printable(text, false);

@@ -25,12 +25,19 @@ export function reportError(program: string, error: unknown, errorTexts: ErrorTe
   const print = (text: string, kept = '') =>
     writeStandardError('error', `${escapeHidden(text, process.stderr.isTTY, kept)}\n`);
   const isPrinted = error instanceof CommanderError;
-  const message = hideCredentials(isPrinted ? error.message.replace(/^error: /, '') : messageOf(error, errorTexts));
+  const message = hideCredentials(
+    isPrinted ? omitExcessArguments(error.message).replace(/^error: /, '') : messageOf(error, errorTexts),
+  );
   // A member's message is one line, so a newline in it comes from a key or a name.
   if (!isPrinted) print(`${program}: ${message}`, error instanceof Error && error.name === 'QuorateError' ? '' : '\n');
   if (!addsJson || exitCode === 0) return;
   const code = apiCodeOf(error) ?? (exitCode === 2 ? 'usage' : 'failed');
   print(JSON.stringify({ error: { code, message } }));
+}
+
+/** Commander lists the arguments of a command that got too many. One of them may be a password or a secret value. */
+export function omitExcessArguments(message: string): string {
+  return message.replace(/^(error: too many arguments.*? but got \d+): .*\./s, '$1.');
 }
 
 function exitCodeOf(error: unknown): number {

@@ -104,7 +104,7 @@ export class LocalCluster {
   async #untilReady(): Promise<void> {
     const startMs = performance.now();
     const reportedWaits = new Set<string>();
-    for (let electedMs: number | null = null; ; ) {
+    for (let electedMs: number | null = null; ;) {
       const members = await this.#refresh();
       const nowMs = performance.now();
       electedMs = leaderOf(members) === null ? null : (electedMs ?? nowMs);

@@ -124,7 +124,7 @@ function isClosedWithoutResponse(errors: readonly SystemError[]): boolean {
 /** Flattens an error and its causes. Node tries all addresses of a name and reports an AggregateError. */
 function errorsWithin(exception: unknown): SystemError[] {
   const errors: SystemError[] = [];
-  for (let error = exception; isError(error); ) {
+  for (let error = exception; isError(error);) {
     errors.push(error);
     error = 'errors' in error && Array.isArray(error.errors) ? error.errors[0] : error.cause;
   }

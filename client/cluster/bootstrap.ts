@@ -54,7 +54,7 @@ export async function formCluster(
 ): Promise<string> {
   checkOptions(options, formOptions);
   const { signal } = options;
-  for (let lastMessage = ''; ; ) {
+  for (let lastMessage = ''; ;) {
     const views = await Promise.all(founders.map((initialMember) => view(client, initialMember, signal)));
     const step = await nextBootstrapStep(views);
     switch (step.kind) {

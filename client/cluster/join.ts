@@ -139,7 +139,7 @@ async function confirmLoss(member: ApiMember, cluster: Client, newMember: Client
 async function waitForView(cluster: Client, newMember: Client, options: JoinOptions): Promise<View> {
   const { signal, patienceMs = Number.POSITIVE_INFINITY, onWait } = options;
   const startMs = performance.now();
-  for (let lastProblem = ''; ; ) {
+  for (let lastProblem = ''; ;) {
     const view = await look(cluster, newMember, signal);
     if (!(view instanceof QuorateError)) return view;
     if (performance.now() - startMs > patienceMs) throw view;

@@ -13,7 +13,7 @@ import { type RangePage, rangePage } from './transaction.ts';
 
 export async function* readPages(caller: Caller, options: RangeOptions): AsyncGenerator<RangePage, void, void> {
   const query = rangeQuery(options);
-  for (let pageOptions = options; ; ) {
+  for (let pageOptions = options; ;) {
     const reply = await read<ApiRangeResponse>(caller, '/v1/kv', query, pageOptions, { takes: rangeOptions });
     yield rangePage(reply);
     if (!reply.more || reply.cursor === undefined) return;

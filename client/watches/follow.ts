@@ -69,7 +69,7 @@ async function* states(caller: Caller, options: Followed): AsyncGenerator<State,
   const call = (): InternalCallOptions => ({ signal, [IS_ESTABLISHED]: connection.isEstablished });
   /** The yielded keys, while a gap has left them in doubt. */
   let unverified: Items | null = null;
-  for (let hasBegun = false; !isOver(); ) {
+  for (let hasBegun = false; !isOver();) {
     try {
       // Identify the history first, so that the watch also notices a cluster that is replaced during the read.
       const { history } = await readCursor(caller, options, call());

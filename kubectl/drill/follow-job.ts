@@ -60,7 +60,7 @@ export async function* linesOf(
   signal: AbortSignal,
 ): AsyncGenerator<string, void, undefined> {
   const { namespace = '', name } = metadata;
-  for (let read = 0; ; ) {
+  for (let read = 0; ;) {
     const pod = await kubernetes.api.get(podKind, { namespace, name }).catch(ignoreTransient);
     if (pod === null) return;
     const isWhole = pod !== undefined && hasEnded(pod);

@@ -66,7 +66,7 @@ async function endure(fault: Fault, run: FaultRun): Promise<void> {
     problem = 'no writes succeed';
     // Wait for the next successful write. Gaps (pauses in writes) that are reported after that write belong to the next
     // fault.
-    for (const { writes } = workload; !workload.isOver && workload.writes === writes; )
+    for (const { writes } = workload; !workload.isOver && workload.writes === writes;)
       await sleep(lookEveryMs, undefined, { signal });
   } catch (error) {
     if (!deadline.aborted || target.signal.aborted) throw error;

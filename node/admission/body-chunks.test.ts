@@ -4,8 +4,8 @@ import fc from '../../test/fast-check.ts';
 import { collectGarbage } from '../../test/harness/collect-garbage.ts';
 import { BodyChunks } from './body-chunks.ts';
 
-test('the body is the concatenation of its chunks, whatever their sizes', () => {
-  fc.assert(
+test('the body is the concatenation of its chunks, whatever their sizes', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(0, 1, 100, 2048, 4095, 4096, 4097, 9000), { maxLength: 20 }), (sizes) => {
       const chunks = sizes.map((size, n) => Buffer.alloc(size, n + 1));
       const body = new BodyChunks();

@@ -23,7 +23,7 @@ test('the cache stays small until a minute after the pressure has ended, however
 test('a cache that causes the pressure grows back ever more rarely, down to once per hour', () => {
   const at = budget();
   const holds: number[] = [];
-  for (let minute = 0; holds.length < 8; ) {
+  for (let minute = 0; holds.length < 8;) {
     const start = minute;
     at(minute, PRESSURE);
     while (at(minute) === 4) minute += 1;

@@ -44,9 +44,9 @@ function setUp(progress: Partial<ApplyProgress> = {}) {
   return { clock, admission, scheduler, client, flood, iterate };
 }
 
-test('all classes together stay within the budget of an iteration, and none starves', () => {
+test('all classes together stay within the budget of an iteration, and none starves', async () => {
   const durations = fc.array(fc.integer({ min: 1, max: 20 }), { minLength: CLASSES.length, maxLength: CLASSES.length });
-  fc.assert(
+  await fc.assert(
     fc.property(durations, (jobsMs) => {
       const { clock, scheduler, client, flood, iterate } = setUp();
       const totals = CLASSES.map((workClass, n) => flood(workClass, jobsMs[n]!));

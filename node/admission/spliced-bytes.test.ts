@@ -5,9 +5,9 @@ import { type Bytes, SplicedBytes } from './spliced-bytes.ts';
 
 const part = fc.uint8Array({ maxLength: 6 }).map((bytes) => Buffer.from(bytes));
 
-test('any slice copies the same bytes as a slice of the joined parts, and no others', () => {
+test('any slice copies the same bytes as a slice of the joined parts, and no others', async () => {
   const cuts = fc.array(fc.tuple(fc.nat(), fc.nat(40)), { maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(part, part)), part, cuts, (pairs, last, slices) => {
       let offset = 0;
       const insertions = pairs.map(([before, value]) => {

@@ -59,11 +59,11 @@ test('reclaiming stops between two compactions when canceled', async (t) => {
   assert.ok(diskBytes() > 15 * MIB);
 });
 
-test('boundaryBetween finds a boundary between two others, unless they are adjacent or too long', () => {
+test('boundaryBetween finds a boundary between two others, unless they are adjacent or too long', async () => {
   const boundaries = fc
     .array(fc.integer({ min: 0, max: 127 }), { minLength: 1, maxLength: 20 })
     .map((codes) => String.fromCharCode(...codes));
-  fc.assert(
+  await fc.assert(
     fc.property(boundaries, boundaries, (one, other) => {
       const [low, high] = one < other ? [one, other] : [other, one];
       const between = boundaryBetween(low, high);

@@ -19,10 +19,7 @@ const BOTTOM_LEVEL = 6;
 const PAGE_ROWS = 1000;
 const PAGE_BYTES = 4 * 1024 * 1024;
 
-/**
- * A key range boundary. It is an ASCII string, because the binding mistakes a buffer in this position for its options.
- * Row keys start with a letter.
- */
+/** A key range boundary, in ASCII. Row keys start with a letter. */
 type Boundary = string;
 const BEGIN: Boundary = '\0';
 const END: Boundary = '\x7f';
@@ -38,7 +35,7 @@ export async function reclaimSpace(
   let missingBytes = 0;
   const ranges = tables?.map(({ from, to }) => [String.fromCharCode(...from), String.fromCharCode(...to)] as const);
   for (const [begin, end] of ranges ?? [[BEGIN, END]]) {
-    for (let from = begin; from < end; ) {
+    for (let from = begin; from < end;) {
       const to = await endOfPiece(db, from, end);
       if (!(await shouldContinue())) return missingBytes;
       const spare = await spareBytes();

@@ -8,8 +8,8 @@ import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from './re
 
 const RECORD = { name: 'ä', numbers: [1, 2], nothing: null };
 
-test('a record round-trips', () => {
-  fc.assert(
+test('a record round-trips', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const json = JSON.parse(JSON.stringify(value));
       assert.deepEqual(decodeRecord('r', encodeRecord(json, 3), 3), json);

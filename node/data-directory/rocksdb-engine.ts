@@ -64,8 +64,8 @@ const readThreads = new ReadThreads(
  * Opens the database in this directory as of its last flush, creating it if needed.
  *
  * @param maxIndexBytes the indexes of the SST files stay in memory, unless they are already larger than this. Otherwise
- * they share the block cache, where one that exceeds a 512 KiB shard is read again for every lookup. The binding can
- * neither partition indexes nor configure the cache.
+ * they share the block cache, where one that exceeds a 512 KiB shard is read again for every lookup. The binding
+ * cannot partition indexes.
  * @throws DataDamaged if RocksDB detects corruption
  */
 export async function openRocksDbEngine(directory: string, maxIndexBytes = 0): Promise<Engine> {
@@ -333,10 +333,11 @@ const NO_DAMAGE = /input\/output error|no space left|too many open files|permiss
 /** Reads each page with its own scan. An open RocksDB iterator buffers dozens of rows, however large they are. */
 async function* scannedPages(
   reader: Pick<EngineReader, 'scan'>,
-  { from, to }: KeyRange,
+  range: KeyRange,
   { pageRows, pageBytes = Number.POSITIVE_INFINITY, ...options }: PageOptions,
 ): AsyncGenerator<Row[], void, undefined> {
-  for (let limit = Math.min(pageRows, FIRST_PAGE_ROWS); ; ) {
+  let { from, to } = range;
+  for (let limit = Math.min(pageRows, FIRST_PAGE_ROWS); ;) {
     const page = await reader.scan({ from, to }, { ...options, limit, maxBytes: pageBytes });
     if (page.length === 0) return;
     if (options.reverse) to = page.at(-1)!.key;

@@ -1,4 +1,4 @@
-/** Types for the parts of rocksdb-native 3.18.1 that are used here. The package ships none. */
+/** Types for the parts of rocksdb-native that are used here. The package ships none. */
 declare module 'rocksdb-native' {
   type Range = { gte?: Uint8Array; lt?: Uint8Array };
   type IteratorOptions = { reverse?: boolean; values?: boolean; limit?: number; capacity?: number };
@@ -31,10 +31,6 @@ declare module 'rocksdb-native' {
     getProperty(name: string): Promise<string>;
     /** Approximate on-disk size of this key range, including deleted keys. */
     approximateSize(start: string, end: string): Promise<number>;
-    /**
-     * Compacts this key range. The bounds must be strings: a buffer as `end` is mistaken for options, which compacts
-     * everything after `start`.
-     */
     compactRange(start: string, end: string): Promise<void>;
   }
 

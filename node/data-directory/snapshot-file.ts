@@ -17,7 +17,7 @@ export async function* readSnapshotFile(disk: Disk, path: string): AsyncGenerato
     const sizeBytes = await file.size();
     const chain = new SnapshotChain();
     const trailer = new SnapshotTrailer();
-    for (let position = 0; position < sizeBytes; ) {
+    for (let position = 0; position < sizeBytes;) {
       if (chain.isComplete) {
         const rest = sizeBytes - position;
         const isTrailer =

@@ -115,7 +115,7 @@ function serveWrites({ state, job, data, errno }: SharedMemory, states: typeof S
     const fd = job[0]!;
     const length = job[1]!;
     try {
-      for (let offset = 0; offset < length; ) {
+      for (let offset = 0; offset < length;) {
         const writtenBytes = writeSync(fd, data, offset, length - offset, job[2]! + offset);
         if (writtenBytes === 0) throw new Error('the disk accepted 0 bytes');
         offset += writtenBytes;

@@ -159,14 +159,11 @@ for (const [protocol, send, requests] of [
     const { admission } = etcd.member;
     const errors: unknown[] = [];
     admission.clients.onContainedError = (error) => void errors.push(error);
-    const property = fc.asyncProperty(
-      exchanges(requests.filter(({ path }) => !UNSUITABLE.test(path))),
-      async (exchange) => {
-        await send(t, etcd.port, exchange);
-        const failures = etcd.logged.splice(0).filter(({ event }) => event.endsWith('_failed'));
-        assert.deepEqual([...errors.splice(0), ...etcd.faults.splice(0), ...failures], []);
-      },
-    );
+    const property = fc.property(exchanges(requests.filter(({ path }) => !UNSUITABLE.test(path))), async (exchange) => {
+      await send(t, etcd.port, exchange);
+      const failures = etcd.logged.splice(0).filter(({ event }) => event.endsWith('_failed'));
+      assert.deepEqual([...errors.splice(0), ...etcd.faults.splice(0), ...failures], []);
+    });
     await fc.assert(property, { numRuns: 600 });
     await until('all requests have ended', () => admission.requests.size === 0 && admission.memory.usedBytes === 0);
     assert.equal((await etcd.request('/v1/kv/missing')).status, 404);

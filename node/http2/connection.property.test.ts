@@ -129,7 +129,7 @@ const initialWindow = fc.constantFrom(0, 10, DEFAULT_WINDOW_BYTES, 1 << 20);
 
 test('any valid frame sequence gets complete responses within the flow control windows', async (t) => {
   const converse = await startEchoServer(t);
-  const property = fc.asyncProperty(initialWindow, steps, chunkBytes, async (window, all, chunk) => {
+  const property = fc.property(initialWindow, steps, chunkBytes, async (window, all, chunk) => {
     const { frames, bodies, unfinished, credit, largestInitialWindow } = new Conversation(window, all);
     await converse(frames, chunk, async (client) => {
       await client.settled();
@@ -156,24 +156,18 @@ test('after any invalid frames, a connection still responds or has ended with GO
   const converse = await startEchoServer(t);
   const insertions = fc.array(fc.tuple(fc.nat(), arbitraryFrame), { minLength: 1, maxLength: 3 });
   const endings = new Set<string>();
-  const property = fc.asyncProperty(
-    initialWindow,
-    steps,
-    insertions,
-    chunkBytes,
-    async (window, all, inserted, chunk) => {
-      const { frames } = new Conversation(window, all);
-      for (const [at, frame] of inserted) frames.splice(at % (frames.length + 1), 0, frame);
-      await converse(frames, chunk, async (client) => {
-        const ending = await client.settled().then(
-          () => 'responded',
-          () => 'closed',
-        );
-        if (ending === 'closed') assert.ok(client.frames.some(({ type }) => type === FrameType.GoAway));
-        endings.add(ending);
-      });
-    },
-  );
+  const property = fc.property(initialWindow, steps, insertions, chunkBytes, async (window, all, inserted, chunk) => {
+    const { frames } = new Conversation(window, all);
+    for (const [at, frame] of inserted) frames.splice(at % (frames.length + 1), 0, frame);
+    await converse(frames, chunk, async (client) => {
+      const ending = await client.settled().then(
+        () => 'responded',
+        () => 'closed',
+      );
+      if (ending === 'closed') assert.ok(client.frames.some(({ type }) => type === FrameType.GoAway));
+      endings.add(ending);
+    });
+  });
   await fc.assert(property, { numRuns: 200 });
   assert.deepEqual(endings, new Set(['responded', 'closed']));
 });

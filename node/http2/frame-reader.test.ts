@@ -43,9 +43,9 @@ test('frames can be split at any byte', () => {
   }
 });
 
-test('frames can arrive in chunks of any size', () => {
+test('frames can arrive in chunks of any size', async () => {
   const bytes = Buffer.concat(three.map(bytesOf));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 12 }), { minLength: 1 }), (sizes) => {
       const chunks: Buffer[] = [];
       for (let at = 0, n = 0; at < bytes.length; n += 1) {

@@ -15,9 +15,9 @@ function write(pieces: readonly Buffer[]): Write {
   return writes[0]!;
 }
 
-test('the bytes of a write stay intact until it completes, whatever other sockets write', () => {
+test('the bytes of a write stay intact until it completes, whatever other sockets write', async () => {
   const sizes = fc.array(fc.nat(40_000), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(sizes, fc.nat(3)), { maxLength: 30 }), (steps) => {
       const blocked: (Write & { readonly expected: Buffer })[] = [];
       for (const [n, step] of steps.entries()) {

@@ -5,9 +5,9 @@ import { toBuffer } from '../admission/spliced-bytes.ts';
 import { FrameReader } from './frame-reader.ts';
 import { Output } from './output.ts';
 
-test('frames of any size are output in order across iterations', () => {
+test('frames of any size are output in order across iterations', async () => {
   const frame = fc.tuple(fc.nat({ max: 9 }), fc.nat({ max: 255 }), fc.nat(), fc.nat({ max: 9000 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(frame, { maxLength: 20 }), { maxLength: 6 }), (turns) => {
       const output = new Output();
       const reader = new FrameReader();

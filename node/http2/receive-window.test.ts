@@ -3,8 +3,8 @@ import test from 'node:test';
 import fc from '../../test/fast-check.ts';
 import { ReceiveWindow } from './receive-window.ts';
 
-test('a peer that respects its window is never rejected or stalled', () => {
-  fc.assert(
+test('a peer that respects its window is never rejected or stalled', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 50 })), (sizes) => {
       const window = new ReceiveWindow(100);
       let mayBeSent = 100;

@@ -4,12 +4,12 @@ import fc from '../../test/fast-check.ts';
 import { toBuffer } from '../admission/spliced-bytes.ts';
 import { SendQueue } from './send-queue.ts';
 
-test('bytes are dequeued in order, in pieces of the requested size', () => {
+test('bytes are dequeued in order, in pieces of the requested size', async () => {
   const step = fc.oneof(
     fc.record({ push: fc.uint8Array({ maxLength: 20 }) }),
     fc.record({ take: fc.integer({ min: 1, max: 12 }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const queue = new SendQueue();
       let expected = Buffer.alloc(0);

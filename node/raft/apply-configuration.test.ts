@@ -234,7 +234,7 @@ test('reapplying a change after a restart does not restore the older configurati
   member.start();
   assert.equal(member.state.configurationIndex, 1, 'the applied state has forgotten both');
   const seen = new Set<string>();
-  for (let hasMoved = true; hasMoved; ) {
+  for (let hasMoved = true; hasMoved;) {
     hasMoved = member.collect();
     while (member.finishWrite() || member.apply()) seen.add(JSON.stringify(cluster.configurationOf(2)));
   }

@@ -25,8 +25,8 @@ test('a joint configuration commits only entries that both majorities have (thes
   assert.equal(committedIndex(joint, acknowledged({ 1: 9, 2: 9, 3: 9, 4: 6 })), 6);
 });
 
-test('committedIndex agrees with a naive majority count', () => {
-  fc.assert(
+test('committedIndex agrees with a naive majority count', async () => {
+  await fc.assert(
     fc.property(quorums(), acknowledgements(), (quorum, indexes) => {
       const of = (voter: MemberId) => indexes[voter] as number;
       const allowed = Array.from({ length: 13 }, (_, index) => index).filter((index) =>
@@ -51,9 +51,9 @@ test('an election is won with both majorities, and lost as soon as either is out
   assert.equal(voteResult(quorumOf(1), votes([1])), 'Won');
 });
 
-test('voteResult agrees with an exhaustive enumeration of the missing votes', () => {
+test('voteResult agrees with an exhaustive enumeration of the missing votes', async () => {
   const ballots = fc.array(fc.constantFrom(true, false, undefined), { minLength: 9, maxLength: 9 });
-  fc.assert(
+  await fc.assert(
     fc.property(quorums(), ballots, (quorum, ballot) => {
       const votes = new Map<MemberId, boolean>();
       for (const [id, vote] of ballot.entries()) if (vote !== undefined) votes.set(id, vote);

@@ -62,7 +62,7 @@ export async function scanConcurrently<Item>(
     held.bytes += bytes;
     retain?.(bytes);
   };
-  for (let open = cursors; open.length > 0 && held.items < maxItems && held.bytes < MAX_HELD_BYTES; ) {
+  for (let open = cursors; open.length > 0 && held.items < maxItems && held.bytes < MAX_HELD_BYTES;) {
     // A wave takes half of the budget, so that the next one can complete the first ranges.
     await Promise.all(nextWave(open, maxItems / 2).map(advance));
     open = open.filter(({ scan, items, isComplete }) => !isComplete && items.length < scan.maxItems);

@@ -11,8 +11,8 @@ const bytes = fc.oneof(
 );
 const ranges = fc.record({ key: bytes, rangeEnd: fc.option(bytes) });
 
-test('a prefix range contains exactly the keys with that prefix', () => {
-  fc.assert(
+test('a prefix range contains exactly the keys with that prefix', async () => {
+  await fc.assert(
     fc.property(ranges, bytes, (range, key) => {
       const prefix = prefixOf(range);
       if (prefix !== null) assert.equal(includes(range, key), key.subarray(0, prefix.length).equals(prefix));
@@ -23,8 +23,8 @@ test('a prefix range contains exactly the keys with that prefix', () => {
   assert.deepEqual(prefixOf({ key: Buffer.from([0]), rangeEnd: Buffer.from([0]) }), Buffer.alloc(0));
 });
 
-test('ranges overlap if they have a key in common', () => {
-  fc.assert(
+test('ranges overlap if they have a key in common', async () => {
+  await fc.assert(
     fc.property(ranges, ranges, bytes, (one, other, key) => {
       const isApart = isEmpty(one) || isEmpty(other) || !overlap(one, other);
       assert.ok(!isApart || !(includes(one, key) && includes(other, key)));
@@ -34,8 +34,8 @@ test('ranges overlap if they have a key in common', () => {
   );
 });
 
-test('the watch index finds exactly the watches whose range contains a key', () => {
-  fc.assert(
+test('the watch index finds exactly the watches whose range contains a key', async () => {
+  await fc.assert(
     fc.property(fc.array(ranges, { maxLength: 20 }), fc.array(fc.boolean()), bytes, (all, removals, key) => {
       const index = new WatchIndex<{ keys: (typeof all)[number] }>();
       const watches = all.map((watched) => ({ keys: watched }));

@@ -11,8 +11,8 @@ const bytes = fc.oneof(
 );
 const ranges = fc.record({ key: bytes, rangeEnd: fc.option(bytes) });
 
-test('a union of ranges contains every key of each range', () => {
-  fc.assert(
+test('a union of ranges contains every key of each range', async () => {
+  await fc.assert(
     fc.property(fc.array(ranges, { maxLength: 6 }), bytes, (all, key) => {
       const together = new KeyRanges(all);
       assert.equal(
@@ -25,8 +25,8 @@ test('a union of ranges contains every key of each range', () => {
   );
 });
 
-test('subtracting ranges leaves each remaining key exactly once, in order', () => {
-  fc.assert(
+test('subtracting ranges leaves each remaining key exactly once, in order', async () => {
+  await fc.assert(
     fc.property(ranges, fc.array(ranges, { maxLength: 6 }), bytes, (range, others, key) => {
       const without = new KeyRanges(others);
       const parts = without.partsWithout(range);

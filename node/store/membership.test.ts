@@ -79,8 +79,8 @@ test('a replacement that differs by one voter needs no joint configuration', () 
   );
 });
 
-test('the membership stays valid after any sequence of changes', () => {
-  fc.assert(
+test('the membership stays valid after any sequence of changes', async () => {
+  await fc.assert(
     fc.property(memberships, fc.array(membershipChanges, { maxLength: 15 }), (start, changes) => {
       let membership = start;
       for (const [n, change] of changes.entries()) {

@@ -84,7 +84,7 @@ async function rangeOrRefusal(store: Store, range: Range): Promise<RangeResult |
 test('the store matches a naive model across compaction and restarts', async () => {
   const reads = fc.array(rangesAt(fc.integer({ min: 0, max: 40 })), { minLength: 1, maxLength: 12 });
   await fc.assert(
-    fc.asyncProperty(steps, reads, heldEvents, smallLeaseLimits, cacheOptions, async (...drawn) => {
+    fc.property(steps, reads, heldEvents, smallLeaseLimits, cacheOptions, async (...drawn) => {
       const [plan, ranges, maxHeldEvents, smallLeases, cache] = drawn;
       const options = { ...STORE_OPTIONS, maxHeldEvents, smallLeases, ...cache };
       const subject = await StoreUnderTest.create(options);
@@ -157,7 +157,7 @@ test('results and rows are the same however entries are batched, written, lost a
   const times = fc.array(fc.integer({ min: 0, max: 3_000_000 }), { minLength: 30, maxLength: 30 });
   const proposed = fc.array(keyProposals, { maxLength: 30 });
   await fc.assert(
-    fc.asyncProperty(proposed, times, sizes, crashes, heldEvents, cacheOptions, async (...drawn) => {
+    fc.property(proposed, times, sizes, crashes, heldEvents, cacheOptions, async (...drawn) => {
       const [proposals, timesMs, split, crashed, maxHeldEvents, cache] = drawn;
       const entries = proposals.map(({ command, idempotency }, n) =>
         entry(n + 2, command, { idempotency, timeMs: timesMs[n]! }),
@@ -177,7 +177,7 @@ test('compaction changes nothing readable and leaves no obsolete row', async () 
   const commands = fc.array(keyProposals, { minLength: 10, maxLength: 40 });
   const targets = fc.array(fc.nat(), { minLength: 1, maxLength: 3 });
   await fc.assert(
-    fc.asyncProperty(commands, targets, fc.integer({ min: 1, max: 7 }), async (proposals, seeds, maxRows) => {
+    fc.property(commands, targets, fc.integer({ min: 1, max: 7 }), async (proposals, seeds, maxRows) => {
       const subject = await StoreUnderTest.create();
       for (const { command } of proposals) if (!compacts(command)) await subject.apply(command);
       const { engine } = subject;
@@ -235,7 +235,7 @@ test('watches deliver every event once and in order, however slowly they are pul
     { minLength: 3, maxLength: 30 },
   );
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       plan,
       fc.integer({ min: 1, max: 2000 }),
       heldEvents,
@@ -307,7 +307,7 @@ test('a watch that returns at any revision gets the events that it has missed', 
     { kind: 'LeaseRevoke', id: 1n },
   ];
   await fc.assert(
-    fc.asyncProperty(plan, fc.constantFrom(1, 2, 4), heldEvents, async (planned, recentEvents, maxHeldEvents) => {
+    fc.property(plan, fc.constantFrom(1, 2, 4), heldEvents, async (planned, recentEvents, maxHeldEvents) => {
       const options = { ...STORE_OPTIONS, recentEvents, maxHeldEvents };
       const subject = await StoreUnderTest.create(options);
       const model = new Model();

@@ -70,7 +70,7 @@ test("a malformed handshake ends only its caller's connection", async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   await linkAll([one, two]);
   const { port } = parseAddress(one.network.address());
-  const property = fc.asyncProperty(input, (bytes) => ended(connect(port, '127.0.0.1').end(bytes)));
+  const property = fc.property(input, (bytes) => ended(connect(port, '127.0.0.1').end(bytes)));
   await fc.assert(property, { numRuns: 500 });
   assert.ok(one.logged.some(({ fields }) => String(fields['reason']).startsWith('a hello is invalid')));
   assert.ok(
@@ -98,7 +98,7 @@ test('a malformed response to a handshake only makes the member dial again', asy
   const one = await startMember(t, 1, { options: { reconnect: { minMs: 1, maxMs: 1 } } });
   const address = `127.0.0.1:${(responder.address() as AddressInfo).port}`;
   one.network.setPeers([{ id: 3, address, incarnation: hello.incarnation }], 3);
-  const property = fc.asyncProperty(input, async (bytes) => {
+  const property = fc.property(input, async (bytes) => {
     if (waiting.length === 0)
       await new Promise<void>((resolve) => {
         onCaller = resolve;

@@ -44,7 +44,7 @@ test('a malformed revocation list loads, or is refused with an error that names 
       outcomes.add('refused');
     }
   });
-  fc.assert(property, { numRuns: 1000 });
+  await fc.assert(property, { numRuns: 1000 });
   assert.equal(outcomes.size, 2);
 });
 

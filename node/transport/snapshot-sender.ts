@@ -57,7 +57,7 @@ export class SnapshotTransfer {
 
   /** Sends the snapshot; resolves when the peer has installed it. */
   async run(): Promise<void> {
-    for (let failedAttempts = 0; ; ) {
+    for (let failedAttempts = 0; ;) {
       const acknowledgedBefore = this.#acknowledged;
       try {
         await this.#attempt();

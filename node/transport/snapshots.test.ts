@@ -45,7 +45,7 @@ test('a transfer interrupted at any byte resumes at the first missing chunk', as
   const { one, relay } = await relayedPair(t, inbox);
   const cuts = fc.array(fc.integer({ min: 1, max: 15 * CHUNK_BYTES }), { minLength: 1, maxLength: 3 });
   await fc.assert(
-    fc.asyncProperty(cuts, async (afterBytes) => {
+    fc.property(cuts, async (afterBytes) => {
       inbox.clear();
       const source = new Source(20, () => {
         const next = afterBytes.pop();

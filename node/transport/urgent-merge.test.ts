@@ -13,9 +13,9 @@ test('a copy overtakes its original, but only once the stream has made progress'
   assert.deepEqual(delivered, ['copy']);
 });
 
-test('each frame is delivered exactly once, however its copy is delayed or lost', () => {
+test('each frame is delivered exactly once, however its copy is delayed or lost', async () => {
   const steps = fc.array(fc.constantFrom('Original', 'Copy', 'LostCopy', 'Progress'), { minLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (drawn) => {
       const delivered: number[] = [];
       const merge = new UrgentMerge<number>((frame) => delivered.push(frame));

@@ -122,7 +122,7 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
 
   async #run(): Promise<void> {
     const { signal } = this.#stopping;
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       try {
         if (this.#resourceVersion === null || this.#clock.nowMs() >= this.#relistAtMs) await this.#list();
         await this.#watch(() => {

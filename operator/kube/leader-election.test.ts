@@ -31,7 +31,7 @@ function startProcess(server: LeaseServer, identity: string): Process {
 
 /** Completes the calls of all processes except one, until no more calls arrive. */
 async function settle(server: LeaseServer, except?: string): Promise<void> {
-  for (let quiet = 0; quiet < 3; ) {
+  for (let quiet = 0; quiet < 3;) {
     await setImmediate();
     if (server.settleAll(except) === 0) quiet += 1;
     else quiet = 0;
@@ -257,7 +257,7 @@ test('there are never two leaders under network faults and 20% clock drift', asy
   const rates = [0.9, 1, 1.1];
   let terms = 0;
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 80 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 20, maxLength: 80 }), async (steps) => {
       const server = new LeaseServer();
       const processes = names.map((name) => startProcess(server, name));
       const check = () => {

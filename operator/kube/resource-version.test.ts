@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import fc from '../../test/fast-check.ts';
 import { isOlder } from './resource-version.ts';
 
-test('resource versions of any length compare numerically', () => {
+test('resource versions of any length compare numerically', async () => {
   const version = fc.bigInt({ min: 1n, max: 2n ** 80n });
-  fc.assert(
+  await fc.assert(
     fc.property(version, version, (one, other) => {
       assert.equal(isOlder(String(one), String(other)), one < other);
     }),

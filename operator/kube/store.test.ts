@@ -52,7 +52,7 @@ test('a list reports only deleted, changed and added objects', () => {
   assert.deepEqual(described(changes), ['gone: gone -> -', 'changed: changed -> changed', 'new: - -> new']);
 });
 
-test('the owner index matches a full scan after any sequence of changes', () => {
+test('the owner index matches a full scan after any sequence of changes', async () => {
   const facts = fc.record({
     name: fc.constantFrom('a', 'b', 'c'),
     uid: fc.constantFrom('u1', 'u2'),
@@ -64,7 +64,7 @@ test('the owner index matches a full scan after any sequence of changes', () => 
     fc.record({ remove: facts }),
     fc.record({ replace: fc.uniqueArray(facts, { selector: ({ name }) => name }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const store = new Store();
       for (const it of steps) {

@@ -22,7 +22,8 @@ async function start(t: TestContext, tlsServerName: string, listener: RequestLis
   const files = makeTlsPaths(t);
   await issue(ca, files, ['kube.test', '127.0.0.1', '127.0.0.2']);
   const identity = { cert: readFileSync(files.certPath), key: readFileSync(files.keyPath) };
-  const tls = { ...identity, requestCert: true, rejectUnauthorized: false };
+  // Like the API server, it prefers HTTP/2, which the client must not offer.
+  const tls = { ...identity, requestCert: true, rejectUnauthorized: false, ALPNProtocols: ['h2', 'http/1.1'] };
   const https = createServer(tls, listener).listen(0, '127.0.0.1');
   await once(https, 'listening');
   const url = `https://127.0.0.1:${(https.address() as AddressInfo).port}`;

@@ -76,8 +76,7 @@ export class Transport {
         // The pools may have been replaced while the request was throttled.
         return this.#pools[use].dispatch({ ...options, headers }, handler);
       });
-      // client-node declares the types of another undici version.
-      context.setDispatcher(dispatcher as never);
+      context.setDispatcher(dispatcher);
     };
     const configuration = createConfiguration({
       baseServer: new ServerConfiguration(this.#baseUrl, {}),
@@ -114,7 +113,8 @@ function poolsFor(server: ApiServer): Pools {
 function connectorFor(server: ApiServer): buildConnector.connector {
   return (options, callback) => {
     const open = async (): Promise<void> => {
-      const connector = buildConnector({ ...(await server.tls()), timeout: 5000 });
+      // With HTTP/1.1, a request that times out closes its connection. HTTP/2 would reuse a dead one for the retry.
+      const connector = buildConnector({ ...(await server.tls()), timeout: 5000, allowH2: false });
       const httpSocket = await server.tunnel?.();
       if (httpSocket === undefined) connector(options, callback);
       else if (options.protocol === 'https:') connector({ ...options, httpSocket }, callback);

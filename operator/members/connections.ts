@@ -71,6 +71,7 @@ export class MemberConnections {
   #agent(tls: Partial<MemberTls>): Agent {
     return new Agent({
       connect: { ...outgoingTlsOptions(tls), lookup: this.#lookup, timeout: CONNECT_TIMEOUT_MS },
+      allowH2: false,
       keepAliveTimeout: KEEP_ALIVE_MS,
       keepAliveMaxTimeout: KEEP_ALIVE_MS,
     });

@@ -108,8 +108,8 @@ test("with etcd's metrics, the voters get a job that etcd's alerts select", () =
   assert.deepEqual(endpointsOf(cluster), [{ ...endpoint, relabelings: [relabeling] }]);
 });
 
-test('for any spec, each object has an owner, labels, a unique name and the right kind', () => {
-  fc.assert(
+test('for any spec, each object has an owner, labels, a unique name and the right kind', async () => {
+  await fc.assert(
     fc.property(anySpec, fc.boolean(), (spec, hasFormed) => {
       const cluster = { ...clusterOf({}, { hasFormed }), spec };
       const children = childObjects(cluster, desired, nothingLive);

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import fc from '../../test/fast-check.ts';
 import { TokenBucket } from './token-bucket.ts';
 
-test('a caller that waits as instructed stays within the rate and burst, and achieves the full rate', () => {
-  fc.assert(
+test('a caller that waits as instructed stays within the rate and burst, and achieves the full rate', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1000, max: 1_000_000 }),
       fc.array(fc.record({ count: fc.integer({ min: 1, max: 50_000 }), idleMs: fc.nat(200) }), { minLength: 1 }),

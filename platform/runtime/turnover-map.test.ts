@@ -59,8 +59,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-test('behaves like a Map, also when it changes during an iteration', () => {
-  fc.assert(
+test('behaves like a Map, also when it changes during an iteration', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
       const actual: Subject = { map: new TurnoverMap(), iterators: [] };
       const model: Subject = { map: new Map(), iterators: [] };

@@ -42,7 +42,7 @@ for (const source of ['history', 'backup', 'file'] as const) {
       return stderr;
     };
     const backups = join(directory.path, 'backups');
-    const property = fc.asyncProperty(states, states, async (drawn, present) => {
+    const property = fc.property(states, states, async (drawn, present) => {
       const wanted = { ...drawn, 'p/always': 'wanted' };
       const revision = await write(wanted);
       if (source === 'backup') await succeed(['backup', 'run', `--to=${backups}`]);

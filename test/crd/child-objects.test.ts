@@ -25,7 +25,7 @@ test('the API server accepts the child objects of any spec, and stores them unch
   const withoutMonitoring = { hasPodMonitors: false, hasPrometheusRules: false, hasGrafanaDashboards: false };
   const context = { ...nothingLive, leader, ...withoutMonitoring };
   await fc.assert(
-    fc.asyncProperty(anySpec, async (spec) => {
+    fc.property(anySpec, async (spec) => {
       const wanted = childObjects(inNamespace({ ...clusterOf(), spec }), desired, context);
       for (const write of childWrites(wanted, [], () => null)) {
         const stored = (await dry.apply(write.kind, write.object)) as Stored<KubeObject>;
@@ -54,7 +54,7 @@ test('the API server accepts the backup objects of any spec, and stores them unc
   const metadata = { ...live.metadata, namespace };
   const run = { name: 'run', uid: 'u' };
   await fc.assert(
-    fc.asyncProperty(anySpec, async (spec) => {
+    fc.property(anySpec, async (spec) => {
       const cluster: RaftCluster = { ...live, metadata, spec: { ...spec, replicas: 3, backup } };
       const archiver = { kind: deploymentKind, object: logArchiver(cluster, desired)! };
       const job = { kind: jobKind, object: backupJob(cluster, backup, desired.image, run) };

@@ -50,7 +50,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 test('users, roles and permissions behave as in etcd', async () => {
   const { theirs, ours } = sides;
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 30, size: 'max' }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 30, size: 'max' }), async (steps) => {
       await Promise.all([start(theirs), start(ours)]);
       let tokens = new Map<Caller, [Reply, Reply]>();
       const both = (run: (side: Side) => Promise<Reply>): Promise<[Reply, Reply]> =>
@@ -87,7 +87,7 @@ test('users, roles and permissions behave as in etcd', async () => {
         if (request.path.startsWith('Auth/')) tokens = new Map();
       }
     }),
-    { numRuns: RUNS, seed, interruptAfterTimeLimit: MOST_MS },
+    { numRuns: RUNS, seed, plugins: [fc.interruptAfterTimeLimit(MOST_MS)] },
   );
 });
 

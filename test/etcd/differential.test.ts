@@ -41,7 +41,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 test('keys, leases and watches behave as in etcd', async () => {
   const { theirs, ours } = sides;
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 40, size: 'max' }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 40, size: 'max' }), async (steps) => {
       await Promise.all([reset(theirs), reset(ours)]);
       const logs = await Promise.all([WatchLog.open(theirs), WatchLog.open(ours)]);
       let revision = 0n;
@@ -78,7 +78,7 @@ test('keys, leases and watches behave as in etcd', async () => {
       const [expected, actual] = logs.map((log) => log.finish());
       assert.deepEqual(actual, expected, 'watches told otherwise');
     }),
-    { numRuns: RUNS, seed, interruptAfterTimeLimit: MOST_MS },
+    { numRuns: RUNS, seed, plugins: [fc.interruptAfterTimeLimit(MOST_MS)] },
   );
 });
 

@@ -62,7 +62,10 @@ async function assertSameAt({ theirs, ours }: World, revisions: Iterable<bigint>
 test('a switchover from etcd under write load applies each write exactly once', async () => {
   await using world = await setUp(3);
   const { theirs, ours, args } = world;
-  const requests = fc.sample(fc.oneof({ weight: 6, arbitrary: keyRequest }, leaseRequest), { seed, numRuns: REQUESTS });
+  const requests = await fc.sample(fc.oneof({ weight: 6, arbitrary: keyRequest }, leaseRequest), {
+    seed,
+    numRuns: REQUESTS,
+  });
   for (const request of requests.slice(0, REQUESTS / 2)) await theirs.ask(request);
   const compacted = await revisionOf(theirs);
   await theirs.raw('KV/Compact', 'CompactionRequest', { revision: compacted, physical: true });
@@ -75,7 +78,7 @@ test('a switchover from etcd under write load applies each write exactly once', 
   const write = async (writer: number): Promise<void> => {
     let side = theirs;
     let lastMs = performance.now();
-    for (let n = 0, left = WRITES_AFTER; left > 0; ) {
+    for (let n = 0, left = WRITES_AFTER; left > 0;) {
       const key = `written/${writer}/${n}`;
       const response = await side.ask({
         path: 'KV/Put',
@@ -105,7 +108,7 @@ test('a switchover from etcd under write load applies each write exactly once', 
 
   const last = BigInt(/taken over at revision (\d+)/.exec(stdout)![1]!);
   assert.equal(await revisionOf(theirs), last);
-  const revisions = fc.sample(fc.bigInt({ min: copied, max: last }), { seed, numRuns: 10 });
+  const revisions = await fc.sample(fc.bigInt({ min: copied, max: last }), { seed, numRuns: 10 });
   await assertSameAt(world, [compacted, compacted + 5n, copied, ...revisions, last]);
   const written = { key: bytes('written/'), range_end: bytes('written0') };
   const { kvs } = await ours.raw('KV/Range', 'RangeRequest', written);

@@ -23,8 +23,8 @@ async function assertReplayed(host: Host, atLeast: number): Promise<void> {
 test(`writes that are only in the WAL are imported as a restarted etcd applies them (seed ${seed})`, async (t) => {
   const [host] = await Host.create(t);
   await host.start('etcd', FLAGS);
-  await runSteps(host.url, [...SETUP, ...randomSteps(seed, 200, true), ENABLE_AUTH].map(withoutReads));
-  const errors = await runSteps(host.url, randomSteps(seed + 1, 500, false).map(withoutReads));
+  await runSteps(host.url, [...SETUP, ...(await randomSteps(seed, 200, true)), ENABLE_AUTH].map(withoutReads));
+  const errors = await runSteps(host.url, (await randomSteps(seed + 1, 500, false)).map(withoutReads));
   assert.ok(errors.has('permission denied'));
   await host.kill();
   const before = await hashFiles(host.path('member/snap'), host.path('member/wal'));
@@ -48,7 +48,7 @@ test(`every kind of entry has the effect that it had in etcd (seed ${seed})`, as
   const added = await etcdctl(host.url, 'member', 'add', 'other', '--learner', `--peer-urls=${host.url}`);
   await etcdctl(host.url, 'member', 'remove', /Member +(\w+) added/.exec(added)![1]!);
   await etcdctl(host.url, 'put', 'first', '1');
-  const errors = await runSteps(host.url, [...SETUP, ...randomSteps(seed + 2, 1500, true), ENABLE_AUTH]);
+  const errors = await runSteps(host.url, [...SETUP, ...(await randomSteps(seed + 2, 1500, true)), ENABLE_AUTH]);
   for (const error of ['permission denied', 'mvcc: database space exceeded', 'requested lease not found']) {
     assert.ok(errors.has(error), error);
   }

@@ -29,7 +29,10 @@ test('Quorate continues from an etcd snapshot, and etcd continues from a Quorate
   const etcd = await RealEtcd.start(['--bcrypt-cost=4']);
   ends.defer(() => etcd.remove());
   const theirs = await Side.connect(etcd.url);
-  const requests = fc.sample(fc.oneof({ weight: 6, arbitrary: keyRequest }, leaseRequest), { seed, numRuns: REQUESTS });
+  const requests = await fc.sample(fc.oneof({ weight: 6, arbitrary: keyRequest }, leaseRequest), {
+    seed,
+    numRuns: REQUESTS,
+  });
   for (const request of requests.slice(0, REQUESTS / 2)) await theirs.ask(request);
   await theirs.raw('KV/Put', 'PutRequest', { key: bytes('large'), value: Buffer.alloc(100_000, 'x') });
   const compacted = await revisionOf(theirs);
@@ -86,7 +89,7 @@ test('Quorate continues from an etcd snapshot, and etcd continues from a Quorate
     for (const other of others) assert.deepEqual(other, expected, `${path} ${Object.keys(message)}`);
   };
 
-  const revisions = fc.sample(fc.bigInt({ min: compacted - 1n, max: newest }), { seed, numRuns: REVISIONS });
+  const revisions = await fc.sample(fc.bigInt({ min: compacted - 1n, max: newest }), { seed, numRuns: REVISIONS });
   for (const revision of [...revisions, compacted, 0n]) {
     await same('KV/Range', 'RangeRequest', { key: ZERO, range_end: ZERO, revision });
   }

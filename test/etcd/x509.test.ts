@@ -29,7 +29,8 @@ const STRICTER_THAN_GO = [
 ];
 
 const systematic = systematicPlans();
-const chains = [...systematic, ...Array.from({ length: seedCount }, (_, n) => randomPlan(seed + n))].map(issueChain);
+const random = await Array.fromAsync({ length: seedCount }, (_, n) => randomPlan(seed + n));
+const chains = [...systematic, ...random].map(issueChain);
 const cases = goVerdicts(chains).map((go, n) => ({
   chain: chains[n]!,
   go,

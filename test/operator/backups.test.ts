@@ -50,7 +50,7 @@ class World {
 
   /** Runs reconciliations and Jobs until nothing changes. */
   async settle(): Promise<void> {
-    for (let still = 0; still < 2; ) {
+    for (let still = 0; still < 2;) {
       const before = JSON.stringify([...this.store.objects.values()]);
       for (const cache of this.#caches) cache.catchUp();
       await this.#controller.reconcile(KEY).catch(() => undefined);

@@ -236,8 +236,8 @@ describe('the npm packages', {
   });
 
   test('packing leaves client-node among the dependencies of the checkout', () => {
-    const { optionalDependencies } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
-    assert.ok('@kubernetes/client-node' in optionalDependencies);
+    const { dependencies } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
+    assert.ok('@kubernetes/client-node' in dependencies);
   });
 
   test('npm builds the same package from a git URL', async () => {
@@ -250,7 +250,7 @@ describe('the npm packages', {
     delete manifest.dependencies['rocksdb-native'];
     Object.assign(manifest, {
       devDependencies: Object.fromEntries(needed.map((name) => [name, manifest.devDependencies[name]])),
-      optionalDependencies: { '@kubernetes/client-node': manifest.optionalDependencies['@kubernetes/client-node'] },
+      optionalDependencies: {},
     });
     writeFileSync(path.join(repository, 'package.json'), JSON.stringify(manifest));
     const identity = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];

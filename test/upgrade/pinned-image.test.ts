@@ -18,7 +18,7 @@ test(`a member of ${lastRelease.version} accepts the flags and variables of any 
   const { parseConfig } = (await import(new URL('parse-config.ts', directory).href)) as ReleasedConfig;
   const { settingNames, aboutSetting } = (await import(new URL('settings.ts', directory).href)) as ReleasedSettings;
   const known = settingNames.map((name) => aboutSetting(name).flag);
-  fc.assert(
+  await fc.assert(
     fc.property(anySpec, (spec) => {
       const { args, env } = memberOf({ ...clusterOf(), spec });
       const [command, ...given] = args;

@@ -15,7 +15,7 @@ testSpecMeaning(lastRelease);
 test(`an operator upgrade restarts no member of ${lastRelease.version} whose image is unchanged`, async () => {
   const file = pathToFileURL(join(await releasedTree(lastRelease), 'operator/resources/pod-template.ts'));
   const released = (await import(file.href)) as { templateHash: typeof templateHash };
-  fc.assert(
+  await fc.assert(
     fc.property(anySpec, fc.constantFrom('Voters', 'Readers'), (spec, set) => {
       const cluster = { ...clusterOf(), spec };
       assert.equal(templateHash(cluster, desired, set), released.templateHash(cluster, desired, set));

@@ -18,7 +18,7 @@ export function testSpecMeaning(release: Release): void {
     assert.partialDeepStrictEqual(raftClusterSpec.parse(defaults), defaults);
     const resources = { ...defaults.resources, requests: { ...defaults.resources.requests, memory: '512Mi' } };
     assert.partialDeepStrictEqual(raftClusterSpec.parse({}), { ...defaults, resources });
-    fc.assert(
+    await fc.assert(
       fc.property(anySpec, (any) => {
         const stored = released.safeParse(any);
         // A spec that the release rejects cannot exist in its clusters.

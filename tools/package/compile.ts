@@ -57,8 +57,25 @@ export function compileClient(directory: string): void {
   runCompiler(['--project', project, '--outDir', path.resolve(directory), '--noCheck']);
   const asCommonJs = ['--module', 'commonjs', '--moduleResolution', 'bundler', '--verbatimModuleSyntax', 'false'];
   runCompiler(['--project', project, '--outDir', path.resolve(commonJs), '--noCheck', ...asCommonJs]);
+  inlineEventSourceParser(path.resolve(commonJs, 'watches/event-stream.js'));
   writeJson(path.join(directory, 'package.json'), { type: 'module' });
   writeJson(path.join(commonJs, 'package.json'), { type: 'commonjs' });
+}
+
+/** The package is only an ES module, so the CommonJS file that requires it gets a copy. */
+function inlineEventSourceParser(file: string): void {
+  buildSync({
+    absWorkingDir: root,
+    entryPoints: [file],
+    outfile: file,
+    allowOverwrite: true,
+    bundle: true,
+    format: 'cjs',
+    external: ['../calls/idle-timeout.js'],
+    // An alias is resolved from the repository, wherever the file is.
+    alias: { 'eventsource-parser': 'eventsource-parser' },
+    banner: { js: `/*\n${licensesOf(['node_modules/eventsource-parser'])}*/` },
+  });
 }
 
 /**

@@ -13,4 +13,7 @@ export const externalPackages: readonly string[] = [
   'reflect-metadata',
   'undici',
   'yaml',
+  // Peer dependencies of @peculiar/x509, which Yarn would not install.
+  '@peculiar/asn1-schema',
+  'asn1js',
 ];

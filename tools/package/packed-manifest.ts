@@ -23,22 +23,18 @@ export const bundledOnly: readonly string[] = [
   'zod',
 ];
 
-/** Its own range of undici requires Node 22. With a git URL and an older Node, npm skips it instead of warning. */
-const OPTIONAL = '@kubernetes/client-node';
-
-const sections = ['dependencies', 'devDependencies', 'optionalDependencies'] as const;
+const sections = ['dependencies', 'devDependencies'] as const;
 type Section = (typeof sections)[number];
 
 /** Moves the `bundledOnly` packages to a section of a package.json file. */
-export function declareBundledIn(section: 'dependencies' | 'devDependencies', file: string): void {
+export function declareBundledIn(section: Section, file: string): void {
   const manifest = JSON.parse(readFileSync(file, 'utf8')) as Record<Section, Record<string, string>>;
   for (const name of bundledOnly) {
     const from = sections.find((one) => name in manifest[one])!;
-    const to = section === 'dependencies' && name === OPTIONAL ? 'optionalDependencies' : section;
     const version = manifest[from][name]!;
     delete manifest[from][name];
-    const entries = Object.entries({ ...manifest[to], [name]: version });
-    manifest[to] = Object.fromEntries(entries.sort(([a], [b]) => a.localeCompare(b, 'en')));
+    const entries = Object.entries({ ...manifest[section], [name]: version });
+    manifest[section] = Object.fromEntries(entries.sort(([a], [b]) => a.localeCompare(b, 'en')));
   }
   writeFileSync(file, `${JSON.stringify(manifest, null, 2)}\n`);
 }

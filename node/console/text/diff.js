@@ -31,7 +31,7 @@ function align(/** @type {string[]} */ old, /** @type {string[]} */ now) {
     }
   }
   const lines = [];
-  for (let [i, j] = [0, 0]; i < old.length || j < now.length; ) {
+  for (let [i, j] = [0, 0]; i < old.length || j < now.length;) {
     if (old[i] === now[j]) {
       lines.push(`  ${old[i++]}`);
       j++;

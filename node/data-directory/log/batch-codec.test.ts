@@ -41,8 +41,8 @@ const batches: fc.Arbitrary<Batch> = fc.record({
   entries,
 });
 
-test('a batch encodes identically whether entry data is copied or written in place', () => {
-  fc.assert(
+test('a batch encodes identically whether entry data is copied or written in place', async () => {
+  await fc.assert(
     fc.property(batches, fc.nat({ max: 45 }), (batch, copyBelowBytes) => {
       const measured = measureBatch(batch, copyBelowBytes);
       const pieces = writeBatch(Buffer.alloc(measured.copiedBytes), measured, 7, 99, 0);
@@ -66,8 +66,8 @@ const SMALL: Batch = {
   entries: [{ index: 10, term: 4, kind: 0, data: Buffer.from('hello') }],
 };
 
-test('a batch round-trips at any offset', () => {
-  fc.assert(
+test('a batch round-trips at any offset', async () => {
+  await fc.assert(
     fc.property(batches, uint53, fc.nat({ max: 2 ** 32 - 1 }), fc.nat({ max: 70 }), (batch, sequence, seed, offset) => {
       const bytes = Buffer.concat([Buffer.alloc(offset, 1), encode(batch, sequence, seed), Buffer.alloc(9, 2)]);
       const frame = readFrame(bytes, offset, seed);

@@ -50,8 +50,8 @@ test('a last batch is torn whichever of its sectors are lost, at any alignment',
   }
 });
 
-test('a last batch is torn wherever its write ended, whatever its values are', () => {
-  fc.assert(
+test('a last batch is torn wherever its write ended, whatever its values are', async () => {
+  await fc.assert(
     fc.property(fc.nat(SECTOR_BYTES), fc.array(value, { maxLength: 3 }), (padding, values) => {
       const { bytes, offset, end } = segmentOf([[text(padding)], values]);
       for (let at = bytes.findLastIndex((byte) => byte !== 0); at >= offset; at--) {

@@ -135,7 +135,7 @@ const ZEROS = Buffer.alloc(1024 * 1024);
  * rest is one step, because each step needs two iterations of the event loop, which are slow on a busy member.
  */
 async function fillWithZeros(file: DiskFile, from: number, to: number, isAwaited: () => boolean): Promise<void> {
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const stepBytes = isAwaited() ? to - at : Math.min(ZEROS.length, to - at);
     const length = Math.ceil(stepBytes / ZEROS.length);
     await file.write(

@@ -58,7 +58,7 @@ const TEN: readonly Row[] = Array.from({ length: 10 }, (_, at) => ({
 
 test('a snapshot file round-trips its rows at any chunk size', async () => {
   await fc.assert(
-    fc.asyncProperty(rows, fc.integer({ min: 1, max: 200 }), async (list, chunkBytes) => {
+    fc.property(rows, fc.integer({ min: 1, max: 200 }), async (list, chunkBytes) => {
       const chunks = await gather((await sourceOf(list, chunkBytes)).chunks(0));
       const disk = await fileOf(Buffer.concat(chunks));
       const found: Row[] = [];

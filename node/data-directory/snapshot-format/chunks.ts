@@ -113,7 +113,7 @@ function decodeHeader(content: Buffer): SnapshotHeader {
 
 function decodeRows(content: Buffer): Row[] {
   const rows: Row[] = [];
-  for (let at = 0; at < content.length; ) {
+  for (let at = 0; at < content.length;) {
     const keyEnd = at + 8 + content.readUInt32LE(at);
     const valueEnd = keyEnd + content.readUInt32LE(at + 4);
     if (valueEnd > content.length) throw new SnapshotDamaged('a row extends beyond its chunk');

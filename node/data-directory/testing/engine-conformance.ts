@@ -39,7 +39,7 @@ export function engineConformance({ name, create, createToCrash = create, runs, 
   describe(`${name} as an engine`, () => {
     test('random batches, reads and scans match a sorted map', async () => {
       await fc.assert(
-        fc.asyncProperty(fc.array(steps, { maxLength: 40 }), (list) => within(create, (h) => responses(h, list))),
+        fc.property(fc.array(steps, { maxLength: 40 }), (list) => within(create, (h) => responses(h, list))),
         {
           numRuns: runs,
         },
@@ -48,7 +48,7 @@ export function engineConformance({ name, create, createToCrash = create, runs, 
 
     test('a snapshot is unaffected by later writes', async () => {
       await fc.assert(
-        fc.asyncProperty(batches, batches, (first, second) => within(create, (h) => stays(h, first, second))),
+        fc.property(batches, batches, (first, second) => within(create, (h) => stays(h, first, second))),
         {
           numRuns: Math.ceil(runs / 2),
         },
@@ -67,7 +67,7 @@ export function engineConformance({ name, create, createToCrash = create, runs, 
     test('a crash leaves a prefix of the batches that includes the last flush', async () => {
       const run = fc.record({ rounds: fc.array(rounds, { minLength: 1, maxLength: 3 }), seed: fc.integer() });
       await fc.assert(
-        fc.asyncProperty(run, ({ rounds, seed }) => within(createToCrash, (h) => survives(h, rounds, seed))),
+        fc.property(run, ({ rounds, seed }) => within(createToCrash, (h) => survives(h, rounds, seed))),
         {
           numRuns: crashRuns,
         },

@@ -5,8 +5,8 @@ import { longIntegerOf, parseDocument, splitDocuments } from './json-documents.t
 
 const split = (text: string) => Array.from(splitDocuments(text), (document) => document.text);
 
-test('concatenated objects are split regardless of formatting', () => {
-  fc.assert(
+test('concatenated objects are split regardless of formatting', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.dictionary(fc.string(), fc.jsonValue())),
       fc.constantFrom('', '\n', ' \r\n '),

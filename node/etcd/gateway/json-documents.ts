@@ -7,7 +7,7 @@ const DIGITS = '#digits';
 
 /** Scans each document only when the caller asks for it. */
 export function* splitDocuments(text: string): Generator<JsonDocument, void, undefined> {
-  for (let rest = text.trimStart(); rest !== ''; ) {
+  for (let rest = text.trimStart(); rest !== '';) {
     const document = scanDocument(rest);
     yield document;
     rest = rest.slice(document.text.length).trimStart();

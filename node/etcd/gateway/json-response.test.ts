@@ -32,7 +32,7 @@ function messageOf(type: protobuf.Type, depth: number): fc.Arbitrary<object> {
   return fc.record(Object.fromEntries(fields), { requiredKeys: [] });
 }
 
-test('every response of the gateway converts to the same JSON as with protobufjs', () => {
+test('every response of the gateway converts to the same JSON as with protobufjs', async () => {
   for (const { response } of gatewayRoutes.values()) {
     const type = protoRoot().lookupType(response);
     const property = fc.property(messageOf(type, 5), (message) => {
@@ -40,6 +40,6 @@ test('every response of the gateway converts to the same JSON as with protobufjs
       const expected = type.toObject(type.decode(bytes), { longs: String, bytes: String, enums: String });
       assert.deepEqual(JSON.parse(messageToJson(response, [bytes])), expected);
     });
-    fc.assert(property, { numRuns: 30 });
+    await fc.assert(property, { numRuns: 30 });
   }
 });

@@ -58,7 +58,7 @@ for (const [path, messages] of Object.entries(VALID)) {
       'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==',
     ];
     const frames = fc.array(fc.oneof(...messages.map(framesOf)), { minLength: 1, maxLength: 4 });
-    const property = fc.asyncProperty(frames, async (sent) => {
+    const property = fc.property(frames, async (sent) => {
       const socket = connect(etcd.port, '127.0.0.1').on('error', () => {});
       const closed = new Promise((resolve) => socket.once('close', resolve));
       socket.write(`${handshake.join('\r\n')}\r\n\r\n`);

@@ -14,9 +14,9 @@ function framed(message: Uint8Array): Buffer {
   return Buffer.concat([head, message]);
 }
 
-test('messages are reassembled in order from any chunking', () => {
+test('messages are reassembled in order from any chunking', async () => {
   const messages = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(messages, fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1 }), (sent, cuts) => {
       const bytes = Buffer.concat(sent.map(framed));
       const held: number[] = [];

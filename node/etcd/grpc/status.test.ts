@@ -4,10 +4,10 @@ import fc from '../../../test/fast-check.ts';
 import { encodeMessage } from './status.ts';
 import { parseTimeout } from './timeout.ts';
 
-test('a status message round-trips through printable ASCII', () => {
+test('a status message round-trips through printable ASCII', async () => {
   assert.equal(encodeMessage('etcdserver: key not found'), 'etcdserver: key not found');
   assert.equal(encodeMessage('100 % ü'), '100 %25 %C3%BC');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), (message) => {
       const encoded = encodeMessage(message);
       assert.match(encoded, /^[\x20-\x7e]*$/);

@@ -170,8 +170,8 @@ function assertOperations(ours: readonly RequestOp[], theirs: readonly Message[]
   }
 }
 
-test('KV requests decode the same as with protobufjs', () => {
-  fc.assert(
+test('KV requests decode the same as with protobufjs', async () => {
+  await fc.assert(
     fc.property(rangeRequest, putRequest, deleteRequest, txnRequest, (range, put, del, txn) => {
       const one = sent('RangeRequest', range);
       assertRange(decodeRangeRequest(one.bytes), one.read);
@@ -185,7 +185,7 @@ test('KV requests decode the same as with protobufjs', () => {
   );
 });
 
-test('Compact, Watch and LeaseKeepAlive requests decode the same as with protobufjs', () => {
+test('Compact, Watch and LeaseKeepAlive requests decode the same as with protobufjs', async () => {
   const create = fc.record({
     key: bytes,
     range_end: bytes,
@@ -196,7 +196,7 @@ test('Compact, Watch and LeaseKeepAlive requests decode the same as with protobu
     watch_id: count,
     fragment: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(int64, fc.boolean(), create, count, int64, (revision, physical, create_request, watch_id, ID) => {
       const compaction = decodeCompactionRequest(sent('CompactionRequest', { revision, physical }).bytes);
       assertInteger(compaction.revision, revision);
@@ -330,8 +330,8 @@ function resultIn(result: TxnResult['results'][number]): Message {
   }
 }
 
-test('protobufjs decodes KV responses correctly', () => {
-  fc.assert(
+test('protobufjs decodes KV responses correctly', async () => {
+  await fc.assert(
     fc.property(header, txnResult, rangeResult, (of, txn, range) => {
       const all = received('TxnResponse', (writer) => encodeTxnResponse(writer, { header: of, result: txn }));
       assert.deepEqual(all, { header: headerIn(of), succeeded: txn.succeeded, responses: txn.results.map(resultIn) });
@@ -362,14 +362,14 @@ test('protobufjs decodes KV responses correctly', () => {
   );
 });
 
-test('protobufjs decodes Watch and LeaseKeepAlive responses correctly', () => {
+test('protobufjs decodes Watch and LeaseKeepAlive responses correctly', async () => {
   const event: fc.Arbitrary<WatchedEvent> = fc.record({
     kind: fc.constantFrom('Put', 'Delete'),
     item: keyValue,
     previous: fc.option(keyValue),
   });
   const watchId = fc.integer({ min: -1, max: 1000 });
-  fc.assert(
+  await fc.assert(
     fc.property(header, fc.array(event, { maxLength: 4 }), watchId, count, fc.string(), lease, (...random) => {
       const [of, events, id, compactRevision, cancelReason, leaseId] = random;
       const watch = received('WatchResponse', (writer) =>
@@ -406,7 +406,7 @@ test('protobufjs decodes Watch and LeaseKeepAlive responses correctly', () => {
   );
 });
 
-test('arbitrary bytes are either decoded or rejected as malformed', () => {
+test('arbitrary bytes are either decoded or rejected as malformed', async () => {
   const decoders = [
     decodeRangeRequest,
     decodePutRequest,
@@ -416,7 +416,7 @@ test('arbitrary bytes are either decoded or rejected as malformed', () => {
     decodeWatchRequest,
     decodeKeepAliveRequest,
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, txnRequest, fc.nat(400), (random, txn, at) => {
       const damaged = Buffer.from(sent('TxnRequest', txn).bytes);
       if (damaged.length > 0) damaged[at % damaged.length]! ^= 0x55;

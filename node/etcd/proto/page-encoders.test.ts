@@ -11,9 +11,9 @@ function itemOf(value: Buffer): KeyValue {
   return { key: Buffer.from('key'), value, createRevision: 1, modRevision: 300, version: 2, lease: 7n };
 }
 
-test('a page has the same bytes whether its values are referenced or copied', () => {
+test('a page has the same bytes whether its values are referenced or copied', async () => {
   const size = fc.oneof(fc.nat(3000), fc.constant(200_000));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(size, fc.nat(1))), (values) => {
       const items = values.map(([bytes, offset], n) => itemOf(Buffer.alloc(bytes, n).subarray(offset)));
       const writer = new ProtoWriter();

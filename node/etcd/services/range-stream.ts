@@ -56,7 +56,7 @@ async function streamParts(
   let part = await read(etcd, { ...range, maxBytes, limit: lowerLimit(partKeys, range.limit) }, options, call);
   const { revision: storeRevision, count } = part;
   const revision = range.revision === 0 ? storeRevision : range.revision;
-  for (let sent = 0; ; ) {
+  for (let sent = 0; ;) {
     const { itemCount, lastKey } = extentOf(part);
     sent += itemCount;
     if (!part.more || sent === range.limit || call.isOver) break;

@@ -6,8 +6,8 @@ import { assertWithin, decodeCursor, encodeCursor } from './cursor.ts';
 
 const bytes = fc.uint8Array({ minLength: 1 }).map((array) => Buffer.from(array));
 
-test('a cursor round-trips through URL-safe text', () => {
-  fc.assert(
+test('a cursor round-trips through URL-safe text', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.nat(), bytes, bytes, (revision, delivered, key, rangeEnd) => {
       const cursor = { revision: revision + 1, delivered, keys: { key, rangeEnd } };
       const text = encodeCursor(cursor);

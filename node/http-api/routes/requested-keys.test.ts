@@ -10,11 +10,11 @@ const keysOf = (query: string) => keysOfQuery(parseQuery(query, known));
 const holds = (keys: ReturnType<typeof keysWithPrefix>, key: Buffer) =>
   Buffer.compare(keys.key, key) <= 0 && (isOpenEnd(keys.rangeEnd) || Buffer.compare(key, keys.rangeEnd!) < 0);
 
-test('a prefix range contains exactly the keys with that prefix', () => {
+test('a prefix range contains exactly the keys with that prefix', async () => {
   const bytes = fc.uint8Array({ maxLength: 4 }).map((array) => Buffer.from(array.map((byte) => (byte % 3) * 127 + 1)));
   const nearTop = fc.uint8Array({ maxLength: 4 }).map((array) => Buffer.from(array.map((byte) => 255 - (byte % 2))));
   const any = fc.oneof(bytes, nearTop);
-  fc.assert(
+  await fc.assert(
     fc.property(any, any, (prefix, key) => {
       fc.pre(key.length > 0);
       assert.equal(holds(keysWithPrefix(prefix), key), key.subarray(0, prefix.length).equals(prefix));

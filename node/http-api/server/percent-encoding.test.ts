@@ -5,9 +5,9 @@ import { decodePercent, decodeQueryValue } from './percent-encoding.ts';
 
 const path = (text: string) => decodePercent(text, 'the key').toString('latin1');
 
-test('any mix of escapes and plain characters decodes to the original bytes', () => {
-  fc.assert(
-    fc.property(fc.uint8Array(), fc.infiniteStream(fc.boolean()), (bytes, choices) => {
+test('any mix of escapes and plain characters decodes to the original bytes', async () => {
+  await fc.assert(
+    fc.property(fc.uint8Array(), fc.iterator(fc.boolean(), { minLength: Infinity }), (bytes, choices) => {
       const encoded = [...bytes].map((byte) => {
         const mustEscape = byte === 0x25 || !choices.next().value;
         return mustEscape ? `%${byte.toString(16).padStart(2, '0')}` : String.fromCharCode(byte);
@@ -17,8 +17,8 @@ test('any mix of escapes and plain characters decodes to the original bytes', ()
   );
 });
 
-test('the output of encodeURIComponent decodes as UTF-8', () => {
-  fc.assert(
+test('the output of encodeURIComponent decodes as UTF-8', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       assert.equal(decodePercent(encodeURIComponent(text), 'the key').toString('utf8'), text);
     }),

@@ -102,12 +102,12 @@ const field: fc.Arbitrary<TestField> = fc.record({
   isHuffman: fc.boolean(),
 });
 
-test('blocks round-trip with any representation and table eviction', () => {
+test('blocks round-trip with any representation and table eviction', async () => {
   const block = fc.record({
     fields: fc.array(field, { maxLength: 12 }),
     resize: fc.option(fc.integer({ min: 0, max: 4096 }), { freq: 4 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(block, { maxLength: 12 }), (blocks) => {
       const encoder = new TestEncoder();
       const decoder = new HpackDecoder(4096, 100_000);
@@ -122,8 +122,8 @@ test('blocks round-trip with any representation and table eviction', () => {
   );
 });
 
-test('blocks from encodeHeaders round-trip', () => {
-  fc.assert(
+test('blocks from encodeHeaders round-trip', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(ascii, fc.oneof(ascii, fc.constant('v'.repeat(20_000))))), (fields) => {
       const bytes = encodeHeaders(fields);
       assert.deepEqual(
@@ -134,8 +134,8 @@ test('blocks from encodeHeaders round-trip', () => {
   );
 });
 
-test('arbitrary bytes either decode or throw HpackError', () => {
-  fc.assert(
+test('arbitrary bytes either decode or throw HpackError', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       try {
         new HpackDecoder(4096, 10_000).decode(Buffer.from(bytes), 0, bytes.length);

@@ -11,8 +11,8 @@ test('the codes match RFC 7541, appendix B', () => {
   for (const [symbol, code] of Object.entries(known)) assert.equal(huffmanCodes[Number(symbol)]!.code, code, symbol);
 });
 
-test('arbitrary bytes round-trip', () => {
-  fc.assert(
+test('arbitrary bytes round-trip', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       const text = Buffer.from(bytes).toString('latin1');
       const encoded = Buffer.concat([Buffer.from([1, 2]), huffman(text), Buffer.from([3])]);

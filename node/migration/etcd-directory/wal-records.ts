@@ -57,7 +57,7 @@ export async function* readRecords(segments: readonly Segment[]): AsyncGenerator
     const file = await systemDisk.open(path, 'read');
     try {
       const reader = new BufferedReader(file, await file.size());
-      for (let start = 0; ; ) {
+      for (let start = 0; ;) {
         const { size, body, end } = await readFrame(reader, start);
         const record: Decoded = size === 0 ? null : decodeRecord(body, size, crc);
         if (record === 'WrongSize') throw damaged(path, start, 'a record has the wrong size');
@@ -112,7 +112,7 @@ function decodeRecord(body: Buffer, size: number, previous: number | null): Deco
 
 /** Whether a disk sector of the frame's body was never written. */
 function hasZeroSector(body: Buffer, frameStart: number): boolean {
-  for (let from = 0; from < body.length; ) {
+  for (let from = 0; from < body.length;) {
     const to = from + SECTOR_BYTES - ((frameStart + LENGTH_BYTES + from) % SECTOR_BYTES);
     if (isZero(body.subarray(from, to))) return true;
     from = to;

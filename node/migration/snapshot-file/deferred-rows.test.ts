@@ -6,11 +6,11 @@ import { DeferredRows } from './deferred-rows.ts';
 /** Pairs with the same FNV-1a hash. */
 const COLLIDING = ['costarring', 'liquid', 'declinate', 'macallums'];
 
-test('deferred rows behave like a map, also after they have been drained', () => {
+test('deferred rows behave like a map, also after they have been drained', async () => {
   const keys = fc.oneof(fc.constantFrom(...COLLIDING), fc.nat(40).map(String));
   const values = fc.option(fc.string().map((text) => Buffer.from(text)));
   const changes = fc.array(fc.tuple(keys, values), { maxLength: 80, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.tuple(changes, changes), (rounds) => {
       const rows = new DeferredRows(0);
       for (const round of rounds) {

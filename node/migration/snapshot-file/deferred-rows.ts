@@ -66,7 +66,7 @@ export class DeferredRows {
   *drain(batchRows: number): Generator<readonly RowChange[], void, undefined> {
     const records = this.#records;
     let batch: RowChange[] = [];
-    for (let record = FIRST_RECORD; record < this.#end; ) {
+    for (let record = FIRST_RECORD; record < this.#end;) {
       const keyEnd = record + HEADER_BYTES + records.readInt32LE(record);
       if (records.readInt32LE(record + VALUE_SIZE) !== MOVED) {
         const key = records.subarray(record + HEADER_BYTES, keyEnd);

@@ -19,7 +19,7 @@ const OPTIONS = { format: SPARSE_INDEX_FORMAT, omitsValues: false, maxDeferredBy
 
 test('loaded events produce the same rows as the original commands, however few are deferred', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(keyCommands, { maxLength: 60, size: 'max' }),
       fc.integer({ min: 1, max: 9 }),
       fc.record({ omitsValues: fc.boolean(), maxDeferredBytes: fc.constantFrom(0, 300, 1000, 1 << 20) }),

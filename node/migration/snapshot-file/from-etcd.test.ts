@@ -134,11 +134,11 @@ test('a damaged snapshot is rejected and leaves no files behind', async () => {
   writtenTo.writeBigUInt64LE(writtenTo.readBigUInt64LE(4096 + 64) + 2n, 4096 + 64);
   await refused(writtenTo, /a program has written to it, as etcdutl hashkv does/);
   await fc.assert(
-    fc.asyncProperty(fc.nat(content.length - 1), (length) => refused(content.subarray(0, length), /./)),
+    fc.property(fc.nat(content.length - 1), (length) => refused(content.subarray(0, length), /./)),
     { numRuns: 50 },
   );
   await fc.assert(
-    fc.asyncProperty(fc.nat(content.length * 8 - 1), (bit) => {
+    fc.property(fc.nat(content.length * 8 - 1), (bit) => {
       const flipped = Buffer.from(content);
       flipped[bit >> 3]! ^= 1 << (bit & 7);
       return refused(flipped, /./);

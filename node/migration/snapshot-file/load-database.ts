@@ -79,7 +79,7 @@ async function loadEvents(
 ): Promise<void> {
   const batches = batchesOf(buckets.bucket('key'));
   let loadedBytes = 0;
-  for (let batch = await batches.next(); batch.done !== true; ) {
+  for (let batch = await batches.next(); batch.done !== true;) {
     signal?.throwIfAborted();
     const loading = loader.load(batch.value.events);
     const reading = batches.next();

@@ -38,7 +38,7 @@ async function thereAndBack(engine: MemoryEngine, directory: string): Promise<St
 test('a round trip through an etcd snapshot preserves every revision', async (t) => {
   const directory = createTestDirectory(t);
   await fc.assert(
-    fc.asyncProperty(fc.array(keyCommands, { maxLength: 200, size: 'max' }), async (commands) => {
+    fc.property(fc.array(keyCommands, { maxLength: 200, size: 'max' }), async (commands) => {
       const subject = await StoreUnderTest.create();
       await subject.applyAll(commands, { user: 'ann' });
       await subject.store.settle();

@@ -30,9 +30,9 @@ test('a change is rejected until the joint configuration is left', () => {
   assert.throws(() => leaveJoint(of([1])), InvariantBroken);
 });
 
-test('every change yields a valid configuration whose majorities overlap with the previous ones', () => {
+test('every change yields a valid configuration whose majorities overlap with the previous ones', async () => {
   const ids = fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { minLength: 1, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(ids, ids, (before, after) => {
       const current = of([...before].sort((a, b) => a - b));
       const next = enterConfiguration(current, { voters: after, learners: [] });

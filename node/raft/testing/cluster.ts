@@ -102,7 +102,7 @@ export class Cluster {
   /** Processes this member's output, and returns the messages that it sent instead of delivering them. */
   outputOf(id: MemberId): readonly Message[] {
     const member = this.member(id);
-    for (let hasMoved = true; hasMoved; ) {
+    for (let hasMoved = true; hasMoved;) {
       hasMoved = member.collect();
       if (!member.isDiskHeld) while (member.finishWrite()) hasMoved = true;
       if (!member.isApplyHeld) while (member.apply()) hasMoved = true;

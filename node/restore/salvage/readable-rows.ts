@@ -14,7 +14,7 @@ export async function* readableRows(
   { from, to }: KeyRange,
   onGap: (gap: KeyRange) => void,
 ): AsyncGenerator<Row[]> {
-  for (let next = from, limit = PAGE_ROWS; ; ) {
+  for (let next = from, limit = PAGE_ROWS; ;) {
     const page = await unlessDamaged(reader.scan({ from: next, to }, { limit, maxBytes: PAGE_BYTES }));
     if (page?.length === 0) return;
     if (page !== null) {

@@ -29,7 +29,7 @@ export async function callLeader<N extends CallName>(
   const deadlineMs = clock.nowMs() + options.timeoutMs;
   const leftMs = (): number => Math.max(0, deadlineMs - clock.nowMs());
   const isRepeatable = isRepeatableLeaderCall(name);
-  for (let refusal: RequestError | null = null; ; ) {
+  for (let refusal: RequestError | null = null; ;) {
     await waiters.until(() => leader.isKnown, leftMs());
     const { id, term } = leader;
     try {

@@ -67,7 +67,7 @@ export class CommittedLog {
   /** Yields the entries from an index on, in chunks. A chunk is empty while the log has no new entries. */
   async *#entries(from: number): AsyncGenerator<readonly Entry[]> {
     const { raft, stored } = this.#deps;
-    for (let next = from; ; ) {
+    for (let next = from; ;) {
       const { firstIndex, applied } = raft.status();
       if (next >= firstIndex) {
         const entries = next > applied ? [] : raft.entriesFrom(next, CHUNK_BYTES).slice(0, applied - next + 1);

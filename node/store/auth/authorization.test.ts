@@ -49,13 +49,13 @@ test('a range must be fully covered by one permission or by several without a ga
   assert.ok(permits(stateWith(grant('Read', 'a', '\0')), 'u', need('Read', 'zz', '\0')));
 });
 
-test('a permission for a range applies to exactly the keys in it', () => {
+test('a permission for a range applies to exactly the keys in it', async () => {
   const letters = 'abcdefgh';
   const ends = fc.option(fc.constantFrom(...letters.split(''), '\0'), { nil: null });
   const keys = fc.tuple(fc.constantFrom(...letters.split('')), ends);
   const holds = ([key, end]: readonly [string, string | null], letter: string): boolean =>
     end === null ? letter === key : letter >= key && (end === '\0' || letter < end);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(keys, { maxLength: 5 }), fc.constantFrom(...letters.split('')), (granted, letter) => {
       const state = stateWith(...granted.map(([key, end]) => grant('Write', key, end)));
       assert.equal(

@@ -121,7 +121,7 @@ export class Leaf implements TextSpan {
   /** The position of the first key that is not before `keyText`. */
   positionOf(keyText: string): number {
     let low = 0;
-    for (let high = this.count; low < high; ) {
+    for (let high = this.count; low < high;) {
       const middle = (low + high) >>> 1;
       if (this.#compareAt(middle, keyText) < 0) low = middle + 1;
       else high = middle;

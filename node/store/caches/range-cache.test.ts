@@ -182,9 +182,9 @@ class Pair {
   }
 }
 
-test('the cache matches a map through splits, joins, holds, evictions, resizes and fills that overlap writes', () => {
+test('the cache matches a map through splits, joins, holds, evictions, resizes and fills that overlap writes', async () => {
   const runs = fc.array(steps, { minLength: 40, maxLength: 100 });
-  fc.assert(
+  await fc.assert(
     fc.property(budgets, fc.constantFrom(1, 2, 4, 128), runs, (maxBytes, leafKeys, run) => {
       const pair = new Pair(maxBytes, leafKeys);
       for (const step of run) pair.run(step);

@@ -121,7 +121,7 @@ const plans = fc.record({
 
 test('after every batch, the keys of each lease are those that a scan finds', async () => {
   await fc.assert(
-    fc.asyncProperty(plans, async ({ steps: planned, readsDuringBatches, ...thresholds }) => {
+    fc.property(plans, async ({ steps: planned, readsDuringBatches, ...thresholds }) => {
       const options = { ...STORE_OPTIONS, ...thresholds };
       const subject = await StoreUnderTest.create(options);
       const reference = await StoreUnderTest.create(REFERENCE_OPTIONS);

@@ -92,11 +92,11 @@ test('an oversized key is not cached and evicts nothing', () => {
   assert.notEqual(find(cache, 'a'), undefined);
 });
 
-test('a lookup returns the latest version or a miss, whatever the generation size and key length', () => {
+test('a lookup returns the latest version or a miss, whatever the generation size and key length', async () => {
   const letters = ['a', 'b', 'c', 'd', 'e'];
   const keys = fc.constantFrom('', ...letters, ...letters.map((letter) => letter.repeat(4096)), 'f'.repeat(4097));
   const steps = fc.array(fc.tuple(keys, fc.constantFrom('Set', 'Delete', 'Get')), { size: 'max', maxLength: 100 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(4, 512), steps, (keysPerGeneration, plan) => {
       const cache = new VersionCache({ ...SMALL, keysPerGeneration });
       const newest = new Map<string, Version | null>();

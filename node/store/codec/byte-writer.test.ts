@@ -3,9 +3,9 @@ import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { ByteWriter, Slab } from './byte-writer.ts';
 
-test("interleaved writers do not corrupt each other's records, whatever their size estimates", () => {
+test("interleaved writers do not corrupt each other's records, whatever their size estimates", async () => {
   const records = fc.record({ guess: fc.nat(20_000), sizes: fc.array(fc.nat(9000), { maxLength: 4 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(records, { minLength: 1, maxLength: 20 }), fc.nat(4), (plan, openAtOnce) => {
       const slab = new Slab();
       const open: { writer: ByteWriter; expected: Buffer }[] = [];

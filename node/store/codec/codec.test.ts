@@ -17,12 +17,14 @@ const example: Proposal = {
   proposer: BY_MEMBER,
 };
 
-test('a proposal survives an encoding round trip', () => {
-  fc.assert(fc.property(proposals, (proposal) => assert.deepEqual(decodeProposal(encodeProposal(proposal)), proposal)));
+test('a proposal survives an encoding round trip', async () => {
+  await fc.assert(
+    fc.property(proposals, (proposal) => assert.deepEqual(decodeProposal(encodeProposal(proposal)), proposal)),
+  );
 });
 
-test('a proposal that is truncated at any byte or has a trailing byte is rejected', () => {
-  fc.assert(
+test('a proposal that is truncated at any byte or has a trailing byte is rejected', async () => {
+  await fc.assert(
     fc.property(proposals, (proposal) => {
       const data = encodeProposal(proposal);
       for (let length = 0; length < Math.min(data.length, 300); length += 1) {
@@ -35,8 +37,8 @@ test('a proposal that is truncated at any byte or has a trailing byte is rejecte
   );
 });
 
-test('corrupt bytes either decode or fail with a typed error', () => {
-  fc.assert(
+test('corrupt bytes either decode or fail with a typed error', async () => {
+  await fc.assert(
     fc.property(proposals, fc.nat(), fc.integer({ min: 1, max: 255 }), (proposal, at, change) => {
       const data = encodeProposal(proposal);
       data[at % data.length]! ^= change;
@@ -68,8 +70,8 @@ test('the encoding of an entry is stable across builds', () => {
   assert.equal(encodeProposal(example).toString('hex'), expected);
 });
 
-test('the leader stamps its time into an encoded proposal at any buffer offset', () => {
-  fc.assert(
+test('the leader stamps its time into an encoded proposal at any buffer offset', async () => {
+  await fc.assert(
     fc.property(proposals, fc.integer({ min: 0, max: 2 ** 48 - 1 }), (proposal, timeMs) => {
       const wire = Buffer.concat([Buffer.from('xyz'), encodeProposal(proposal)]);
       const data = new Uint8Array(wire.buffer, wire.byteOffset + 3, wire.length - 3);

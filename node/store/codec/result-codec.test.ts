@@ -16,8 +16,8 @@ function assertRoundTrip(result: Result): void {
   }
 }
 
-test('a result survives an encoding round trip, and a truncated one is rejected', () => {
-  fc.assert(
+test('a result survives an encoding round trip, and a truncated one is rejected', async () => {
+  await fc.assert(
     fc.property(fc.array(keyProposals, { minLength: 1, maxLength: 12 }), (proposals) => {
       const model = new Model();
       for (const [n, { command }] of proposals.entries()) assertRoundTrip(model.apply(entry(n + 2, command))!);

@@ -94,7 +94,7 @@ async function readStored(
   const counts = new Map<string, number>();
   const numbers: number[] = [];
   const { to } = table;
-  for (let from = blocksKey(1, table); ; ) {
+  for (let from = blocksKey(1, table); ;) {
     const rows = await reader.scan({ from, to }, { limit: PAGE_ROWS, maxBytes: PAGE_BYTES });
     const last = rows.at(-1);
     if (last === undefined) break;

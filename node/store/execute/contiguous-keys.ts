@@ -29,7 +29,7 @@ export function rangeAround(keyTexts: readonly string[]): Keys {
  */
 export async function splitIntoRuns(batch: WriteBatch, keyTexts: readonly string[]): Promise<string[][]> {
   const adjoinsNext = adjacencyByCounts(batch, keyTexts);
-  for (let first = adjoinsNext.indexOf(false); first >= 0; ) {
+  for (let first = adjoinsNext.indexOf(false); first >= 0;) {
     let last = first + 1;
     for (let bytes = 0; adjoinsNext[last] === false && last - first < KEYS_PER_SCAN; last += 1) {
       bytes += keyTexts[last]!.length;

@@ -46,8 +46,8 @@ function keysWrittenTwice(operations: readonly TxnOperation[]): string[] {
   });
 }
 
-test('finds a duplicate exactly when some execution writes a key twice', () => {
-  fc.assert(
+test('finds a duplicate exactly when some execution writes a key twice', async () => {
+  await fc.assert(
     fc.property(txn, (command) => {
       const expected = executions(command).flatMap(keysWrittenTwice);
       const found = findDuplicateWrite(command);

@@ -134,7 +134,7 @@ async function deleteStaged(batch: WriteBatch, { revision, events }: Replay): Pr
   const range = stagedRange(revision);
   const { reader } = await batch.view();
   let group: string[] = [];
-  for (let { from } = range; ; ) {
+  for (let { from } = range; ;) {
     const rows = await reader.scan({ from, to: range.to }, { limit: KEYS_PER_CHUNK, keysOnly: true });
     for (const { key } of rows) {
       const keyText = keyTextOf(keyOfStaged(key));

@@ -95,8 +95,8 @@ test('results are kept for ten minutes of leader time and gone after twenty, and
   assert.notDeepEqual(second, first);
 });
 
-test('a result is never dropped early or kept for more than two periods', () => {
-  fc.assert(
+test('a result is never dropped early or kept for more than two periods', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(PERIOD / 2), { maxLength: 80 }), (gapsMs) => {
       const storedResults = new IdempotentResults(
         {

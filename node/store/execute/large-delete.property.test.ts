@@ -56,7 +56,7 @@ test('after a crash between any two writes of large deletes, replaying the log p
   const sizes = fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 4 });
   const writesUntilCrash = fc.array(fc.nat(9), { maxLength: 9 });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(commands, { minLength: 1, maxLength: 20 }),
       sizes,
       writesUntilCrash,
@@ -105,7 +105,7 @@ test('any mix of runs and scattered keys in a lease gives the rows and counts of
     blockSizes: fc.constant({ split: 2, full: 3, max: 4 }),
   });
   await fc.assert(
-    fc.asyncProperty(changes, changes, changes, shrunk, async (before, inBatch, after, thresholds) => {
+    fc.property(changes, changes, changes, shrunk, async (before, inBatch, after, thresholds) => {
       const outcomes = [];
       for (const options of [STORE_OPTIONS, { ...STORE_OPTIONS, ...thresholds }]) {
         const subject = await StoreUnderTest.create(options);

@@ -91,7 +91,7 @@ async function watchWhileSettling(store: Store, watched: Keys): Promise<unknown[
 
 test('pending range tombstones are indistinguishable from deletes whose events were created immediately', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.tuple(acts, looks), { minLength: 3, maxLength: 30 }),
       fc.constantFrom(1, 2, 5, 9, 20),
       cacheOptions,

@@ -90,7 +90,7 @@ test('a batch that reads ahead has the results and rows of single entries that d
   const batches = fc.array(fc.tuple(commands, fc.boolean()), { minLength: 8, maxLength: 24 });
   const members = fc.tuple(fc.constantFrom(STORE_OPTIONS, CACHED_OPTIONS), fc.constantFrom(4, 15, 50, 5000));
   await fc.assert(
-    fc.asyncProperty(batches, members, async (batch, [options, maxHeldEvents]) => {
+    fc.property(batches, members, async (batch, [options, maxHeldEvents]) => {
       const [subject, reference] = [await filled({ ...options, maxHeldEvents }), await filled(STORE_OPTIONS)];
       const entries = batch.map(([command, isKeyed], n) =>
         entry(subject.store.appliedIndex + 1 + n, command, {

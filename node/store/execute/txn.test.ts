@@ -165,7 +165,7 @@ test('a read-only transaction returns the same result with or without the log', 
   const before = fc.array(keyCommands, { maxLength: 12 });
   const reads = txns.map(readsOf);
   await fc.assert(
-    fc.asyncProperty(before, before, reads, async (commands, later, read) => {
+    fc.property(before, before, reads, async (commands, later, read) => {
       const subject = await StoreUnderTest.create();
       await subject.applyAll(commands);
       const beside = await subject.store.reads.txn(read);

@@ -57,7 +57,7 @@ async function eventsBefore(
 ): Promise<StoredEvent[] | null> {
   const events: StoredEvent[] = [];
   const isWanted = (at: Position): boolean => at.revision >= revision;
-  for (let open = ends.filter(isWanted); open.length > 0; ) {
+  for (let open = ends.filter(isWanted); open.length > 0;) {
     if (events.length + open.length > maxEvents) return null;
     const rows = await reader.getMany(open.map((at) => historyKey(at.revision, at.sub)));
     const found = rows.flatMap((row, n) => (row === null ? [] : [decodeEvent(open[n]!, row)]));

@@ -18,8 +18,8 @@ const anyKey = fc.oneof(
 );
 const revisions = fc.oneof(fc.integer({ min: 1, max: 9 }), fc.maxSafeNat());
 
-test('index rows sort by key, and then by descending revision', () => {
-  fc.assert(
+test('index rows sort by key, and then by descending revision', async () => {
+  await fc.assert(
     fc.property(anyKey, anyKey, revisions, revisions, (key, other, revision, otherRevision) => {
       const order = Buffer.compare(indexKey(key, revision), indexKey(other, otherRevision));
       const expected = key.compare(other) || Math.sign(otherRevision - revision);
@@ -29,8 +29,8 @@ test('index rows sort by key, and then by descending revision', () => {
   );
 });
 
-test('an index row key decodes to its key and revision, and a history row key to its position', () => {
-  fc.assert(
+test('an index row key decodes to its key and revision, and a history row key to its position', async () => {
+  await fc.assert(
     fc.property(anyKey, revisions, fc.nat(), (key, revision, sub) => {
       const row = indexKey(key, revision);
       assert.deepEqual(keyOfIndex(row), key);
@@ -40,8 +40,8 @@ test('an index row key decodes to its key and revision, and a history row key to
   );
 });
 
-test('an index range contains exactly the rows of its keys', () => {
-  fc.assert(
+test('an index range contains exactly the rows of its keys', async () => {
+  await fc.assert(
     fc.property(anyKey, anyKey, anyKey, revisions, revisions, (from, to, key, revision, newest) => {
       const row = indexKey(key, revision);
       const isWithin = (range: { from: Uint8Array; to: Uint8Array }): boolean =>

@@ -52,7 +52,7 @@ test('the keys of any set of leases are found, whatever other leases lie between
   const ids = fc.array(fc.bigInt(1n, 300n), { minLength: 1, maxLength: 200 });
   const attachments = fc.array(fc.tuple(fc.bigInt(1n, 300n), fc.nat(2000)), { maxLength: 3000 });
   await fc.assert(
-    fc.asyncProperty(ids, attachments, async (wanted, attached) => {
+    fc.property(ids, attachments, async (wanted, attached) => {
       const engine = await engineWith(attached.map(([lease, key]) => [lease, `${key}`]));
       const found = await attachedKeys(engine, wanted);
       const expected = new Set(attached.filter(([lease]) => wanted.includes(lease)).map((one) => one.join()));
@@ -121,7 +121,7 @@ test('the keys of any set of leases are counted up to a maximum, without reading
     sizes.flatMap((length, n) => Array.from({ length }, (_, key) => [ids[n]!, `k${key}`] as const)),
   );
   await fc.assert(
-    fc.asyncProperty(fc.subarray(ids), async (wanted) => {
+    fc.property(fc.subarray(ids), async (wanted) => {
       const counted = counting(engine);
       const expected = new Map(wanted.map((id) => [id, Math.min(200, sizes[Number(id) - 1]!)]));
       assert.deepEqual(await countAttachedKeys(counted.reader, wanted, 200), expected);

@@ -143,7 +143,7 @@ export async function* attachedKeyGroups(
   cursors.push({ id: 0n, from: null, keyTexts: added });
   let group: string[] = [];
   let groupBytes = 0;
-  for (let open = cursors.slice(0, -1); open.length > 0; ) {
+  for (let open = cursors.slice(0, -1); open.length > 0;) {
     const share = { keys: Math.ceil(groupKeys / open.length), bytes: GROUP_BYTES / open.length };
     for (const cursor of open) await refill(scanner, cursor, share, isSkipped, tombstoned);
     open = open.filter(({ from }) => from !== null);

@@ -126,7 +126,7 @@ test('a renewal after a checkpoint must be in the log before it is acknowledged'
   assert.equal(clock.startFullTtlCheckpoint(1n), false);
 });
 
-test('leases expire on time and never early, matching a naive model', () => {
+test('leases expire on time and never early, matching a naive model', async () => {
   const actions = fc.array(
     fc.record({
       kind: fc.constantFrom('Add', 'Remove', 'Renew', 'Pass'),
@@ -135,7 +135,7 @@ test('leases expire on time and never early, matching a naive model', () => {
     }),
     { maxLength: 80 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(actions, (plan) => {
       const clock = started([]);
       const expected = new Map<bigint, { atMs: number; ttlSeconds: number; epoch: number }>();

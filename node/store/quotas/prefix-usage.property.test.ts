@@ -31,7 +31,7 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
 test('the usage of a prefix matches a naive count after any history', async () => {
   let checked = 0;
   await fc.assert(
-    fc.asyncProperty(limits, steps, fc.constantFrom(5000, 1, 4), async (limit, plan, maxHeldEvents) => {
+    fc.property(limits, steps, fc.constantFrom(5000, 1, 4), async (limit, plan, maxHeldEvents) => {
       const options = { ...STORE_OPTIONS, maxHeldEvents };
       const subject = await StoreUnderTest.create(options);
       await subject.apply(limit);

@@ -99,7 +99,7 @@ async function check(options: StoreOptions, steps: readonly Step[]): Promise<voi
   async function apply(proposals: readonly Proposed[]): Promise<void> {
     const entries = proposals.map((one, n) => entry(busy.store.appliedIndex + 1 + n, one.command, one));
     const expected = new Map(entries.map((one) => [one.proposal, outcomeOf(model.apply(one))]));
-    for (const left = [...entries]; left.length > 0; ) left.splice(0, (await quiet.store.apply(left)).length);
+    for (const left = [...entries]; left.length > 0;) left.splice(0, (await quiet.store.apply(left)).length);
     while (entries.length > 0) {
       const results = await busy.store.apply(entries, {
         isWaitingFor: () => true,
@@ -134,5 +134,5 @@ async function check(options: StoreOptions, steps: readonly Step[]): Promise<voi
 
 test('repeated reads and late responses match the model, and leave the same rows as a store without clients or cache', async () => {
   const steps = fc.array(loggedRanges, { minLength: 1, maxLength: 3 }).chain(stepsWith);
-  await fc.assert(fc.asyncProperty(storeOptions, steps, check), { numRuns: 100 });
+  await fc.assert(fc.property(storeOptions, steps, check), { numRuns: 100 });
 });

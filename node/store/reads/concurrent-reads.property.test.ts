@@ -100,7 +100,7 @@ const rounds: fc.Arbitrary<Round[]> = fc.array(
 
 test('reads concurrent with writes match the revision that they report and are never stale', async () => {
   await fc.assert(
-    fc.asyncProperty(rounds, storeOptions, fc.scheduler(), async (plan, options, scheduler) => {
+    fc.property(rounds, storeOptions, fc.scheduler(), async (plan, options, scheduler) => {
       const { engine, store } = await openSlowly(scheduler, options);
       const model = new Model();
       const bootstrapRecord = ALL_KEYS.map((key, n) => entry(store.appliedIndex + 1 + n, put(key, '1')));
@@ -171,7 +171,7 @@ const pastRounds: fc.Arbitrary<PastRound[]> = fc.array(
 
 test('historical reads, watches, hashes and compaction see exactly the applied state during concurrent writes', async () => {
   await fc.assert(
-    fc.asyncProperty(pastRounds, storeOptions, fc.scheduler(), async (plan, options, scheduler) => {
+    fc.property(pastRounds, storeOptions, fc.scheduler(), async (plan, options, scheduler) => {
       const opened = await openSlowly(scheduler, options);
       const { engine } = opened;
       let { store } = opened;

@@ -12,7 +12,7 @@ const WALL_MS = 1_766_000_000_000;
 /** Reads the whole history of a key, page by page. */
 async function historyOf({ store }: StoreUnderTest, key: Buffer, limit: number): Promise<KeyChange[]> {
   const changes: KeyChange[] = [];
-  for (let from = null; ; ) {
+  for (let from = null; ;) {
     const page = await store.reads.history(key, { from, limit, maxBytes: 2000 });
     assert.ok(page.changes.length <= limit);
     changes.push(...page.changes);
@@ -41,7 +41,7 @@ test('history reports the author and time of each version across large deletes, 
   const heldEvents = fc.constantFrom(5000, 1, 2, 4);
   const asked = fc.array(keys, { minLength: 1, maxLength: 4 });
   await fc.assert(
-    fc.asyncProperty(batches, fc.array(between), heldEvents, asked, async (planned, steps, maxHeldEvents, wanted) => {
+    fc.property(batches, fc.array(between), heldEvents, asked, async (planned, steps, maxHeldEvents, wanted) => {
       const options = { ...STORE_OPTIONS, maxHeldEvents };
       const subject = await StoreUnderTest.create(options, AUTHORS_FORMAT);
       const model = new Model();

@@ -9,7 +9,7 @@ export async function* pagesByScans(
   { pageRows, pageBytes, ...how }: PageOptions,
 ): AsyncGenerator<Row[], void, undefined> {
   const options = { ...how, limit: pageRows, ...(pageBytes === undefined ? {} : { maxBytes: pageBytes }) };
-  for (let left = { from, to }; ; ) {
+  for (let left = { from, to }; ;) {
     const page = await scan(left, options);
     const last = page.at(-1);
     if (last === undefined) return;

@@ -8,7 +8,7 @@ import { isWithin } from './watch-index.ts';
 /** Only the key matters. The number distinguishes the events of one key. */
 const eventOf = (keyText: string, n: number): AppliedEvent => ({ keyText, n }) as unknown as AppliedEvent;
 
-test('the events of a range match a scan, in the same order, however often the list was sorted', () => {
+test('the events of a range match a scan, in the same order, however often the list was sorted', async () => {
   const key = fc.string({ unit: fc.constantFrom('\0', 'a', 'b', '\xff'), maxLength: 3 });
   const step = fc.record({ added: fc.array(key), from: key, to: fc.option(key), first: fc.nat(), times: fc.nat(40) });
   const property = fc.property(fc.array(step), (steps) => {
@@ -21,5 +21,5 @@ test('the events of a range match a scan, in the same order, however often the l
       for (let n = 0; n <= times; n += 1) assert.deepEqual(byKey.within(bounds, place), expected);
     }
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });

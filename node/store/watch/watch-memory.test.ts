@@ -169,7 +169,7 @@ test('a scan does not give way within its first revision, which it would have to
 test('refusals and evictions at any moment lose and repeat no event', async () => {
   const step = fc.record({ keys: fc.integer({ min: 1, max: 12 }), reads: fc.nat(6), event: fc.nat(7) });
   const options = { ...STORE_OPTIONS, maxQueuedBytesPerWatch: 4000, watchBatch: { events: 4, bytes: 600 } };
-  const property = fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 40 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 10, maxLength: 40 }), async (steps) => {
     let nowMs = 0;
     const admission = testAdmission({ budgetBytes: 40_000 }, { ...fastClock, nowMs: () => (nowMs += 100) });
     const subject = await StoreUnderTest.create(options);

@@ -28,7 +28,7 @@ export function fieldsOf(sequence: Element | undefined): Element[] {
 /** Splits DER into its top-level elements. */
 export function elementsOf(der: Buffer): Element[] {
   const elements: Element[] = [];
-  for (let at = 0; at < der.length; ) {
+  for (let at = 0; at < der.length;) {
     const first = der[at + 1] ?? 0;
     const lengthBytes = first > 0x80 ? first - 0x80 : 0;
     const start = at + 2 + lengthBytes;

@@ -51,7 +51,7 @@ test('pods start only when etcd is gone and a majority of its volumes exists', (
   );
 });
 
-test('members that find no data are never bootstrapped, and their volumes are not marked', () => {
+test('members that find no data are never bootstrapped, and their volumes are not marked', async () => {
   const slot = (ordinal: number) =>
     fc
       .constantFrom(
@@ -60,7 +60,7 @@ test('members that find no data are never bootstrapped, and their volumes are no
         volumeOf(ordinal, { clusterId: null, memberId: null }),
       )
       .map((volume) => slotOf(ordinal, { pod: podOf(ordinal, { snapshot }), volume, report: emptyReport(ordinal) }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.tuple(slot(0), slot(1), slot(2)), (slots) => {
       const { action, plan } = beforeImport({ slots });
       assert.equal(action, null);

@@ -52,7 +52,7 @@ function isUnambiguous({ user, request: { path, message } }: Step, isOutOfSpace:
 }
 
 /** @param withCommits whether to include the requests that make etcd commit its database */
-export function randomSteps(seed: number, count: number, withCommits: boolean): Step[] {
+export async function randomSteps(seed: number, count: number, withCommits: boolean): Promise<Step[]> {
   const committing = withCommits ? 1 : 0;
   const anyRequest = fc.oneof(
     { weight: 60, arbitrary: keyRequest.filter(({ path }) => path !== 'KV/Range') },
@@ -65,8 +65,8 @@ export function randomSteps(seed: number, count: number, withCommits: boolean): 
   );
   const user = fc.constantFrom('root', 'root', 'root', 'w', 'w', 'u');
   let isOutOfSpace = false;
-  const steps = fc
-    .sample(fc.record({ user, request: anyRequest }), { seed, numRuns: count, unbiased: true })
+  const drawn = await fc.sample(fc.noBias(fc.record({ user, request: anyRequest })), { seed, numRuns: count });
+  const steps = drawn
     .map((step) => (step.request.path === 'Maintenance/Alarm' ? asRoot(step.request) : step))
     .filter((step) => {
       if (step.request.path === 'Maintenance/Alarm') isOutOfSpace = step.request === RAISE_NOSPACE;

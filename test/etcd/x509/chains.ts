@@ -93,7 +93,7 @@ export function systematicPlans(): Plan[] {
 }
 
 /** Each seed gives one plan. */
-export function randomPlan(seed: number): Plan {
+export async function randomPlan(seed: number): Promise<Plan> {
   const change = fc.tuple(fc.constantFrom(...POSITIONS), fc.constantFrom(...Object.keys(variations)));
   const plan = fc.record({
     usage: fc.constantFrom('serverAuth', 'clientAuth'),
@@ -103,6 +103,6 @@ export function randomPlan(seed: number): Plan {
     // OpenSSL rejects this usage, which leaves the decision to Quorate's verifier.
     hasAnyUsage: fc.boolean(),
   });
-  const { hasAnyUsage, changes, ...shape } = fc.sample(plan, { seed, numRuns: 1, unbiased: true })[0]!;
+  const { hasAnyUsage, changes, ...shape } = (await fc.sample(fc.noBias(plan), { seed, numRuns: 1 }))[0]!;
   return { ...shape, changes: hasAnyUsage ? [['leaf', 'extendedKeyUsage: any'], ...changes] : changes };
 }

@@ -51,7 +51,7 @@ async function assertReady(scene: Scene): Promise<void> {
 async function deletePodsAsTold(scene: Scene, ...texts: readonly string[]): Promise<readonly string[]> {
   const { store } = scene.stage;
   const deleted: string[] = [];
-  for (let told = findPodsToDelete(...texts, readStatus(scene)); told.length > 0; ) {
+  for (let told = findPodsToDelete(...texts, readStatus(scene)); told.length > 0;) {
     assert.ok(deleted.length < 10, 'the advice does not end');
     for (const name of told) store.delete('Pod', NAMESPACE, name, {}, true);
     deleted.push(...told);

@@ -161,7 +161,7 @@ function prepare(
  */
 async function faultsOf(tries: readonly Try[], setup = ':'): Promise<readonly string[]> {
   const faults: string[] = [];
-  for (let done = 0; done < tries.length; ) {
+  for (let done = 0; done < tries.length;) {
     const lines = JSON.stringify(tries.slice(done).map(({ line }) => line));
     const command = ['-c', `${setup}; exec "$@"`, 'bash', process.execPath, RUNNER, lines];
     const runner = spawn('bash', command, { stdio: ['ignore', 'pipe', 'inherit'] });

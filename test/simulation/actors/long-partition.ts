@@ -46,7 +46,7 @@ export function runLongPartition(cluster: Cluster, candidates: readonly Machine[
 function writeUntil(cluster: Cluster, intervalMs: number, limitMs: number, isDone: () => boolean): void {
   const { world } = cluster;
   const options = { timeoutMs: 1_000, proposer: BY_MEMBER };
-  for (const endMs = world.nowMs + limitMs; world.nowMs < endMs && world.failure === null && !isDone(); ) {
+  for (const endMs = world.nowMs + limitMs; world.nowMs < endMs && world.failure === null && !isDone();) {
     for (const leader of listLeaders(cluster)) {
       const put = putOf('k-filler', `${leader.name} ${world.nowMs}`.padEnd(VALUE_BYTES), 0n);
       void call(world, leader, options.timeoutMs, (member) => member.propose(put, options));

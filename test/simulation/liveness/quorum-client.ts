@@ -80,7 +80,7 @@ export class QuorumClient {
     const { world, observers, plan } = this.#cluster;
     const intervalMs = (1000 * this.ttlSeconds) / 3;
     const timeoutMs = (2 * intervalMs) / this.#quorum.length;
-    for (let failures = 0; !this.#cluster.isOver; ) {
+    for (let failures = 0; !this.#cluster.isOver;) {
       const askedMs = world.nowMs;
       const machine = this.#quorum[failures % this.#quorum.length]!;
       const result = await this.#send(machine, ({ member }) => member.keepAlive(LEASE, { timeoutMs }), timeoutMs);

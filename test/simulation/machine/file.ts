@@ -146,7 +146,7 @@ function keptCounts(survival: Survival, total: number, random: Random): () => nu
 type Piece = { readonly sector: number; readonly position: number; readonly data: Buffer };
 
 function* sectors(change: { readonly position: number; readonly data: Buffer }): Iterable<Piece> {
-  for (let at = 0; at < change.data.length; ) {
+  for (let at = 0; at < change.data.length;) {
     const position = change.position + at;
     const sector = Math.floor(position / SECTOR_BYTES);
     const length = Math.min(change.data.length - at, (sector + 1) * SECTOR_BYTES - position);

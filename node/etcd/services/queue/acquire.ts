@@ -90,7 +90,7 @@ async function enqueue(
     timeoutMs: etcd.limits.requestTimeoutMs,
     maxWaitMs: Number.POSITIVE_INFINITY,
   };
-  for (let present: KeyValue | null = null; ; ) {
+  for (let present: KeyValue | null = null; ;) {
     // The comparison keeps a late write from replacing a value that the client has proclaimed since.
     const put: Txn = {
       kind: 'Txn',

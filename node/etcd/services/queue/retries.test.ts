@@ -315,7 +315,7 @@ for (const rpc of ['Lock', 'Campaign'] as const) {
     });
     const schedules = fc.noBias(fc.array(step, { minLength: 30, maxLength: 30 }));
     await fc.assert(
-      fc.asyncProperty(schedules, (steps) => checkSchedule(rpc, steps)),
+      fc.property(schedules, (steps) => checkSchedule(rpc, steps)),
       { numRuns: 25, endOnFailure: true },
     );
   });

@@ -366,7 +366,7 @@ test('a client that disconnects in the middle of a revision gets all of it on re
     const stream = open(etcd);
     await create(stream, { ...prefix('a', 'b'), start_revision: 12, fragment });
     const events: string[] = [];
-    for (let isWhole = false; !isWhole; ) {
+    for (let isWhole = false; !isWhole;) {
       const reply = await stream.next();
       events.push(...reported(reply));
       isWhole = !reply['fragment'];
