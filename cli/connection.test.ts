@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -57,6 +60,26 @@ test("a command stops if only etcdctl's variables name its cluster, unless that 
   await identity({ ...elsewhere, QUORATE_ENDPOINTS: '127.0.0.1:2379' }, []);
   for (const ETCDCTL_ENDPOINTS of ['', 'http://localhost:2379/', '127.0.0.1:2379, 127.0.0.1:2381,127.0.0.1:2383'])
     await identity({ ETCDCTL_ENDPOINTS }, []);
+});
+
+test('an empty variable is ignored if something else names the cluster, and by a health check', async () => {
+  const empty = { QUORATE_ENDPOINTS: '', QUORATE_CONNECTION: '' };
+  await assert.rejects(parsed(empty), { exitCode: 2, message: /^QUORATE_ENDPOINTS is empty/ });
+  await identity(empty, [], 'health');
+  assert.deepEqual((await parsed(empty, '--endpoints=flag:1')).endpoints, ['http://flag:1']);
+  const QUORATE_CONNECTION = connectionFile('plain.json', {});
+  assert.deepEqual((await parsed({ ...empty, QUORATE_CONNECTION })).endpoints, ['https://file:2379']);
+});
+
+test('connects to a port that fetch blocks', async () => {
+  await using server = createServer((_, response) => response.end('reached'));
+  for (const port of [10080, 6000, 6665, 6666, 6667, 6668, 6669]) {
+    await once(server.listen(port, '127.0.0.1'), 'listening').catch(() => undefined);
+    if (server.listening) break;
+  }
+  const { fetch } = await clientOptions({ endpoints: [], timeout: 1 });
+  const response = await fetch!(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  assert.equal(await response.text(), 'reached');
 });
 
 test('an endpoint with credentials is refused, and the error does not repeat them', async () => {

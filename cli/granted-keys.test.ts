@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeKeys, type GrantedKeys, grantedKeys } from './granted-keys.ts';
+import { describeKeys, type GrantedKeys, grantedKeys, revokedKeys } from './granted-keys.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const keys = (key: string, end?: string): GrantedKeys => ({
@@ -22,6 +22,14 @@ test('formats key ranges as they were given', () => {
     assert.equal(describeKeys(granted), shown);
   }
   assert.equal(describeKeys({ key: '/w==' }), 'base64:/w==');
+});
+
+test("a permission for all keys is revoked with --all, or with etcdctl's spelling", () => {
+  for (const revoked of [
+    revokedKeys(undefined, undefined, { all: true }),
+    revokedKeys('', undefined, { prefix: true }),
+  ])
+    assert.deepEqual(revoked, keys('\0', '\0'));
 });
 
 test('rejects an empty key range', () => {

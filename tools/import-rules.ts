@@ -296,6 +296,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: [
       'platform/runtime/',
       'client/',
+      'cli/arguments/destination.ts',
       'cli/consent.ts',
       'cli/diagnostics/',
       'cli/drill/report/',

@@ -1,5 +1,6 @@
 /** `quorate backup` */
 import { type Command, Option } from 'commander';
+import { parseOutputPath } from '../arguments/destination.ts';
 import type { ArchiveOptions } from '../backup/archive.ts';
 import type { BlameOptions } from '../backup/blame.ts';
 import { addBackupOptions, addStoredOptions, KEY_FILE, type StoredOptions, TIMELINE } from '../backup/options.ts';
@@ -113,7 +114,7 @@ Prints one line per change, oldest first, with tab-separated revision, time, use
         parseTarget,
         'latest',
       )
-      .requiredOption('--out <FILE>', 'snapshot file to create; it must not exist')
+      .requiredOption('--out <FILE>', 'snapshot file to create; it must not exist', parseOutputPath)
       .option(...TIMELINE)
       .option(...KEY_FILE)
       .option(

@@ -1,6 +1,7 @@
 /** `quorate cert` */
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { parseOutputPath } from '../arguments/destination.ts';
 import { LIFETIME_MS } from '../cert/authority.ts';
 import { CertDirectory, FIRST_ADMIN } from '../cert/cert-directory.ts';
 import { type Holder, parseMembers, parseUser } from '../cert/holders.ts';
@@ -41,7 +42,7 @@ Examples:
   command
     .command('init')
     .description("Create the CAs of a new cluster, each member's certificates and member.yaml, and an administrator.")
-    .argument('<DIR>', 'the directory to create the files in')
+    .argument('<DIR>', 'the directory to create the files in', parseOutputPath)
     .argument(...MEMBERS)
     .action(init);
   command

@@ -9,6 +9,7 @@ import { compressionOf } from '../../node/migration/snapshot-file/compressed.ts'
 import { createAtomically, withTemporary } from '../../platform/process/atomic-files.ts';
 import { explainFileError, formatFailure } from '../../platform/runtime/source-failure.ts';
 import { UserError } from '../../platform/text/user-error.ts';
+import { parseOutputPath } from '../arguments/destination.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { flagAlias } from '../flag-alias.ts';
 import { createSnapshotFile, saveToFile, saveToOutput, writeChunk } from '../snapshot/save.ts';
@@ -53,7 +54,7 @@ status, fetch and restore also accept snapshots from etcdctl snapshot save, and 
     command
       .command('save')
       .description('Save a consistent snapshot of the whole store.')
-      .argument('<FILE>', 'file to create, which must not exist; - for standard output')
+      .argument('<FILE>', 'file to create, which must not exist; - for standard output', parseOutputPath)
       .option('--serializable', 'use the local state of the first member that responds; works without a quorum')
       .addOption(
         new Option('--format <FORMAT>', "write etcd's snapshot format, for etcdutl snapshot restore").choices(['etcd']),
@@ -70,7 +71,11 @@ status, fetch and restore also accept snapshots from etcdctl snapshot save, and 
     .command('fetch')
     .description('Download and verify a snapshot.')
     .argument('<URL>', 'an http, https or file URL')
-    .argument('<FILE>', 'file to create; if an earlier fetch created it, it must equal the snapshot at URL')
+    .argument(
+      '<FILE>',
+      'file to create; if an earlier fetch created it, it must equal the snapshot at URL',
+      parseOutputPath,
+    )
     .option('--token-file <FILE>', 'file with the shared secret of quorate backup restore --serve')
     .addOption(
       new Option('--report-file <FILE>', "write the snapshot's cluster ID and revision to this file as JSON").env(
@@ -103,7 +108,7 @@ status, fetch and restore also accept snapshots from etcdctl snapshot save, and 
   command
     .command('salvage')
     .description('Save the readable data of a stopped, damaged member as a snapshot, and list the losses.')
-    .argument('<FILE>', 'file to create, which must not exist')
+    .argument('<FILE>', 'file to create, which must not exist', parseOutputPath)
     .requiredOption('--data-dir <DIR>', "the member's data directory", parseDataDirectory)
     .action(async (file: string, { dataDir }: { dataDir: string }) => {
       const { salvageSnapshot } = await import('./snapshot-salvage.ts');

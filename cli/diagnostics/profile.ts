@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import type { Command } from 'commander';
 import { createAtomically } from '../../platform/process/atomic-files.ts';
 import { UserError } from '../../platform/text/user-error.ts';
+import { parseOutputPath } from '../arguments/destination.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { parsePositive } from '../terminal/values.ts';
@@ -16,7 +17,7 @@ export function addProfileOptions(command: Command, program: string, firstTarget
   return command
     .option('--member <NAME>', `member to profile (default: ${firstTarget})`)
     .option('--seconds <N>', 'how long to record, up to 60', parsePositive, 10)
-    .option('--file <FILE>', 'file to write', 'quorate.cpuprofile')
+    .option('--file <FILE>', 'file to write', parseOutputPath, 'quorate.cpuprofile')
     .addHelpText(
       'after',
       `

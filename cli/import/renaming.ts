@@ -18,6 +18,11 @@ export async function* renameEntries(
     let { key, exportPrefix } = entry;
     if (toPrefix !== undefined) {
       const from = Buffer.from(fromPrefix ?? entry.exportPrefix ?? '');
+      if (toPrefix === '' && from.length === 0)
+        throw new UserError(
+          `--to-prefix is empty, and ${name} has no prefix to strip: specify a prefix, or omit the flag`,
+          2,
+        );
       if (!key.subarray(0, from.length).equals(from))
         throw mistake(`key '${printable(key)}' does not start with '${printable(from)}': correct --from-prefix`);
       key = Buffer.concat([Buffer.from(toPrefix), key.subarray(from.length)]);

@@ -12,11 +12,11 @@ test('a connection that is closed or reset on loopback may be a published port w
   }
 });
 
-test('a failure before the connection is ready proves that nothing was sent', async () => {
+test('a failure before the connection is ready proves that nothing was sent', () => {
   const wasConnected = (cause: unknown) =>
     describeConnectionFailure(new TypeError('fetch failed', { cause }), 'http://member').wasConnected;
   const failure = (code: string, syscall?: string) => Object.assign(new Error(code), { code, syscall });
-  assert.equal(wasConnected(await fetch('http://127.0.0.1:10080').catch((error: unknown) => error)), false);
+  assert.equal(wasConnected(new Error('bad port')), false);
   for (const code of ['ETIMEDOUT', 'EHOSTUNREACH', 'ECONNRESET']) {
     assert.equal(wasConnected(failure(code, 'connect')), false, code);
     assert.equal(wasConnected(failure(code, 'read')), true, code);

@@ -1,6 +1,7 @@
 /** `kubectl quorate report` */
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
+import { parseOutputPath } from '../../cli/arguments/destination.ts';
 import { printJson, printLines } from '../../cli/terminal/output.ts';
 import { parsePositive } from '../../cli/terminal/values.ts';
 import { writeAtomically } from '../../platform/process/atomic-files.ts';
@@ -19,7 +20,7 @@ type Options = CommonOptions & { file?: string; tail: number };
 export function define(command: Command): void {
   command
     .argument('[NAME]', 'name of the RaftCluster; optional if the namespace has only one')
-    .option('--file <FILE>', 'output file, which must not exist (default: NAME-report-TIME.tar.gz)')
+    .option('--file <FILE>', 'output file, which must not exist (default: NAME-report-TIME.tar.gz)', parseOutputPath)
     .option('--tail <LINES>', 'number of recent lines to include from each log', parsePositive, 2000)
     .addHelpText(
       'after',

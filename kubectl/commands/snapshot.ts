@@ -1,5 +1,6 @@
 /** `kubectl quorate snapshot` */
 import type { Command } from 'commander';
+import { parseOutputPath } from '../../cli/arguments/destination.ts';
 import { saveToFile, saveToOutput } from '../../cli/snapshot/save.ts';
 import { Progress, printJson } from '../../cli/terminal/output.ts';
 import { formatBytes } from '../../cli/terminal/table.ts';
@@ -14,7 +15,7 @@ export function define(command: Command): void {
     .command('save')
     .description('Save a consistent snapshot of all data, and verify it during the download.');
   save
-    .argument('<FILE>', 'output file, which must not exist; - writes to standard output')
+    .argument('<FILE>', 'output file, which must not exist; - writes to standard output', parseOutputPath)
     .argument('[NAME]', 'name of the RaftCluster; optional if the namespace has only one')
     .addHelpText(
       'after',

@@ -17,25 +17,8 @@ const missing = undefined as never;
 const overwrite = operation.put('a', 'new');
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) } } as const;
 
-/** The arguments of `quorate`, as a shell reads them. Standard input is an empty pipe. */
-const REFUSED_COMMANDS = [
-  'put a',
-  'put a - </dev/null',
-  "put '' new",
-  "put a new --if-revision ''",
-  "put a new --lease ''",
-  "del ''",
-  "del '' --prefix",
-  'del --prefix',
-  "del a --if-revision ''",
-  "get a --revision ''",
-  'txn',
-  "rewind '' --to 1 --yes",
-  "rewind '' --prefix --to 1 --yes",
-  "rewind a --to '' --yes",
-  "rewind a --to 1 --exclude '' --yes",
-  'import - --prune --to-prefix a --yes',
-];
+/** The commands that read standard input, which is an empty pipe. arguments.test.ts has the others. */
+const REFUSED_COMMANDS = ['put a', 'put a - </dev/null', 'txn', 'import - --prune --to-prefix a --yes'];
 
 const REFUSED_CALLS: readonly ((client: Client) => Promise<unknown>)[] = [
   ...['', missing].flatMap((key) => [
@@ -72,6 +55,14 @@ const REFUSED_CALLS: readonly ((client: Client) => Promise<unknown>)[] = [
   (client) => client.count({ to: '' }),
   (client) => client.watch({ prefix: missing }).start(),
   (client) => client.follow({ prefix: missing }).next(),
+  // @ts-expect-error The types reject it too.
+  (client) => client.count({ prefix: undefined }),
+  // @ts-expect-error
+  (client) => client.put('a', 'new', { ifRevision: undefined }),
+  // @ts-expect-error
+  (client) => client.watch({ key: 'a', prefix: 'b' }).start(),
+  // @ts-expect-error
+  (client) => client.follow({ key: 'a', prefix: 'b' }).next(),
 ];
 
 const REFUSED_REQUESTS: readonly (readonly [request: string, init?: RequestInit])[] = [
@@ -95,7 +86,7 @@ const REFUSED_REQUESTS: readonly (readonly [request: string, init?: RequestInit]
   ['GET /v1/watch?key=a&start_revision='],
   ...['if-match', 'if-none-match'].flatMap((name) =>
     ['PUT /v1/kv/a', 'DELETE /v1/kv/a'].flatMap((line) =>
-      ['', '""'].map((value) => [line, { headers: { [name]: value } }] as const),
+      ['', '""', '"*"'].map((value) => [line, { headers: { [name]: value } }] as const),
     ),
   ),
   ...[
@@ -147,6 +138,9 @@ test('a program can still ask for all keys, an empty value or a missing key', as
   for (const range of ranges) assert.equal(await client.count(range), 2);
   const isFull = { key: '', prefix: true, exists: true };
   assert.ok((await client.txn({ if: [isFull], then: [operation.get('', { prefix: true })] })).succeeded);
+
+  await using followed = client.follow({ key: 'a', prefix: undefined });
+  assert.equal((await followed.next()).value?.value, '1');
 
   await client.put('c', '3', { ifRevision: missing, ifAbsent: true });
   await assert.rejects(client.put('c', '4', { ifRevision: missing, ifAbsent: true }), { code: 'precondition_failed' });
