@@ -5,6 +5,7 @@ import { selectTimeline } from '../../backup/timelines/select.ts';
 import type { KeyChange } from '../../client/keys/history.ts';
 import { selectKeysToRead } from '../arguments/keys.ts';
 import { authorOf, shownValue, timeOf } from '../blame/cells.ts';
+import { OldestFirst } from '../blame/times.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { timelinesOf } from './catalogs.ts';
@@ -19,6 +20,11 @@ export async function blame(name: string | undefined, options: BlameOptions): Pr
   const isWanted = (key: Buffer): boolean =>
     selection.isPrefix ? key.subarray(0, wanted.length).equals(wanted) : key.equals(wanted);
   const { catalog, records } = selectTimeline(await timelinesOf(options), options);
+  const ordered = new OldestFirst();
+  const print = (changes: readonly KeyChange[]): void => {
+    if (options.json) for (const change of changes) printJson(change);
+    else printLines(changes.map(lineOf));
+  };
   await inScratchDirectory((scratchDirectory) =>
     visitChanges({
       catalog,
@@ -26,16 +32,14 @@ export async function blame(name: string | undefined, options: BlameOptions): Pr
       since: options.since ?? new Date(0),
       scratchDirectory,
       isWanted,
-      visit: (changes) => {
-        if (options.json) for (const change of changes) printJson(change);
-        else printLines(changes.map(lineOf));
-      },
+      visit: (changes) => print(changes.flatMap((change) => ordered.add(change))),
       unknownBefore: ({ id, taken_at }) =>
         void process.stderr.write(
           `the archived log has a gap before backup ${id}: changes before ${taken_at} may be missing\n`,
         ),
     }),
   );
+  print(ordered.finish());
 }
 
 function lineOf(change: KeyChange): string {

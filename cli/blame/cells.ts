@@ -2,13 +2,15 @@
 import type { Bytes } from '../../client/bytes.ts';
 import type { KeyChange } from '../../client/keys/history.ts';
 import { formatBytes } from '../terminal/table.ts';
+import { hasExactTime } from './times.ts';
 
 /** Longer values are shown as their size. */
 const LONGEST_SHOWN = 60;
 
-/** The time in the local time zone, such as `2026-12-24 14:05:07`. */
-export function timeOf({ time, before }: KeyChange): string | null {
-  if (time !== undefined) return localTime(new Date(time));
+/** The time in the local time zone, such as `2026-12-24 14:05:07`. A tilde marks an estimate. */
+export function timeOf(change: KeyChange): string | null {
+  const { time, before } = change;
+  if (time !== undefined) return `${hasExactTime(change) ? '' : '~'}${localTime(new Date(time))}`;
   return before === undefined ? null : `before ${localTime(new Date(before))}`;
 }
 

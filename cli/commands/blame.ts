@@ -1,8 +1,10 @@
 /** `quorate blame` */
 import type { Command } from 'commander';
+import type { KeyChange } from '../../client/keys/history.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { selectKeysToRead } from '../arguments/keys.ts';
 import { authorOf, shownValue, timeOf } from '../blame/cells.ts';
+import { noLaterThan } from '../blame/times.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
@@ -21,7 +23,8 @@ export function define(command: Command): void {
         'after',
         `
 Prints one line per change, newest first, back to the last compaction. Members record authors once the cluster has
-users; a dash means that the author is unknown. For older changes, use quorate backup blame.
+users; a dash means that the author is unknown, and a tilde that the time is an estimate. For older changes, use
+quorate backup blame.
 
 Examples:
   quorate blame config/color
@@ -38,7 +41,9 @@ async function blame(name: string | undefined, { limit, ...options }: Options): 
   const client = await connect(options);
   const rows: Cell[][] = [];
   let count = 0;
-  for await (const change of client.history(key, { limit: Math.min(limit, 100), prefix: isPrefix })) {
+  let change: KeyChange | null = null;
+  for await (const recorded of client.history(key, { limit: Math.min(limit, 100), prefix: isPrefix })) {
+    change = noLaterThan(recorded, change);
     const { modRevision, keyBytes } = change.item;
     if (options.json) printJson(change);
     else
