@@ -8,8 +8,8 @@ import type { ApiErrorBody, ApiErrorCode } from './api/errors.ts';
  * - `invalid_answer`: the response did not come from Quorate but, for example, from a proxy.
  * - `lease_lost`: a held lease, lock or leadership was lost.
  * - `history_changed`: a watch cannot resume, because the cluster was recreated or rolled back.
- * - `invalid_value`: a value of a collection is not JSON, or does not match its schema.
- * - `callback_failed`: the `onChange` of a live collection has thrown.
+ * - `invalid_value`: a value of a collection or of `liveValue` is not JSON, or does not match its schema.
+ * - `callback_failed`: the `onChange` of a live collection or value has thrown.
  */
 export type QuorateErrorCode =
   | ApiErrorCode
@@ -78,7 +78,7 @@ export class HistoryChangedError extends CompactedError {
   }
 }
 
-/** A value of a collection is not JSON, or does not match its schema. The error quotes only its property names. */
+/** A typed value is not JSON, or does not match its schema. The error quotes only its property names. */
 export class InvalidValueError extends QuorateError {
   /** The whole key, with the collection's prefix. */
   readonly key: string;

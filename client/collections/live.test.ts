@@ -135,3 +135,22 @@ test('an abort closes the watch without an error, also during a hung validation'
   await until(() => api.member.watchesOpen === 0);
   assert.deepEqual(errors, []);
 });
+
+test('the keys of locks and elections are not values, but a registration that is named after its lease is', async (t) => {
+  const { writer, live, changes, errors } = await start(t);
+  const { id: lease } = await writer.grantLease(60);
+  const hexadecimal = BigInt(lease).toString(16);
+  await writer.put('n/job', '1');
+  await writer.put(`n/job/${lease}`, '', { lease });
+  await writer.put(`n/${hexadecimal}`, '', { lease });
+  await writer.put(`n/moved/${lease}`, '2');
+  const values = await live();
+  await writer.put(`n/leader/${hexadecimal}`, '3', { lease });
+  await writer.put(`n/moved/${lease}`, '2', { lease });
+  await writer.put(`n/${lease}`, '4', { lease });
+  await until(() => values.has(lease));
+  assert.deepEqual([changes, errors], [[[`moved/${lease}`], [lease]], []]);
+  const expected = { job: 1, [lease]: 4 };
+  assert.deepEqual(Object.fromEntries(values), expected);
+  assert.deepEqual(Object.fromEntries(await Array.fromAsync(collection(writer, 'n/', z.number()).entries())), expected);
+});

@@ -38,7 +38,7 @@ const BATCH_SIZE = 256;
 type Items = ReadonlyMap<string, KeyValue>;
 
 /** The effects of one revision. They are collected first, so that the map never shows a part of them. */
-type Changes<Value> = {
+export type Changes<Value> = {
   readonly values: Map<string, Value>;
   readonly deletedNames: string[];
   readonly errors: QuorateError[];
@@ -50,11 +50,25 @@ export async function startLive<Value>(
   schema: Schema<unknown, Value>,
   options: LiveOptions<Value>,
 ): Promise<ReadonlyMap<string, Value>> {
+  checkLiveOptions(options);
+  return keepLive(prefix, readChanges(client, prefix, schema, options.signal), options);
+}
+
+export function checkLiveOptions(options: Pick<LiveOptions<unknown>, 'signal' | 'onError'>): void {
   checkArgument("the option 'onError'", options?.onError, callback);
   checkOptions(options, liveOptions);
-  const { signal, onChange, onError } = options;
+}
+
+/**
+ * Applies the first changes to a map, and returns it. The later ones are applied in the background.
+ * @param subject the key or prefix, for error messages
+ */
+export async function keepLive<Value>(
+  subject: string,
+  revisions: AsyncGenerator<Changes<Value>, void, void>,
+  { signal, onChange, onError }: LiveOptions<Value>,
+): Promise<ReadonlyMap<string, Value>> {
   const values = new Map<string, Value>();
-  const revisions = readChanges(client, prefix, schema, signal);
 
   const applyNext = async (): Promise<ReadonlySet<string> | null> => {
     const { value: changes } = await revisions.next();
@@ -71,7 +85,7 @@ export async function startLive<Value>(
     } catch (cause) {
       reportError(
         onError,
-        new QuorateError('callback_failed', `onChange of '${prefix}' has thrown; see the cause`, { cause }),
+        new QuorateError('callback_failed', `onChange of '${subject}' has thrown; see the cause`, { cause }),
       );
     }
   };
@@ -115,12 +129,9 @@ async function* readChanges<Value>(
     const changes: Changes<Value> = { values: new Map(), deletedNames: [], errors: [] };
     const collect = async (key: string): Promise<void> => {
       const item = items.get(key);
-      const lastItem = item ?? known.get(key);
-      const name = lastItem === undefined ? null : nameWithin(prefix, lastItem);
-      if (name === null) return;
-      if (item === undefined) {
-        known.delete(key);
-        changes.deletedNames.push(name);
+      const name = item === undefined ? null : nameWithin(prefix, item);
+      if (item === undefined || name === null) {
+        if (known.delete(key)) changes.deletedNames.push(key.slice(prefix.length));
         return;
       }
       known.set(key, item);
@@ -132,11 +143,15 @@ async function* readChanges<Value>(
     };
     for (let at = 0; at < keys.length; at += BATCH_SIZE) {
       if (at > 0) await waitMs(0, signal);
-      const collecting = Promise.all(keys.slice(at, at + BATCH_SIZE).map(collect));
-      await waitFor(collecting, Number.POSITIVE_INFINITY, () => new Error('the schema did not finish'), signal);
+      await waitForSchema(Promise.all(keys.slice(at, at + BATCH_SIZE).map(collect)), signal);
     }
     yield changes;
   }
+}
+
+/** A schema can be asynchronous, and may never finish. The signal still ends the wait. */
+export async function waitForSchema(validation: Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
+  await waitFor(validation, Number.POSITIVE_INFINITY, () => new Error('the schema did not finish'), signal);
 }
 
 /** Compares a new read with the known items, so that an unchanged value is neither validated nor reported again. */

@@ -5,15 +5,31 @@
 import { jsonField } from '../bytes.ts';
 import { InvalidValueError } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
+import { lockNameOf } from '../locks/lock-key.ts';
 import { type Schema, type SchemaIssue, validate } from './schema.ts';
 
 const MAX_LISTED_FIELDS = 10;
 const MAX_FIELD_LENGTH = 200;
 
-/** Returns the name of an item, or null if no name can address its key: the prefix itself, or a binary key. */
+/** Returns the name of an item, or null if it is not a value: the prefix itself, a binary key, or a lock's key. */
 export function nameWithin(prefix: string, item: KeyValue): string | null {
   const isBinary = item.key.includes('\ufffd') && jsonField('key', item.keyBytes).key === undefined;
-  return isBinary || item.key === prefix ? null : item.key.slice(prefix.length);
+  return isBinary || item.key === prefix || isLockKey(prefix, item) ? null : item.key.slice(prefix.length);
+}
+
+function isLockKey(prefix: string, item: KeyValue): boolean {
+  const lock = lockNameOf(item);
+  // Directly under the prefix, JSON that is named after its lease is a registration, as in etcd's service discovery.
+  return lock !== null && (`${lock}/` !== prefix || !isJson(item.value));
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** @throws {InvalidValueError} */

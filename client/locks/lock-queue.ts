@@ -6,6 +6,7 @@ import { QuorateError } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { rangeOfKey } from '../keys/reads.ts';
 import type { GetOptions } from '../options.ts';
+import { lockNameOf } from './lock-key.ts';
 
 export type Entry = Pick<KeyValue, 'key' | 'lease' | 'createRevision'>;
 
@@ -17,7 +18,7 @@ export async function readQueue(
 ): Promise<KeyValue[]> {
   const entries: KeyValue[] = [];
   for await (const item of client.range({ ...options, prefix: `${name}/` })) {
-    if (isQueueEntry(name, item)) entries.push(item);
+    if (lockNameOf(item) === name) entries.push(item);
   }
   return entries.sort((a, b) => a.createRevision - b.createRevision);
 }
@@ -26,7 +27,7 @@ export async function readQueue(
 export function findHolder(name: string, items: Iterable<KeyValue>): KeyValue | null {
   let holder: KeyValue | null = null;
   for (const item of items) {
-    if ((holder === null || item.createRevision < holder.createRevision) && isQueueEntry(name, item)) holder = item;
+    if ((holder === null || item.createRevision < holder.createRevision) && lockNameOf(item) === name) holder = item;
   }
   return holder;
 }
@@ -47,13 +48,4 @@ export async function readEntryKey(client: Client, { key }: Entry, options: GetO
 /** False if the entry has left the queue: its key was deleted, recreated, or detached from its lease. */
 export function isSameEntry({ lease, createRevision }: Entry, item: KeyValue | null): boolean {
   return item?.lease === lease && item.createRevision === createRevision;
-}
-
-/**
- * Whether a key under the lock's name is an entry of its queue. Entries are named after their lease: in decimal by this
- * client, in hexadecimal by etcd's clients. Unrelated keys and other locks can share the prefix.
- */
-function isQueueEntry(name: string, { key, lease }: KeyValue): boolean {
-  const own = key.slice(name.length + 1);
-  return lease !== null && (own === lease || own === BigInt(lease).toString(16));
 }
