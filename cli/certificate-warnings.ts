@@ -9,12 +9,13 @@ export function certificateWarnings(
   nowMs: number,
 ): string[] {
   return statuses.flatMap(({ name, certificates = [] }) =>
-    certificates.flatMap(({ use, not_after_ms: endMs, problem }) => {
+    certificates.flatMap(({ use, not_after_ms: endMs, problem, warning }) => {
       const tense = endMs < nowMs ? 'expired' : 'expires';
       const expiry = `the ${use} certificate of ${name} ${tense} at ${new Date(endMs).toISOString()}: renew it`;
       return [
         ...(endMs - nowMs <= WARNING_MS ? [expiry] : []),
         ...(problem === undefined ? [] : [`${name} has not loaded its ${use} TLS files: ${problem}`]),
+        ...(warning === undefined ? [] : [`on ${name}, ${warning}`]),
       ];
     }),
   );

@@ -76,6 +76,8 @@ export type ApiStatus = {
   corrupt_members?: number[];
   /** Whether authentication is enabled. */
   auth_enabled?: boolean;
+  /** Present if the cluster has users. */
+  has_users?: true;
   /** The ID of the source cluster if this cluster is a standby, which rejects client writes. Absent otherwise. */
   following?: string;
   replication?: ApiReplication;
@@ -94,6 +96,8 @@ export type ApiStatus = {
     not_after_ms: number;
     /** Why one of the TLS files on disk is not in use. */
     problem?: string;
+    /** Names a certificate that stays valid, because only another CA's revocation list has its serial number. */
+    warning?: string;
   }[];
   uptime_seconds: number;
 };

@@ -199,7 +199,7 @@ function serverTls({ clientTls, etcdAccess }: Config, files: ReloadingTls, log: 
 function certificatesOf({ peerTls, clientTls }: MemberTls) {
   return (['peer', 'client'] as const).flatMap((use) => {
     const tls = use === 'peer' ? peerTls : clientTls;
-    return tls === null ? [] : [{ use, notAfterMs: tls.notAfterMs, problem: tls.problem }];
+    return tls === null ? [] : [{ use, notAfterMs: tls.notAfterMs, problem: tls.problem, warning: tls.warning }];
   });
 }
 

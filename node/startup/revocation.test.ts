@@ -95,6 +95,19 @@ test('a resumed session does not hide a revoked intermediate', async (t) => {
   }
 });
 
+test("another CA's list revokes nothing, and the member warns until the list is corrected", async (t) => {
+  const { tls, crl, open, events } = await clientPort(t, 'Require');
+  const { pair, serial } = await credentials(t);
+  await writeCrl(crl, await makeCa('other'), [serial]);
+  const sockets = [open(pair), open(pair)];
+  assert.deepEqual(await Promise.all(sockets.map(ask)), ['authorized=true', 'authorized=true']);
+  assert.match(tls.warning!, new RegExp(`does not revoke the certificate with serial number ${serial}`));
+  assert.deepEqual(events, ['revocation_issuer_differs']);
+  await writeCrl(crl, ca, [serial]);
+  await tls.poll();
+  assert.deepEqual([await ask(sockets[0]!), tls.warning], ['closed', null]);
+});
+
 test("a revocation list keeps OpenSSL's verification", async (t) => {
   const onlyGo = await issueChain(validChains['the extended usage "any"']);
   const pair = { cert: onlyGo.cert, key: onlyGo.key };

@@ -84,9 +84,11 @@ function reloadingTls(use: Use, settings: TlsSettings, host: string | null, log:
   const { certFile, caFile, crlFile, outgoing, flags } = settings;
   const prefix = `--${use}-tls`;
   const ownFlags = flags ?? { cert: `${prefix}-cert`, key: `${prefix}-key`, ca: `${prefix}-ca`, crl: `${prefix}-crl` };
+  const policy = policyOf(settings);
+  const matching = policy === null ? 'IssuerAndSerial' : 'Serial';
   const shared = {
-    policy: policyOf(settings),
-    revoked: crlFile === undefined ? null : naming(ownFlags, () => new RevocationList(crlFile, log)),
+    policy,
+    revoked: crlFile === undefined ? null : naming(ownFlags, () => new RevocationList(crlFile, matching, log)),
     onReloaded: () => warnIfRejected(use, settings, tls, log),
   };
   const open = (pair: Pick<TlsSettings, 'certFile' | 'keyFile'>, rules: TlsRules) =>

@@ -28,6 +28,7 @@ const valid = await X509CrlGenerator.create({
 const der = Buffer.from(valid.rawData);
 const pemOf = (bytes: Buffer): Buffer =>
   Buffer.from(`-----BEGIN X509 CRL-----\n${bytes.toString('base64')}\n-----END X509 CRL-----\n`);
+const chainOf = (serialNumber: string) => [{ serialNumber, raw: Buffer.alloc(0) }];
 
 test('a malformed revocation list loads, or is refused with an error that names the file', async () => {
   await using directory = await temporaryDirectory();
@@ -37,7 +38,7 @@ test('a malformed revocation list loads, or is refused with an error that names 
   const property = fc.property(files, (bytes) => {
     writeFileSync(path, bytes);
     try {
-      new RevocationList(path, () => {}).findRevoked([{ serialNumber: '01' }]);
+      new RevocationList(path, 'Serial', () => {}).findRevoked(chainOf('01'));
       outcomes.add('loaded');
     } catch (error) {
       assert.ok(error instanceof TlsFileError && error.message.includes(path), String(error));
@@ -52,7 +53,7 @@ test('a list in PEM can be UTF-16 with a byte order mark', async () => {
   await using directory = await temporaryDirectory();
   const path = join(directory.path, 'list.crl');
   writeFileSync(path, `\ufeff${pemOf(der).toString().replaceAll('\n', '\r\n')}`, 'utf16le');
-  assert.match(new RevocationList(path, () => {}).findRevoked([{ serialNumber: '01' }]) ?? 'admitted', /is revoked/);
+  assert.match(new RevocationList(path, 'Serial', () => {}).findRevoked(chainOf('01')) ?? 'admitted', /is revoked/);
 });
 
 test('a partly written list never admits a revoked certificate', async () => {
@@ -60,8 +61,8 @@ test('a partly written list never admits a revoked certificate', async () => {
   const path = join(directory.path, 'list.crl');
   for (const whole of [der, pemOf(der)]) {
     writeFileSync(path, whole);
-    const list = new RevocationList(path, () => {});
-    const admit = (serialNumber: string) => list.admit(new Socket(), [{ serialNumber }]);
+    const list = new RevocationList(path, 'Serial', () => {});
+    const admit = (serialNumber: string) => list.admit(new Socket(), chainOf(serialNumber));
     assert.equal(admit('02'), null);
     for (let length = 0; length <= whole.length; length += 1) {
       writeFileSync(path, whole.subarray(0, length));

@@ -1,44 +1,49 @@
-/**
- * A certificate revocation list (RFC 5280, section 5) in DER or PEM. As in etcd, only the serial numbers count: the
- * list's issuer, signature and expiry are not checked.
- */
-import type { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+/** A file of revocation lists, which a member reloads, and applies to new and open connections. */
+import { readFileSync, statSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import type { Log } from '../../platform/runtime/log.ts';
 import { reasonOf } from '../../platform/text/file-error-reason.ts';
-import { encodingOf } from '../../platform/text/utf8.ts';
 import { FileCheck } from './file-check.ts';
-import { pemText } from './pem-certificates.ts';
 import { checked, formatSignature, TlsFileError } from './pem-files.ts';
-import { elementsOf, fieldsOf, MalformedDer, Tag } from './x509/der.ts';
+import { type Certificate, judge, type Matching, parseRevocations, type Revocations } from './revocations.ts';
 
 /** Longer than the wait for a certificate, because a timeout rejects the connection. */
 const MAX_WAIT_MS = 5000;
 
-type Chain = readonly Pick<X509Certificate, 'serialNumber'>[];
+type Chain = readonly Certificate[];
 
 export class RevocationList {
   readonly #path: string;
+  readonly #matching: Matching;
   readonly #log: Log;
   readonly #check = new FileCheck(() => this.#reload(), MAX_WAIT_MS);
-  /** The serial numbers that each open connection presented. */
+  /** The certificates that each open connection presented. */
   readonly #admitted = new Map<Socket, Chain>();
-  #signature = '';
-  #serials: ReadonlySet<bigint>;
+  /** The serial numbers of presented certificates that only another CA lists, since the file last changed. */
+  readonly #ofOtherIssuers = new Set<string>();
+  #signature: string;
+  #revocations: Revocations;
   #failure: string | null = null;
 
   /** @throws TlsFileError */
-  constructor(path: string, log: Log) {
+  constructor(path: string, matching: Matching, log: Log) {
     this.#path = path;
+    this.#matching = matching;
     this.#log = log;
-    this.#serials = checked('crl', path, () => revokedSerials(readFileSync(path)));
+    this.#signature = checked('crl', path, () => formatSignature(statSync(path, { bigint: true })));
+    this.#revocations = checked('crl', path, () => parseRevocations(readFileSync(path)));
   }
 
   /** Why the file is unusable, or null. */
   get problem(): string | null {
     return this.#failure === null ? null : new TlsFileError('crl', this.#path, this.#failure).message;
+  }
+
+  /** Names a certificate that the file may have been meant to revoke, or is null. */
+  get warning(): string | null {
+    const [serialNumber] = this.#ofOtherIssuers;
+    return serialNumber === undefined ? null : this.#describeOtherIssuer(serialNumber);
   }
 
   /** Reloads the file if it has changed, and closes the connections that it revokes. Never rejects. */
@@ -49,8 +54,9 @@ export class RevocationList {
 
   /** Names a certificate of the chain that the last usable list revokes. Null if there is none. */
   findRevoked(chain: Chain): string | null {
-    const listed = chain.find(({ serialNumber }) => this.#serials.has(BigInt(`0x${serialNumber.replace('-', '')}`)));
-    return listed === undefined ? null : `the certificate with serial number ${listed.serialNumber} is revoked`;
+    const verdict = judge(this.#revocations, chain, this.#matching);
+    if (verdict.kind === 'OtherIssuer') this.#noteOtherIssuer(verdict.serialNumber);
+    return verdict.kind === 'Revoked' ? `the certificate with serial number ${verdict.serialNumber} is revoked` : null;
   }
 
   /**
@@ -65,7 +71,7 @@ export class RevocationList {
     if (problem !== null) return problem;
     this.#admitted.set(
       socket,
-      chain.map(({ serialNumber }) => ({ serialNumber })),
+      chain.map(({ serialNumber, raw }) => ({ serialNumber, raw })),
     );
     socket.once('close', () => this.#admitted.delete(socket));
     return null;
@@ -75,7 +81,8 @@ export class RevocationList {
     try {
       const signature = formatSignature(await stat(this.#path, { bigint: true }));
       if (signature !== this.#signature) {
-        this.#serials = revokedSerials(await readFile(this.#path));
+        this.#revocations = parseRevocations(await readFile(this.#path));
+        this.#ofOtherIssuers.clear();
         this.#closeRevoked();
       }
       this.#signature = signature;
@@ -97,36 +104,21 @@ export class RevocationList {
       this.#log('warn', 'certificate_revoked', { file: this.#path, reason, connections });
   }
 
+  #noteOtherIssuer(serialNumber: string): void {
+    if (this.#ofOtherIssuers.has(serialNumber)) return;
+    this.#ofOtherIssuers.add(serialNumber);
+    this.#log('warn', 'revocation_issuer_differs', { file: this.#path, why: this.#describeOtherIssuer(serialNumber) });
+  }
+
+  #describeOtherIssuer(serialNumber: string): string {
+    return (
+      `${this.#path} does not revoke the certificate with serial number ${serialNumber}, because another CA lists that number. ` +
+      'To revoke it, add it to a list of the CA that issued it'
+    );
+  }
+
   #noteFailure(reason: string): void {
     if (this.#failure !== reason) this.#log('error', 'revocation_list_unusable', { file: this.#path, reason });
     this.#failure = reason;
   }
-}
-
-const TIMES = [0x17, 0x18];
-
-function revokedSerials(file: Buffer): Set<bigint> {
-  // A file without a UTF-16 byte order mark may be DER, which is not text.
-  const text = encodingOf(file) === 'utf-8' ? file.toString('latin1') : pemText(file);
-  const blocks = [...text.matchAll(/-----BEGIN X509 CRL-----([^-]*)-----END/g)];
-  const lists = blocks.length === 0 ? [file] : blocks.map(([, base64]) => Buffer.from(base64!, 'base64'));
-  try {
-    return new Set(lists.flatMap(serialsIn));
-  } catch (cause) {
-    throw new Error('it is not a certificate revocation list in DER or PEM', { cause });
-  }
-}
-
-function serialsIn(der: Buffer): bigint[] {
-  const fields = fieldsOf(fieldsOf(elementsOf(der)[0])[0]);
-  // The list of entries is optional. It is the only sequence after the time of issue.
-  const issued = fields.findIndex(({ tag }) => TIMES.includes(tag));
-  if (issued < 0) throw new MalformedDer();
-  const entries = fields.slice(issued).find(({ tag }) => tag === Tag.Sequence);
-  return (entries === undefined ? [] : fieldsOf(entries)).map((entry) => {
-    const [serial] = fieldsOf(entry);
-    if (serial?.tag !== Tag.Integer || serial.content.length === 0) throw new MalformedDer();
-    const value = BigInt.asIntN(8 * serial.content.length, BigInt(`0x${serial.content.toString('hex')}`));
-    return value < 0n ? -value : value;
-  });
 }

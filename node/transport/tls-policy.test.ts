@@ -67,7 +67,7 @@ for (const [name, profiles] of Object.entries(validChains)) {
     }
     const crlPath = makeTlsPaths(t).caPath;
     await writeCrl(crlPath, await makeCa('issuer'), [parsed(pems.cert).at(-1)!.serialNumber]);
-    const revoked = new RevocationList(crlPath, () => {});
+    const revoked = new RevocationList(crlPath, 'Serial', () => {});
     for (const outcome of await outcomes(t, pems, { revoked })) assert.match(outcome, /is revoked/);
     for (const outcome of await outcomes(t, { ...pems, ca: ordinary.ca }))
       assert.match(outcome, /not issued by a trusted CA/);

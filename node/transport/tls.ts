@@ -105,6 +105,11 @@ export class ReloadingTls {
     return this.#revoked?.problem ?? this.#own.problem ?? this.#outgoing.#own.problem;
   }
 
+  /** A likely mistake in the revocation list, or null. */
+  get warning(): string | null {
+    return this.#revoked?.warning ?? null;
+  }
+
   /** The loaded certificate, key and CAs in PEM, for a caller that retries. A renewal applies to a later attempt. */
   get material(): Material {
     void this.#outgoing.refresh();

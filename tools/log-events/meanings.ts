@@ -80,6 +80,8 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   quota_alarm_not_raised: 'The backend quota is exceeded, but the alarm could not be raised.',
   quota_exceeded: 'The backend quota is exceeded, and the member raised the `NOSPACE` alarm.',
   revisions_differ: 'Members have different revisions at the same log index, and no majority agrees.',
+  revocation_issuer_differs:
+    "A certificate stays valid, because only another CA's revocation list has its serial number.",
   revocation_list_unusable:
     'A revocation list is unreadable, so the member rejects new connections with a certificate.',
   role_changed: "The member's Raft role changed.",

@@ -88,9 +88,12 @@ const bodies = {
 export async function status(exchange: Exchange): Promise<void> {
   exchange.query(noParameters);
   const disk = exchange.api.disk();
-  const certificates = exchange.api
-    .certificates()
-    .map(({ use, notAfterMs, problem }) => ({ use, not_after_ms: notAfterMs, ...(problem !== null && { problem }) }));
+  const certificates = exchange.api.certificates().map(({ use, notAfterMs, problem, warning }) => ({
+    use,
+    not_after_ms: notAfterMs,
+    ...(problem !== null && { problem }),
+    ...(warning !== null && { warning }),
+  }));
   exchange.json(200, {
     ...statusToJson(await exchange.api.member.status()),
     ...(disk === null ? {} : { disk_free_bytes: disk.freeBytes, disk_size_bytes: disk.sizeBytes }),

@@ -47,6 +47,7 @@ export type HttpApiOptions = {
     readonly use: 'peer' | 'client';
     readonly notAfterMs: number;
     readonly problem: string | null;
+    readonly warning: string | null;
   }[];
   /** Fetches another member's status from its client port, for the console. */
   readonly statusOf: (clientUrl: string, timeoutMs: number) => Promise<ApiStatus>;

@@ -25,9 +25,10 @@ export type Ca = {
 };
 
 /** @param issuer the CA that signs this one; omit it for a root CA */
-export async function makeCa(name: string, issuer?: Ca): Promise<Ca> {
+export async function makeCa(name: string, issuer?: Ca, serialNumber?: string): Promise<Ca> {
   const keys = await makeKeys();
   const certificate = await X509CertificateGenerator.create({
+    ...(serialNumber !== undefined && { serialNumber }),
     subject: `CN=${name}`,
     issuer: issuer?.certificate.subject ?? `CN=${name}`,
     publicKey: keys.publicKey,
