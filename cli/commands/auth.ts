@@ -2,8 +2,8 @@
 import type { Command } from 'commander';
 import { QuorateError } from '../../client/errors.ts';
 import type { AuthApi } from '../../client/gateway/auth-api.ts';
-import { UserError } from '../../platform/text/user-error.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
+import { enableAuthentication, enableForCertificate } from '../enable-authentication.ts';
 import { printOutcome, printWarning } from '../terminal/output.ts';
 import { connectToUsers } from '../users.ts';
 
@@ -12,8 +12,8 @@ export function define(command: Command): void {
     'after',
     `
 Examples:
-  quorate user add root                           create the administrator first
-  quorate auth enable                             every request now requires a user
+  quorate auth enable --grant-root                with an administrator's certificate
+  quorate user add root && quorate auth enable    with a password
   quorate auth status
   quorate auth disable --user root`,
   );
@@ -21,6 +21,10 @@ Examples:
     command
       .command('enable')
       .description('Enable authentication. Requires a user named root, and grants it the root role if needed.')
+      .option(
+        '--grant-root',
+        'first give the root role to the user of the client certificate, and add that user and root if needed',
+      )
       .action(enable),
   );
   addConnectionOptions(
@@ -29,21 +33,17 @@ Examples:
   addConnectionOptions(command.command('status').description('Show whether authentication is enabled.').action(status));
 }
 
-async function enable(options: ConnectionOptions): Promise<void> {
+async function enable(options: ConnectionOptions & { readonly grantRoot?: true }): Promise<void> {
   const users = await connectToUsers(options);
   // Ask first, because the caller may have no access afterward.
   const plainPeers = await listPlainPeerUrls(users);
-  try {
-    await users.change('enable', {});
-  } catch (error) {
-    const { message } = error as Error;
-    if (message.includes('root user does not exist'))
-      throw new UserError(`${message}: add it with: quorate user add root`);
-    if (!message.includes('root user does not have root role')) throw error;
-    await users.change('user/grant', { user: 'root', role: 'root' });
-    await users.change('enable', {});
+  if (options.grantRoot) {
+    const user = await enableForCertificate(users, options);
+    printOutcome(options, { enabled: true, user }, `authentication is enabled, and user '${user}' has the root role`);
+  } else {
+    await enableAuthentication(users);
+    printOutcome(options, { enabled: true }, 'authentication is enabled: pass --user, or set QUORATE_USER');
   }
-  printOutcome(options, { enabled: true }, 'authentication is enabled: pass --user, or set QUORATE_USER');
   if (plainPeers.length === 0) return;
   printWarning(
     `authentication does not protect the peer port, which has no TLS (${plainPeers.join(', ')}): ` +

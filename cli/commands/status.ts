@@ -13,6 +13,7 @@ import {
 import { replicationLine } from '../replication-line.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { renderTable } from '../terminal/table.ts';
+import { describeUnenforcedRoles, hasUnenforcedRoles } from '../unenforced-roles.ts';
 
 type StatusOptions = ConnectionOptions & { readonly verbose?: true };
 
@@ -26,7 +27,7 @@ export function define(command: Command): void {
 Each member reports its own view. LAG is the number of committed entries that it has not applied yet.
 Standard error shows the newest revision, the versions, and the cluster IDs if they differ.
 The exit code is 1 if any member is unhealthy.
-Warnings name certificates that expire within 30 days, and changed TLS files that a member has not loaded.
+Warnings name certificates that expire within 30 days, problems with TLS files, and roles that have no effect.
 Every member of the cluster has a row. A default endpoint has none if it is silent and belongs to no member.
 
 Examples:
@@ -47,7 +48,8 @@ async function status(options: StatusOptions, command: Command): Promise<void> {
   if (views.some(({ problem }) => problem !== null)) process.exitCode = 1;
 }
 
-function printTable(views: readonly (MemberView | UnlocatedMember)[], { verbose }: StatusOptions): void {
+function printTable(views: readonly (MemberView | UnlocatedMember)[], options: StatusOptions): void {
+  const { verbose } = options;
   const statuses = views.flatMap(({ status: one }) => one ?? []);
   const line = replicationLine(statuses.find(({ role }) => role === 'Leader') ?? statuses[0] ?? {});
   printLines([...renderTable(statusHeaders, statusRows(views)), ...(line === null ? [] : ['', line])]);
@@ -60,4 +62,5 @@ function printTable(views: readonly (MemberView | UnlocatedMember)[], { verbose 
   ];
   if (footer.length > 0) process.stderr.write(`\n${footer.join('\n')}\n`);
   for (const warning of certificateWarnings(statuses, Date.now())) printWarning(warning);
+  if (hasUnenforcedRoles(statuses)) printWarning(describeUnenforcedRoles(options));
 }

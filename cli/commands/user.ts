@@ -8,6 +8,7 @@ import { printJson, printLines, printOutcome, printWarning } from '../terminal/o
 import { printable } from '../terminal/printable.ts';
 import { renderTable } from '../terminal/table.ts';
 import { parseUser, type User } from '../terminal/values.ts';
+import { describeUnenforcedRoles } from '../unenforced-roles.ts';
 import { connectToUsers, permissionsOf } from '../users.ts';
 
 type PasswordOptions = ConnectionOptions & { newPasswordFile?: string };
@@ -113,8 +114,12 @@ async function changePassword(user: User, options: PasswordOptions): Promise<voi
 }
 
 async function grantRole(name: string, role: string, options: ConnectionOptions): Promise<void> {
-  await (await connectToUsers(options)).change('user/grant', { user: name, role });
+  const users = await connectToUsers(options);
+  // Ask first, so that the command cannot fail after it has made the grant.
+  const { enabled = false } = await users.read<{ enabled?: boolean }>('status', {});
+  await users.change('user/grant', { user: name, role });
   printOutcome(options, { user: name, role }, `granted role '${role}' to user '${name}'`);
+  if (!enabled) printWarning(describeUnenforcedRoles(options));
 }
 
 async function revokeRole(name: string, role: string, options: ConnectionOptions): Promise<void> {

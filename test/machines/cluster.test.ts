@@ -5,9 +5,9 @@ import type { Line } from '../docs/console-lines.ts';
 import { until } from '../harness/until.ts';
 import { nextPackage } from './debian-package.ts';
 import {
+  addPasswordUsers,
   CURL,
   DEPLOYMENT_GUIDE,
-  enableAuthentication,
   installPackage,
   startCluster,
   untilReady,
@@ -71,7 +71,7 @@ test('a member whose files were replaced serves its first reflection call and it
     const call = `${CURL} --http2 --header 'Content-Type: application/grpc' --data-binary @- ${method}`;
     assert.match(await admin.run(`${request} | ${call}`), /RangeRequest/);
   }
-  await enableAuthentication(admin);
+  await addPasswordUsers(admin);
   for (const { address } of members) {
     // A command for keys would not log in, because the certificate already has the permission.
     const logIn = (password: string): Promise<string> =>

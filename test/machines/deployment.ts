@@ -39,13 +39,13 @@ export async function startSingleMember(member: Machine): Promise<void> {
 }
 
 /**
- * Follows the guide to users, and answers its password prompts from a file. Afterward, the administrator's certificate
- * has the root role, and the user `me` has the password `secret`.
+ * Follows the guide to users, and answers its password prompts from a file. Afterward, the users `root` and `me` have
+ * the password `secret`.
  */
-export async function enableAuthentication(admin: Machine): Promise<void> {
+export async function addPasswordUsers(admin: Machine): Promise<void> {
   const answerPrompts = (command: string): string =>
     command
-      .replace(/user add (?:root|me)/, '$& --new-password-file password')
+      .replace(/user (?:passwd root|add me)/, '$& --new-password-file password')
       .replace(/--user \w+/, '$& --password-file password');
   const lines = new Section('docs/guides/users.md', 'Enable authentication').lines();
   await admin.run('echo secret >password');

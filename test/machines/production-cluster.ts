@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Line } from '../docs/console-lines.ts';
 import { until } from '../harness/until.ts';
-import { enableAuthentication, installPackage, startCluster } from './deployment.ts';
+import { addPasswordUsers, installPackage, startCluster } from './deployment.ts';
 import type { Machine } from './machines.ts';
 import { Section } from './manual.ts';
 
@@ -26,7 +26,7 @@ export async function startProductionCluster(members: readonly Machine[], admin:
   for (const member of members) await mountDisk(member);
   await admin.run(RAISE_TIMEOUTS);
   await startCluster(members, admin);
-  await enableAuthentication(admin);
+  await addPasswordUsers(admin);
   // At the first start, systemd gave the whole disk to the member.
   for (const member of members) await member.runAsRoot('chown root:root /var/lib/quorate/lost+found');
 }
