@@ -1,6 +1,5 @@
 /** A CA, and the certificates that it issues to members and users. */
 import { X509Certificate } from 'node:crypto';
-import { checked, privateKeyIn, readPem } from '../../node/transport/pem-files.ts';
 import {
   issueAdminCertificate,
   issueCa,
@@ -21,20 +20,18 @@ export type Authority = KeyPair & { readonly name: CaName; readonly expires: Dat
 export type Issued = { readonly entry: Entry; readonly pair: KeyPair };
 
 export async function createAuthority(name: CaName, nowMs: number): Promise<Authority> {
-  const pair = await issueCa(`Quorate ${name} CA`, { nowMs, lifetimeMs: CA_LIFETIME_MS });
-  return { ...pair, name, expires: new X509Certificate(pair.certificatePem).validToDate };
+  return authorityOf(name, await issueCa(`Quorate ${name} CA`, { nowMs, lifetimeMs: CA_LIFETIME_MS }));
 }
 
-/** @throws TlsFileError */
-export function readAuthority(name: CaName, certificateFile: string, keyFile: string): Authority {
-  const certificatePem = readPem('ca', certificateFile);
-  const keyPem = readPem('key', keyFile);
-  const certificate = checked('ca', certificateFile, () => new X509Certificate(certificatePem));
-  checked('key', keyFile, () => {
-    if (!certificate.checkPrivateKey(privateKeyIn(Buffer.from(keyPem))))
-      throw new Error(`it is not the private key of ${certificateFile}`);
-  });
-  return { certificatePem, keyPem, name, expires: certificate.validToDate };
+/** Normalizes the PEM, so that equal certificates are equal strings, and can be concatenated. */
+export function authorityOf(name: CaName, { certificatePem, keyPem }: KeyPair): Authority {
+  const certificate = new X509Certificate(certificatePem);
+  return {
+    name,
+    certificatePem: certificate.toString(),
+    keyPem: `${keyPem.trimEnd()}\n`,
+    expires: certificate.validToDate,
+  };
 }
 
 /** The certificate has a new key, and does not outlive its CA. */
@@ -42,7 +39,7 @@ export async function issueTo(holder: Holder, ca: Authority, nowMs: number): Pro
   const validity = { nowMs, lifetimeMs: Math.min(LIFETIME_MS, ca.expires.getTime() - nowMs) };
   if (validity.lifetimeMs <= 0)
     throw new UserError(
-      `the ${ca.name} CA expired on ${ca.expires.toISOString()}: create new CAs in another directory with quorate cert init`,
+      `the ${ca.name} CA expired on ${ca.expires.toISOString()}: replace it with quorate cert replace-ca`,
     );
   const pair = await (holder.kind === 'member'
     ? issueCertificate(ca, holder.hosts, validity, holder.name)

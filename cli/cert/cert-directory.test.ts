@@ -7,9 +7,12 @@ import { type TestContext, test } from 'node:test';
 import { parse } from 'yaml';
 import { readConnectionFile } from '../../client/node/connection-file.ts';
 import { RevocationList } from '../../node/transport/revocation-list.ts';
+import { makeCa, writeCrl } from '../../node/transport/testing/certificates.ts';
 import { temporaryDirectory } from '../../test/harness/temporary-directory.ts';
+import { readTrusted } from './ca-files.ts';
 import { CertDirectory } from './cert-directory.ts';
 import { parseMembers } from './holders.ts';
+import { STAGES, type Stage } from './lineage.ts';
 
 const NOW_MS = Date.UTC(2030, 0, 1);
 const DAY_MS = 24 * 3_600_000;
@@ -27,7 +30,9 @@ async function initialized(t: TestContext, members = 'm1=10.0.0.1,m2=db2,m2=fd00
     certificate: (file: string) => new X509Certificate(read(file)),
     endpoints: (directory: string) => readConnectionFile(join(root, directory, 'connection.json')).endpoints,
     isListed: (list: string, one: X509Certificate) =>
-      new RevocationList(join(root, list), () => {}).findRevoked([one]) !== null,
+      new RevocationList(join(root, list), 'IssuerAndSerial', () => {}).findRevoked([one]) !== null,
+    isTrusted: (directory: string, one: X509Certificate) =>
+      readTrusted(join(root, directory), 'client').some((pem) => one.verify(new X509Certificate(pem).publicKey)),
     change: <T>(work: (directory: CertDirectory) => Promise<T>, days = 0) =>
       CertDirectory.change(root, NOW_MS + days * DAY_MS, work),
   };
@@ -51,10 +56,10 @@ test('a member listens on its only IP address, and otherwise on all addresses', 
   assert.notEqual(m2['prestop-key'], m3['prestop-key']);
 });
 
-test('a CA is never replaced', async (t) => {
+test('init never overwrites a CA', async (t) => {
   const { root, read } = await initialized(t);
   const key = read('ca/peer-ca.key');
-  await assert.rejects(CertDirectory.init(root, parseMembers(['m1=db']), NOW_MS), /a CA is never replaced/);
+  await assert.rejects(CertDirectory.init(root, parseMembers(['m1=db']), NOW_MS), /never overwrites a CA/);
   assert.equal(read('ca/peer-ca.key'), key);
 });
 
@@ -83,7 +88,7 @@ test('of concurrent inits, one succeeds, and the other leaves no files', async (
   );
   const errors = results.flatMap((result) => (result.status === 'rejected' ? [String(result.reason)] : []));
   assert.equal(errors.length, 1);
-  assert.match(errors[0]!, /a CA is never replaced/);
+  assert.match(errors[0]!, /never overwrites a CA/);
   assert.deepEqual(readdirSync(root).sort(), ['ca', 'members', 'users']);
   const { ledger } = await CertDirectory.read(root, NOW_MS);
   assert.deepEqual(readdirSync(join(root, 'members')), [ledger[0]!.holder.name]);
@@ -163,6 +168,8 @@ test('a name belongs to one member or user', async (t) => {
   await assert.rejects(addUser('admin'), /already has a certificate/);
   await assert.rejects(addUser('Admin'), /admin is already the name of a user/);
   await assert.rejects(addUser('m1'), /already the name of a member/);
+  for (const name of ['m2', 'admin']) await change((directory) => directory.revoke(name));
+  await assert.rejects(addUser('m2'), /already the name of a member/);
   await assert.rejects(
     change((directory) => directory.addMembers(parseMembers(['admin=db']))),
     /already the name of a user/,
@@ -189,4 +196,72 @@ test('a wrong directory or a damaged file is named', async (t) => {
   await assert.rejects(CertDirectory.read(root, NOW_MS), /peer-ca\.key: it is not the private key of/);
   writeFileSync(join(root, 'ca/issued.json'), '[{}]');
   await assert.rejects(CertDirectory.read(root, NOW_MS), /issued\.json is damaged/);
+});
+
+test('each stage of a replacement trusts the certificates of the stage before, and keeps every revocation', async (t) => {
+  const { certificate, isListed, isTrusted, change } = await initialized(t, 'm1=db');
+  const admin = () => certificate('users/admin/client.crt');
+  const first = admin();
+  const revoked: X509Certificate[] = [];
+  const addApp = () => change((directory) => directory.addUser(app));
+  await addApp();
+  for (const stage of [...STAGES, ...STAGES]) {
+    const before = admin();
+    revoked.push(certificate('users/app/client.crt'));
+    await change((directory) => directory.replaceCas(stage));
+    for (const directory of ['ca', 'members/m1', 'users/admin'])
+      assert.ok(isTrusted(directory, before) && isTrusted(directory, admin()), `${directory} after ${stage}`);
+    assert.equal(admin().issuer !== before.issuer, stage === 'issue');
+
+    revoked.push(certificate('users/app/client.crt'));
+    await change((directory) => directory.revoke('app'));
+    await addApp();
+    for (const list of ['ca/client.crl', 'members/m1/client.crl'])
+      assert.ok(revoked.every((one) => isListed(list, one)) && !isListed(list, admin()), `${list} after ${stage}`);
+    if (stage === 'finish') assert.ok(!isTrusted('members/m1', first));
+  }
+});
+
+test('a stage can be repeated, but not skipped, also after an interruption', async (t) => {
+  const { root, read, change } = await initialized(t, 'm1=db');
+  const run = (stage: Stage) => change((directory) => directory.replaceCas(stage));
+  await assert.rejects(run('issue'), /is trust, not issue/);
+  await run('trust');
+  const trusted = read('ca/peer-ca.crt');
+  await run('trust');
+  assert.equal(read('ca/peer-ca.crt'), trusted);
+
+  rmSync(join(root, 'users/admin'), { recursive: true });
+  writeFileSync(join(root, 'users/admin'), 'in the way');
+  await assert.rejects(run('issue'), /EEXIST/);
+  await assert.rejects(run('finish'), /is issue, not finish/);
+  rmSync(join(root, 'users/admin'));
+  await run('issue');
+  await assert.rejects(run('trust'), /is finish, not trust/);
+});
+
+test('the CAs of 0.12.0, whose key files have no certificates, can be replaced', async (t) => {
+  const { root, read, certificate, isListed, change } = await initialized(t, 'm1=db');
+  for (const file of ['ca/peer-ca.key', 'ca/client-ca.key'])
+    writeFileSync(join(root, file), read(file).split('\n-----BEGIN CERTIFICATE')[0]!);
+  const old = certificate('members/m1/peer.crt');
+  for (const stage of STAGES) await change((directory) => directory.replaceCas(stage));
+  await change((directory) => directory.revoke('m1'));
+  assert.ok(isListed('ca/peer.crl', old));
+});
+
+test('external CAs are trusted until the last stage, and their lists stay', async (t) => {
+  const { root, read, certificate, isListed, isTrusted, change } = await initialized(t, 'm1=db');
+  const ca = await makeCa('external');
+  const leaked = new X509Certificate((await makeCa('leaked', ca)).pem);
+  for (const name of ['peer', 'client']) writeFileSync(join(root, `${name}-ca.crt`), ca.pem);
+  await writeCrl(join(root, 'client.crl'), ca, [leaked.serialNumber], 'der');
+  const own = read('ca/client-ca.crt');
+  assert.deepEqual(await change((directory) => directory.replaceExternalCas(root)), ['peer']);
+  for (const stage of ['issue', 'finish'] as const) {
+    for (const one of [leaked, certificate('users/admin/client.crt')]) assert.ok(isTrusted('members/m1', one));
+    await change((directory) => directory.replaceCas(stage));
+    assert.ok(isListed('members/m1/client.crl', leaked));
+  }
+  assert.equal(read('members/m1/client-ca.crt'), own);
 });

@@ -4,21 +4,29 @@
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync, renameSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { lockDataDirectory } from '../../node/data-directory/directory-lock.ts';
 import { issueRevocationList } from '../../operator/certificates/issue.ts';
-import { createAtomically, withTemporary, writeAtomically } from '../../platform/process/atomic-files.ts';
+import { createAtomically, withTemporary } from '../../platform/process/atomic-files.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { readDocument } from '../terminal/input.ts';
-import { type Authority, createAuthority, issueTo, readAuthority } from './authority.ts';
+import { createAuthority, issueTo } from './authority.ts';
+import { readLineage, readLists, readTrusted, writeLineage, writeLists, writeTrusted } from './ca-files.ts';
 import { clientUrlOf, type Holder, type Member, type User } from './holders.ts';
-import { CA_DIRECTORY, connectionFileOf, directoryOf, HOLDER_DIRECTORIES, LEDGER_FILE } from './layout.ts';
+import {
+  CA_DIRECTORY,
+  connectionFileOf,
+  directoryOf,
+  EXTERNAL_DIRECTORY,
+  HOLDER_DIRECTORIES,
+  LEDGER_FILE,
+} from './layout.ts';
 import {
   activeHolders,
   activeMembers,
   assertNameIsFree,
   CA_NAMES,
+  type CaName,
   type Entry,
   formatLedger,
   type Ledger,
@@ -27,19 +35,31 @@ import {
   revocationsOf,
   withRevoked,
 } from './ledger.ts';
+import {
+  assertMayRun,
+  issuerOf,
+  type Lineage,
+  type Stage,
+  stageOf,
+  withExternalCas,
+  withNewCa,
+  withNewestIssuing,
+  withOnlyNewest,
+} from './lineage.ts';
 import { memberConfig } from './member-config.ts';
+import { writePrivate } from './write-private.ts';
 
 export const FIRST_ADMIN: User = { kind: 'admin', name: 'admin' };
 
 export class CertDirectory {
   readonly root: string;
-  readonly authorities: readonly Authority[];
   readonly #nowMs: number;
+  #lineages: readonly Lineage[];
   #ledger: Ledger;
 
-  private constructor(root: string, authorities: readonly Authority[], ledger: Ledger, nowMs: number) {
+  private constructor(root: string, lineages: readonly Lineage[], ledger: Ledger, nowMs: number) {
     this.root = root;
-    this.authorities = authorities;
+    this.#lineages = lineages;
     this.#ledger = ledger;
     this.#nowMs = nowMs;
   }
@@ -53,14 +73,12 @@ export class CertDirectory {
       );
     assertHasNoCa(root);
     const authorities = await Promise.all(CA_NAMES.map((name) => createAuthority(name, nowMs)));
+    const lineages = authorities.map((ca) => withNewCa({ name: ca.name, owned: [], trusted: [] }, ca));
     // Only this command writes `initial-cluster`, and it refuses to run twice. So it must leave all files or none.
     const ledger = await createAtomically(join(root, CA_DIRECTORY), (unfinishedCa) =>
       withTemporary(join(root, 'unfinished'), async (staging) => {
-        for (const { name, certificatePem, keyPem } of authorities) {
-          await write(join(staging, CA_DIRECTORY, `${name}-ca.key`), keyPem);
-          await write(join(staging, CA_DIRECTORY, `${name}-ca.crt`), certificatePem);
-        }
-        const staged = new CertDirectory(staging, authorities, [], nowMs);
+        const staged = new CertDirectory(staging, lineages, [], nowMs);
+        await staged.#recordLineages(lineages);
         await staged.#issue([...members, FIRST_ADMIN]);
         await staged.#writeConfigs(members, members);
         // Another command may have finished in the meantime. If it does so after this check, the first rename fails.
@@ -70,14 +88,15 @@ export class CertDirectory {
         return staged.ledger;
       }),
     );
-    return new CertDirectory(root, authorities, ledger, nowMs);
+    return new CertDirectory(root, lineages, ledger, nowMs);
   }
 
   static async read(root: string, nowMs: number): Promise<CertDirectory> {
-    const inCa = (name: string): string => join(caDirectoryIn(root), name);
-    const ledger = parseLedger(await readDocument(inCa(LEDGER_FILE)), inCa(LEDGER_FILE));
-    const authorities = CA_NAMES.map((name) => readAuthority(name, inCa(`${name}-ca.crt`), inCa(`${name}-ca.key`)));
-    return new CertDirectory(root, authorities, ledger, nowMs);
+    const directory = caDirectoryIn(root);
+    const ledgerFile = join(directory, LEDGER_FILE);
+    const ledger = parseLedger(await readDocument(ledgerFile), ledgerFile);
+    const lineages = CA_NAMES.map((name) => readLineage(directory, name));
+    return new CertDirectory(root, lineages, ledger, nowMs);
   }
 
   /** Locks the directory during `work`, because concurrent commands would lose each other's ledger entries. */
@@ -95,6 +114,10 @@ export class CertDirectory {
 
   get ledger(): Ledger {
     return this.#ledger;
+  }
+
+  get lineages(): readonly Lineage[] {
+    return this.#lineages;
   }
 
   /** Adds members, or gives existing ones new addresses and certificates. */
@@ -133,18 +156,58 @@ export class CertDirectory {
     return this.#ledger.filter((entry) => entry.holder.name === name);
   }
 
+  /** Runs a stage of the replacement of both CAs. */
+  async replaceCas(stage: Stage): Promise<void> {
+    for (const lineage of this.#lineages) assertMayRun(stage, lineage, this.root);
+    switch (stage) {
+      case 'trust': {
+        const extend = async (one: Lineage): Promise<Lineage> =>
+          stageOf(one) === 'trust' ? one : withNewCa(one, await createAuthority(one.name, this.#nowMs));
+        await this.#recordLineages(await Promise.all(this.#lineages.map(extend)));
+        break;
+      }
+      case 'issue':
+        // The stage is recorded last, so that `finish` is refused until every holder has a new certificate.
+        this.#lineages = this.#lineages.map(withNewestIssuing);
+        await this.#issue(activeHolders(this.#ledger));
+        await this.#recordLineages(this.#lineages);
+        break;
+      case 'finish':
+        await this.#recordLineages(this.#lineages.map(withOnlyNewest));
+    }
+    await this.#updateTrust();
+  }
+
+  /**
+   * The stage `trust` for a cluster that has CAs from elsewhere, which this directory's CAs replace.
+   *
+   * @param source a directory with their certificates and any revocation lists, named as in a member's directory
+   * @returns the CAs that have no list there
+   */
+  async replaceExternalCas(source: string): Promise<CaName[]> {
+    for (const lineage of this.#lineages) assertMayRun('trust', lineage, this.root);
+    const lineages = this.#lineages.map((one) => withExternalCas(one, readTrusted(source, one.name)));
+    const found = CA_NAMES.map((name) => ({ name, lists: readLists(source, name) }));
+    const external = join(this.root, EXTERNAL_DIRECTORY);
+    for (const { name, lists } of found.filter((one) => one.lists.length > 0))
+      await writeLists(external, name, [...new Set([...readLists(external, name), ...lists])]);
+    await this.#recordLineages(lineages);
+    await this.#updateTrust();
+    return found.filter(({ lists }) => lists.length === 0).map(({ name }) => name);
+  }
+
   async #issue(holders: readonly Holder[]): Promise<void> {
     const issued = [];
     for (const holder of holders) {
-      for (const ca of this.authorities.filter(({ name }) => holder.kind === 'member' || name === 'client'))
-        issued.push({ ca, ...(await issueTo(holder, ca, this.#nowMs)) });
+      for (const lineage of this.#lineagesOf(holder))
+        issued.push({ lineage, ...(await issueTo(holder, issuerOf(lineage), this.#nowMs)) });
     }
     await this.#record([...this.#ledger, ...issued.map(({ entry }) => entry)]);
-    for (const { ca, entry, pair } of issued) {
+    for (const { lineage, entry, pair } of issued) {
       const directory = directoryOf(this.root, entry.holder);
-      await write(join(directory, `${ca.name}-ca.crt`), ca.certificatePem);
-      await write(join(directory, `${ca.name}.key`), pair.keyPem);
-      await write(join(directory, `${ca.name}.crt`), pair.certificatePem);
+      await writeTrusted(directory, lineage);
+      await writePrivate(join(directory, `${lineage.name}.key`), pair.keyPem);
+      await writePrivate(join(directory, `${lineage.name}.crt`), pair.certificatePem);
     }
     for (const holder of holders) {
       if (!existsSync(connectionFileOf(this.root, holder))) await this.#writeConnection(holder);
@@ -153,31 +216,52 @@ export class CertDirectory {
   }
 
   async #record(ledger: Ledger): Promise<void> {
-    await write(join(this.root, CA_DIRECTORY, LEDGER_FILE), formatLedger(ledger));
+    await writePrivate(join(this.root, CA_DIRECTORY, LEDGER_FILE), formatLedger(ledger));
     this.#ledger = ledger;
   }
 
-  /** Writes the lists beside the CAs, and into the directories of these members. */
+  async #recordLineages(lineages: readonly Lineage[]): Promise<void> {
+    for (const lineage of lineages) await writeLineage(join(this.root, CA_DIRECTORY), lineage);
+    this.#lineages = lineages;
+  }
+
+  #lineagesOf({ kind }: Holder): Lineage[] {
+    return this.#lineages.filter(({ name }) => kind === 'member' || name === 'client');
+  }
+
+  /** A directory that the administrator has handed over and deleted is not created again. */
+  #presentHolders(): Holder[] {
+    return activeHolders(this.#ledger).filter((holder) => existsSync(connectionFileOf(this.root, holder)));
+  }
+
+  async #updateTrust(): Promise<void> {
+    const holders = this.#presentHolders();
+    await this.#writeRevocationLists(holders.filter((holder) => holder.kind === 'member'));
+    for (const holder of holders) {
+      for (const lineage of this.#lineagesOf(holder)) await writeTrusted(directoryOf(this.root, holder), lineage);
+    }
+  }
+
+  /** Writes the lists of every CA, old or new, beside the CAs and into the directories of these members. */
   async #writeRevocationLists(members: readonly Member[]): Promise<void> {
     const directories = [join(this.root, CA_DIRECTORY), ...members.map((member) => directoryOf(this.root, member))];
-    for (const ca of this.authorities) {
-      const list = await issueRevocationList(ca, revocationsOf(this.#ledger, ca.name), this.#nowMs);
-      for (const directory of directories) await write(join(directory, `${ca.name}.crl`), list);
+    for (const { name, owned } of this.#lineages) {
+      const revocations = revocationsOf(this.#ledger, name);
+      const own = await Promise.all(owned.map((ca) => issueRevocationList(ca, revocations, this.#nowMs)));
+      const lists = [...own, ...readLists(join(this.root, EXTERNAL_DIRECTORY), name)];
+      for (const directory of directories) await writeLists(directory, name, lists);
     }
   }
 
   async #writeConfigs(members: readonly Member[], initialMembers: readonly Member[] | null): Promise<void> {
     for (const member of members) {
       const config = memberConfig(member, initialMembers, randomBytes(16).toString('hex'));
-      await write(join(directoryOf(this.root, member), 'member.yaml'), config);
+      await writePrivate(join(directoryOf(this.root, member), 'member.yaml'), config);
     }
   }
 
-  /** A directory that the administrator has handed over and deleted is not created again. */
   async #updateEndpoints(): Promise<void> {
-    for (const holder of activeHolders(this.#ledger)) {
-      if (existsSync(connectionFileOf(this.root, holder))) await this.#writeConnection(holder);
-    }
+    for (const holder of this.#presentHolders()) await this.#writeConnection(holder);
   }
 
   /** A member's file has only its own endpoint, so that it stays correct when the other members change. */
@@ -185,7 +269,7 @@ export class CertDirectory {
     const members = holder.kind === 'member' ? [holder] : activeMembers(this.#ledger);
     const endpoints = [...new Set(members.map(clientUrlOf))];
     const connection = { endpoints, ca: 'client-ca.crt', cert: 'client.crt', key: 'client.key' };
-    await write(connectionFileOf(this.root, holder), `${JSON.stringify(connection, null, 2)}\n`);
+    await writePrivate(connectionFileOf(this.root, holder), `${JSON.stringify(connection, null, 2)}\n`);
   }
 }
 
@@ -193,7 +277,7 @@ function assertHasNoCa(root: string): void {
   const existing = [CA_DIRECTORY, ...HOLDER_DIRECTORIES].map((name) => join(root, name)).find(existsSync);
   if (existing !== undefined)
     throw new UserError(
-      `${existing} already exists, and a CA is never replaced: use quorate cert member or quorate cert renew, or choose another directory`,
+      `${existing} already exists, and quorate cert init never overwrites a CA: use quorate cert member, renew or replace-ca, or choose another directory`,
     );
 }
 
@@ -202,10 +286,4 @@ function caDirectoryIn(root: string): string {
   // Any other problem, such as a missing permission, is reported when the file is read.
   if (existsSync(directory)) return directory;
   throw new UserError(`cannot find ${directory}: name the directory that quorate cert init created`);
-}
-
-/** Only the owner can read the file and its directory. */
-async function write(file: string, content: string): Promise<void> {
-  await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-  await writeAtomically(file, content, 0o600);
 }

@@ -86,6 +86,15 @@ function normalizeHost(host: string): string | null {
   return isName ? name : null;
 }
 
+/** Such names resolve, and other TLS libraries accept them, so they are allowed. */
+export function hostWarnings(members: readonly Member[]): string[] {
+  const hosts = new Set(members.flatMap(({ hosts }) => hosts.filter((host) => host.includes('_'))));
+  return [...hosts].map(
+    (host) =>
+      `Java clients cannot connect to ${host} over TLS, because it has an underscore: give them another name or an IP address`,
+  );
+}
+
 /** The host as it is written before a colon. */
 export function bracketed(host: string): string {
   return isIP(host) === 6 ? `[${host}]` : host;

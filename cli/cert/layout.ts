@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Holder } from './holders.ts';
 
 export const CA_DIRECTORY = 'ca';
+export const EXTERNAL_DIRECTORY: string = join(CA_DIRECTORY, 'external');
 export const HOLDER_DIRECTORIES = ['members', 'users'] as const;
 export const LEDGER_FILE = 'issued.json';
 export const CONNECTION_FILE = 'connection.json';

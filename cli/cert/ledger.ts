@@ -67,18 +67,25 @@ export function newestEntryOf(ledger: Ledger, holderName: string): Entry {
   throw new UserError(`no certificate was issued to '${holderName}'; the names are ${names.join(', ')}`);
 }
 
+/** The newest holder of the name, even a revoked one. */
+export function holderOf(ledger: Ledger, holderName: string): Holder | null {
+  return ledger.findLast(({ holder }) => holder.name === holderName)?.holder ?? null;
+}
+
 /**
- * Members and users share one namespace, because a member's certificate identifies the user with its name. Names are
- * also directories, whose case a file system may ignore.
+ * Members and users share one namespace, because a member's certificate identifies the user with its name. That user's
+ * roles outlast a revocation, so a name never moves between the two. Names are also directories, whose case a file
+ * system may ignore.
  */
 export function assertNameIsFree(ledger: Ledger, wanted: Holder): void {
-  const taken = activeHolders(ledger).find((holder) => holder.name.toLowerCase() === wanted.name.toLowerCase());
-  if (taken === undefined) return;
+  const active = activeHolders(ledger).find((holder) => holder.name.toLowerCase() === wanted.name.toLowerCase());
+  const taken = active ?? holderOf(ledger, wanted.name);
+  if (taken === null) return;
   if (taken.name !== wanted.name || (taken.kind === 'member') !== (wanted.kind === 'member'))
     throw new UserError(
       `${taken.name} is already the name of a ${taken.kind === 'member' ? 'member' : 'user'}: choose another name`,
     );
-  if (wanted.kind !== 'member')
+  if (active !== undefined && wanted.kind !== 'member')
     throw new UserError(
       `${taken.name} already has a certificate: use quorate cert renew for a new one, or first revoke it with quorate cert revoke`,
     );
@@ -91,7 +98,10 @@ export function withRevoked(ledger: Ledger, holderName: string, nowMs: number): 
   );
 }
 
-/** Expired certificates stay listed, so that a wrong clock on this machine cannot undo a revocation. */
+/**
+ * Serial numbers are random, so the old and the new CAs can all sign the same entries. Expired certificates stay listed,
+ * so that a wrong clock on this machine cannot undo a revocation.
+ */
 export function revocationsOf(ledger: Ledger, caName: CaName): Revocation[] {
   return ledger.flatMap(({ ca, serial, revoked }) =>
     ca === caName && revoked !== null ? [{ serial, revokedAt: new Date(revoked) }] : [],

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { quoteForShell } from '../terminal/shell-words.ts';
 import { bracketed, type Holder, type Member, type User } from './holders.ts';
 import { CA_DIRECTORY, connectionFileOf, directoryOf } from './layout.ts';
+import type { Stage } from './lineage.ts';
 import { INSTALL_DIRECTORY } from './member-config.ts';
 
 const COPY = 'quorate-member';
@@ -16,10 +17,12 @@ export function stepsAfterInit(root: string, members: readonly Member[], admin: 
       `${INSTALL} ${COPY}/* && rm -r ${COPY}`,
       'sudo systemctl enable --now --no-block quorate',
     ]),
-    ...step('Then connect from this machine:', [
+    ...step('Then connect from this machine, and enable authentication, so that roles limit the other certificates:', [
       `export QUORATE_CONNECTION=${quoteForShell(resolve(connectionFileOf(root, admin)))}`,
-      'quorate status',
+      'quorate auth enable --grant-root --timeout 1m',
     ]),
+    '',
+    'For a standby, or the target of a live migration, enable authentication only after the switchover.',
   ];
 }
 
@@ -33,24 +36,25 @@ export function stepsAfterMembers(root: string, members: readonly Member[]): str
   ];
 }
 
-export function stepsAfterUser(root: string, user: User): string[] {
-  const { kind, name } = user;
-  const role =
-    kind === 'admin'
-      ? [`quorate user grant-role ${name} root`]
-      : [
-          `quorate role add ${name}`,
-          `quorate role grant-permission ${name} readwrite ${name}/ --prefix`,
-          `quorate user grant-role ${name} ${name}`,
-        ];
+/** @param previous the revoked holder of that name, whose user the cluster already has */
+export function stepsAfterUser(root: string, user: User, previous: Holder | null): string[] {
   return [
-    ...step('As an administrator, add the user and its role, unless they exist:', [
-      `quorate user add ${name} --no-password`,
-      ...role,
-    ]),
+    ...step('As an administrator, give the user its access:', accessCommands(user, previous)),
     '',
     `Copy ${directoryOf(root, user)} to the client, and pass its connection.json as --connection or QUORATE_CONNECTION.`,
-    'Until you run quorate auth enable, every certificate can read and write all keys.',
+  ];
+}
+
+function accessCommands({ kind, name }: User, previous: Holder | null): string[] {
+  // Enabling authentication has added root.
+  if (name === 'root' || previous?.kind === kind) return [];
+  const user = previous === null ? [`quorate user add ${name} --no-password`] : [];
+  if (kind === 'admin') return [...user, `quorate user grant-role ${name} root`];
+  return [
+    ...(previous === null ? user : [`quorate user revoke-role ${name} root`]),
+    `quorate role add ${name}`,
+    `quorate role grant-permission ${name} readwrite ${name}/ --prefix`,
+    `quorate user grant-role ${name} ${name}`,
   ];
 }
 
@@ -70,16 +74,56 @@ export function stepsAfterRenewal(root: string, holders: readonly Holder[]): str
   ];
 }
 
-export function stepsAfterRevocation(root: string, members: readonly Member[]): string[] {
-  const lists = `${quoteForShell(join(root, CA_DIRECTORY))}/*.crl`;
+/** @param members the remaining ones */
+export function stepsAfterRevocation(root: string, revoked: Holder, members: readonly Member[]): string[] {
+  return [
+    ...copyFromCa(root, '.crl', members, 'A member accepts the certificates until it has the new revocation lists.'),
+    ...step(
+      `Clients read no lists, so they still accept ${revoked.name}. If its keys may have leaked, also replace the CAs:`,
+      revoked.kind === 'member' ? [replaceCa(root, 'trust')] : [],
+    ),
+  ];
+}
+
+/** No stage installs revocation lists: those on the members already cover every revoked certificate. */
+export function stepsAfterStage(root: string, stage: Stage, holders: readonly Holder[]): string[] {
+  const copyCas = (why: string): string[] => [
+    ...copyFromCa(
+      root,
+      '-ca.crt',
+      holders.filter((holder) => holder.kind === 'member'),
+      why,
+    ),
+    '',
+    `Replace the client-ca.crt of every client with ${join(root, CA_DIRECTORY, 'client-ca.crt')}.`,
+  ];
+  const proceed = (next: Stage): string[] =>
+    step('Only when every member and client has these files, continue:', [replaceCa(root, next)]);
+  switch (stage) {
+    case 'trust':
+      return [...copyCas('The CA files now have the old and the new CAs.'), ...proceed('issue')];
+    case 'issue':
+      return [...stepsAfterRenewal(root, holders), ...proceed('finish')];
+    case 'finish':
+      return [
+        ...copyCas('The CA files now have only the new CAs.'),
+        'Open connections continue, so after a leak, also restart the members in turn.',
+      ];
+  }
+}
+
+function replaceCa(root: string, stage: Stage): string {
+  return `quorate cert replace-ca ${quoteForShell(root)} ${stage}`;
+}
+
+function copyFromCa(root: string, suffix: string, members: readonly Member[], why: string): string[] {
+  const files = `{peer,client}${suffix}`;
   return [
     ...step(
-      'A member accepts the certificates until it has the new revocation lists. Copy them to each machine:',
-      members.map(({ hosts }) => `scp ${lists} ${remote(hosts[0], '')}`),
+      `${why} Copy them to each machine:`,
+      members.map(({ hosts }) => `scp ${quoteForShell(join(root, CA_DIRECTORY))}/*${suffix} ${remote(hosts[0], '')}`),
     ),
-    ...step('On each machine, install them. The member needs no restart:', [
-      `${INSTALL} {peer,client}.crl && rm {peer,client}.crl`,
-    ]),
+    ...step('On each machine, install them. The member needs no restart:', [`${INSTALL} ${files} && rm ${files}`]),
   ];
 }
 

@@ -1,17 +1,21 @@
 /** `quorate cert` */
+import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import type { Command } from 'commander';
+import { Argument, type Command } from 'commander';
+import { UserError } from '../../platform/text/user-error.ts';
 import { parseOutputPath } from '../arguments/destination.ts';
 import { LIFETIME_MS } from '../cert/authority.ts';
 import { CertDirectory, FIRST_ADMIN } from '../cert/cert-directory.ts';
-import { type Holder, parseMembers, parseUser } from '../cert/holders.ts';
+import { type Holder, hostWarnings, parseMembers, parseUser } from '../cert/holders.ts';
 import { CA_DIRECTORY, directoryOf } from '../cert/layout.ts';
-import { activeMembers, type Entry, newestEntries, newestEntryOf } from '../cert/ledger.ts';
+import { activeHolders, activeMembers, holderOf, newestEntries, newestEntryOf } from '../cert/ledger.ts';
+import { issuerOf, type Lineage, newestOf, STAGES, type Stage, stageOf } from '../cert/lineage.ts';
 import {
   stepsAfterInit,
   stepsAfterMembers,
   stepsAfterRenewal,
   stepsAfterRevocation,
+  stepsAfterStage,
   stepsAfterUser,
 } from '../cert/next-steps.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
@@ -37,7 +41,8 @@ Examples:
   quorate cert user pki app
   quorate cert member pki m4=10.0.0.4
   quorate cert renew pki
-  quorate cert revoke pki app`,
+  quorate cert revoke pki app
+  quorate cert replace-ca pki trust`,
   );
   command
     .command('init')
@@ -56,7 +61,11 @@ Examples:
     .description("Write an application's certificate and connection file.")
     .argument('<DIR>', DIRECTORY)
     .argument('<NAME>', 'the user that the certificate identifies')
-    .option('--admin', 'also allow admin calls, as backups and quorate follow need')
+    .option(
+      '--admin',
+      'also allow admin calls, as backups and quorate follow need (default: only if the name had that before)',
+    )
+    .option('--no-admin', "issue an application's certificate to a former administrator")
     .action(addUser);
   command
     .command('renew')
@@ -75,6 +84,21 @@ Examples:
     .argument('<DIR>', DIRECTORY)
     .argument('<NAME>', 'a member or user')
     .action(revoke);
+  command
+    .command('replace-ca')
+    .description('Replace both CAs in three stages, without downtime. Distribute the files after each stage.')
+    .argument('<DIR>', DIRECTORY)
+    .addArgument(
+      new Argument(
+        '<STAGE>',
+        'trust adds new CAs, issue renews all certificates from them, and finish removes the old CAs',
+      ).choices(STAGES),
+    )
+    .option(
+      '--external <DIR>',
+      'with trust: create no CAs, and replace those of another tool. DIR has peer-ca.crt, client-ca.crt, and any peer.crl and client.crl.',
+    )
+    .action(replaceCas);
   for (const subcommand of command.commands) subcommand.option('--json', 'print JSON');
 }
 
@@ -93,11 +117,12 @@ function addMembers(root: string, words: string[], options: Options): Promise<vo
   });
 }
 
-function addUser(root: string, name: string, options: Options & { readonly admin?: true }): Promise<void> {
-  const user = parseUser(name, options.admin ? 'admin' : 'user');
+function addUser(root: string, name: string, options: Options & { readonly admin?: boolean }): Promise<void> {
   return CertDirectory.change(root, Date.now(), async (directory) => {
+    const previous = holderOf(directory.ledger, name);
+    const user = parseUser(name, (options.admin ?? previous?.kind === 'admin') ? 'admin' : 'user');
     await directory.addUser(user);
-    printIssued(directory, [user], stepsAfterUser(root, user), options);
+    printIssued(directory, [user], stepsAfterUser(root, user, previous), options);
   });
 }
 
@@ -114,43 +139,71 @@ function revoke(root: string, name: string, { json }: Options): Promise<void> {
     if (json) return printJson({ name, revoked: entries.map(({ ca, serial }) => ({ ca, serial })) });
     printLines([
       `revoked ${entries.length} ${entries.length === 1 ? 'certificate' : 'certificates'} of ${name}`,
-      ...stepsAfterRevocation(root, activeMembers(directory.ledger)),
+      ...stepsAfterRevocation(root, newestEntryOf(entries, name).holder, activeMembers(directory.ledger)),
     ]);
+  });
+}
+
+function replaceCas(root: string, stage: Stage, options: Options & { readonly external?: string }): Promise<void> {
+  const { external } = options;
+  if (external !== undefined && stage !== 'trust') throw new UserError('--external applies only to the stage trust', 2);
+  return CertDirectory.change(root, Date.now(), async (directory) => {
+    if (external === undefined) await directory.replaceCas(stage);
+    else {
+      for (const name of await directory.replaceExternalCas(external))
+        printWarning(
+          `${external} has no ${name}.crl: if that CA has revoked certificates, add its list and repeat the command`,
+        );
+    }
+    const holders = activeHolders(directory.ledger);
+    const steps = stepsAfterStage(root, stage, holders);
+    if (stage === 'issue') printIssued(directory, holders, steps, options);
+    else if (options.json) printJson({ stage });
+    else printLines([`wrote the CA files in ${join(root, CA_DIRECTORY)}`, ...steps]);
   });
 }
 
 async function list(root: string, { json }: Options): Promise<void> {
   const nowMs = Date.now();
-  const { authorities, ledger } = await CertDirectory.read(root, nowMs);
-  const stateOf = (entry: Pick<Entry, 'expires' | 'revoked'>): string =>
-    entry.revoked !== null ? 'revoked' : Date.parse(entry.expires) < nowMs ? 'expired' : 'valid';
+  const { lineages, ledger } = await CertDirectory.read(root, nowMs);
   const rows = [
-    ...authorities.map(({ name, expires }) => ({
-      holder: { name: `${name}-ca`, kind: 'ca' as const },
-      expires: expires.toISOString(),
-      revoked: null,
+    ...lineages.flatMap(caRows),
+    ...newestEntries(ledger).map(({ holder, expires, revoked }) => ({
+      name: holder.name,
+      kind: holder.kind,
+      expires,
+      state: revoked === null ? 'valid' : 'revoked',
+      addresses: holder.kind === 'member' ? holder.hosts : [],
     })),
-    ...newestEntries(ledger),
-  ].map(({ holder, ...entry }) => ({
-    name: holder.name,
-    kind: holder.kind,
-    expires: entry.expires,
-    state: stateOf(entry),
-    addresses: holder.kind === 'member' ? holder.hosts : [],
-  }));
+  ].map((row) => (row.state !== 'revoked' && Date.parse(row.expires) < nowMs ? { ...row, state: 'expired' } : row));
   if (json) return printJson(rows);
   const cells = rows.map((row) => [row.name, row.kind, dayOf(row.expires), row.state, row.addresses.join(',') || null]);
   printLines(renderTable(['NAME', 'KIND', 'EXPIRES', 'STATE', 'ADDRESSES'], cells));
 }
 
+function caRows(lineage: Lineage) {
+  return lineage.trusted.map((pem) => ({
+    name: `${lineage.name}-ca`,
+    kind: 'ca',
+    expires: new X509Certificate(pem).validToDate.toISOString(),
+    state: stageOf(lineage) === 'finish' ? 'valid' : pem === newestOf(lineage) ? 'new' : 'old',
+    addresses: [],
+  }));
+}
+
 function printIssued(
-  { root, authorities, ledger }: CertDirectory,
+  { root, lineages, ledger }: CertDirectory,
   holders: readonly Holder[],
   nextSteps: readonly string[],
   { json }: Options,
 ): void {
-  for (const { name, expires } of authorities.filter((ca) => ca.expires.getTime() < Date.now() + LIFETIME_MS))
-    printWarning(`the ${name} CA and its certificates expire on ${dayOf(expires.toISOString())}: replace the CA`);
+  for (const { name, expires } of lineages
+    .map(issuerOf)
+    .filter((ca) => ca.expires.getTime() < Date.now() + LIFETIME_MS))
+    printWarning(
+      `the ${name} CA and its certificates expire on ${dayOf(expires.toISOString())}: see quorate cert replace-ca --help`,
+    );
+  for (const warning of hostWarnings(holders.filter((holder) => holder.kind === 'member'))) printWarning(warning);
   const issued = holders.map((holder) => ({
     name: holder.name,
     kind: holder.kind,

@@ -110,7 +110,11 @@ export async function issueRevocationList(
       reason: X509CrlReason.privilegeWithdrawn,
     })),
   });
-  return `${PemConverter.encode(list.rawData, 'X509 CRL')}\n`;
+  return revocationListPem(new Uint8Array(list.rawData));
+}
+
+export function revocationListPem(der: Uint8Array): string {
+  return `${PemConverter.encode(new Uint8Array(der), 'X509 CRL')}\n`;
 }
 
 async function issue(

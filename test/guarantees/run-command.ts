@@ -2,24 +2,35 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { quorateProgram } from '../../cli/program.ts';
 
+type Output = { readonly stdout: Buffer[]; readonly stderr: Buffer[] };
+
 /** The output of the current command. The test reporter writes to the same streams. */
-const captured = new AsyncLocalStorage<Buffer[]>();
+const captured = new AsyncLocalStorage<Output>();
 
 for (const stream of [process.stdout, process.stderr]) {
   const write = stream.write.bind(stream) as (...args: unknown[]) => boolean;
   stream.write = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {
     const output = captured.getStore();
     if (output === undefined) return write(chunk, ...rest);
-    if (stream === process.stdout) output.push(Buffer.from(chunk));
+    output[stream === process.stdout ? 'stdout' : 'stderr'].push(Buffer.from(chunk));
     return true;
   };
 }
 
 /** @returns the standard output @throws the error that the command would report */
 export async function runCommand(line: string): Promise<string> {
+  return Buffer.concat((await capture(line)).stdout).toString();
+}
+
+/** Like `runCommand`, but returns the standard error. */
+export async function warningsOf(line: string): Promise<string> {
+  return Buffer.concat((await capture(line)).stderr).toString();
+}
+
+async function capture(line: string): Promise<Output> {
   const args = line.split(' ');
   const program = await quorateProgram((name) => name === args[0]);
-  const output: Buffer[] = [];
+  const output: Output = { stdout: [], stderr: [] };
   await captured.run(output, () => program.parseAsync(args, { from: 'user' }));
-  return Buffer.concat(output).toString();
+  return output;
 }

@@ -3,20 +3,28 @@
 /** Follows the guide to certificates through the life of a cluster. The tests run in order. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import type { Line } from '../docs/console-lines.ts';
 import { until } from '../harness/until.ts';
 import { CERTIFICATES_GUIDE, DEPLOYMENT_GUIDE } from './deployment.ts';
 import { underLoad } from './load.ts';
 import { bootMachines, type Machine } from './machines.ts';
 import { Section } from './manual.ts';
 import {
+  BACKUP_GUIDE,
+  change,
+  listBackups,
   MEMBERS_GUIDE,
   mountDisk,
+  readClusterId,
+  scheduleBackups,
   startEmptyMember,
   startProductionCluster,
+  untilArchived,
   untilPasses,
   WAIT,
 } from './production-cluster.ts';
 
+const renewal = new Section(CERTIFICATES_GUIDE, 'Renew certificates');
 const revocation = new Section(CERTIFICATES_GUIDE, 'Revoke certificates');
 
 const machines = await bootMachines(4);
@@ -35,6 +43,28 @@ async function untilLoaded(member: Machine): Promise<void> {
   await until(`${member.name} to load its certificates`, async () => (await member.runAsRoot(count)) === '2', WAIT);
 }
 
+async function onEachMember(step: readonly Line[]): Promise<void> {
+  await Promise.all(members.map((member) => member.follow(step)));
+}
+
+async function distributeCertificates(): Promise<void> {
+  await admin.follow(renewal.step(2));
+  await onEachMember(renewal.step(3));
+  for (const member of members) await untilLoaded(member);
+  await untilPasses(admin, renewal.step(5));
+}
+
+/** Asserts which of the certificates in these directories get a new connection from every member, and which from none. */
+async function assertAccess(accepted: readonly string[], rejected: readonly string[]): Promise<void> {
+  for (const directory of [...accepted, ...rejected]) {
+    const curl = `curl --silent --output /dev/null --write-out '%{http_code} ' --cacert pki/ca/client-ca.crt --cert ${directory}/client.crt --key ${directory}/client.key`;
+    const codes = await admin.run(
+      members.map(({ address }) => `${curl} https://${address}:2379/v1/status || true`).join('\n'),
+    );
+    assert.equal(codes.trim(), accepted.includes(directory) ? '200 200 200' : '000 000 000', directory);
+  }
+}
+
 before(() => startProductionCluster(members, admin));
 
 test("an application's certificate has only the permissions of its role", async () => {
@@ -47,16 +77,13 @@ test("an application's certificate has only the permissions of its role", async 
 });
 
 test('every certificate is renewed without a restart or a failed write', async (t) => {
-  const guide = new Section(CERTIFICATES_GUIDE, 'Renew certificates');
   const listInvocations = () => Promise.all(members.map((member) => member.show('quorate', 'InvocationID')));
   const invocations = await listInvocations();
   await admin.run('cp -r pki/users/shop shop-before-renewal');
   await m2.runAsRoot("echo '# edited' >>/etc/quorate/member.yaml");
   await underLoad(t, admin, members, async () => {
-    await admin.follow([...guide.step(1), ...guide.step(2)]);
-    await Promise.all(members.map((member) => member.follow(guide.step(3))));
-    for (const member of members) await untilLoaded(member);
-    await untilPasses(admin, guide.step(5));
+    await admin.follow(renewal.step(1));
+    await distributeCertificates();
   });
   assert.deepEqual(await listInvocations(), invocations);
   assert.equal(await m2.runAsRoot('tail -1 /etc/quorate/member.yaml'), '# edited');
@@ -70,7 +97,7 @@ test("a revocation ends all of an application's certificates, and a new one work
   await underLoad(t, admin, members, async () => {
     await admin.follow([...revocation.step(1), ...revocation.step(2)]);
     assert.equal(await asShop('get shop/greeting'), 'hello');
-    await Promise.all(members.map((member) => member.follow(revocation.step(3))));
+    await onEachMember(revocation.step(3));
     await admin.follow(check);
   });
   await admin.follow(revocation.step(5));
@@ -79,6 +106,47 @@ test("a revocation ends all of an application's certificates, and a new one work
     admin.run('command quorate get shop/greeting --connection shop-before-renewal/connection.json'),
     /no member answered/,
   );
+});
+
+test('the CAs are replaced under load, backups continue, and no revoked certificate works at any step', async (t) => {
+  const guide = new Section(CERTIFICATES_GUIDE, 'Replace the CAs');
+  const updateBackups = new Section(BACKUP_GUIDE, 'Schedule backups with systemd').step(2).slice(0, 1);
+  await scheduleBackups(admin);
+  await admin.run('quorate cert user pki leaky; cp -r pki/users/leaky old-leaky; cp -r pki/users/shop old-shop');
+  const shop = 'pki/users/shop';
+  const leaky = ['old-leaky', 'pki/users/leaky'];
+  const revoked = ['shop-before-renewal'];
+  await underLoad(t, admin, members, async () => {
+    await admin.follow([...guide.step(1), ...updateBackups]);
+    await assertAccess([shop, ...leaky], revoked);
+    await onEachMember(guide.step(2));
+    await assertAccess([shop, ...leaky], revoked);
+
+    await admin.follow([...guide.step(3), ...updateBackups]);
+    await assertAccess([shop, 'old-shop', ...leaky], revoked);
+    await distributeCertificates();
+    await assertAccess([shop, 'old-shop', ...leaky], revoked);
+
+    await admin.run(revocation.step(1)[0]!.text.replace('shop', 'leaky'));
+    await admin.follow(revocation.step(2));
+    await onEachMember(revocation.step(3));
+    revoked.push(...leaky);
+    await assertAccess([shop, 'old-shop'], revoked);
+
+    await admin.follow([...guide.step(4), ...updateBackups]);
+    await assertAccess([shop, 'old-shop'], revoked);
+    await onEachMember(guide.step(2));
+    await assertAccess([shop], ['old-shop', ...revoked]);
+
+    for (const member of members) await member.follow(new Section(DEPLOYMENT_GUIDE, 'Restart a member').lines());
+    await assertAccess([shop], ['old-shop', ...revoked]);
+  });
+  assert.equal(await asShop('get shop/greeting'), 'hello');
+  await assert.rejects(asShop('get greeting'), /lacks read permission/);
+  await untilArchived(admin, await readClusterId(admin), await change(admin, 'put greeting again'));
+  await admin.run('sudo systemctl start quorate-backup');
+  assert.equal((await listBackups(admin)).length, 2);
+  assert.equal(await admin.show('quorate-archive', 'NRestarts'), '0');
 });
 
 test('a lost machine is revoked, and replaced by a new one', async (t) => {

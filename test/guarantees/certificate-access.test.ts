@@ -1,0 +1,72 @@
+/** The commands that `quorate cert` prints give each certificate exactly the access that its owner chose. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import test, { type TestContext } from 'node:test';
+import { startTestCluster } from '../../node/server/testing/test-cluster.ts';
+import { createTestDirectory } from '../harness/temporary-directory.ts';
+import { runCommand, warningsOf } from './run-command.ts';
+import { serveAsNode } from './serve-member.ts';
+
+async function start(t: TestContext, hasClientCa = true) {
+  const pki = join(createTestDirectory(t), 'pki');
+  const init = await runCommand(`cert init ${pki} m1=127.0.0.1`);
+  const { member } = (await startTestCluster(t, 1)).machines[0]!;
+  const { url } = await serveAsNode(t, member, {
+    'client-tls-cert': `${pki}/members/m1/client.crt`,
+    'client-tls-key': `${pki}/members/m1/client.key`,
+    ...(hasClientCa && { 'client-tls-ca': `${pki}/ca/client-ca.crt` }),
+  });
+  const as = (user: string, line: string): string =>
+    `${line} --connection ${pki}/users/${user}/connection.json --endpoints ${url} --timeout 60s`;
+  const follow = async (output: string): Promise<void> => {
+    for (const [, line] of output.matchAll(/^ {2}quorate (.*)$/gm)) await runCommand(as('admin', line!));
+  };
+  return { pki, init, member, as, follow };
+}
+
+test('a role limits its user from the start, and a name keeps its kind unless a flag changes it', async (t) => {
+  const { pki, init, as, follow } = await start(t);
+  await follow(init);
+  await follow(init);
+  const reissue = async (flags: string): Promise<void> => {
+    await runCommand(`cert revoke ${pki} app`);
+    await follow(await runCommand(`cert user ${pki} app${flags}`));
+  };
+  await follow(await runCommand(`cert user ${pki} app --admin`));
+  await reissue('');
+  await runCommand(as('app', 'limit list'));
+  for (const flags of [' --no-admin', '']) {
+    await reissue(flags);
+    await runCommand(as('app', 'put app/a 1'));
+    await assert.rejects(runCommand(as('app', 'put other 1')), { code: 'permission_denied' });
+    await assert.rejects(runCommand(as('app', 'user list')), { code: 'permission_denied' });
+  }
+  await reissue(' --admin');
+  await runCommand(as('app', 'limit list'));
+  await follow(await runCommand(`cert user ${pki} root --admin`));
+  await runCommand(as('root', 'limit list'));
+});
+
+test('while authentication is disabled, a grant and the status say that roles have no effect', async (t) => {
+  const { as } = await start(t);
+  const warns = async (line: string) => /no effect.*auth enable --grant-root/.test(await warningsOf(as('admin', line)));
+  assert.equal(await warns('status'), false);
+  await runCommand(as('admin', 'user add backup --no-password'));
+  assert.deepEqual([await warns('user grant-role backup root'), await warns('status')], [true, true]);
+  await runCommand(as('admin', 'auth enable --grant-root'));
+  assert.deepEqual([await warns('user grant-role backup root'), await warns('status')], [false, false]);
+});
+
+test('--grant-root does not lock the administrator out of members that ignore certificates', async (t) => {
+  const { member, as } = await start(t, false);
+  await assert.rejects(runCommand(as('admin', 'auth enable --grant-root')), /disabled again.*--client-tls-ca/);
+  assert.deepEqual([member.auth().isEnabled, member.auth().users.map(({ name }) => name)], [false, ['admin']]);
+});
+
+test('quorate cert names what a certificate cannot do', async (t) => {
+  const pki = join(createTestDirectory(t), 'pki');
+  assert.equal(await warningsOf(`cert init ${pki} m_1=db-1`), '');
+  assert.match(await warningsOf(`cert member ${pki} m2=db2,m2=db_2`), /Java clients cannot connect to db_2 /);
+  assert.match(await runCommand(`cert revoke ${pki} m2`), /still accept m2.*\n.*replace-ca/);
+  assert.doesNotMatch(await runCommand(`cert revoke ${pki} admin`), /still accept/);
+});
