@@ -71,12 +71,7 @@ for (const createFetch of [tlsFetch, nodeFetch]) {
       call(url.replace('https:', 'http:')),
       /without a response; try https:\/\/ instead of http:\/\/$/,
     );
-    // Before Node.js 26, the connection may close without the TLS alert, so the client can only suggest the cause.
-    const seesAlert = Number.parseInt(process.versions.node, 10) >= 26;
-    await assert.rejects(
-      call(url, trusting(server)),
-      seesAlert ? /the server requires a client certificate$/ : /requires a client certificate/,
-    );
+    await assert.rejects(call(url, trusting(server)), /the server requires a client certificate$/);
     await assert.rejects(
       call(url, trusting(own)),
       /certificate is not signed by a trusted CA; trust the CA that issued it /,

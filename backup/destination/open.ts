@@ -38,9 +38,7 @@ export async function openDestination(
   ]).catch((error: unknown) => {
     // The code has the prefix ERR_ in an ES module, but not in the CommonJS bundle.
     if (!(error as { code?: string }).code?.endsWith('MODULE_NOT_FOUND')) throw error;
-    const message =
-      `${address}: the Azure SDK is not installed: reinstall Quorate with Node 22 or later, including its ` +
-      'optional dependencies';
+    const message = `${address}: the Azure SDK is not installed: reinstall Quorate with its optional dependencies`;
     throw new PermanentError(message, { cause: error });
   });
   return new AzureDestination({ container: await openContainer(name), prefix, retryPolicy });

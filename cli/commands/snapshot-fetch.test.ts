@@ -19,11 +19,6 @@ import { fetchSnapshot } from './snapshot-fetch.ts';
 
 async function serve(t: TestContext, listener: RequestListener): Promise<{ url: string; directory: string }> {
   const server = createServer(listener);
-  // As a proxy, the server is also the other end of each tunnel. Node.js 24 opens one even for plain HTTP.
-  server.on('connect', (_, socket) => {
-    socket.write('HTTP/1.1 200 OK\r\n\r\n');
-    server.emit('connection', socket);
-  });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const directory = mkdtempSync(join(tmpdir(), 'quorate-fetch-'));
   t.after(() => {

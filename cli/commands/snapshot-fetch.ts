@@ -1,6 +1,5 @@
 /** `quorate snapshot fetch`: downloads the snapshot from which a new cluster bootstraps. */
 import { chmod, copyFile, writeFile } from 'node:fs/promises';
-import http from 'node:http';
 import { fileURLToPath } from 'node:url';
 import { downloadSnapshot } from '../../node/restore/download-snapshot.ts';
 import { describeFailedRequest, hasProxyVariable } from '../../platform/runtime/proxy/variables.ts';
@@ -66,9 +65,7 @@ async function fetchServed(url: string, file: string, tokenFile: string): Promis
 async function download(url: string, file: string): Promise<undefined> {
   if (url.startsWith('file:')) return copy(url, file);
   const { signal } = new AbortController();
-  // Node.js has this function since 24.14.
-  const canUseProxy = hasProxyVariable() && http.setGlobalProxyFromEnv !== undefined;
-  const router = canUseProxy ? new (await import('../snapshot/proxy-router.ts')).ProxyRouter() : null;
+  const router = hasProxyVariable() ? new (await import('../snapshot/proxy-router.ts')).ProxyRouter() : null;
   const fetch = router?.fetch.bind(router);
   try {
     await downloadSnapshot({ source: url, downloadTo: file, signal, log: printDownloadEvent, fetch });

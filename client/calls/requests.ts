@@ -33,10 +33,7 @@ export function setReadOptions(query: URLSearchParams, options: GetOptions): voi
   if (options.revision !== undefined) query.set('revision', String(options.revision));
 }
 
-/**
- * Generates an idempotency key. The fallback is needed because browsers offer randomUUID only on secure pages, and Node
- * before 19 has no global crypto.
- */
+/** Generates an idempotency key. Browsers offer randomUUID only on secure pages. */
 function randomKey(): string {
   if (globalThis.crypto?.randomUUID !== undefined) return globalThis.crypto.randomUUID();
   return Array.from({ length: 4 }, () => Math.random().toString(36).slice(2)).join('');

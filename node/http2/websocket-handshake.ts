@@ -2,11 +2,12 @@
  * Passes the JSON gateway's WebSocket handshakes to the ordinary request listener, so that the port's access rules and
  * scheduling apply to them. The listener either responds, or takes over the request's socket.
  */
-import { IncomingMessage, Server, type ServerOptions, ServerResponse } from 'node:http';
+import { type IncomingMessage, type Server, ServerResponse } from 'node:http';
 
 const GATEWAY_URL = /^\/v3(?:beta)?\//;
 
-function isWebSocketHandshake({ method, url, headers }: IncomingMessage): boolean {
+/** The only requests to upgrade. Other offers, such as Java's `h2c`, remain ordinary requests. */
+export function isWebSocketHandshake({ method, url, headers }: IncomingMessage): boolean {
   return (
     method === 'GET' &&
     headers.upgrade?.toLowerCase() === 'websocket' &&
@@ -16,29 +17,6 @@ function isWebSocketHandshake({ method, url, headers }: IncomingMessage): boolea
   );
 }
 
-/** Not a private field, because the constructor of `IncomingMessage` already sets `upgrade`. */
-const upgradeOffers = new WeakSet<IncomingMessage>();
-
-/**
- * Replaces `shouldUpgradeCallback` before Node.js 24.9. Those versions pass every request whose `upgrade` property is
- * true to the `upgrade` listener, without its body.
- */
-class SelectiveUpgradeRequest extends IncomingMessage {
-  get upgrade(): boolean {
-    return upgradeOffers.has(this) && (this.method === 'CONNECT' || isWebSocketHandshake(this));
-  }
-
-  set upgrade(isOffered: boolean | null) {
-    if (isOffered) upgradeOffers.add(this);
-  }
-}
-
-/** Makes a server upgrade only WebSocket handshakes. Other offers, such as Java's `h2c`, remain ordinary requests. */
-export const upgradeOptions: Pick<ServerOptions, 'shouldUpgradeCallback' | 'IncomingMessage'> =
-  'shouldUpgradeCallback' in new Server()
-    ? { shouldUpgradeCallback: isWebSocketHandshake }
-    : { IncomingMessage: SelectiveUpgradeRequest };
-
 const upgradable = new WeakSet<IncomingMessage>();
 
 /** Whether Node's HTTP parser has released the request's socket. */
@@ -46,7 +24,7 @@ export function isUpgradable(request: IncomingMessage): boolean {
   return upgradable.has(request);
 }
 
-/** @param server created with `upgradeOptions` */
+/** @param server created with `isWebSocketHandshake` as its `shouldUpgradeCallback` */
 export function emitHandshakesAsRequests(server: Server): void {
   server.on('upgrade', (request, _socket, head) => {
     const { socket } = request;

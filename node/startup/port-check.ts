@@ -50,9 +50,8 @@ function areDistinct(a: HostPort, b: HostPort): boolean {
   return a.port !== b.port || (a.host !== b.host && [a, b].every(({ host }) => isIP(host) === 4 && host !== '0.0.0.0'));
 }
 
+/** False also before Node.js 26.4, which has no `BoundSocket`. The caller then listens. */
 function canBind(at: HostPort): boolean {
-  // Node.js has this class since 24.19 and 26.4. Without it, the caller listens.
-  if (net.BoundSocket === undefined) return false;
   try {
     new net.BoundSocket(at).close();
     return true;

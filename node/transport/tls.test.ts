@@ -11,7 +11,7 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { until } from '../../test/harness/until.ts';
 import { parseAddress } from './address.ts';
 import { readMaterial } from './pem-files.ts';
-import { type Ca, issue, knowsRejectedAddress, makeCa, makeTlsPaths, replaceFile } from './testing/certificates.ts';
+import { type Ca, issue, makeCa, makeTlsPaths, replaceFile } from './testing/certificates.ts';
 import { call, callsFrom, ended, linkAll, startMember, startRelay, type TestMember } from './testing/members.ts';
 import { ReloadingTls, type TlsFiles } from './tls.ts';
 
@@ -90,7 +90,7 @@ test('a caller with a certificate from another CA fails the TLS handshake', asyn
   const pair = { cert: readFileSync(files.certPath), key: readFileSync(files.keyPath) };
   await ended(connectTls({ host, port, rejectUnauthorized: false, ...pair }));
   await until(() => logs(one.member, 'peer_tls_failed', /the peer's certificate was rejected: UNABLE_TO/));
-  if (knowsRejectedAddress) assert.ok(logs(one.member, 'peer_tls_failed', /"127\.0\.0\.1:\d{2,}".*UNABLE_TO/));
+  assert.ok(logs(one.member, 'peer_tls_failed', /"127\.0\.0\.1:\d{2,}".*UNABLE_TO/));
 });
 
 test('a caller without a certificate fails the TLS handshake', async (t) => {

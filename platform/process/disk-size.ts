@@ -13,7 +13,7 @@ export async function diskSizeOf(directory: string): Promise<DiskSize> {
 
 type BlockCounts = Pick<StatsFs, 'bavail' | 'blocks' | 'bsize'> & { readonly frsize?: number };
 
-/** Block counts are in units of `frsize`, which early versions of Node 24 omit. On virtiofs, `bsize` is 256 times as large. */
+/** Block counts are in units of `frsize`, which Node.js 26.0 omits. On virtiofs, `bsize` is 256 times as large. */
 export function diskSizeIn({ bavail, blocks, bsize, frsize = bsize }: BlockCounts): DiskSize {
   return { freeBytes: bavail * frsize, sizeBytes: blocks * frsize };
 }

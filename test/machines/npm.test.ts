@@ -62,7 +62,7 @@ test("the last release's unit runs this version unchanged", async () => {
   assert.equal(await readVersion(m2), VERSION.quorate);
 });
 
-test("with npm's launcher, the current unit also waits for the member, and reports a failed start", async () => {
+test('with the npm package, the current unit also waits for the member, and reports a failed start', async () => {
   await m2.receive(path.join(root, 'examples/machines/quorate.service'));
   await m2.run('sudo cp quorate.service /etc/systemd/system/; sudo systemctl daemon-reload');
   await m2.run("echo 'log-levle: debug' | sudo tee --append /etc/quorate/member.yaml");

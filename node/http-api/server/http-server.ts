@@ -25,7 +25,7 @@ import {
   takeListener,
   type Undecided,
 } from '../../http2/port-sharing.ts';
-import { emitHandshakesAsRequests, upgradeOptions } from '../../http2/websocket-handshake.ts';
+import { emitHandshakesAsRequests, isWebSocketHandshake } from '../../http2/websocket-handshake.ts';
 import { chooseCertificateName } from '../../server/auth/certificate-name.ts';
 import type { HttpApi } from '../http-api.ts';
 import { containErrors } from './contain-errors.ts';
@@ -95,7 +95,7 @@ const settings = {
   // A request without Content-Length or Transfer-Encoding has no body, so skip the body stream, which would have to be
   // drained.
   optimizeEmptyRequests: true,
-  ...upgradeOptions,
+  shouldUpgradeCallback: isWebSocketHandshake,
 } as const satisfies ServerOptions;
 
 const idleCheckIntervalMs = 50;

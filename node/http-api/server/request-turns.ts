@@ -32,8 +32,8 @@ function isPipelined(response: ServerResponse): boolean {
 }
 
 /**
- * Handlers release their memory and watches on 'close'. The pinned Node.js closes a queued response one tick after its
- * connection, but older versions, such as 26.0, never do.
+ * Handlers release their memory and watches on 'close'. Node.js 26.15 closes a queued response one tick after its
+ * connection, but 26.0 never does.
  */
 function ensureClosed(response: ServerResponse): void {
   if (!response.closed) response.destroy().emit('close');

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { connect as connectPlainly } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { connect } from 'node:tls';
-import { issue, knowsRejectedAddress, makeCa, makeTlsPaths } from '../../transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths } from '../../transport/testing/certificates.ts';
 import { ReloadingTls } from '../../transport/tls.ts';
 import { startTestApi } from '../testing/start-test-api.ts';
 import type { ClientCertificates } from './http-server.ts';
@@ -39,8 +39,7 @@ for (const clientCertificates of ['Request', 'Require'] as const) {
   test(`a rejected certificate is logged once with the policy ${clientCertificates}`, async (t) => {
     const { pair, refusals, call } = await startPort(t, clientCertificates);
     for (let at = 0; at < 3; at++) await call(pair);
-    const hasAddress = knowsRejectedAddress || clientCertificates === 'Request';
-    assert.deepEqual(refusals, [{ ...REFUSED, address: hasAddress ? REFUSED.address : refusals[0]?.address }]);
+    assert.deepEqual(refusals, [REFUSED]);
   });
 }
 

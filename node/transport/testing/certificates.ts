@@ -112,6 +112,3 @@ export function replaceFile(path: string, content: string | Buffer): void {
 function makeKeys(): Promise<webcrypto.CryptoKeyPair> {
   return crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
 }
-
-/** Before version 26, Node.js does not expose the address of a client whose certificate it has rejected. */
-export const knowsRejectedAddress: boolean = Number.parseInt(process.versions.node, 10) >= 26;

@@ -29,6 +29,6 @@ export function describeFailedRequest(message: string, proxy: string | null, sta
   if (proxy === null) return `${message}${response}`;
   // Not `new URL`, which takes a part of the password for the host if the password has an unencoded `/` or `#`.
   const host = proxy.replace(/^.*@|^\s*\w+:\/\//s, '').replace(/\/.*/s, '');
-  // Older versions of Node.js 24 quote the proxy's URL with its credentials.
+  // A library's message may quote the proxy's URL with its credentials.
   return `${message.replaceAll(proxy, host)}${response}, through the proxy ${host}`;
 }
