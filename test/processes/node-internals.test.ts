@@ -4,9 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import dns from 'node:dns';
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
-import { type AddressInfo, connect, createServer } from 'node:net';
+import { type AddressInfo, connect, createServer, type LookupFunction } from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { withDeadline } from '../harness/with-deadline.ts';
@@ -50,4 +51,14 @@ test("the event 'listening' makes a server that never listens enforce its header
   client.write('GET / HTTP/1.1\r\n');
   const [response] = await withDeadline('the header timeout', once(client, 'data'));
   assert.match(String(response), /^HTTP\/1\.1 408 /);
+});
+
+test('the global fetch resolves names with the current dns.lookup', async (t) => {
+  const server = createHttpServer((_request, response) => response.end());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  const lookup: LookupFunction = (_host, _options, callback) => callback(null, [{ address: '127.0.0.1', family: 4 }]);
+  const { mock } = t.mock.method(dns, 'lookup', lookup);
+  await fetch(`http://localhost:${(server.address() as AddressInfo).port}`);
+  assert.equal(mock.callCount(), 1);
 });
