@@ -28,6 +28,7 @@ import { assertNoUnreplicatedWrites, type FormerPrimary, verifyFailback } from '
 import { approveFailback, approveIfReplicated, isFailbackApproved } from './failback-approval.ts';
 import { measureLoss } from './failover-loss.ts';
 import { etcdFence, type Fence, quorateFence } from './fence.ts';
+import { fenceFormerSource } from './fence-former-source.ts';
 import { markAfterSwitchover } from './replaced-mark.ts';
 import { Replicator } from './replicator.ts';
 import { Session, type SessionContext, TUNING, type Tuning } from './session.ts';
@@ -40,7 +41,7 @@ import { Warnings } from './warnings.ts';
 export type ReplicationOptions = {
   readonly source: Source;
   readonly standby: Standby;
-  /** `SwitchFrozen` switches over without fencing the source, whose writers the user has stopped. */
+  /** `SwitchFrozen` promotes the standby without a fence, because the user has stopped the source's writers. */
   readonly mode: 'Follow' | 'Switch' | 'SwitchFrozen';
   /** How long to try to reach the source for the first time. Later outages are retried without limit. */
   readonly connectTimeoutMs: number;
@@ -56,8 +57,11 @@ export type ReplicationResult = {
   readonly revision: number;
   /** Null if an earlier, interrupted command had promoted the standby. */
   readonly pauseMs: number | null;
-  readonly isSourceQuorate: boolean;
+  readonly formerSource: FormerSource;
 };
+
+/** `Replaced` is a fenced and marked Quorate cluster. An etcd cannot be marked. */
+export type FormerSource = 'Replaced' | 'FencedEtcd' | 'Unfenced';
 
 const RETRY_MS = 1000;
 /** Each attempt may download a snapshot of the source. */
@@ -150,7 +154,8 @@ class Follower {
       this.#epoch = replicationOf(before).epoch + 1;
       const session = await Session.attach(this.#context, connection, clusterId, before, sourceProcess);
       this.#isStandby = true;
-      return { ...(await this.#runSession(session, isSourceQuorate, fenced)), isSourceQuorate };
+      const switched = await this.#runSession(session, isSourceQuorate, fenced);
+      return { ...switched, formerSource: await this.#retireSource(session, switched, isSourceQuorate) };
     } finally {
       connection.close();
     }
@@ -199,7 +204,7 @@ class Follower {
     // The source has other writes, as after a failover, so this must not look like a successful switchover.
     if (loss.kind === 'OtherHistory' || revision !== promotion.last_revision) return null;
     if (loss.kind === 'Counted') await approveIfReplicated(source.admin, { connection, revision, successor: standby });
-    return { revision, pauseMs: null, isSourceQuorate: true };
+    return { revision, pauseMs: null, formerSource: 'Replaced' };
   }
 
   #assertCanFollow(before: ApiFollowed, sourceId: string): void {
@@ -248,7 +253,7 @@ class Follower {
   }
 
   async #runSession(session: Session, isSourceQuorate: boolean, fenced: FormerPrimary | null): Promise<Switched> {
-    const { source, standby, signal, mode, onMessage } = this.#options;
+    const { signal, mode, onMessage } = this.#options;
     const interrupt = (): void => session.end(signal.reason);
     signal.addEventListener('abort', interrupt, { once: true });
     if (signal.aborted) interrupt();
@@ -263,20 +268,7 @@ class Follower {
       onMessage(`following from revision ${session.revision}`);
       background.push(replicator.stream());
       if (mode === 'Follow') return await replicator.syncForever();
-      if (mode === 'SwitchFrozen') {
-        const switched = await switchOver(replicator, null);
-        // An earlier attempt may have left a fence. Otherwise this mode needs neither the source's admin token nor the source.
-        if (isSourceQuorate && (await lacksMark(session.connection).catch(() => false)))
-          await markAfterSwitchover(this.#options);
-        return switched;
-      }
-      const switched = await switchOver(replicator, await this.#fenceOf(session, isSourceQuorate));
-      const compared = { connection: session.connection, revision: switched.revision, successor: standby };
-      if (!isSourceQuorate) return switched;
-      // An approval is also a mark, so the second step usually only confirms it.
-      await approveIfReplicated(source.admin, compared);
-      await markAfterSwitchover(this.#options);
-      return switched;
+      return await switchOver(replicator, mode === 'Switch' ? await this.#fenceOf(session, isSourceQuorate) : null);
     } catch (error) {
       if (!(error instanceof HistoriesDiffer)) throw error;
       await session.change({ kind: 'Diverge', reason: error.message.slice(0, MAX_REPORTED_CHARACTERS) });
@@ -285,6 +277,28 @@ class Follower {
       signal.removeEventListener('abort', interrupt);
       session.end(new Error('the session has ended'));
       await Promise.all(background);
+    }
+  }
+
+  /** Keeps a Quorate source from serving its data as current after the promotion. */
+  async #retireSource(session: Session, { revision }: Switched, isQuorate: boolean): Promise<FormerSource> {
+    const { source, standby, mode, onWarning } = this.#options;
+    const { connection, sourceId, epoch } = session;
+    if (!isQuorate) return mode === 'Switch' ? 'FencedEtcd' : 'Unfenced';
+    if (mode === 'Switch') {
+      // An approval is also a mark, so the second step usually only confirms it.
+      await approveIfReplicated(source.admin, { connection, revision, successor: standby });
+      await markAfterSwitchover(this.#options);
+      return 'Replaced';
+    }
+    try {
+      const promoted = { sourceId, attempt: epoch, lastRevision: revision, isForced: false };
+      await fenceFormerSource(this.#options, source, connection, promoted);
+      return 'Replaced';
+    } catch (error) {
+      // This mode requires neither the source's admin token nor a source that outlasts the promotion.
+      onWarning(`the source could not be fenced: ${(error as Error).message}`);
+      return 'Unfenced';
     }
   }
 

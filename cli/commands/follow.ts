@@ -12,7 +12,7 @@ import type { Source } from '../../standby/source.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { isConsentTyped } from '../consent.ts';
 import { flagAlias } from '../flag-alias.ts';
-import { formerSource } from '../follow/former-source.ts';
+import { describeFormerSource } from '../follow/former-source.ts';
 import {
   addSourceOptions,
   connectionTo,
@@ -55,7 +55,10 @@ export function define(command: Command): void {
       '--switchover',
       'switch over: catch up, compare all keys, stop writes to the source, and promote the standby',
     )
-    .option('--writers-stopped', 'with --switchover: do not fence the source, because you have stopped all its writers')
+    .option(
+      '--writers-stopped',
+      'with --switchover: promote without a fence, because you have stopped all writers; a Quorate source is fenced afterward',
+    )
     .option(
       '--finish-switchover',
       'only mark a source that an interrupted switchover left fenced as replaced; safe during a failback',
@@ -132,11 +135,10 @@ async function follow(
     signal,
   });
   if (switched === null) return;
-  const { revision, pauseMs, isSourceQuorate } = switched;
-  const kind = options.writersStopped ? 'LeftAlone' : isSourceQuorate ? 'Quorate' : 'Etcd';
-  const advice = formerSource(kind, endpoints, options.endpoints);
+  const { revision, pauseMs, formerSource } = switched;
+  const advice = describeFormerSource(formerSource, endpoints, options.endpoints);
   if (options.json) {
-    if (kind !== 'Quorate') process.stderr.write(`warning: ${advice}\n`);
+    if (formerSource !== 'Replaced') process.stderr.write(`warning: ${advice}\n`);
     return printJson({ revision, pause_ms: pauseMs === null ? null : Math.round(pauseMs) });
   }
   const pause = pauseMs === null ? '' : `, after a pause of ${Math.round(pauseMs)} ms for writers`;

@@ -19,7 +19,7 @@ export function sourceAt(process: Process, site: Site, onAlarm: () => void): Sou
   const admin = httpApi(process, site);
   const deny = () => Promise.reject(new QuorateError('unauthenticated', 'this call requires the admin token'));
   return {
-    admin: site.isAdminTokenKnown ? admin : { ...admin, followed: deny },
+    admin: site.isAdminTokenKnown ? admin : { ...admin, followed: deny, changeReplication: deny },
     usesClientCertificate: false,
     async connect() {
       const connection = connectionTo(process, site, onAlarm);

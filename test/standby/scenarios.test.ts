@@ -576,6 +576,29 @@ test('a switchover that cannot mark its source says so, and a second run complet
     assert.ok(a.isReplaced);
   }));
 
+test('a switchover with stopped writers fences and marks a Quorate source, which can then fail back', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'base');
+    scene.invariants.unfenced.add(b);
+    assert.equal(await scene.errorOf(commands.follow(a, b, 'SwitchFrozen')), 'none');
+    assert.deepEqual([a.isWritable, a.isReplaced, b.isWritable], [false, true, true]);
+    assert.equal(await scene.errorOf(commands.follow(b, a, 'Switch')), 'none');
+  }));
+
+test("a switchover with stopped writers succeeds without the source's admin token, and a failover fences it later", () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'base');
+    scene.invariants.unfenced.add(b);
+    a.isAdminTokenKnown = false;
+    assert.equal(await scene.errorOf(commands.follow(a, b, 'SwitchFrozen')), 'none');
+    assert.deepEqual([a.isWritable, b.isWritable], [true, true]);
+    a.isAdminTokenKnown = true;
+    assert.equal(await scene.errorOf(commands.failOver(a, b, false)), 'none');
+    assert.ok(a.isReplaced);
+  }));
+
 test('a switchover with stopped writers marks a source that an earlier attempt has fenced', () =>
   scenario('Quorate', async (scene) => {
     const { a, b, commands } = scene;

@@ -118,7 +118,7 @@ const follow = z.object({
     .enum(['Follow', 'Switch', 'SwitchFrozen'])
     .default('Follow')
     .describe(
-      'Follow: replicate the source and reject client writes. Switch: compare all keys, stop writes to the source, and switch over. SwitchFrozen: like Switch, for a source that no longer receives writes. Defaults to Follow.',
+      'Follow: replicate the source and reject client writes. Switch: compare all keys, stop writes to the source, and switch over. SwitchFrozen: switch over without stopping writes first, because you have stopped all writers. An etcd source stays writable, and a Quorate source is fenced after the promotion if possible. Defaults to Follow.',
     ),
 });
 
