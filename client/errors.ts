@@ -160,9 +160,13 @@ const GATEWAY_CODES: Readonly<Record<number, QuorateErrorCode>> = {
   504: 'timeout',
 };
 
+/** The gateway has no error codes. node/store/replication/refusal-phrases.ts keeps this text stable. */
+export const REPLACED_REFUSAL: RegExp = /this cluster was replaced by cluster/;
+
 function errorOfLogIn(status: number, refusal: string, url: string): QuorateError {
   if (refusal === 'no leader')
     return new QuorateError('no_leader', `${url} has no leader, and logging in requires one`, { status });
+  if (REPLACED_REFUSAL.test(refusal)) return new QuorateError('replaced', refusal, { status });
   return new QuorateError(GATEWAY_CODES[status] ?? 'unauthenticated', refusal, { status });
 }
 

@@ -372,7 +372,7 @@ function translated(error: unknown): unknown {
   const { code, message } = error;
   const cause = classifyRefusal(error);
   if (cause === 'IncompleteCopy') return new SourceIncomplete();
-  if (TRANSIENT.has(code)) return new SourceUnavailable(message, { cause: error });
+  if (TRANSIENT.has(code) && cause !== 'WrongPassword') return new SourceUnavailable(message, { cause: error });
   if (cause === 'NoAuthStatusMethod') {
     return new FollowError(
       'the source is an etcd older than 3.5, which cannot be followed: restore a snapshot of it instead',

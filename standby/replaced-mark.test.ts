@@ -3,15 +3,20 @@
 /** What a real member serves behind a fence, and after `quorate follow` has marked it as replaced. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { DirectoryDestination } from '../backup/destination/directory.ts';
+import { archiveLog } from '../backup/log/archiver.ts';
+import { AuthApi } from '../client/gateway/auth-api.ts';
 import { createClient } from '../client/index.ts';
-import { Code } from '../node/etcd/grpc/status.ts';
+import { readLogChunks } from '../node/data-directory/log/chunk-codec.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
 import { PATIENT, startWithFollower } from '../node/server/testing/test-cluster.ts';
+import { changeAuth, ENABLE } from '../node/server/testing/test-users.ts';
 import { BY_MEMBER } from '../node/store/auth/proposer.ts';
 import { etcdClusterId } from '../node/store/etcd-ids.ts';
 import { replacementNote } from '../node/store/replication/replaced.ts';
 import type { ReplicationChange } from '../node/store/replication/state.ts';
 import { nextBatch } from '../node/store/watch/next-batch.ts';
+import { createTestDirectory } from '../test/harness/temporary-directory.ts';
 import { type ClusterAdmin, clusterIdOf } from './cluster.ts';
 import { approveFailback } from './failback-approval.ts';
 import { markReplaced } from './replaced-mark.ts';
@@ -19,7 +24,6 @@ import { markReplaced } from './replaced-mark.ts';
 const SUCCESSOR = '00000000000000c2';
 const KEY = Buffer.from('k');
 const REPLACED = { code: 'replaced', message: /replaced by cluster 00000000000000c2/ };
-const UNAVAILABLE = { message: new RegExp(`^${Code.Unavailable} .*${REPLACED.message.source}`) };
 const WATCH_TYPES = ['etcdserverpb.WatchRequest', 'etcdserverpb.WatchResponse'] as const;
 
 function successorIn(state: 'Following' | 'Promoted'): ClusterAdmin {
@@ -52,36 +56,13 @@ async function countOf(items: AsyncIterable<unknown>): Promise<number> {
   return count;
 }
 
-test('a cluster serves current reads behind the fence of an unfinished switchover, but not once it is replaced', async (t) => {
-  const { etcd, client, lease, mark } = await startFenced(t);
-  const overHttp = [
-    () => client.get('k'),
-    () => client.count(),
-    () => client.leases(),
-    () => client.lease(lease),
-    () => sizeOf(client.snapshot()),
-  ];
-  const overGrpc = [
-    () => etcd.call('KV/Range', 'RangeRequest', { key: KEY }),
-    () => etcd.call('KV/Range', 'RangeRequest', { key: Buffer.of(0), range_end: Buffer.of(0) }),
-    () => etcd.call('KV/Txn', 'TxnRequest', { success: [{ request_range: { key: KEY } }] }),
-  ];
+test('a fenced cluster is marked only once its successor is promoted', async (t) => {
+  const { client, mark } = await startFenced(t);
   await markReplaced(client, successorIn('Following'));
-  for (const read of [...overHttp, ...overGrpc]) await read();
+  assert.equal((await client.get('k'))?.value, 'old');
   assert.equal((await client.readiness()).ready, true);
-
   await mark();
-  for (const read of overHttp) await assert.rejects(read, REPLACED);
-  for (const read of overGrpc) await assert.rejects(read, UNAVAILABLE);
-  const linearizable = { ...PATIENT, consistency: 'linearizable' } as const;
-  await assert.rejects(etcd.member.history(KEY, { from: null, limit: 1, maxBytes: 1 }, linearizable), REPLACED);
-  await assert.rejects(etcd.member.revisionAt(0, linearizable), REPLACED);
-  const snapshot = etcd.client.call(
-    '/etcdserverpb.Maintenance/Snapshot',
-    ['etcdserverpb.SnapshotRequest', 'etcdserverpb.SnapshotResponse'],
-    {},
-  );
-  await assert.rejects(snapshot, UNAVAILABLE);
+  await assert.rejects(client.get('k'), REPLACED);
   assert.equal((await client.readiness()).ready, false);
   assert.equal((await client.status()).replication?.replaced, true);
 });
@@ -136,6 +117,76 @@ test('a read-only transaction of a client that knows both clusters moves to the 
   const client = createClient({ endpoints: [etcd.url, successor.url] });
   const { succeeded } = await client.txn({ if: [{ key: 'k', value: 'new' }], then: [{ get: { key: 'k' } }] });
   assert.equal(succeeded, true);
+});
+
+test('a write moves to the successor, although a quota of the replaced cluster would refuse it', async (t) => {
+  const { etcd, client, mark } = await startFenced(t);
+  await client.setLimit('k', { keys: 1 });
+  const successor = await startTestEtcd(t);
+  await mark();
+  await createClient({ endpoints: [etcd.url, successor.url] }).put('k2', 'new');
+  assert.equal((await createClient({ endpoints: [successor.url] }).get('k2'))?.value, 'new');
+});
+
+test('a write whose response was lost before the switchover gets its stored response, and is not repeated', async (t) => {
+  const [etcd, successor] = [await startTestEtcd(t), await startTestEtcd(t)];
+  const admin = createClient({ endpoints: [etcd.url] });
+  const written = await admin.put('k', 'once', { idempotencyKey: 'first' });
+  await admin.changeReplication({ kind: 'Fence', cluster: await clusterIdOf(admin), successor: SUCCESSOR, attempt: 1 });
+  await markReplaced(admin, successorIn('Promoted'));
+  const client = createClient({ endpoints: [etcd.url, successor.url] });
+  assert.deepEqual(await client.put('k', 'once', { idempotencyKey: 'first' }), written);
+  assert.equal(await createClient({ endpoints: [successor.url] }).count(), 0);
+});
+
+test('a user whose password or permission only the successor knows gets there, and the old password still logs in', async (t) => {
+  const [etcd, successor] = [await startTestEtcd(t), await startTestEtcd(t)];
+  const admin = createClient({ endpoints: [etcd.url] });
+  await admin.put('k', 'old');
+  for (const [{ call, member }, password] of [
+    [etcd, 'old'],
+    [successor, 'new'],
+  ] as const) {
+    await call('Auth/UserAdd', 'AuthUserAddRequest', { name: 'root', password });
+    await changeAuth(member, { kind: 'GrantRole', name: 'root', role: 'root' }, ENABLE);
+  }
+  const old = createClient({ endpoints: [etcd.url], user: 'root', password: 'old' });
+  await old.changeReplication({ kind: 'Fence', cluster: await clusterIdOf(old), successor: SUCCESSOR, attempt: 1 });
+  await markReplaced(old, successorIn('Promoted'));
+  const options = { endpoints: [etcd.url, successor.url], user: 'root', password: 'new' };
+  await createClient(options).put('k', 'new');
+  await new AuthApi(options).change('role/add', { name: 'added' });
+  assert.ok(successor.member.auth().roles.some(({ name }) => name === 'added'));
+  const { token } = await successor.call('Auth/Authenticate', 'AuthenticateRequest', { name: 'root', password: 'new' });
+  assert.equal((await createClient({ endpoints: options.endpoints, token }).get('k'))?.value, 'new');
+
+  const serializable = { consistency: 'serializable' } as const;
+  const rescuer = (password: string) => createClient({ endpoints: [etcd.url], user: 'root', password });
+  assert.equal((await rescuer('old').get('k', serializable))?.value, 'old');
+  await assert.rejects(rescuer('new').get('k', serializable), { code: 'replaced', message: /authentication failed/ });
+});
+
+test('the log of a replaced cluster ends after its last write, and the archiver then learns the cause', async (t) => {
+  const { client, mark } = await startFenced(t);
+  const open = await client.log(2);
+  await mark();
+  const { applied } = await client.status();
+  for (const { chunks } of [open, await client.log(2)])
+    assert.equal((await Array.fromAsync(readLogChunks(chunks))).flat().at(-1)?.index, applied);
+  const problem = Promise.withResolvers<string | null>();
+  const stop = new AbortController();
+  const archiving = archiveLog({
+    client,
+    destination: new DirectoryDestination(createTestDirectory(t)),
+    keys: [],
+    takeBackup: () => new Promise(() => {}),
+    onMessage: () => {},
+    onProblem: (task, text) => task === 'log' && problem.resolve(text),
+    signal: stop.signal,
+  });
+  assert.match(String(await problem.promise), REPLACED.message);
+  stop.abort();
+  await archiving;
 });
 
 test('a lagging member refuses a read that arrived before the mark did, and ends its watches', async (t) => {

@@ -119,7 +119,7 @@ test('a switchover copies the history since the last compaction, the leases and 
   assert.deepEqual(new Set(here.store.auth.roles[1]!.permissions), new Set(there.store.auth.roles[1]!.permissions));
   assert.equal((await ours.followed()).auth_hash, hashAuth(there.store.auth));
   assert.ok(isFailbackApproved(await theirs.followed()));
-  await assert.rejects(theirs.put('a', 'stale'), { code: 'follower' });
+  await assert.rejects(theirs.put('a', 'stale'), { code: 'replaced' });
   assert.equal((await ours.put('a', 'on')).revision, there.store.revision + 1);
   assert.deepEqual(await readdir(directory), []);
   await assert.rejects(run(), /has been promoted and no longer follows/);

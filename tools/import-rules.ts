@@ -96,7 +96,6 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/server/auth/authorized-member.ts',
       'node/server/auth/certificate-name.ts',
       'node/server/auth/user-tokens.ts',
-      'node/server/backup-snapshot.ts',
       'node/server/reads/paced-encoding.ts',
       'node/store/',
       'platform/text/',

@@ -184,14 +184,19 @@ export class CallBudget {
 
     this.#replacedCount = error.code === 'replaced' ? this.#replacedCount + 1 : 0;
     this.#hasMetReplaced ||= error.code === 'replaced';
-    // Another endpoint may belong to the successor.
-    const isFinal = error.code === 'replaced' ? this.#replacedCount >= endpointCount : certainty === 'Final';
+    const isFinal = error.code === 'replaced' ? !this.#maySeekSuccessor() : certainty === 'Final';
     if (isFinal || (certainty === 'Unknown' && !isRepeatable)) return { kind: 'NotRetryable' };
     const delayMs = delayBeforeRetryMs(failure, this.#failureCount, endpointCount, random);
     const areAllSilent = !this.#hasResponse && this.#failureCount >= endpointCount;
     const allowedMs = areAllSilent ? this.timeouts.silenceMs : this.timeouts.call.durationMs;
     const usedMs = report.endedAtMs - this.startedAtMs - this.#creditMs;
     return usedMs + delayMs < allowedMs ? { kind: 'Retry', delayMs } : { kind: 'OutOfTime' };
+  }
+
+  /** Stored responses are not replicated, so the successor could apply a write a second time. */
+  #maySeekSuccessor(): boolean {
+    const { endpointCount, hasIdempotencyKey } = this.#call;
+    return this.#replacedCount < endpointCount && !(hasIdempotencyKey && this.isInDoubt);
   }
 
   /** Only the window also reads the wall clock: the members' time passes while this machine is suspended. */

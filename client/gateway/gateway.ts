@@ -3,6 +3,7 @@
 import type { ApiErrorBody, ApiErrorCode } from '../api/errors.ts';
 import type { Caller } from '../calls/caller.ts';
 import { createCaller } from '../calls/create-caller.ts';
+import { REPLACED_REFUSAL } from '../errors.ts';
 import type { ClientOptions } from '../options.ts';
 
 export function createGatewayCaller(options: ClientOptions): Caller {
@@ -12,6 +13,7 @@ export function createGatewayCaller(options: ClientOptions): Caller {
 
 /** Maps the gateway's errors to the codes of the HTTP API, which determine what the client retries. */
 const codes: readonly (readonly [refusal: RegExp, code: ApiErrorCode])[] = [
+  [REPLACED_REFUSAL, 'replaced'],
   [/user name is empty|authentication failed/, 'unauthenticated'],
   [/revision of auth store is old/, 'auth_outdated'],
   [/no leader|unhealthy cluster/, 'no_leader'],

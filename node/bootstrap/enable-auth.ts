@@ -42,7 +42,7 @@ export async function enableAuth(
     try {
       for (const change of changes) {
         const result = await member.propose({ kind: 'ChangeAuth', change }, options);
-        if (result.kind === 'Failed' && result.code === 'follower') {
+        if (result.kind === 'Failed' && (result.code === 'follower' || result.code === 'replaced')) {
           throw refusal('this cluster is read-only. Enable authentication on the primary cluster');
         }
       }

@@ -55,7 +55,7 @@ test('watches and keep-alives end after GOAWAY, while writes and snapshots finis
   const gate = Promise.withResolvers<void>();
   member.gate = gate.promise;
   const { openSnapshot } = member;
-  member.openSnapshot = () => gate.promise.then(openSnapshot);
+  member.openSnapshot = () => gate.promise.then(() => openSnapshot());
   const others = [open('Maintenance/Snapshot', {}), open('KV/Put', { key })];
   for (const other of others) other.end();
   await until(() => member.calls.some(([name]) => name === 'propose'));

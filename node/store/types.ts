@@ -326,6 +326,7 @@ export type StoreErrorCode =
   | 'corrupt' // members hold different keys
   | 'no_space' // the NOSPACE alarm is raised
   | 'follower' // the store is a standby, or does not follow the replayed cluster
+  | 'replaced' // another cluster has replaced this one
   | 'revision_mismatch'; // the store is not at the revision that the caller expected
 
 export type Failed = { readonly kind: 'Failed'; readonly code: StoreErrorCode; readonly message: string };

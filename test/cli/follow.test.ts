@@ -26,7 +26,7 @@ test('two regions switch over without data loss, and the former source rejects w
   const switched = await run(['follow', hereUrl, `--endpoints=${thereUrl}`, '--switchover', '--json']);
   assert.equal(switched.code, 0, switched.stderr);
   const { revision } = JSON.parse(switched.stdout.trim().split('\n').at(-1)!) as { revision: number };
-  await assert.rejects(ours.put('a', '2'), { code: 'follower' });
+  await assert.rejects(ours.put('a', '2'), { code: 'replaced' });
   const atFormer = (...args: string[]) => run([...args, `--endpoints=${hereUrl}`]);
   for (const { code, stdout, stderr } of await Promise.all([atFormer('status'), atFormer('export')])) {
     assert.equal(code, 1);
@@ -57,9 +57,9 @@ test('two regions switch over without data loss, and the former source rejects w
   const after = await ours.put('counted', 'alone');
   assert.ok(after.revision > GAP);
   there.restart(lost!);
-  await alone.printed(/the former source is back, and accepts no more writes\. 1 of its revisions/);
+  await alone.printed(/the former source accepts no more writes\. 1 of its revisions/);
   assert.equal((await alone.ended).code, 0);
-  await assert.rejects(theirs.put('a', 'stale'), { code: 'follower' });
+  await assert.rejects(theirs.put('a', 'stale'), { code: 'replaced' });
   await assert.rejects(theirs.get('a'), { code: 'replaced' });
 });
 

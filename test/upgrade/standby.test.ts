@@ -59,9 +59,9 @@ test(`switchovers and failbacks work between this tree and ${lastRelease.version
     const { code, stderr } = await switching.ended;
     assert.equal(code, 0, `step ${step}: ${stderr}`);
     assert.equal((await standby.client().get('step'))?.value, String(step));
-    await assert.rejects(primary.client().put('stale', 'x'), { code: 'follower' });
-    // In the odd steps, the former source runs this tree, and recognizes the mark of either command.
-    if (step % 2 === 1) await assert.rejects(primary.client().get('step'), { code: 'replaced' });
+    // In the odd steps, the former source runs this tree.
+    await assert.rejects(primary.client().put('stale', 'x'), { code: step % 2 === 1 ? 'replaced' : 'follower' });
+    await assert.rejects(primary.client().get('step'), { code: 'replaced' });
     [primary, standby] = [standby, primary];
   }
 });

@@ -68,13 +68,13 @@ async function switchOver(release: Release, from: string, to: string): Promise<v
   const kept = await copyStandbys(release, directory.path);
   await open(join(directory.path, from), (source, sourceUrl) =>
     open(join(directory.path, to), async (standby, standbyUrl) => {
-      await assert.rejects(standby.put('stale', 'x'), { code: 'follower' });
+      await assert.rejects(standby.put('stale', 'x'), { code: /^(follower|replaced)$/ });
       await source.put('upgraded', 'x');
       await succeed(['follow', sourceUrl, `--endpoints=${standbyUrl}`, '--switchover']);
       await assertKeysAreThere(standby, kept);
       assert.equal((await standby.get('upgraded'))?.value, 'x');
       await standby.put('promoted', 'x');
-      await assert.rejects(source.put('stale', 'x'), { code: 'follower' });
+      await assert.rejects(source.put('stale', 'x'), { code: 'replaced' });
     }),
   );
 }

@@ -83,8 +83,12 @@ export function toTxn({ compare, success, failure }: TxnRequest, budget: number)
   };
 }
 
-/** Whether all operations of a transaction are serializable reads. */
-export function isSerializable({ success, failure }: TxnRequest): boolean {
+/**
+ * Whether all operations of a transaction are serializable reads. Unlike in etcd, a transaction that only compares is
+ * linearizable, because its client has not asked for an outdated result.
+ */
+export function isSerializable({ compare, success, failure }: TxnRequest): boolean {
+  if (success.length + failure.length === 0) return compare.length === 0;
   const allows = (operation: RequestOp): boolean => operation?.kind === 'Range' && operation.request.serializable;
   return success.every(allows) && failure.every(allows);
 }

@@ -1,6 +1,7 @@
 /** `GET /v1/log`: streams committed log entries, for continuous archiving. */
 
 import { apiHeaders } from '../../../client/api/headers.ts';
+import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { isRefusal } from '../../server/auth/authorized-member.ts';
 import { encodeLineage } from '../../store/codec/lineage-codec.ts';
 import { sendBytes } from '../server/byte-stream.ts';
@@ -36,8 +37,9 @@ export async function log(exchange: Exchange): Promise<void> {
     if (request.method === 'HEAD') response.end();
     else await sendBytes(exchange, pieces, ended.signal);
   } catch (error) {
-    // The same goes for a reader that loses its permission. It gets the error when it reconnects.
-    if (!isRefusal(error) || !response.headersSent) throw error;
+    // The same goes for a reader that loses its permission or its cluster. It gets the error when it reconnects.
+    const isReplaced = error instanceof RequestError && error.code === 'replaced';
+    if (!(isRefusal(error) || isReplaced) || !response.headersSent) throw error;
     response.end();
   } finally {
     remove();

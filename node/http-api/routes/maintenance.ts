@@ -5,7 +5,6 @@
 
 import type { ApiCompactResponse, ApiHash } from '../../../client/api/keys.ts';
 import type { SnapshotSource } from '../../data-directory/types.ts';
-import { openBackupSnapshot } from '../../server/backup-snapshot.ts';
 import { pacedChunks } from '../../server/reads/paced-encoding.ts';
 import { objectOf } from '../json/json-object.ts';
 import { readJson } from '../server/body.ts';
@@ -67,9 +66,8 @@ export async function snapshot(exchange: Exchange): Promise<void> {
     if (options.consistency === 'linearizable') {
       exchange.api.member.assertHasLeader();
       await exchange.api.member.readBarrier(options);
-      exchange.api.member.assertNotReplaced();
     }
-    const source = await openBackupSnapshot(exchange.member);
+    const source = await exchange.member.openSnapshot({ mayBeOutdated: options.consistency === 'serializable' });
     try {
       await sendSnapshot(exchange, source, format === 'etcd');
     } finally {

@@ -47,10 +47,7 @@ async function proposeOrRead(
   // low limit could make it reject a transaction that `decodeTxn` accepted. Give it at least the default limit.
   const refusal = validate(command, Math.max(DEFAULT_TXN_OPERATIONS, api.limits.maxTxnOperations));
   if (refusal !== null) throw refusalOf(refusal);
-  const isRead = isReadOnly(command);
-  if (!isRead || request.headers['idempotency-key'] !== undefined) {
-    // The log would refuse it as a write, after which a client does not try the successor.
-    if (isRead) api.member.assertNotReplaced();
+  if (!isReadOnly(command) || request.headers['idempotency-key'] !== undefined) {
     const written = await propose(exchange, command, query, body, itemsToJson);
     return written.kind === 'Txn' ? encodeWriteResult(written, command, exchange.clientRequest, itemsToJson) : written;
   }

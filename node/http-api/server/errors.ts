@@ -76,7 +76,7 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
     status: 409,
     meaning:
       'Another cluster has [replaced](standby.md#replaced-clusters) this one, so its data is outdated. Use that ' +
-      'cluster, or a serializable read.',
+      'cluster, or a serializable read. The request had no effect.',
   },
   revision_mismatch: {
     status: 409,

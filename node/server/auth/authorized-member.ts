@@ -17,7 +17,7 @@ import {
 } from '../../store/auth/authorization.ts';
 import { BY_MEMBER, clientIn } from '../../store/auth/proposer.ts';
 import type { AuthState, User } from '../../store/auth/state.ts';
-import { sourceOf } from '../../store/replication/state.ts';
+import { acceptsWrites, sourceOf } from '../../store/replication/state.ts';
 import type { EncodeKeys, Keys, Lease, LeaseId, Proposer, Sized } from '../../store/types.ts';
 import type { Member, Operations, ProposalOptions, ReadOptions, RequestOptions, WatchOptions } from '../types.ts';
 import { HANDLER_NEEDS, OPERATIONS, type Rule } from './operations.ts';
@@ -96,12 +96,7 @@ class Caller {
 
   /** Whether the request identifies a user. Also true if the member requires none. */
   get isUser(): boolean {
-    try {
-      this.#check(this.#member.auth(), ANY_USER);
-      return true;
-    } catch {
-      return false;
-    }
+    return this.#passes(ANY_USER);
   }
 
   /** Grants all permissions in the states in which `check` passes. A certificate's standing depends on the users. */
@@ -124,7 +119,7 @@ class Caller {
   }
 
   async leases(options: ReadOptions): Promise<readonly Lease[]> {
-    const leases = await this.#read(invocationOf('leases', options));
+    const leases = await this.#perform(invocationOf('leases', options));
     // As in etcd, list all leases or none, because a filtered list would look complete.
     if (!this.#mayDoAll) await this.leaseKeys(null, () => [], { ...options, consistency: 'serializable' });
     return leases as readonly Lease[];
@@ -145,6 +140,8 @@ class Caller {
   #perform(invocation: Invocation): unknown {
     const { rule, args } = invocation;
     if (rule.range !== undefined) this.#recordRange(rule.range(...args));
+    const replaced = acceptsWrites(this.#member.replication()) ? null : this.#replaceDenial(invocation);
+    if (replaced !== null) return Promise.reject(replaced);
     switch (rule.effect) {
       case 'Local':
         if (rule.needs !== null) this.#check(this.#member.auth(), invocation);
@@ -158,6 +155,28 @@ class Caller {
         return this.#propose(invocation);
       case 'Leader':
         return this.#callLeader(invocation);
+    }
+  }
+
+  /**
+   * A replaced cluster's users are outdated too. Its denial would keep a client from the successor, which may know the
+   * client's token or permission.
+   */
+  #replaceDenial(invocation: Invocation): RequestError | null {
+    const {
+      rule: { dependsOn, needs },
+      args,
+    } = invocation;
+    const replaced = this.#member.replacedError(typeof dependsOn === 'function' ? dependsOn(...args) : dependsOn);
+    return replaced === null || needs === null || this.#passes(invocation) ? null : replaced;
+  }
+
+  #passes(asked: Needs | Invocation): boolean {
+    try {
+      this.#check(this.#member.auth(), asked);
+      return true;
+    } catch {
+      return false;
     }
   }
 

@@ -197,7 +197,7 @@ const TABLE = {
     description: 'Another cluster has replaced this one in a switchover or failover.',
     check: 'replaced',
     // A failback and a rollout need the members, so neither a Service nor a supervisor may give them up.
-    fails: ['ready', 'etcd.linearizableRead'],
+    fails: ['ready', ...NODE_HEALTH, 'etcd.health', 'etcd.linearizableRead'],
     refuses: [],
     move: null,
     acceptsHandover: true,

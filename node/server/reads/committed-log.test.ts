@@ -34,7 +34,7 @@ function startLog() {
   });
   const reading = new AbortController();
   const read = async (from: number): Promise<() => Promise<number[] | 'Over'>> => {
-    const pieces = readLogChunks(await log.read(from, reading.signal));
+    const pieces = readLogChunks(await log.read(from, reading.signal, () => {}));
     return async () => {
       const next = pieces.next();
       let isThere = false;

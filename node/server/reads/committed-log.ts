@@ -40,18 +40,18 @@ export class CommittedLog {
     this.#isStopped = true;
   }
 
-  /** See `Member.readLog`. */
-  async read(from: number, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
+  /** See `Member.readLog`. @param atEnd called whenever the reader has all entries; throws to end the stream */
+  async read(from: number, signal: AbortSignal, atEnd: () => void): Promise<AsyncIterable<Buffer>> {
     // Reject a truncated index now, before the response has started.
-    for await (const _ of this.#entries(from)) break;
-    return this.#pieces(from, signal);
+    for await (const _ of this.#entries(from, atEnd)) break;
+    return this.#pieces(this.#entries(from, atEnd), signal);
   }
 
-  async *#pieces(from: number, signal: AbortSignal): AsyncGenerator<Buffer> {
+  async *#pieces(batches: AsyncIterable<readonly Entry[]>, signal: AbortSignal): AsyncGenerator<Buffer> {
     const { clock, raft } = this.#deps;
     let number = 1;
     let lastSentMs = Number.NEGATIVE_INFINITY;
-    for await (const entries of this.#entries(from)) {
+    for await (const entries of batches) {
       if (signal.aborted || this.#isStopped) return;
       // An empty batch asserts that nothing was written, which a member without a leader cannot know.
       const isQuiet = clock.nowMs() - lastSentMs >= QUIET_MS && raft.status().leader !== NO_MEMBER;
@@ -65,10 +65,11 @@ export class CommittedLog {
   }
 
   /** Yields the entries from an index on, in chunks. A chunk is empty while the log has no new entries. */
-  async *#entries(from: number): AsyncGenerator<readonly Entry[]> {
+  async *#entries(from: number, atEnd: () => void): AsyncGenerator<readonly Entry[]> {
     const { raft, stored } = this.#deps;
     for (let next = from; ;) {
       const { firstIndex, applied } = raft.status();
+      if (next > applied) atEnd();
       if (next >= firstIndex) {
         const entries = next > applied ? [] : raft.entriesFrom(next, CHUNK_BYTES).slice(0, applied - next + 1);
         yield entries;

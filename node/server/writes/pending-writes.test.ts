@@ -72,7 +72,7 @@ test('a rejection that is not stored leaves the outcome of a resubmitted write u
     proposals.complete(proposalOf(ORIGIN, pending.sequence), { kind: 'Failed', code, message: '' });
     return outcome.error?.code ?? outcome.result?.kind;
   };
-  for (const code of ['auth_outdated', 'corrupt', 'follower', 'no_space'] as const) {
+  for (const code of ['auth_outdated', 'corrupt', 'follower', 'replaced', 'no_space'] as const) {
     assert.deepEqual([outcomeOf(code, false), outcomeOf(code, true)], ['Failed', 'outcome_unknown'], code);
   }
   assert.equal(outcomeOf('lease_not_found', true), 'Failed');

@@ -47,7 +47,13 @@ export type Pending = {
  * Rejections that the store does not record under the idempotency key. If a write was submitted twice, one copy can be
  * rejected and the other applied, for example after an alarm is disarmed. The outcome is then unknown.
  */
-const UNSTORED_REJECTIONS: ReadonlySet<StoreErrorCode> = new Set(['auth_outdated', 'corrupt', 'follower', 'no_space']);
+const UNSTORED_REJECTIONS: ReadonlySet<StoreErrorCode> = new Set([
+  'auth_outdated',
+  'corrupt',
+  'follower',
+  'replaced',
+  'no_space',
+]);
 
 export class PendingWrites implements WaitingClients {
   readonly origin: number;

@@ -3,7 +3,6 @@
  * (node/migration/snapshot-file/to-etcd.ts).
  */
 
-import { openBackupSnapshot } from '../../../server/backup-snapshot.ts';
 import { pacedChunks } from '../../../server/reads/paced-encoding.ts';
 import type { EtcdContext } from '../../context.ts';
 import type { Call } from '../../grpc/call.ts';
@@ -32,10 +31,8 @@ export function snapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotRespo
 }
 
 async function sendSnapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotResponse>): Promise<void> {
-  const source = await openBackupSnapshot(etcd.memberOf(call));
+  const source = await etcd.memberOf(call).openSnapshot();
   try {
-    // The request cannot ask for outdated data, so a forgotten backup job must fail.
-    etcd.member.assertNotReplaced();
     const header = headerMessage(etcd.header(source.header.revision));
     const common = { header, version: etcd.storageVersion };
     for await (const piece of pacedChunks(etcd.etcdSnapshotOf(source.rows), call.request)) {

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_FOLLOWER, type Replication } from '../../store/replication/state.ts';
-import { readCompleteCopy } from './complete-copy.ts';
+import { readIfAvailable } from './available-read.ts';
 
 type State = 'Copying' | 'Following';
 
-function readDuring(before: State, after: State): Promise<string> {
+async function readDuring(before: State, after: State): Promise<string> {
   const standby = (state: State): Replication => ({
     role: { state, source: 'c1', synced: null },
     follower: NO_FOLLOWER,
   });
-  const store = { replication: standby(before) };
-  return readCompleteCopy(store, async () => {
+  const store = { replication: standby(before), revision: 1, auth: { revision: 1 } };
+  return readIfAvailable(store, 'AllKeys', async () => {
     store.replication = standby(after);
     return 'keys';
   });
