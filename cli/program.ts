@@ -68,9 +68,15 @@ const definitions: readonly Definition[] = [
   },
   {
     name: 'rewind',
-    summary: 'revert keys to an earlier revision or time',
+    summary: 'return keys to an earlier revision or time',
     group: KEYS,
     load: () => import('./commands/rewind.ts'),
+  },
+  {
+    name: 'revert',
+    summary: 'undo the changes of given revisions',
+    group: KEYS,
+    load: () => import('./commands/revert.ts'),
   },
   {
     name: 'export',

@@ -7,6 +7,9 @@ import { describeConnectionFailure } from '../client/calls/connection-errors.ts'
 import { failureOfResponse, isInDoubt } from '../client/calls/retry.ts';
 import { QuorateError } from '../client/errors.ts';
 
+/** The change failed, but may have been applied. */
+export class UnknownOutcomeError extends QuorateError {}
+
 /**
  * Makes a change. If its outcome is unknown, the error keeps its code, and ends with the advice.
  *
@@ -26,7 +29,7 @@ export async function warnIfUnknown<T>(
   } catch (error) {
     if (!(error instanceof QuorateError) || !isInDoubt(error)) throw error;
     if (!hasLostResponse && !mayHaveBeenApplied(error)) throw error;
-    throw new QuorateError(error.code, `${error.message}; ${advice}`, { status: error.status, cause: error });
+    throw new UnknownOutcomeError(error.code, `${error.message}; ${advice}`, { status: error.status, cause: error });
   }
 }
 

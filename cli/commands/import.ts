@@ -1,6 +1,7 @@
 /** `quorate import` */
 import { type Command, Option } from 'commander';
 import { UserError } from '../../platform/text/user-error.ts';
+import { parseKey } from '../arguments/keys.ts';
 import { addConnectionOptions } from '../connection.ts';
 import { EntryFailure } from '../import/batches.ts';
 import type { Entry, Warn } from '../import/entry.ts';
@@ -14,7 +15,7 @@ import { surveyEntries } from '../import/survey.ts';
 import { connectRunner } from '../key-sync/connect-runner.ts';
 import { assertExclusionsApply, isExcluded } from '../key-sync/scope.ts';
 import { syncKeys } from '../key-sync/sync-keys.ts';
-import { addSyncOptions, type SyncOptions, undoFlagsOf } from '../key-sync/sync-options.ts';
+import { addSyncOptions, type SyncOptions } from '../key-sync/sync-options.ts';
 import { Progress } from '../terminal/output.ts';
 
 type Options = SyncOptions & Renaming & Policy & { prune?: true; format?: Format };
@@ -28,8 +29,7 @@ export function define(command: Command): void {
         'read the file as settings in this format, instead of detecting the format',
       ).choices(FORMATS),
     )
-    .option('--dry-run', 'run the checks and list what would change, but change no key')
-    .option('--overwrite', 'replace keys that exist with a different value')
+    .option('--overwrite', 'replace keys that exist with a different value or a lease, and make them permanent')
     .addOption(
       new Option(
         '--prune',
@@ -37,7 +37,11 @@ export function define(command: Command): void {
       ).implies({ overwrite: true }),
     )
     .option('--to-prefix <PREFIX>', 'import the keys under this prefix, in place of --from-prefix')
-    .option('--from-prefix <PREFIX>', 'the prefix that --to-prefix replaces (default: that of the export, or none)')
+    .option(
+      '--from-prefix <PREFIX>',
+      'the prefix that --to-prefix replaces (default: that of the export, or none)',
+      parseKey,
+    )
     .option('--include-leased', 'also import keys that had a lease, as permanent keys (default: skip them)');
   addConnectionOptions(addSyncOptions(command), '30s')
     .addHelpText(
@@ -51,10 +55,11 @@ Reads these formats:
 
 The whole file, the size of its values and your permissions are checked before the first write. The keys are written in
 several transactions; after an interruption, run the same command again. Without --overwrite, a key that exists with a
-different value is kept and listed, and the exit code is 1. Before the first write, the command prints its own undo.
+different value or a lease is kept and listed, and the exit code is 1. The command ends by printing its own undo.
 
 With --prune, the prefix becomes equal to the file. The prefix is --to-prefix, or that of an export. The command lists each
 key as create, overwrite or delete, and asks for confirmation. It never deletes a key that has a lease, and lists it as skipped.
+--yes does not apply a file that would delete keys and keep none.
 
 Examples:
   quorate import settings.yaml --to-prefix config/
@@ -63,10 +68,10 @@ Examples:
   quorate import settings.yaml --to-prefix config/ --prune --diff
   consul kv export app/ | quorate import -`,
     )
-    .action((file: string, options: Options) => importKeys(file, options, undoFlagsOf(command)));
+    .action(importKeys);
 }
 
-async function importKeys(file: string, options: Options, undoFlags: readonly string[]): Promise<void> {
+async function importKeys(file: string, options: Options): Promise<void> {
   if (options.fromPrefix !== undefined && options.toPrefix === undefined)
     throw new UserError('--from-prefix requires --to-prefix', 2);
   if (file === '-' && (options.passwordFile === '-' || options.tokenFile === '-'))
@@ -86,15 +91,14 @@ async function importKeys(file: string, options: Options, undoFlags: readonly st
     const input = { name, read: readAll, survey };
     const plan = options.prune ? await planPrune(input, options) : null;
     const connection = await connectRunner(options);
-    const job = { connection, name, read, survey, options, undoFlags, progress };
+    const job = { connection, name, read, survey, options, progress };
     if (plan === null) return await importEntries(job);
     await checkEntries(job);
     progress.clear();
-    await syncKeys(fileSource(connection.client, input, plan, options), {
+    await syncKeys(await fileSource(connection.client, input, plan, options), {
       connection,
       scope: plan.scope,
       options,
-      undoFlags,
     });
   } catch (error) {
     throw error instanceof EntryFailure ? error.cause : error;

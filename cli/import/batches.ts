@@ -1,16 +1,12 @@
 /** Groups entries into batches, and queries the cluster about a batch. */
 
 import type { ApiTxn } from '../../client/api/keys.ts';
-import { jsonField } from '../../client/bytes.ts';
-import { isTransientError } from '../../client/calls/retry.ts';
 import type { Client } from '../../client/client.ts';
-import { QuorateError } from '../../client/errors.ts';
 import type { KeyValue } from '../../client/keys/key-value.ts';
 import type { TxnResult } from '../../client/keys/transaction.ts';
+import { getOf, queryInParts, stateOf } from '../key-sync/look-up.ts';
 import { MAX_BYTES, MAX_OPERATIONS } from '../key-sync/steps.ts';
 import type { Entry } from './entry.ts';
-
-const ATTEMPTS = 3;
 
 /** A key that repeats starts a new batch, because a transaction cannot write a key twice. */
 export async function* batchesOf(entries: AsyncIterable<Entry>): AsyncGenerator<Entry[]> {
@@ -45,33 +41,16 @@ export async function readExisting(
   batch: readonly Entry[],
   revision = 0,
 ): Promise<(KeyValue | null)[]> {
-  const get = ({ key }: Entry) => ({ get: { ...jsonField('key', key), ...(revision > 0 && { revision }) } });
-  const results = await queryBatch(client, batch, (part) => ({ then: part.map(get) }));
-  return results.map((result) => (result.kind === 'get' ? (result.get.items[0] ?? null) : null));
+  const build = (part: readonly Entry[]) => ({ then: part.map(({ key }) => getOf({ key, revision })) });
+  return (await queryBatch(client, batch, build)).map(stateOf);
 }
 
-/**
- * Runs a transaction that changes nothing. If the members reject it, runs it in halves, which either fit into their
- * limits or lead to the entry at fault.
- * @throws {EntryFailure}
- */
-export async function queryBatch(
+/** Runs a transaction that changes nothing. @throws {EntryFailure} */
+export function queryBatch(
   client: Client,
   batch: readonly Entry[],
   build: (part: readonly Entry[]) => ApiTxn,
-  attempt = 1,
 ): Promise<readonly TxnResult[]> {
-  try {
-    // Without an idempotency key, a read needs no log entry. The client then does not retry a lost response.
-    return (await client.txn(build(batch), { idempotencyKey: null })).results;
-  } catch (error) {
-    if (!(error instanceof QuorateError)) throw error;
-    if (isTransientError(error) && attempt < ATTEMPTS) return queryBatch(client, batch, build, attempt + 1);
-    const mayHalfPass =
-      error.code === 'invalid_request' || error.code === 'too_large' || error.code === 'permission_denied';
-    if (batch.length === 1 || !mayHalfPass) throw new EntryFailure(batch[0]!, error);
-    const half = Math.ceil(batch.length / 2);
-    const first = await queryBatch(client, batch.slice(0, half), build);
-    return [...first, ...(await queryBatch(client, batch.slice(half), build))];
-  }
+  const failure = (entry: Entry, error: Error) => new EntryFailure(entry, error);
+  return Array.fromAsync(queryInParts(client, batch, { build, failure }));
 }

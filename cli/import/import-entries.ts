@@ -3,12 +3,12 @@ import { jsonField } from '../../client/bytes.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { failOnClosedOutput } from '../key-sync/closed-output.ts';
 import type { Connection } from '../key-sync/connect-runner.ts';
-import { printChange } from '../key-sync/print-change.ts';
+import { printChange, warnOfRemovedLease } from '../key-sync/print-change.ts';
 import { changedSince } from '../key-sync/run-step.ts';
+import { readRevision } from '../key-sync/scope.ts';
 import { stepsOf, type Write } from '../key-sync/steps.ts';
-import { newestRevision } from '../key-sync/sync-keys.ts';
 import type { SyncOptions } from '../key-sync/sync-options.ts';
-import { ChangedKeys, describeUndo } from '../key-sync/undo.ts';
+import { withUndo } from '../key-sync/with-undo.ts';
 import { type Progress, printOutcome, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { batchesOf, EntryFailure, readExisting } from './batches.ts';
@@ -26,7 +26,6 @@ export type Import = {
   readonly read: () => AsyncIterable<Entry>;
   readonly survey: Survey;
   readonly options: SyncOptions & Policy;
-  readonly undoFlags: readonly string[];
   readonly progress: Progress;
 };
 
@@ -41,46 +40,53 @@ export async function importEntries(job: Import): Promise<void> {
     if (outcome === 'kept' || ((options.dryRun || options.diff) && outcome !== 'unchanged')) {
       progress.clear();
       const values =
-        outcome === 'skipped' ? { oldValue: null, newValue: null } : { oldValue: existing, newValue: value };
+        outcome === 'skipped'
+          ? { oldValue: null, newValue: null }
+          : { oldValue: existing?.valueBytes ?? null, newValue: value };
       printChange({ label: outcome, key, fields: { outcome, ...jsonField('key', key) }, ...values }, options);
+    }
+    if (outcome === 'overwritten' && existing!.lease !== null) {
+      progress.clear();
+      warnOfRemovedLease(key);
     }
     progress.show(`${options.dryRun ? 'compared' : 'imported'} ${++doneCount} of ${survey.total} keys`);
   };
-  await checked(job, (preflight) =>
-    options.dryRun ? preview(job, preflight, report) : failOnClosedOutput(() => write(job, preflight, report)),
-  );
-  progress.clear();
-  printOutcome(options, { ...counts, dry_run: options.dryRun === true }, summaryOf(counts, options));
-  if (counts.kept > 0) process.exitCode = 1;
+  const summarize = (): void => {
+    progress.clear();
+    printOutcome(options, { ...counts, dry_run: options.dryRun === true }, summaryOf(counts, options));
+    if (counts.kept > 0 || (options.exitCode && counts.created + counts.overwritten > 0)) process.exitCode = 1;
+  };
+  await failOnClosedOutput(options, async () => {
+    if (!options.dryRun) return write(job, report, summarize);
+    await checked(job, (preflight) => preview(job, preflight, report));
+    summarize();
+  });
 }
 
 /** Checks the permissions and sizes of the entries, and writes nothing. */
-export function checkEntries(job: Import): Promise<void> {
-  return checked(job, async (preflight) => void (await listWrites(job, preflight)));
+export function checkEntries(job: Import): Promise<Writes> {
+  return checked(job, (preflight) => listWrites(job, preflight));
 }
 
 /** Reports the failures of the preflight, and the entry at which `run` stopped. */
-async function checked(
-  { connection, options, progress }: Import,
-  run: (preflight: Preflight) => Promise<void>,
-): Promise<void> {
-  const preflight = new Preflight(connection.client, options, printWarning);
-  let stop: EntryFailure | null = null;
-  try {
-    await run(preflight);
-  } catch (error) {
-    if (!(error instanceof EntryFailure)) throw error;
-    stop = error;
-  }
-  const [first, ...others] = preflight.failures.concat(stop ?? []);
-  if (first === undefined) return;
-  const where = `at ${locate(first)}`;
+async function checked<T>(job: Import, run: (preflight: Preflight) => Promise<T>): Promise<T> {
+  const preflight = new Preflight(job.connection.client, job.options, printWarning);
+  const result = await run(preflight).catch((error: unknown) => {
+    throw error instanceof EntryFailure ? reportStop(job, [...preflight.failures, error]) : error;
+  });
+  if (preflight.failures.length > 0) throw reportStop(job, preflight.failures);
+  return result;
+}
+
+/** Prints where the import stopped, and returns the error to throw. */
+function reportStop({ connection, options, progress }: Import, failures: readonly EntryFailure[]): unknown {
+  const where = `at ${locate(failures[0]!)}`;
   progress.done(
     options.dryRun
       ? `the import would stop ${where}`
       : `stopped ${where} after writing ${connection.runner.appliedCount} keys`,
   );
-  throw others.length === 0 ? first.cause : combineFailures([first, ...others]);
+  return failures.length === 1 ? failures[0]!.cause : combineFailures(failures);
 }
 
 async function preview({ connection, read, survey }: Import, preflight: Preflight, report: Report): Promise<void> {
@@ -95,32 +101,35 @@ async function preview({ connection, read, survey }: Import, preflight: Prefligh
   if (stop !== null) throw stop;
 }
 
-async function write(job: Import, preflight: Preflight, report: Report): Promise<void> {
-  const { connection, name, read, undoFlags, progress } = job;
-  const { keys, first, stepCount } = await listWrites(job, preflight);
-  if (preflight.failures.length > 0) return;
+async function write(job: Import, report: Report, summarize: () => void): Promise<void> {
+  const { connection, name, read, progress } = job;
+  const { first, stepCount } = await checkEntries(job);
   const revision =
-    first === null ? 0 : await newestRevision(connection.client, { key: first, isPrefix: false, excluded: [] });
+    first === null ? 0 : await readRevision(connection.client, { key: first, isPrefix: false, excluded: [] });
   if (stepCount > 1) progress.done(`importing ${name} in about ${stepCount} transactions`);
-  if (first !== null) progress.done(describeUndo(keys, revision, undoFlags));
-  for await (const batch of batchesOf(read())) await writeBatch(job, batch, revision, report);
+  await withUndo(job, first === null ? null : revision, async () => {
+    try {
+      for await (const batch of batchesOf(read())) await writeBatch(job, batch, revision, report);
+    } catch (error) {
+      throw error instanceof EntryFailure ? reportStop(job, [error]) : error;
+    }
+    summarize();
+  });
 }
 
-type Writes = { readonly keys: ChangedKeys; readonly first: Buffer | null; readonly stepCount: number };
+type Writes = { readonly first: Buffer | null; readonly stepCount: number };
 
 async function listWrites({ read, survey, progress }: Import, preflight: Preflight): Promise<Writes> {
-  const keys = new ChangedKeys();
   let first: Buffer | null = null;
   let [checkedCount, stepCount] = [0, 0];
   for await (const batch of preflight.predict(read(), survey)) {
     const writes = batch.filter(({ outcome }) => isWrite(outcome)).map(({ entry }) => writeOf(entry, 0));
-    for (const { key } of writes) keys.add(key);
     first ??= writes[0]?.key ?? null;
     for await (const _ of stepsOf(writes, null)) stepCount++;
     checkedCount += batch.length;
     progress.show(`checked ${checkedCount} of ${survey.total} keys`);
   }
-  return { keys, first, stepCount };
+  return { first, stepCount };
 }
 
 function writeOf(entry: Entry, modRevision: number): Entry & Write {
@@ -129,25 +138,24 @@ function writeOf(entry: Entry, modRevision: number): Entry & Write {
 
 /**
  * Reads the keys again, because they may have changed since the preflight.
- * @param undoRevision a later write is not overwritten, because the undo would not restore it
+ * @param startRevision a later write is not overwritten, because a rewind to this revision would not restore it
  */
 async function writeBatch(
   { connection, survey, options }: Import,
   batch: readonly Entry[],
-  undoRevision: number,
+  startRevision: number,
   report: Report,
 ): Promise<void> {
   const { client, runner } = connection;
   const changes = [];
-  for (const [index, present] of (await readExisting(client, batch)).entries()) {
+  for (const [index, existing] of (await readExisting(client, batch)).entries()) {
     const entry = batch[index]!;
-    const existing = present?.valueBytes ?? null;
     const outcome = decideOutcome(entry, existing, options);
     // The import itself may have written a key that the input repeats.
-    if (outcome === 'overwritten' && present!.modRevision > undoRevision && !survey.mayRepeat(entry.key))
+    if (outcome === 'overwritten' && existing!.modRevision > startRevision && !survey.mayRepeat(entry.key))
       throw new EntryFailure(entry, changedSince([entry]));
     report({ entry, outcome, existing });
-    if (isWrite(outcome)) changes.push(writeOf(entry, present?.modRevision ?? 0));
+    if (isWrite(outcome)) changes.push(writeOf(entry, existing?.modRevision ?? 0));
   }
   const appliedBefore = runner.appliedCount;
   try {
@@ -167,11 +175,12 @@ function combineFailures(failures: readonly EntryFailure[]): UserError {
 
 function summaryOf(
   { created, overwritten, unchanged, kept, skipped }: Record<Outcome, number>,
-  options: SyncOptions,
+  options: SyncOptions & Policy,
 ): string {
+  const leaseAdvice = options.includeLeased ? '' : ' (use --include-leased to make them permanent)';
   return [
     `${options.dryRun ? 'dry run: ' : ''}${created} created, ${overwritten} overwritten, ${unchanged} unchanged`,
-    ...(kept === 0 ? [] : [`${kept} kept with a different value (use --overwrite to replace them)`]),
-    ...(skipped === 0 ? [] : [`${skipped} skipped for having a lease (use --include-leased to make them permanent)`]),
+    ...(kept === 0 ? [] : [`${kept} kept with a different value or a lease (use --overwrite to replace them)`]),
+    ...(skipped === 0 ? [] : [`${skipped} skipped for having a lease${leaseAdvice}`]),
   ].join(', ');
 }

@@ -38,7 +38,7 @@ export class Preflight {
     const predictor = new OutcomePredictor(this.#options, survey.mayRepeat);
     for await (const batch of batchesOf(entries)) {
       const existing = await readExisting(this.#client, batch);
-      const predictions = batch.map((entry, index) => predictor.predict(entry, existing[index]?.valueBytes ?? null));
+      const predictions = batch.map((entry, index) => predictor.predict(entry, existing[index] ?? null));
       for (const { entry, outcome } of predictions) {
         if (outcome === 'overwritten' && survey.looksKeysOnly(entry) && !this.#isFull)
           this.failures.push(new EntryFailure(entry, new UserError(KEYS_ONLY)));

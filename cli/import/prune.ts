@@ -2,12 +2,14 @@
 import type { Client } from '../../client/client.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import type { Pair } from '../key-sync/changes.ts';
-import { assertExclusionsApply, isExcluded, type Scope } from '../key-sync/scope.ts';
+import { assertExclusionsApply, isExcluded, readRevision, type Scope } from '../key-sync/scope.ts';
 import type { Source } from '../key-sync/sync-keys.ts';
+import type { SyncOptions } from '../key-sync/sync-options.ts';
+import { printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import { batchesOf, readExisting } from './batches.ts';
 import type { Entry } from './entry.ts';
-import type { Policy } from './outcome.ts';
+import { matches, type Policy } from './outcome.ts';
 import type { Survey } from './survey.ts';
 
 export type PruneInput = {
@@ -17,7 +19,9 @@ export type PruneInput = {
   readonly survey: Survey;
 };
 
-type Options = Policy & { readonly toPrefix?: string; readonly exclude?: readonly string[] };
+type Options = Policy & Pick<SyncOptions, 'exclude' | 'yes'> & { readonly toPrefix?: string };
+
+const MAX_SHOWN_KEYS = 5;
 
 /** What a prune keeps in memory: the keys of the file, but not its values. */
 export type PrunePlan = {
@@ -55,14 +59,44 @@ export async function planPrune({ name, read, survey }: PruneInput, options: Opt
   return { scope, lastEntries };
 }
 
-export function fileSource(client: Client, input: PruneInput, plan: PrunePlan, policy: Policy): Source {
+/** @throws UserError if nobody would confirm that the file replaces all keys */
+export async function fileSource(
+  client: Client,
+  input: PruneInput,
+  plan: PrunePlan,
+  options: Options,
+): Promise<Source> {
+  const revision = await readRevision(client, plan.scope);
+  if (await replacesAllKeys(client, revision, plan)) {
+    const problem = describeReplacement(input.name, plan);
+    if (options.yes) throw new UserError(`${problem}: check the file, and confirm at the prompt, without --yes`);
+    printWarning(`${problem}: check the file; --yes does not apply it`);
+  }
   return {
     target: `make '${printable(plan.scope.key)}' equal to ${input.name}`,
-    pairsAt: (revision) => pairsAt(client, revision, input, plan, policy),
+    pairs: () => pairsAt(client, revision, input, plan, options),
     deletesLeasedKeys: false,
     verbs: { Create: 'create', Update: 'overwrite' },
     hints: [],
   };
+}
+
+/** A downloaded error page, such as `404: Not Found`, is a valid file that has none of the existing keys. */
+async function replacesAllKeys(client: Client, revision: number, { scope, lastEntries }: PrunePlan): Promise<boolean> {
+  let deletesKey = false;
+  for await (const { keyBytes, lease } of client.range({ prefix: scope.key, revision, keysOnly: true })) {
+    if (lease !== null || isExcluded(scope.excluded, keyBytes)) continue;
+    if (lastEntries.has(Buffer.from(keyBytes).toString('latin1'))) return false;
+    deletesKey = true;
+  }
+  return deletesKey;
+}
+
+function describeReplacement(name: string, { scope, lastEntries }: PrunePlan): string {
+  const shown = lastEntries.keys().take(MAX_SHOWN_KEYS).toArray();
+  const keys = shown.map((key) => `'${printable(Buffer.from(key, 'latin1'))}'`).join(', ');
+  const others = lastEntries.size > shown.length ? ` and ${lastEntries.size - shown.length} more` : '';
+  return `${name} keeps none of the keys under '${printable(scope.key)}', and has only ${keys}${others}`;
 }
 
 async function* pairsAt(
@@ -81,10 +115,10 @@ async function* pairsAt(
   };
   for await (const batch of batchesOf(winning())) {
     const existing = await readExisting(client, batch, revision);
-    for (const [index, { key, value }] of batch.entries()) {
+    for (const [index, entry] of batch.entries()) {
+      const { key, value } = entry;
       const present = existing[index] ?? null;
-      // A file cannot name a lease, so a key that has the right value keeps its own.
-      if (present === null || !value.equals(present.valueBytes))
+      if (present === null || !matches(entry, present))
         yield { key, wanted: { keyBytes: key, valueBytes: value, lease: null }, present };
     }
   }

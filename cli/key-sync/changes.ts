@@ -4,22 +4,30 @@ import type { KeyValue } from '../../client/keys/key-value.ts';
 export type Wanted = Pick<KeyValue, 'keyBytes' | 'valueBytes' | 'lease'>;
 
 /** A key's wanted and present state; null where it does not exist. */
-export type Pair = { readonly key: Uint8Array; readonly wanted: Wanted | null; readonly present: KeyValue | null };
+export type Pair = {
+  readonly key: Uint8Array;
+  readonly wanted: Wanted | null;
+  readonly present: KeyValue | null;
+  /** Whether the wanted state would discard a write that the command must keep. */
+  readonly hasChangedSince?: boolean;
+};
 
 export type Change = Pair & {
   /**
-   * The last three leave the key as it is:
+   * The last four leave the key as it is:
    * - `Expired`: the wanted lease has ended.
    * - `Lock`: the key belongs to a lock or an election, whose owner would not learn of the change.
    * - `Leased`: the key should not exist, but the policy leaves it to its lease.
+   * - `Conflict`: see `hasChangedSince`. It prevents all other changes too.
    */
-  readonly kind: 'Create' | 'Update' | 'Delete' | 'Expired' | 'Lock' | 'Leased';
+  readonly kind: 'Create' | 'Update' | 'Delete' | 'Expired' | 'Lock' | 'Leased' | 'Conflict';
   /** The revision of the key's last put, 0 when it does not exist. */
   readonly modRevision: number;
 };
 
 export type ChangePolicy = {
   readonly hasLease: (id: string) => Promise<boolean>;
+  /** A key with a lease may be a live registration, whose owner would keep renewing it and never notice the delete. */
   readonly deletesLeasedKeys: boolean;
 };
 
@@ -73,16 +81,20 @@ async function nextOf<T extends Wanted>(items: AsyncIterator<T>): Promise<{ key:
   return next.done === true ? null : { key: next.value.keyBytes, item: next.value };
 }
 
-async function kindOf({ key, wanted, present }: Pair, policy: ChangePolicy): Promise<Change['kind'] | null> {
-  if (wanted !== null && present !== null && isSame(wanted, present)) return null;
+/** @returns null if the key has its wanted state */
+export async function kindOf(pair: Pair, policy: ChangePolicy): Promise<Change['kind'] | null> {
+  const { key, wanted, present } = pair;
+  if (isSame(wanted, present)) return null;
   if ([wanted, present].some((state) => isLockKey(key, state?.lease ?? null))) return 'Lock';
+  if (wanted !== null && wanted.lease !== null && !(await policy.hasLease(wanted.lease))) return 'Expired';
+  if (pair.hasChangedSince) return 'Conflict';
   if (wanted === null) return present!.lease === null || policy.deletesLeasedKeys ? 'Delete' : 'Leased';
-  if (wanted.lease !== null && !(await policy.hasLease(wanted.lease))) return 'Expired';
   return present === null ? 'Create' : 'Update';
 }
 
 /** Revisions prove nothing here, because a backup from another timeline can reuse one. */
-function isSame(wanted: Wanted, present: KeyValue): boolean {
+function isSame(wanted: Wanted | null, present: KeyValue | null): boolean {
+  if (wanted === null || present === null) return wanted === present;
   return wanted.lease === present.lease && Buffer.compare(wanted.valueBytes, present.valueBytes) === 0;
 }
 

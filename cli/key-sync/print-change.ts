@@ -1,6 +1,6 @@
-/** Lists one change of a rewind or an import. */
+/** Lists one change of an import, a rewind or a revert. */
 import { jsonField } from '../../client/bytes.ts';
-import { printJson, printLines } from '../terminal/output.ts';
+import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
 import type { SyncOptions } from './sync-options.ts';
 
@@ -13,6 +13,11 @@ export type ListedChange = {
   readonly oldValue: Uint8Array | null;
   readonly newValue: Uint8Array | null;
 };
+
+/** The key's owner keeps renewing its lease, and expects the key to end with it. */
+export function warnOfRemovedLease(key: Uint8Array): void {
+  printWarning(`'${printable(key)}' has a lease, and this change makes it permanent`);
+}
 
 /** Values may be secrets, so only `--diff` prints them. */
 export function printChange(change: ListedChange, { json, diff }: Pick<SyncOptions, 'json' | 'diff'>): void {

@@ -1,4 +1,4 @@
-/** Runs one step (one transaction) of a rewind or an import, unless one of its keys has changed since it was read. */
+/** Runs one step (one transaction), unless one of its keys has changed since it was read. */
 
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';

@@ -1,8 +1,10 @@
-/** The keys that a rewind or an import may change. Pure. */
+/** The keys that an import, a rewind or a revert may change. */
 import { InvalidArgumentError } from 'commander';
+import type { Client } from '../../client/client.ts';
 import { rangeOfKey } from '../../client/keys/reads.ts';
 import type { RangeOptions } from '../../client/options.ts';
 import { UserError } from '../../platform/text/user-error.ts';
+import { type SelectionFlags, selectKeysToChange } from '../arguments/keys.ts';
 import { printable } from '../terminal/printable.ts';
 
 export type Scope = {
@@ -12,6 +14,25 @@ export type Scope = {
   readonly excluded: readonly string[];
 };
 
+export function selectScope(
+  argument: string | undefined,
+  options: SelectionFlags & { readonly exclude?: Scope['excluded'] },
+): Scope {
+  const { key, isPrefix } = selectKeysToChange(argument, options);
+  const scope = { key: Buffer.from(key), isPrefix, excluded: options.exclude ?? [] };
+  assertExclusionsApply(scope);
+  return scope;
+}
+
+/**
+ * Reads the store's revision with no other permission than for the scope.
+ * @throws CompactedError if the keys cannot be read at the given revision
+ */
+export async function readRevision(client: Client, scope: Scope, revision?: number): Promise<number> {
+  const first = await client.pages({ ...rangeOf(scope), revision, limit: 1, keysOnly: true }).next();
+  return first.value!.revision;
+}
+
 export function rangeOf({ key, isPrefix }: Scope): RangeOptions {
   return isPrefix ? { prefix: key } : rangeOfKey(key);
 }
@@ -20,16 +41,12 @@ export function isExcluded(excluded: Scope['excluded'], key: Uint8Array): boolea
   return excluded.some((prefix) => startsWith(key, Buffer.from(prefix)));
 }
 
-/** An exclusion that matches no possible key, for example because it lacks the scope's prefix. */
-export function findIdleExclusion({ key, isPrefix, excluded }: Scope): string | undefined {
-  return excluded.find((text) => !isExcluded([text], key) && !(isPrefix && startsWith(Buffer.from(text), key)));
-}
-
-export function assertExclusionsApply(scope: Scope): void {
-  const idle = findIdleExclusion(scope);
+/** Refuses an exclusion that can match no key of the scope, because the user expects it to protect one. */
+export function assertExclusionsApply({ key, isPrefix, excluded }: Scope): void {
+  const idle = excluded.find((text) => !isExcluded([text], key) && !(isPrefix && startsWith(Buffer.from(text), key)));
   if (idle === undefined) return;
   throw new UserError(
-    `--exclude ${printable(idle)} is not under '${printable(scope.key)}': give the whole key, with that prefix`,
+    `--exclude ${printable(idle)} is not under '${printable(key)}': give the whole key, with that prefix`,
     2,
   );
 }

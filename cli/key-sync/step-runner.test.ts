@@ -13,5 +13,22 @@ test('tries again after the client has given up on a rate quota', async (t) => {
     () => true,
   );
   await runner.apply([{ key: Buffer.from('a'), modRevision: 2, wanted: null }]);
-  assert.deepEqual([txn.mock.callCount(), runner.appliedCount, runner.revision], [2, 1, 7]);
+  assert.deepEqual([txn.mock.callCount(), runner.appliedCount, runner.revisions], [2, 1, [{ first: 7, last: 7 }]]);
+});
+
+test('a stop records the transaction in flight, and sends no other', async (t) => {
+  const response = Promise.withResolvers<object>();
+  const txn = t.mock.fn(() => response.promise);
+  const runner = new StepRunner(
+    { txn } as unknown as Client,
+    () => null,
+    () => false,
+  );
+  const step = [{ key: Buffer.from('a'), modRevision: 2, wanted: null }];
+  void runner.apply(step);
+  setImmediate(() => response.resolve({ succeeded: true, revision: 7 }));
+  await runner.stop();
+  assert.deepEqual([runner.revisions, runner.stepInDoubt], [[{ first: 7, last: 7 }], null]);
+  await assert.rejects(runner.apply(step), /interrupted/);
+  assert.equal(txn.mock.callCount(), 1);
 });

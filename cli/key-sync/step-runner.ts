@@ -1,16 +1,22 @@
-/** Applies the steps (batches of changes) of a rewind or an import within the cluster's quotas and transaction limits. */
+/** Applies steps (batches of changes) within the cluster's quotas and transaction limits, and records them for the undo. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
+import { UserError } from '../../platform/text/user-error.ts';
+import { UnknownOutcomeError } from '../unknown-outcome.ts';
+import { appendRange, type RevisionRange, type Revisions } from './revisions.ts';
 import { runStep } from './run-step.ts';
 import { putsIn, type Step } from './steps.ts';
+import { ChangedKeys } from './undo.ts';
 import type { WriteRateOf } from './write-rate.ts';
 
 export class StepRunner {
   /** The number of changes applied so far. */
   appliedCount = 0;
-  /** The revision of the last transaction. */
-  revision = 0;
+  readonly changedKeys = new ChangedKeys();
+  /** The step that has been sent and whose outcome is not known. */
+  stepInDoubt: Step | null = null;
+  readonly #revisions: RevisionRange[] = [];
   readonly #client: Client;
   readonly #writeRateOf: WriteRateOf;
   readonly #isThrottled: () => boolean;
@@ -20,12 +26,25 @@ export class StepRunner {
    */
   #maxChanges = Number.POSITIVE_INFINITY;
   #pauseMs = 0;
+  #isStopped = false;
+  #lastTransaction: Promise<void> = Promise.resolve();
 
   /** @param isThrottled whether a member has responded with `rate_limited` so far */
   constructor(client: Client, writeRateOf: WriteRateOf, isThrottled: () => boolean) {
     this.#client = client;
     this.#writeRateOf = writeRateOf;
     this.#isThrottled = isThrottled;
+  }
+
+  /** The revisions of the applied transactions. The list grows in place. */
+  get revisions(): Revisions {
+    return this.#revisions;
+  }
+
+  /** Sends no further transaction, and resolves when the current one has ended. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.allSettled([this.#lastTransaction]);
   }
 
   /** Applies the step in one transaction if possible, and otherwise in halves. */
@@ -45,8 +64,10 @@ export class StepRunner {
 
   async #attempt(step: Step, writesPerSecond: number | null): Promise<'Applied' | 'RateLimited' | 'TooLarge'> {
     if (this.#pauseMs > 0) await sleep(this.#pauseMs);
+    if (this.#isStopped) throw new UserError('the command was interrupted');
     try {
-      this.revision = await runStep(this.#client, step);
+      this.#lastTransaction = this.#send(step);
+      await this.#lastTransaction;
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
       if (error.code === 'rate_limited') {
@@ -61,8 +82,19 @@ export class StepRunner {
       this.#maxChanges = Math.ceil(step.length / 2);
       return 'TooLarge';
     }
-    this.appliedCount += step.length;
     this.#pauseMs = writesPerSecond === null ? 0 : (1000 * putsIn(step)) / writesPerSecond;
     return 'Applied';
+  }
+
+  async #send(step: Step): Promise<void> {
+    this.stepInDoubt = step;
+    const revision = await runStep(this.#client, step).catch((error: unknown) => {
+      if (!(error instanceof UnknownOutcomeError)) this.stepInDoubt = null;
+      throw error;
+    });
+    this.stepInDoubt = null;
+    appendRange(this.#revisions, { first: revision, last: revision });
+    for (const { key } of step) this.changedKeys.add(key);
+    this.appliedCount += step.length;
   }
 }

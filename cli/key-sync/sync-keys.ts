@@ -1,6 +1,5 @@
 /** Makes keys equal to a wanted state: compares, previews, asks, and writes with guarded transactions. */
 import { jsonField } from '../../client/bytes.ts';
-import type { Client } from '../../client/client.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { isConsentTyped } from '../consent.ts';
 import { Progress, printJson, printLines } from '../terminal/output.ts';
@@ -8,18 +7,18 @@ import { type Change, changesOf, isWrite, type Pair, shrinkingFirst } from './ch
 import { failOnClosedOutput } from './closed-output.ts';
 import type { Connection } from './connect-runner.ts';
 import { LeaseCache } from './lease-cache.ts';
-import { printChange } from './print-change.ts';
-import { isExcluded, rangeOf, type Scope } from './scope.ts';
+import { printChange, warnOfRemovedLease } from './print-change.ts';
+import { isExcluded, readRevision, type Scope } from './scope.ts';
 import { stepsOf } from './steps.ts';
 import type { SyncOptions } from './sync-options.ts';
-import { ChangedKeys, describeUndo } from './undo.ts';
+import { withUndo } from './with-undo.ts';
 
-/** The history, a backup or a file. */
+/** A past state, reverted revisions or a file. */
 export type Source = {
   /** The resolved target, such as `rewind to revision 412`. */
   readonly target: string;
-  /** Pairs the wanted keys with the cluster's at a revision. Every call must yield the same pairs. */
-  readonly pairsAt: (revision: number) => AsyncIterable<Pair>;
+  /** Pairs the wanted keys with the cluster's at one revision. Every call must yield the same pairs. */
+  readonly pairs: () => AsyncIterable<Pair>;
   readonly deletesLeasedKeys: boolean;
   readonly verbs: Readonly<Record<'Create' | 'Update', string>>;
   /** Advice for a run that finds nothing to change. */
@@ -30,43 +29,35 @@ export type Sync = {
   readonly connection: Connection;
   readonly scope: Scope;
   readonly options: SyncOptions;
-  readonly undoFlags: readonly string[];
 };
 
-type Preview = { readonly changeCount: number; readonly stepCount: number; readonly keys: ChangedKeys };
+type Preview = { readonly changeCount: number; readonly stepCount: number };
 
 export function syncKeys(source: Source, sync: Sync): Promise<void> {
-  const run = () => previewAndWrite(source, sync);
-  return sync.options.dryRun ? run() : failOnClosedOutput(run);
+  return failOnClosedOutput(sync.options, () => previewAndWrite(source, sync));
 }
 
 async function previewAndWrite(source: Source, sync: Sync): Promise<void> {
-  const { connection, scope, options, undoFlags } = sync;
+  const { connection, scope, options } = sync;
   const { client } = connection;
   const leases = new LeaseCache(client);
   const policy = { hasLease: (id: string) => leases.has(id), deletesLeasedKeys: source.deletesLeasedKeys };
-  const shownRevision = await newestRevision(client, scope);
   const progress = new Progress();
   // The changes are not held in memory. Both states stay readable, so they are computed again when they are applied.
-  const changes = (onPair: () => void = () => {}) =>
-    changesOf(within(scope, source.pairsAt(shownRevision), onPair), policy);
+  const changes = (onPair: () => void = () => {}) => changesOf(within(scope, source.pairs(), onPair), policy);
   try {
     let comparedCount = 0;
     const compared = changes(() => progress.show(`compared ${++comparedCount} keys`));
     const preview = await show(compared, source, sync, progress);
+    if (preview.stepCount > 0 && options.exitCode) process.exitCode = 1;
     if (preview.stepCount === 0 || options.dryRun) return;
     if (!(await isWanted(options))) throw new UserError('nothing was changed');
-    // Before the first write, so that even a killed run has printed it. Writes during the review are not undone.
-    progress.done(describeUndo(preview.keys, await newestRevision(client, scope), undoFlags));
-    await write(shrinkingFirst(changes), preview, sync, progress);
+    await withUndo({ connection, options, progress }, await readRevision(client, scope), () =>
+      write(shrinkingFirst(changes), preview, sync, progress),
+    );
   } finally {
     progress.clear();
   }
-}
-
-export async function newestRevision(client: Client, scope: Scope): Promise<number> {
-  const first = await client.pages({ ...rangeOf(scope), limit: 1, keysOnly: true }).next();
-  return first.value!.revision;
 }
 
 async function* within({ excluded }: Scope, pairs: AsyncIterable<Pair>, onPair: () => void): AsyncGenerator<Pair> {
@@ -77,14 +68,13 @@ async function* within({ excluded }: Scope, pairs: AsyncIterable<Pair>, onPair: 
 }
 
 async function show(changes: AsyncIterable<Change>, source: Source, sync: Sync, progress: Progress): Promise<Preview> {
-  const keys = new ChangedKeys();
+  let conflictCount = 0;
   const writes = async function* (): AsyncGenerator<Change> {
     for await (const change of changes) {
       progress.clear();
       print(change, source, sync.options);
-      if (!isWrite(change)) continue;
-      keys.add(change.key);
-      yield change;
+      if (change.kind === 'Conflict') conflictCount++;
+      if (isWrite(change)) yield change;
     }
   };
   let [changeCount, stepCount] = [0, 0];
@@ -92,19 +82,32 @@ async function show(changes: AsyncIterable<Change>, source: Source, sync: Sync, 
     changeCount += step.length;
     stepCount++;
   }
+  if (conflictCount > 0) throw conflictError(source, conflictCount);
   const how = stepCount === 1 ? 'one transaction' : `about ${stepCount} transactions`;
   const summary =
     stepCount === 0 ? ['nothing to change', ...source.hints].join('; ') : `${changeCount} to change in ${how}`;
   progress.done(`${source.target}: ${summary}`);
-  return { changeCount, stepCount, keys };
+  return { changeCount, stepCount };
 }
+
+function conflictError({ target }: Source, count: number): UserError {
+  return new UserError(
+    `cannot ${target}, because ${count === 1 ? '1 key has' : `${count} keys have`} changed since, so nothing was ` +
+      'changed: keep each conflict with --exclude KEY, or add the later revisions that quorate blame KEY shows',
+    1,
+    'precondition_failed',
+  );
+}
+
+const LABELS = { Delete: 'delete', Expired: 'expired', Lock: 'skipped', Leased: 'skipped', Conflict: 'conflict' };
 
 function print(change: Change, { verbs }: Source, options: SyncOptions): void {
   const { kind, key, modRevision, wanted, present } = change;
-  const label = { ...verbs, Delete: 'delete', Expired: 'expired', Lock: 'skipped', Leased: 'skipped' }[kind];
+  const label = { ...verbs, ...LABELS }[kind];
   const fields = { change: label, ...jsonField('key', key), mod_revision: modRevision };
   const [oldValue = null, newValue = null] = isWrite(change) ? [present?.valueBytes, wanted?.valueBytes] : [];
   printChange({ label, key, fields, oldValue, newValue }, options);
+  if (kind === 'Update' && present!.lease !== null && wanted!.lease === null) warnOfRemovedLease(key);
 }
 
 async function isWanted({ yes }: SyncOptions): Promise<boolean> {
@@ -131,7 +134,7 @@ async function write(
     const isPartial = runner.appliedCount > 0 && runner.appliedCount < changeCount;
     if (stepCount > 1 || isPartial) progress.done(summary());
   }
-  const { revision } = runner;
+  const revision = runner.revisions.at(-1)!.last;
   if (sync.options.json) printJson({ revision, changed: changeCount });
   else printLines([`changed ${changeCount} ${changeCount === 1 ? 'key' : 'keys'} at revision ${revision}`]);
 }

@@ -1,15 +1,18 @@
-/** Builds the command that undoes a rewind or an import. Pure. */
+/** Builds the `quorate revert` that undoes an import, a rewind or a revert. */
 import { isUtf8 } from 'node:buffer';
+import { resolve } from 'node:path';
+import type { Selection } from '../arguments/keys.ts';
+import type { ConnectionOptions } from '../connection.ts';
 import { quoteForShell } from '../terminal/shell-words.ts';
+import { formatRevisions, type Revisions } from './revisions.ts';
 
-/** Tracks the narrowest key or prefix that covers all changed keys. */
+/** Keeps the list well below the 128 KiB that Linux allows for one argument. */
+const MAX_RANGES_PER_COMMAND = 2000;
+
+/** Tracks the narrowest key or prefix that covers all changed keys, so that the undo needs no other permission. */
 export class ChangedKeys {
   #prefix: Buffer | null = null;
   #isOneKey = true;
-
-  get isEmpty(): boolean {
-    return this.#prefix === null;
-  }
 
   add(key: Uint8Array): void {
     const prefix = this.#prefix ?? Buffer.from(key);
@@ -18,26 +21,34 @@ export class ChangedKeys {
     this.#prefix = end === -1 ? prefix : prefix.subarray(0, end);
   }
 
-  /** The arguments that select the keys. Null if they have no common prefix that a user could type. */
-  selection(): { readonly key: string; readonly isPrefix: boolean } | null {
+  /** Ends before the first byte that a user could not type. */
+  selection(): Selection {
     const whole = this.#prefix ?? Buffer.alloc(0);
     const firstControl = whole.findIndex((byte) => byte < 0x20 || byte === 0x7f);
     let prefix = firstControl === -1 ? whole : whole.subarray(0, firstControl);
     while (!isUtf8(prefix)) prefix = prefix.subarray(0, -1);
-    if (prefix.length === 0) return null;
     return { key: prefix.toString(), isPrefix: !this.#isOneKey || prefix.length < whole.length };
   }
 }
 
-/**
- * @param revision the revision before the first change
- * @param flags the flags that the undo must repeat
- */
-export function describeUndo(changed: ChangedKeys, revision: number, flags: readonly string[]): string {
-  const selection = changed.selection();
-  if (selection === null) return `the keys have no common prefix; their previous values are at revision ${revision}`;
-  const { key, isPrefix } = selection;
-  const options = [...(isPrefix ? ['--prefix'] : []), '--to', String(revision), ...flags];
-  const words = key.startsWith('-') ? [...options, '--', key] : [key, ...options];
-  return `to undo: quorate rewind ${words.map(quoteForShell).join(' ')}`;
+/** @returns the commands in the order to run them: the newest revisions first */
+export function undoCommands(revisions: Revisions, { key, isPrefix }: Selection, options: ConnectionOptions): string[] {
+  const flags = [...(key === '' ? ['--all'] : isPrefix ? ['--prefix'] : []), ...connectionFlags(options)];
+  const rest = key === '' ? flags : key.startsWith('-') ? [...flags, '--', key] : [key, ...flags];
+  const commands: string[] = [];
+  for (let end = revisions.length; end > 0; end -= MAX_RANGES_PER_COMMAND) {
+    const list = formatRevisions(revisions.slice(Math.max(0, end - MAX_RANGES_PER_COMMAND), end));
+    commands.push(['quorate', 'revert', list, ...rest].map(quoteForShell).join(' '));
+  }
+  return commands;
+}
+
+/** Selects the same cluster and user in any shell and directory. It never has a password. */
+function connectionFlags({ endpoints, user, passwordFile, tokenFile, ca, cert, key }: ConnectionOptions): string[] {
+  const files = Object.entries({ 'password-file': passwordFile, 'token-file': tokenFile, ca, cert, key });
+  return [
+    `--endpoints=${endpoints.join(',')}`,
+    ...(user === undefined ? [] : [`--user=${user.name}`]),
+    ...files.flatMap(([name, path]) => (path === undefined ? [] : `--${name}=${path === '-' ? path : resolve(path)}`)),
+  ];
 }

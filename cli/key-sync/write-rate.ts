@@ -1,4 +1,4 @@
-/** Finds the quota on the write rate that a rewind or an import has to respect. */
+/** Finds the quota on the write rate that an import, a rewind or a revert has to respect. */
 import type { Bytes } from '../../client/bytes.ts';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';

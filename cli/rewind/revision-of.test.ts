@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Client } from '../../client/client.ts';
+import type { KeyChange } from '../../client/keys/history.ts';
 import { revisionOf } from './revision-of.ts';
 
 const TIME = new Date('2026-12-18T14:05:00Z');
-const scope = { key: Buffer.from('a/'), isPrefix: true, excluded: ['a/noisy'] };
+const scope = { key: Buffer.from('a/'), isPrefix: true, excluded: [] };
+
+async function* mark(changes: AsyncIterable<KeyChange>) {
+  for await (const change of changes) yield { change, hasEffect: !String(change.item.keyBytes).startsWith('a/noisy') };
+}
 
 /** Each change is its key and, if it has an exact time, its distance from the target in seconds. The first is revision 10. */
 function resolve(
@@ -24,7 +29,7 @@ function resolve(
         }))
         .reverse(),
   } as unknown as Client;
-  return revisionOf(client, TIME, scope);
+  return revisionOf(client, TIME, scope, mark);
 }
 
 test('rejects an ambiguous time', async () => {
@@ -45,7 +50,7 @@ test('exact times decide, also for the changes beyond them', async () => {
   assert.equal(await resolve([['a/1', 1], ['a/3']]), 9);
 });
 
-test('changes without exact times are listed, unless they are excluded', async () => {
+test('changes without exact times are listed, unless they have no effect', async () => {
   await assert.rejects(
     resolve([['a/1', -1], ['a/2'], ['a/3'], ['a/4', 1]]),
     /:\n {2}revision 12: put a\/3\n {2}revision 11: put a\/2\npass --to/,

@@ -2,13 +2,21 @@
 import type { Client } from '../../client/client.ts';
 import type { KeyChange } from '../../client/keys/history.ts';
 import { UserError } from '../../platform/text/user-error.ts';
-import { isExcluded, type Scope } from '../key-sync/scope.ts';
+import type { Scope } from '../key-sync/scope.ts';
 import { printable } from '../terminal/printable.ts';
 
 const MAX_LISTED = 20;
 
+/** `hasEffect`: whether it matters to the rewind on which side of the time the change lies. */
+export type MarkedChange = { readonly change: KeyChange; readonly hasEffect: boolean };
+
 /** @throws UserError if the state of the keys at that time is not known */
-export async function revisionOf(client: Client, time: Date, scope: Scope): Promise<number> {
+export async function revisionOf(
+  client: Client,
+  time: Date,
+  scope: Scope,
+  mark: (changes: AsyncIterable<KeyChange>) => AsyncIterable<MarkedChange>,
+): Promise<number> {
   const { revision, first_revision: first, latest_revision: latest } = await client.revisionAt(time);
   if (first !== undefined) {
     const why = "that time is ambiguous because the cluster's clock was set back";
@@ -20,18 +28,18 @@ export async function revisionOf(client: Client, time: Date, scope: Scope): Prom
     throw new UserError('the member is too old to resolve a time exactly: upgrade it, or specify a revision');
   if (latest === revision) return revision;
   const changes = client.history(scope.key, { prefix: scope.isPrefix, minRevision: revision + 1, maxRevision: latest });
-  return (await lastChangeBefore(time, changes, scope)) ?? revision;
+  return (await lastChangeBefore(time, mark(changes))) ?? revision;
 }
 
 /** @param changes newest first */
-async function lastChangeBefore(time: Date, changes: AsyncIterable<KeyChange>, scope: Scope): Promise<number | null> {
+async function lastChangeBefore(time: Date, changes: AsyncIterable<MarkedChange>): Promise<number | null> {
   let undated: KeyChange[] = [];
   let omittedCount = 0;
   let before: number | null = null;
-  for await (const change of changes) {
+  for await (const { change, hasEffect } of changes) {
     const writtenMs = exactTimeMs(change);
     if (writtenMs === null) {
-      if (isExcluded(scope.excluded, change.item.keyBytes)) continue;
+      if (!hasEffect) continue;
       if (undated.length < MAX_LISTED) undated.push(change);
       else omittedCount++;
     } else if (writtenMs > time.getTime()) {

@@ -166,7 +166,7 @@ test('an import that a quota stops can be repeated', async () => {
   assert.equal(stopped.code, 1);
   assert.match(
     stopped.stderr,
-    /^importing .* about 3 transactions\nto undo: .*\nstopped at key 'team\/1200' \(line 201\) after writing 200 keys\nquorate: .*200 of 200 keys/,
+    /^importing .* about 3 transactions\nthe previous state .*\nstopped at key 'team\/1200' \(line 201\) after writing 200 keys\nto undo: .*\nquorate: .*200 of 200 keys/,
   );
   await cluster.client.setLimit('team/', { keys: 300, writes_per_second: 80 });
   assert.equal(await ok(['import', '-'], linesFor('team/', 300)), '100 created, 0 overwritten, 200 unchanged\n');

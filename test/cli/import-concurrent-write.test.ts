@@ -7,7 +7,7 @@ import { connectRunner } from '../../cli/key-sync/connect-runner.ts';
 import { Progress } from '../../cli/terminal/output.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 
-test('an import does not overwrite a write that its undo would not restore', async (t) => {
+test('an import does not overwrite a write that was made after it started', async (t) => {
   const options = { endpoints: [(await startTestApi(t)).url], timeout: 60_000, overwrite: true as const };
   const connection = await connectRunner(options);
   await connection.client.put('a', 'old');
@@ -20,7 +20,7 @@ test('an import does not overwrite a write that its undo would not restore', asy
   const survey = { total: 1, isPartial: false, mayRepeat: () => false, looksKeysOnly: () => false };
   const progress = new Progress();
   t.mock.method(progress, 'done', () => {});
-  const job = { connection, name: 'file', read, survey, options, undoFlags: [], progress };
+  const job = { connection, name: 'file', read, survey, options, progress };
   await assert.rejects(importEntries(job), /'a' changed in the meantime/);
   assert.equal((await connection.client.get('a'))?.value, 'concurrent');
 });

@@ -22,9 +22,9 @@ test('makes a prefix equal to a file after a confirmation, except for leased and
   const { client } = cluster;
   const { id: lease } = await client.grantLease(600);
   for (const key of ['changed', 'same', 'removed', 'db/host']) await client.put(`prod/${key}`, 'old');
-  for (const key of ['session', 'same-leased']) await client.put(`prod/${key}`, 'old', { lease });
+  await client.put('prod/session', 'old', { lease });
   await client.put('prod-eu/a', 'old');
-  const file = 'changed: new\nsame: old\nsame-leased: old\nadded: new\ndb: {host: staging}\n';
+  const file = 'changed: new\nsame: old\nadded: new\ndb: {host: staging}\n';
   const args = ['--to-prefix=prod/', '--exclude=prod/db/'];
   const before = await contents('prod');
   const asked = await prune(file, ...args);
@@ -37,14 +37,13 @@ test('makes a prefix equal to a file after a confirmation, except for leased and
 
   const { code, stderr } = await prune(file, ...args, '--yes');
   assert.equal(code, 0, stderr);
-  assert.match(stderr, /\nto undo: quorate rewind prod\/ --prefix --to \d+ --exclude=prod\/db\/\n$/);
+  assert.match(stderr, /\nto undo: quorate revert \d+ prod\/ --prefix --endpoints=\S+\n$/);
   const { '/removed': _, ...kept } = before;
   assert.deepEqual(await contents('prod'), { ...kept, '/changed': 'new', '/added': 'new' });
-  assert.equal((await client.get('prod/same-leased'))?.lease, lease);
 });
 
 test('an export prunes only below its own prefix', async () => {
-  for (const key of ['stage/db/host', 'live/db/port', 'live/color']) await cluster.client.put(key, '1');
+  for (const key of ['stage/db/host', 'live/db/host', 'live/db/port', 'live/color']) await cluster.client.put(key, '1');
   const { stdout } = await cluster.run(['export', 'stage/db/']);
   assert.equal((await prune(stdout, '--from-prefix=stage/', '--to-prefix=live/', '--yes')).code, 0);
   assert.deepEqual(await contents('live/'), { color: '1', 'db/host': '1' });
@@ -81,7 +80,8 @@ test('a plain import also excludes keys, shows differences, and prints its undo'
   const args = ['import', '-', '--to-prefix=plain/', '--overwrite', '--exclude=plain/b', '--diff'];
   const { stdout, stderr } = await cluster.run(args, 'a: new\nb: new\n');
   assert.equal(stdout, 'overwritten\tplain/a\n\t- old\n\t+ new\n0 created, 1 overwritten, 0 unchanged\n');
-  assert.equal(stderr, `to undo: quorate rewind plain/a --to ${revision} --exclude=plain/b\n`);
+  const undo = `quorate revert ${revision + 1} plain/a --endpoints=${cluster.endpoints[0]}`;
+  assert.equal(stderr, `the previous state is at revision ${revision}\nto undo: ${undo}\n`);
 });
 
 test('a plain import refuses an exclusion that lacks the target prefix', async () => {
@@ -91,11 +91,12 @@ test('a plain import refuses an exclusion that lacks the target prefix', async (
   assert.deepEqual(await contents('idle/'), {});
 });
 
-test('an import that a closed pipe stops is a failure, unless it is a dry run', async () => {
+test('an import that a closed pipe stops is a failure, unless it only lists changes', async () => {
   const cases = [
     [['--prune', '--yes'], 1],
     [['--diff'], 1],
     [['--prune', '--dry-run'], 0],
+    [['--prune', '--dry-run', '--exit-code'], 1],
   ] as const;
   for (const [args, expected] of cases) {
     await using program = start(['import', '-', '--to-prefix=piped/', ...args], { env: cluster.env, input: 'a: 1\n' });
@@ -106,7 +107,8 @@ test('an import that a closed pipe stops is a failure, unless it is a dry run', 
 });
 
 test('refuses a target prefix that ends inside a name, and would prune its siblings', async () => {
-  for (const key of ['env/qa/a', 'env/qa2/a', 'env/dev/a', 'env/QA_OLD']) await cluster.client.put(key, '1');
+  for (const key of ['env/qa/a', 'env/qa2/a', 'env/dev/a', 'env/QA_NEW', 'env/QA_OLD'])
+    await cluster.client.put(key, '1');
   const before = await contents('env/');
   const exported = async (prefix: string) => (await cluster.run(['export', prefix])).stdout;
   const withSlash = await exported('env/dev/');

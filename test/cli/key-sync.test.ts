@@ -42,10 +42,12 @@ for (const source of ['history', 'backup', 'file'] as const) {
       return stderr;
     };
     const backups = join(directory.path, 'backups');
-    const property = fc.property(states, states, async (drawn, present) => {
+    const property = fc.property(states, states, async (drawn, other) => {
       const wanted = { ...drawn, 'p/always': 'wanted' };
       const revision = await write(wanted);
       if (source === 'backup') await succeed(['backup', 'run', `--to=${backups}`]);
+      // A prune must keep a key.
+      const present = { ...other, 'p/always': 'present' };
       await write(present);
       const lines = Object.entries(wanted)
         .filter(([key]) => key.startsWith('p/'))

@@ -47,6 +47,7 @@ const steps: Readonly<Record<string, Example | ((context: Context) => Promise<vo
   txn: ['', /^then, revision 4/, '{"then":[{"put":{"key":"a/1","value":"red"}}]}'],
   blame: ['a/1', /red/],
   rewind: ['a/1 --to=2 --yes', /revision 5/],
+  revert: ['4 a/1', /nothing to change/],
   del: ['b', /^deleted 1/],
   compact: ['3', /3/],
   'lease grant': ['600 --id=77', /77/],

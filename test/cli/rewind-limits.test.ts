@@ -76,7 +76,7 @@ test('reports a past state that exceeds the quota', async () => {
   await setQuota('over/', { keys: 4 });
   const { code, stderr } = await rewind('over/', revision);
   assert.equal(code, 1);
-  assert.match(stderr, /applied 4 of 5 changes\nquorate: .*4 of 4 keys/);
+  assert.match(stderr, /applied 4 of 5 changes\nto undo: .*\nquorate: .*4 of 4 keys/);
 });
 
 test('puts no more keys at once than the rate quota allows per second', async () => {
@@ -106,5 +106,5 @@ test('waits for a rate quota that the user cannot list', async () => {
     () => true,
   );
   await runner.apply(step);
-  assert.deepEqual([runner.appliedCount, runner.revision], [5, overdrawn + 5]);
+  assert.deepEqual([runner.appliedCount, runner.revisions], [5, [{ first: overdrawn + 1, last: overdrawn + 5 }]]);
 });

@@ -7,6 +7,7 @@ import { operation } from '../../client/keys/transaction.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
+import { run } from './testing/program.ts';
 
 describe('quorate rewind', () => {
   let cluster: UpCluster;
@@ -126,7 +127,7 @@ describe('quorate rewind', () => {
     assert.equal(code, 0, stderr);
     assert.match(
       stderr,
-      /301 to change in about \d transactions\nto undo: quorate rewind many\/ --prefix --to \d+\napplied 301 of 301 changes\n$/,
+      /301 to change in about \d transactions\nthe previous state is at revision \d+\napplied 301 of 301 changes\nto undo: quorate revert \d+-\d+ many\/ --prefix \S+\n$/,
     );
     assert.deepEqual(await contents('many/'), past);
   });
@@ -168,10 +169,8 @@ describe('quorate rewind', () => {
     assert.equal((await cluster.run(args)).stdout, 'revert\tdiff/a b\n');
     const { stdout, stderr } = await cluster.run([...args, '--diff', '--yes']);
     assert.match(stdout, /^revert\tdiff\/a b\n\t- new\n\t\+ "old\\nline"\nchanged 1 /);
-    assert.ok(
-      stderr.endsWith(`to undo: quorate rewind 'diff/a b' --to ${last.revision} --exclude=diff/kept --user=ann\n`),
-      stderr,
-    );
+    const undo = `quorate revert ${last.revision + 1} 'diff/a b' --endpoints=${cluster.endpoints[0]} --user=ann`;
+    assert.ok(stderr.endsWith(`to undo: ${undo}\n`), stderr);
   });
 
   test('never undoes a write from before the time', async () => {
@@ -223,14 +222,12 @@ describe('quorate rewind', () => {
     await using directory = await temporaryDirectory();
     const { token } = await administer('authenticate', { name: 'owner', password: 'owner' });
     await writeFile(`${directory.path}/token`, token!);
-    const shown = await rewind(
-      'mine/',
-      '--prefix',
-      `--to=${revision}`,
-      '--yes',
-      `--token-file=${directory.path}/token`,
-    );
-    assert.match(shown, /^restore\tmine\/a\nchanged 1 /);
+    const env = { ...cluster.env, QUORATE_TOKEN_FILE: 'token' };
+    const done = await run(['rewind', 'mine/', '--prefix', `--to=${revision}`, '--yes'], { env, cwd: directory.path });
+    assert.match(done.stdout, /^restore\tmine\/a\nchanged 1 /);
+    // The undo needs neither that environment nor that directory.
+    const undone = await run([.../^to undo: quorate (.*)$/m.exec(done.stderr)![1]!.split(' '), '--yes']);
+    assert.match(undone.stdout, /^delete\tmine\/a\nchanged 1 /, undone.stderr);
 
     // With an author, each change has its exact time.
     const owner = createClient({ endpoints: cluster.endpoints, token: token! });

@@ -15,6 +15,7 @@ const extraArguments: Readonly<Record<string, (directory: string) => string[]>> 
   get: () => ['key'],
   del: () => ['key'],
   watch: () => ['key'],
+  revert: () => ['key'],
   rewind: () => ['key', '--to=1'],
   'limit set': () => ['--keys=1'],
   'backup run': (directory) => [`--to=${directory}/backups`],

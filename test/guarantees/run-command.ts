@@ -1,6 +1,6 @@
 /** Runs a `quorate` command in this process, which costs a small part of starting one. */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { quorateProgram } from '../../cli/program.ts';
+import { quorateProgram, runQuorate } from '../../cli/program.ts';
 
 type Output = { readonly stdout: Buffer[]; readonly stderr: Buffer[] };
 
@@ -33,4 +33,15 @@ async function capture(line: string): Promise<Output> {
   const output: Output = { stdout: [], stderr: [] };
   await captured.run(output, () => program.parseAsync(args, { from: 'user' }));
   return output;
+}
+
+/** Also reports errors as the program does. The exit code belongs to the process, so run one command at a time. */
+export async function runToEnd(args: readonly string[]): Promise<{ code: number; stdout: string; stderr: string }> {
+  const output: Output = { stdout: [], stderr: [] };
+  const ownCode = process.exitCode;
+  process.exitCode = 0;
+  await captured.run(output, () => runQuorate(args));
+  const code = process.exitCode;
+  process.exitCode = ownCode;
+  return { code, stdout: Buffer.concat(output.stdout).toString(), stderr: Buffer.concat(output.stderr).toString() };
 }

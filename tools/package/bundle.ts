@@ -24,6 +24,7 @@ export const entryPoints: readonly string[] = [
   'cli/commands/import.ts',
   'cli/commands/node.ts',
   'cli/commands/operator.ts',
+  'cli/commands/revert.ts',
   'cli/commands/rewind.ts',
   'cli/commands/snapshot.ts',
   'cli/commands/up.ts',

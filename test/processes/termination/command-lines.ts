@@ -48,6 +48,7 @@ const byCommand: Readonly<Record<string, (place: Place) => readonly string[]>> =
   'quorate completion': () => ['bash'],
   'quorate limit set': () => ['1', '--keys=1'],
   'quorate drill': ({ directory }) => ['--for=100ms', `--report-file=${directory}/report`],
+  'quorate revert': () => ['1', '1', '--yes'],
   'quorate rewind': () => ['1', '--to=1', '--yes'],
   'quorate snapshot status': ({ snapshot }) => [snapshot],
   'quorate snapshot salvage': ({ directory }) => [`${directory}/salvaged`, `--data-dir=${directory}/data`],
