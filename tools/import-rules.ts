@@ -94,7 +94,6 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/server/health/effects.ts',
       'node/server/health/policy.ts',
       'node/server/auth/authorized-member.ts',
-      'node/server/auth/certificate-name.ts',
       'node/server/auth/user-tokens.ts',
       'node/server/reads/paced-encoding.ts',
       'node/store/',

@@ -48,7 +48,7 @@ export const fixedLimits = {
 /** The parts of a request that can carry administrator credentials. */
 export type AdminRequest = {
   readonly headers: { readonly authorization?: string | undefined };
-  readonly socket: unknown;
+  readonly socket: Call['socket'];
 };
 
 /** etcd's rules for membership changes. */

@@ -190,7 +190,7 @@ function serverTls({ clientTls, etcdAccess }: Config, files: ReloadingTls, log: 
   return {
     files,
     clientCertificates: clientTls?.requireClientCert === true ? 'Require' : optional,
-    commonName: etcdAccess === null ? undefined : etcdAccess.certificatesNameUsers ? 'Last' : 'None',
+    commonName: etcdAccess === null ? 'First' : etcdAccess.certificatesNameUsers ? 'Last' : 'None',
     onRefused: (refusal) =>
       log('warn', 'client_tls_refused', { ...refusal, reason: refusal.reason.replace('--client-tls-ca', caFlag) }),
   };

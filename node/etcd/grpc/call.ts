@@ -1,11 +1,9 @@
 /** A handler's view of a gRPC call. */
 
 import type { Socket } from 'node:net';
-import type { TLSSocket } from 'node:tls';
 import { systemClock, type Timer } from '../../../platform/runtime/clock.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
-import { clientConnectionOf } from '../../http2/port-sharing.ts';
-import { certificateNameOf } from '../../server/auth/certificate-name.ts';
+import { certificateOf } from '../../http2/client-certificate.ts';
 import type { Encoding } from './message-reader.ts';
 import { Code, deadlineExceeded, GrpcError } from './status.ts';
 
@@ -15,7 +13,8 @@ export type CallStream = {
   readonly destroyed: boolean;
   isReadOnly?: boolean;
   readonly session?: { readonly socket: Socket } | undefined;
-  readonly socket?: Socket | null | undefined;
+  /** A response has no socket of its own while it waits behind an earlier one. Its request always has. */
+  readonly req?: { readonly socket: Socket };
   once(event: 'close', listener: () => void): unknown;
 };
 
@@ -96,20 +95,18 @@ export class Call {
 
   /** The common name of the client certificate, if the client CA issued it. */
   get certificateName(): string | null {
-    if (this.isGrpc) return certificateNameOf(this.socket);
-    return GATEWAY_CALLS_BY_CERTIFICATE.test(this.path) ? certificateNameOf(clientConnectionOf(this)) : null;
+    return this.isGrpc || GATEWAY_CALLS_BY_CERTIFICATE.test(this.path) ? certificateOf(this).user : null;
   }
 
-  /** The OpenSSL error code for a rejected client certificate. Null if the certificate is valid or absent. */
+  /** The OpenSSL error code for a gRPC client's rejected certificate. Null if the certificate is valid or absent. */
   get certificateRefusal(): string | null {
-    const socket = this.#stream.session?.socket as Partial<TLSSocket> | undefined;
-    if (socket?.authorized !== false || socket.getPeerCertificate?.()?.subject === undefined) return null;
-    return String(socket.authorizationError);
+    const certificate = certificateOf(this);
+    return this.isGrpc && certificate.kind === 'Refused' ? certificate.code : null;
   }
 
-  /** The call's connection, or null after it has closed. */
+  /** The socket that the call arrived on, or null for a simulated call. */
   get socket(): Socket | null {
-    return this.#stream.session?.socket ?? this.#stream.socket ?? null;
+    return (this.#stream.session ?? this.#stream.req)?.socket ?? null;
   }
 
   /** The time left until the client's deadline, or infinity if it set none. */

@@ -60,7 +60,7 @@ export class QueueMember {
   call(rpc: QueueRpc, message: Message, timeoutMs: number | null = null): Attempt {
     const { admission } = this.member;
     const socket = new Socket();
-    const stream = Object.assign(new EventEmitter(), { destroyed: false, socket });
+    const stream = Object.assign(new EventEmitter(), { destroyed: false, req: { socket } });
     const request = admission.begin(admission.clients.of(socket), PATHS[rpc]);
     const close = (): void => {
       stream.destroyed = true;

@@ -5,17 +5,16 @@
 
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import type { PeerCertificate } from 'node:tls';
+import type { Duplex } from 'node:stream';
 import { PLACEHOLDER_TOKEN } from '../../../client/api/placeholder-token.ts';
 import type { Log } from '../../../platform/runtime/log.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { documentText } from '../../../platform/text/utf8.ts';
-import { clientConnectionOf } from '../../http2/port-sharing.ts';
+import { certificateOf, explainRefusal, type ValidCertificate } from '../../http2/client-certificate.ts';
 import type { AdminCredentials } from '../../server/auth/authorized-member.ts';
 import { isRoot } from '../../store/auth/authorization.ts';
 import type { AuthState } from '../../store/auth/state.ts';
 import { REFUSAL_PHRASES } from '../../store/replication/refusal-phrases.ts';
-import { commonNames, isOfUser, shownCertificate } from './client-certificate.ts';
 
 export type AdminAuth = {
   /**
@@ -39,20 +38,13 @@ export type AdminAuth = {
 /** The parts of an HTTP/1.1 or gRPC request that carry credentials. */
 export type AdminRequest = {
   readonly headers: { readonly authorization?: string | undefined };
-  readonly socket: unknown;
+  readonly socket: Duplex | null;
 };
 
 /** Reads the administrator credentials of a request. */
 export async function adminCredentialsOf(auth: AdminAuth, request: AdminRequest, log: Log): Promise<AdminCredentials> {
   const hasToken = await hasAdminToken(request.headers.authorization, auth.tokenFile, log);
-  // A stream asks for each chunk, and parsing the certificate is expensive.
-  let validIn: AuthState | null = null;
-  const check = (users: AuthState): boolean => {
-    if (users !== validIn && !hasToken && !checkWithoutToken(auth, users, request)) return false;
-    validIn = users;
-    return true;
-  };
-  return { hasToken, check };
+  return { hasToken, check: (users) => hasToken || checkWithoutToken(auth, users, request) };
 }
 
 /**
@@ -65,8 +57,8 @@ function checkWithoutToken(auth: AdminAuth, users: AuthState, request: AdminRequ
   const token = bearerToken(request.headers.authorization);
   // A user's token overrides the certificate, as on all other calls.
   if (users.isEnabled && token !== null) return false;
-  const shown = shownCertificate(clientConnectionOf(request));
-  const certificate = shown.kind === 'Valid' ? shown.certificate : null;
+  const shown = certificateOf(request);
+  const certificate = shown.kind === 'Valid' ? shown : null;
   const isAccepted = certificate !== null && hasAcceptedName(certificate, auth.certificateNames);
   if (isAccepted && !lacksRequiredRole(certificate, auth, users)) return true;
   if (token !== null && token !== PLACEHOLDER_TOKEN && auth.tokenFile !== null) {
@@ -78,14 +70,14 @@ function checkWithoutToken(auth: AdminAuth, users: AuthState, request: AdminRequ
       : '';
     throw new RequestError(
       'permission_denied',
-      `the client certificate of '${commonNames(certificate).join(', ')}' is not an administrator's${advice}`,
+      `the client certificate of '${certificate.commonNames.join(', ')}' is not an administrator's${advice}`,
     );
   }
   const credentials = [
     ...(auth.tokenFile === null ? [] : ["an 'Authorization: Bearer TOKEN' header"]),
     ...(auth.certificateNames === null ? [] : ['a client certificate']),
   ];
-  const rejection = shown.kind === 'Refused' ? `; the client certificate was rejected: ${shown.why}` : '';
+  const rejection = shown.kind === 'Refused' ? `; ${explainRefusal(shown.code)}` : '';
   throw new RequestError(
     'unauthenticated',
     `this administrative call requires ${credentials.join(' or ')}${rejection}`,
@@ -145,21 +137,18 @@ function digest(text: string): Buffer {
   return createHash('sha256').update(text).digest();
 }
 
-function hasAcceptedName(certificate: PeerCertificate, names: AdminAuth['certificateNames']): boolean {
-  if (names === null || isOfUser(certificate)) return false;
-  if (names === 'Any') return true;
-  const dnsNames = (certificate.subjectaltname ?? '')
-    .split(', ')
-    .filter((name) => name.startsWith('DNS:'))
-    .map((name) => name.slice('DNS:'.length));
-  return [...commonNames(certificate), ...dnsNames].some((name) => names.includes(name));
+function hasAcceptedName(
+  { commonNames, dnsNames, isOfUser }: ValidCertificate,
+  names: AdminAuth['certificateNames'],
+): boolean {
+  if (names === null || isOfUser) return false;
+  return names === 'Any' || [...commonNames, ...dnsNames].some((name) => names.includes(name));
 }
 
 /**
  * Whether the certificate needs the root role and lacks it. A certificate that names no existing user counts as lacking
  * the role. Otherwise, deleting a restricted user would give that user's certificate administrative access.
  */
-function lacksRequiredRole(certificate: PeerCertificate, { certificatePolicy }: AdminAuth, users: AuthState): boolean {
-  const [user] = commonNames(certificate);
-  return users.isEnabled && certificatePolicy !== 'any' && (user === undefined || !isRoot(users, user));
+function lacksRequiredRole({ user }: ValidCertificate, { certificatePolicy }: AdminAuth, users: AuthState): boolean {
+  return users.isEnabled && certificatePolicy !== 'any' && (user === null || !isRoot(users, user));
 }

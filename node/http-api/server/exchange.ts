@@ -13,10 +13,10 @@ import type { ClientRequest } from '../../admission/client-request.ts';
 import { type Bytes, joinBytes } from '../../admission/spliced-bytes.ts';
 import { maxHeldResultBytes, streamChunks } from '../../admission/streamed-response.ts';
 import { LARGE_RESPONSE_BYTES } from '../../admission/transfer.ts';
+import { certificateOf } from '../../http2/client-certificate.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
 import type { AuthorizedMember } from '../../server/auth/authorized-member.ts';
-import { certificateNameOf } from '../../server/auth/certificate-name.ts';
 import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import { bearerToken, hasAdminToken } from './admin-auth.ts';
 import type { ApiContext } from './context.ts';
@@ -70,7 +70,7 @@ export class Exchange {
     this.#member ??= this.api.authorize(
       {
         token: () => this.#token,
-        certificateName: () => certificateNameOf(clientConnectionOf(this.request)),
+        certificateName: () => certificateOf(this.request).user,
         nowMs: Date.now,
         tokens: this.api.tokens,
         areRequired: this.api.requiresAuth === true,

@@ -17,6 +17,7 @@ import type { Admission } from '../../admission/admission.ts';
 import { BODY_CHECK_INTERVAL_MS, chargeBody } from '../../admission/body-pace.ts';
 import type { Clients } from '../../admission/clients.ts';
 import { LISTEN_BACKLOG } from '../../admission/scheduler.ts';
+import { type CommonNameRule, identifyCaller } from '../../http2/client-certificate.ts';
 import {
   alpnOptions,
   type Http2Acceptor,
@@ -26,7 +27,6 @@ import {
   type Undecided,
 } from '../../http2/port-sharing.ts';
 import { emitHandshakesAsRequests, isWebSocketHandshake } from '../../http2/websocket-handshake.ts';
-import { chooseCertificateName } from '../../server/auth/certificate-name.ts';
 import type { HttpApi } from '../http-api.ts';
 import { containErrors } from './contain-errors.ts';
 import { errorBody, errorTable } from './errors.ts';
@@ -45,7 +45,7 @@ export type ServerTls = {
   };
   readonly clientCertificates: ClientCertificates;
   /** Which of a certificate's common names identifies a user. Default: the first. */
-  readonly commonName?: 'Last' | 'None' | undefined;
+  readonly commonName?: CommonNameRule;
   /** Whether a certificate must name the caller's address. Default: false. */
   readonly verifyCallerAddress?: boolean;
   /** Whether the port also serves plaintext. This requires `http2`. Default: false. */
@@ -183,7 +183,7 @@ function createPlainServer(
 
 function createTlsServer(
   listener: RequestListener,
-  { files, clientCertificates, commonName, verifyCallerAddress = false, onRefused }: ServerTls,
+  { files, clientCertificates, commonName = 'First', verifyCallerAddress = false, onRefused }: ServerTls,
   http2: Http2Acceptor | undefined,
   clients: Clients | undefined,
 ): SharedServer & { readonly server: HttpsServer } {
@@ -191,7 +191,7 @@ function createTlsServer(
   const server = createHttpsServer({ ...settings, ...alpn, ...files.serverOptions(clientCertificates) }, listener);
   const connections = listConnections(server, 'secureConnection');
   if (http2) shareByAlpn(server, http2);
-  if (commonName) server.prependListener('secureConnection', (socket) => chooseCertificateName(socket, commonName));
+  server.prependListener('secureConnection', (socket) => identifyCaller(socket, commonName));
   files.screen(server, verifyCallerAddress, clients && ((error, socket) => clients.of(socket).contain(error)));
   if (onRefused) new TlsRejectionLog(onRefused).watch(server);
   files.keepFresh(server);

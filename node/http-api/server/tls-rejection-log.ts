@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { systemClock } from '../../../platform/runtime/clock.ts';
 import { RateLimitedLog } from '../../../platform/runtime/rate-limited-log.ts';
-import { refusalOf, shownCertificate } from './client-certificate.ts';
+import { certificateOf, explainRefusal } from '../../http2/client-certificate.ts';
 
 export type Refusal = { readonly address: string; readonly reason: string };
 
@@ -24,13 +24,13 @@ export class TlsRejectionLog {
     server.prependListener('connection', (socket: Socket) => void socket.remoteAddress);
     server.on('tlsClientError', (error: NodeJS.ErrnoException & { reason?: string }, socket: RefusedSocket) => {
       const address = socket.remoteAddress ?? socket.socket?.remoteAddress;
-      if (socket.authorizationError) this.#refused(address, certificateRefused(socket));
+      if (socket.authorizationError) this.#refused(address, explainRefusal(String(socket.authorizationError)));
       // TCP health checks from load balancers cause constant resets.
       else if (error.code !== 'ECONNRESET') this.#refused(address, error.reason ?? error.message);
     });
     server.on('secureConnection', (socket: TLSSocket) => {
-      if (!socket.authorized && shownCertificate(socket).kind === 'Refused')
-        this.#refused(socket.remoteAddress, certificateRefused(socket));
+      const certificate = certificateOf({ socket });
+      if (certificate.kind === 'Refused') this.#refused(socket.remoteAddress, explainRefusal(certificate.code));
     });
   }
 
@@ -41,7 +41,3 @@ export class TlsRejectionLog {
 
 /** @property socket the underlying TCP connection */
 type RefusedSocket = TLSSocket & { readonly socket?: Socket | null };
-
-function certificateRefused(socket: TLSSocket): string {
-  return `the client certificate was rejected: ${refusalOf(socket)}`;
-}
