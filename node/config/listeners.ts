@@ -58,10 +58,10 @@ export type TlsSettings = {
 export type EtcdAccess = {
   /** `--client-cert-auth`: whether the common name of a client certificate identifies a user. */
   readonly certificatesNameUsers: boolean;
-  /** `--cors`: the origins whose pages may call the JSON gateway. */
-  readonly origins: readonly string[] | 'Any';
-  /** `--host-whitelist`: the hosts that plaintext HTTP requests may name. */
-  readonly hosts: readonly string[] | 'Any';
+  /** `--cors`: the origins whose pages may call the JSON gateway, or `*` for all. Empty if the flag is not set. */
+  readonly origins: readonly string[];
+  /** `--host-whitelist`: the hosts that plaintext HTTP requests may name, or `*` for all. Empty if it is not set. */
+  readonly hosts: readonly string[];
 };
 
 /** The part of `Config` that describes how clients and peers reach the member. */

@@ -82,7 +82,10 @@ export async function startClientPort({
   started,
 }: ClientPortParts): Promise<ClientPort> {
   const { etcdAccess } = config;
-  const rules = etcdAccess && (await import('./etcd-access.ts')).etcdRules(etcdAccess, member, config.requestTimeoutMs);
+  const advertisedUrls = [addresses.advertiseClientUrl, ...config.otherClientUrls];
+  const rules =
+    etcdAccess &&
+    (await import('./etcd-access.ts')).etcdRules(etcdAccess, advertisedUrls, member, config.requestTimeoutMs);
   const caFile = config.clientTls?.caFile ?? null;
   const faults = (): readonly Fault[] => drain.faults(member.faults());
   const move = () => findMove(faults(), mode.etcdFlags === null ? 'node' : 'etcd');
@@ -159,9 +162,10 @@ export async function startClientPort({
     if (!gateway.serve(request, response)) api.listener(request, response);
   };
   const browserAccess = {
-    allowedNames: config.browserHosts,
-    advertiseClientUrl: addresses.advertiseClientUrl,
-    isOpen: () => clientTls === null && !member.auth().isEnabled,
+    allowedNames: config.browserHosts ?? [],
+    flag: '--browser-hosts',
+    advertisedUrls,
+    appliesTo: () => config.browserHosts !== null || (clientTls === null && !member.auth().isEnabled),
   };
   const server = await startListeners(addresses.listeners, {
     http: rules?.forClients(serve) ?? restrictBrowserHosts(browserAccess, serve),

@@ -6,6 +6,7 @@ import type { EtcdAccess } from '../config/listeners.ts';
 import { sendText, serveProbe } from '../etcd/probes.ts';
 import type { Authorize } from '../http-api/http-api.ts';
 import type { Route } from '../http-api/routes.ts';
+import { restrictBrowserHosts } from '../http-api/server/browser-hosts.ts';
 import type { Exchange } from '../http-api/server/exchange.ts';
 import { assertSameOrigin } from '../http-api/server/same-origin.ts';
 import { clientConnectionOf } from '../http2/port-sharing.ts';
@@ -21,26 +22,44 @@ export type EtcdRules = {
   readonly forMetrics: (serve: RequestListener) => RequestListener;
 };
 
-export function etcdRules({ origins, hosts }: EtcdAccess, member: Member, timeoutMs: number): EtcdRules {
-  const allowedOrigin = ({ origin }: IncomingHttpHeaders): string | undefined =>
-    origins === 'Any' ? '*' : origins.find((allowed) => allowed === origin);
+export function etcdRules(
+  { origins, hosts }: EtcdAccess,
+  advertisedUrls: readonly string[],
+  member: Member,
+  timeoutMs: number,
+): EtcdRules {
+  const allowedOrigin = ({ origin }: IncomingHttpHeaders): string | undefined => {
+    // etcd admits all origins by default. Without authentication, any web page could then read and erase the keys.
+    const admitsAll = origins.length === 0 ? member.auth().isEnabled : origins.includes('*');
+    return admitsAll ? '*' : origins.find((allowed) => allowed === origin);
+  };
+  const browserAccess = {
+    // A whitelist is checked for every caller, below.
+    allowedNames: hosts.length > 0 ? ['*'] : [],
+    flag: '--host-whitelist',
+    advertisedUrls,
+    appliesTo: (request: IncomingMessage) =>
+      !isOverTls(request) && !member.auth().isEnabled && allowedOrigin(request.headers) === undefined,
+  };
+  const restrictsHosts = hosts.length > 0 && !hosts.includes('*');
   return {
     assertOrigin: (headers) => {
       if (allowedOrigin(headers) === undefined) assertSameOrigin(headers);
     },
     authorize,
-    forClients: (serve) => (request, response) => {
-      if (hosts !== 'Any' && !isOverTls(request) && !hosts.includes(hostOf(request))) {
-        return sendText(response, 421, `the host '${hostOf(request)}' is not allowed: add it to --host-whitelist\n`);
-      }
-      const origin = ETCD_PATHS.test(request.url!) ? allowedOrigin(request.headers) : undefined;
-      if (origin !== undefined) {
-        response.setHeader('Access-Control-Allow-Origin', origin);
-        response.setHeader('Access-Control-Allow-Methods', 'POST, GET, OPTIONS, PUT, DELETE');
-        response.setHeader('Access-Control-Allow-Headers', 'accept, content-type, authorization');
-      }
-      if (request.method === 'OPTIONS' || !serveProbe(member, timeoutMs, request, response)) serve(request, response);
-    },
+    forClients: (serve) =>
+      restrictBrowserHosts(browserAccess, (request, response) => {
+        if (restrictsHosts && !isOverTls(request) && !hosts.includes(hostOf(request))) {
+          return sendText(response, 421, `the host '${hostOf(request)}' is not allowed: add it to --host-whitelist\n`);
+        }
+        const origin = ETCD_PATHS.test(request.url!) ? allowedOrigin(request.headers) : undefined;
+        if (origin !== undefined) {
+          response.setHeader('Access-Control-Allow-Origin', origin);
+          response.setHeader('Access-Control-Allow-Methods', 'POST, GET, OPTIONS, PUT, DELETE');
+          response.setHeader('Access-Control-Allow-Headers', 'accept, content-type, authorization');
+        }
+        if (request.method === 'OPTIONS' || !serveProbe(member, timeoutMs, request, response)) serve(request, response);
+      }),
     forMetrics: (serve) => (request, response) => {
       if (/^\/(?:metrics|health)(?:\?|$)/.test(request.url!)) serve(request, response);
       else if (!serveProbe(member, timeoutMs, request, response)) {

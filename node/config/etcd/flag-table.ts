@@ -8,7 +8,7 @@ import { bool, duration, featureGates, file, int, list, obsolete, oneOf, text, u
 
 export type EtcdFlag<T = unknown> = {
   readonly type: FlagType<T>;
-  /** etcd's default, as a user would write it. */
+  /** The default, as a user would write it. It is etcd's, except for the flags that admit web pages. */
   readonly fallback: string;
   /**
    * Mapped: translated into the member's configuration. Ignored: logged, and without effect. Refused: any value but the
@@ -224,8 +224,16 @@ const current = {
   'tls-max-version': mapped(text('VERSION'), '', 'Newest allowed TLS version: TLS1.2 or TLS1.3.'),
 
   // Access
-  cors: mapped(list, '*', 'Origins whose pages may call the JSON gateway.'),
-  'host-whitelist': mapped(list, '*', 'Allowed values of the Host header in plain HTTP requests.'),
+  cors: mapped(
+    list,
+    '',
+    'Origins whose pages may call the JSON gateway, or * for all. Defaults to all only while authentication is enabled.',
+  ),
+  'host-whitelist': mapped(
+    list,
+    '',
+    'Allowed values of the Host header in plain HTTP requests, or * for all. By default, only browsers are restricted, while authentication is disabled.',
+  ),
   'enable-grpc-gateway': mapped(
     bool,
     'true',

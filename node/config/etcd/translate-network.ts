@@ -31,7 +31,7 @@ export function translateNetwork(flags: Flags, dataDir: string, defaultHost: str
   const clientFlags = ['listen-client-urls', 'listen-client-http-urls', 'listen-metrics-urls'] as const;
   const client = tlsFor(flags, 'client', clientFlags, dataDir);
   const peer = tlsFor(flags, 'peer', ['listen-peer-urls'], dataDir);
-  const { cors, 'host-whitelist': hosts, 'client-cert-auth': certificatesNameUsers } = flags.values;
+  const { cors: origins, 'host-whitelist': hosts, 'client-cert-auth': certificatesNameUsers } = flags.values;
   return {
     config: {
       listeners,
@@ -42,7 +42,7 @@ export function translateNetwork(flags: Flags, dataDir: string, defaultHost: str
       peerTls: peer.tls ?? outgoingPeerTls(flags, dataDir),
       peerScheme: peerScheme(flags, peerUrls),
       peerSourceAddress: peerSourceAddress(flags, peerUrls),
-      etcdAccess: { certificatesNameUsers, origins: allowList(cors), hosts: allowList(hosts) },
+      etcdAccess: { certificatesNameUsers, origins, hosts },
     },
     peerUrls,
     warnings: [...client.warnings, ...peer.warnings],
@@ -57,10 +57,6 @@ const addressOf = (url: string): string => url.replace(/^\w+:(?:\/\/)?/, '');
 
 /** The host of a TCP URL, without brackets. */
 export const hostOf = (url: string): string => addressOf(url).replace(/^\[|\]?:\d+$/g, '');
-
-function allowList(items: readonly string[]): readonly string[] | 'Any' {
-  return items.length === 0 || items.includes('*') ? 'Any' : items;
-}
 
 /** One listener per address. An address that is listed with both schemes serves both. */
 function listenersOf(flags: Flags, name: ListenFlag): Listener[] {

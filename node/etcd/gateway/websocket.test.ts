@@ -78,12 +78,18 @@ test('the token comes from the Authorization header or the subprotocols', async 
 
 test('a handshake is refused like a request', async (t) => {
   const etcd = await startTestEtcd(t, { maxCalls: 1 });
-  await assert.rejects(open(etcd, 'watch', { origin: 'http://other.test' }), /403/);
+  const headers = { 'user-agent': 'Mozilla/5.0 (KHTML, like Gecko)' };
+  await assert.rejects(open(etcd, 'watch', { origin: 'http://other.test', headers }), /403/);
   await assert.rejects(open(etcd, 'kv/put'), /405/);
   await assert.rejects(open(etcd, 'unknown'), /404/);
-  await open(etcd, 'watch', { origin: etcd.url });
+  await open(etcd, 'watch', { origin: etcd.url, headers });
   await assert.rejects(open(etcd), /429/);
   await assert.rejects(open(await startTestEtcd(t, { grpcGateway: false })), /404/);
+});
+
+test('a program may send any origin', async (t) => {
+  const { ask } = await open(await startTestEtcd(t), 'watch', { origin: 'http://localhost/' });
+  assert.equal((await ask(CREATE))['result'].created, true);
 });
 
 test('other upgrade offers are ignored, and a broken handshake affects only its connection', async (t) => {

@@ -10,15 +10,16 @@ const browsers = [
   { origin: 'http://page.example.com' },
 ];
 
-function isServed(
-  headers: IncomingHttpHeaders,
-  allowedNames: readonly string[] | null = ['dev.example.com'],
-  isOpen = true,
-): boolean {
+function isServed(headers: IncomingHttpHeaders, allowedNames = ['dev.example.com'], url = '/v1/kv/k'): boolean {
   let wasCalled = false;
   const response = { writeHead: () => {}, end: () => {} } as unknown as ServerResponse;
-  const access = { allowedNames, advertiseClientUrl: 'http://m1.example.net:2379', isOpen: () => isOpen };
-  restrictBrowserHosts(access, () => (wasCalled = true))({ headers } as IncomingMessage, response);
+  const access = {
+    allowedNames,
+    flag: '--flag',
+    advertisedUrls: ['http://m1.example.net:2379'],
+    appliesTo: () => true,
+  };
+  restrictBrowserHosts(access, () => (wasCalled = true))({ headers, url } as IncomingMessage, response);
   return wasCalled;
 }
 
@@ -45,7 +46,7 @@ test('a browser may use only addresses, local names and allowed names', () => {
     for (const host of safe) assert.equal(isServed({ ...browser, host }), true, host);
     for (const host of rebindable) {
       assert.equal(isServed({ ...browser, host }), false, host);
-      assert.equal(isServed({ ...browser, host }, null), false, host);
+      assert.equal(isServed({ ...browser, host }, []), false, host);
       assert.equal(isServed({ ...browser, host }, ['*']), true, host);
     }
   }
@@ -59,13 +60,26 @@ test("a browser may use a private network's names, and the machine's own name", 
     assert.equal(isServed({ ...browsers[0], host }), false, host);
 });
 
-test('a store that is not open restricts the names only with the flag', () => {
-  const headers = { ...browsers[0], host: 'page.example.com' };
-  assert.deepEqual([isServed(headers, null, false), isServed(headers, ['localhost'], false)], [true, false]);
+test('a monitor that poses as a browser may use any name, but only for health checks', () => {
+  const headers = { ...browsers[0], host: 'store.example.com' };
+  for (const url of ['/health', '/livez', '/readyz?verbose', '/readyz/linearizable_read'])
+    assert.equal(isServed(headers, [], url), true, url);
+  for (const url of ['/readyz/../v1/kv/k', '/v1/kv/health', '/v1/status?/readyz', '/metrics'])
+    assert.equal(isServed(headers, [], url), false, url);
+});
+
+test('a WebSocket may use any name, unless a page opens it without TLS', () => {
+  const handshake = { host: 'store.example.com', upgrade: 'WebSocket', origin: 'http://store.example.com' };
+  assert.equal(isServed(handshake), true, 'a program');
+  assert.equal(isServed({ ...handshake, ...browsers[0] }), false, 'a rebound page');
+  assert.equal(isServed({ ...handshake, 'user-agent': 'kiosk', 'accept-language': 'en' }), false, 'an unusual browser');
+  const ofHttpsPage = { ...handshake, ...browsers[0], origin: 'https://store.example.com' };
+  assert.equal(isServed(ofHttpsPage), true, 'an HTTPS page');
+  assert.equal(isServed({ ...ofHttpsPage, upgrade: undefined }), false, 'a fetch of mixed content');
 });
 
 test('a browser may use any name behind a proxy that serves HTTPS', () => {
-  assert.equal(isServed({ ...browsers[0], host: 'store.example.com', 'sec-fetch-site': 'same-origin' }, null), true);
+  assert.equal(isServed({ ...browsers[0], host: 'store.example.com', 'sec-fetch-site': 'same-origin' }), true);
 });
 
 test('other programs may use any name', () => {

@@ -1,13 +1,14 @@
 /**
  * Protects against cross-site request forgery, because the client port is often unauthenticated and reachable from a
- * browser. Only browsers send these headers, and pages cannot forge them.
+ * browser. Pages cannot forge these headers.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
+import { isFromBrowser } from './browser-request.ts';
 
 export function assertSameOrigin(headers: IncomingHttpHeaders): void {
   const { origin } = headers;
-  if (origin === undefined) return;
+  if (origin === undefined || !isFromBrowser(headers)) return;
   const site = headers['sec-fetch-site'];
   // Prefer `Sec-Fetch-Site`, which stays correct behind a proxy that rewrites Host.
   const isOwn = site === undefined ? hostOf(origin) === headers.host : site === 'same-origin' || site === 'none';

@@ -172,6 +172,15 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     ],
   },
   {
+    behavior:
+      'Without `--cors` and authentication, the gateway rejects pages of other origins, and sends no CORS headers.',
+    reason: 'Any web page could read and erase the keys.',
+    matches: [
+      [/^POST/, /^headers.access-control-allow-\w+: .* -> none/],
+      [/: other origin/, /^outcome: OK -> PermissionDenied/],
+    ],
+  },
+  {
     behavior: 'A WebSocket ignores a `token` cookie.',
     reason: 'Browsers also send cookies on behalf of other sites.',
     matches: [[/: cookie: token=TOKEN/, /^messages.0.result.(watch_id|canceled|cancel_reason):/]],
