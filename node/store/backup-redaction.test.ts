@@ -19,7 +19,8 @@ test('a stand-in depends on its key, keeps the prefix, and looks like a random k
   assert.match(standIn, /^CertsUseRBACStandIn1[\w+/]{56}$/);
   assert.notEqual(standIn, standInFor(keyOf(2)));
   assert.equal(standInFor(withoutRootRequirement(keyOf(1))), withoutRootRequirement(standIn));
-  assert.equal(mayHaveDerivedKey({ ...NO_AUTH, tokenKey: standIn }, true), false);
+  const imported = { name: 'root', passwordHash: '$2a$10$x', roles: [], changedAt: 1 };
+  assert.equal(mayHaveDerivedKey({ ...NO_AUTH, tokenKey: standIn, users: [imported] }), false);
 });
 
 test('an entry with a signing key gets its stand-in, also if it is redacted twice', () => {

@@ -59,7 +59,8 @@ for (const [cluster, tokenKey, passwordHash, isRestored, isReplaced] of [
   ['has a stand-in', standInFor(UNMARKED), 'scrypt$x', false, true],
   ['has a stand-in without the prefix', standInFor(secret.toString('base64')), 'scrypt$x', false, true],
   ['was never imported', tokenKeyFrom(secret), 'scrypt$x', false, false],
-  ['has a random key', UNMARKED, '$2a$10$x', true, false],
+  ['has a random key', UNMARKED, '$2a$10$x', false, false],
+  ["was restored with its source's key", UNMARKED, 'scrypt$x', true, true],
 ] as const) {
   test(`during an upgrade, a cluster that ${cluster} ${isReplaced ? 'replaces its key once' : 'keeps its tokens'}`, async (t) => {
     const { member, before, oldToken, tokensWith } = await startWithKey(t, tokenKey, passwordHash);
@@ -101,6 +102,16 @@ test('the leader replaces an unmarked key once all members are known to be upgra
   assert.equal(mock.callCount(), 1);
   assert.deepEqual([hasPrivateKey(member.auth()), member.auth().users], [true, before.users]);
   assert.throws(() => tokens.userOf(member.auth(), oldToken, 0, true), { code: 'unauthenticated' });
+});
+
+test("a restored cluster rejects its source's tokens, and replaces its key, while a member is down", async (t) => {
+  const { member, before, oldToken, tokensWith } = await startWithKey(t, UNMARKED);
+  const tokens = tokensWith({ isRestored: () => true, peerReleases: () => null });
+  assert.throws(() => tokens.userOf(before, oldToken, 0, true), { code: 'unauthenticated' });
+  await tokens.prepare();
+  const token = tokens.issue(member.auth(), before.users[0]!, 0)!;
+  assert.equal(tokens.userOf(member.auth(), token, 0, true).name, 'root');
+  assert.throws(() => new SimpleTokens().userOf(before, token, 0), { code: 'unauthenticated' });
 });
 
 test('a private key is never replaced, nor is any key while authentication is disabled', async (t) => {

@@ -1,10 +1,11 @@
 /**
  * Simple tokens that replace a signing key which is known outside the cluster (store/auth/token-key.ts).
  *
- * - The initial members of a restored or imported cluster must start with the same key: a stand-in, or a key derived
- *   from etcd's data. Any reader of the snapshot knows it, so it never signs or verifies a token.
- * - An unmarked key is in the backups of earlier releases. Their members would also put the next key into backups, so
- *   the key stays in use until the last of them is upgraded.
+ * - The initial members of a restored or imported cluster must start with the same key: a stand-in, a key derived
+ *   from etcd's data, or the source's own, unmarked key. Any reader of the snapshot knows it, so it never signs or
+ *   verifies a token.
+ * - In any other cluster, an unmarked key is in the backups of earlier releases. Their members would also put the next
+ *   key into backups, so the key stays in use until the last of them is upgraded.
  */
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Log } from '../../../platform/runtime/log.ts';
@@ -81,7 +82,8 @@ export class RekeyingTokens implements Tokens {
 
   #isUsable(state: AuthState): boolean {
     if (state === this.#usableState) return true;
-    if (hasStandInKey(state) || mayHaveDerivedKey(state, this.#dependencies.isRestored())) return false;
+    const isInherited = this.#dependencies.isRestored() && !hasPrivateKey(state);
+    if (isInherited || hasStandInKey(state) || mayHaveDerivedKey(state)) return false;
     this.#usableState = state;
     return true;
   }

@@ -58,11 +58,11 @@ export function hasStandInKey({ tokenKey }: AuthState): boolean {
 }
 
 /** Whether the key may have been derived from etcd's data. The key does not say, so this looks for traces of an import. */
-export function mayHaveDerivedKey({ enabledAt, tokenKey, users }: AuthState, isRestored: boolean): boolean {
+export function mayHaveDerivedKey({ enabledAt, tokenKey, users }: AuthState): boolean {
   const keyBytes = Buffer.byteLength(withoutRootRequirement(tokenKey), 'base64');
   if (enabledAt !== undefined || keyBytes === RANDOM_KEY_BYTES) return false;
   // An imported user has a bare bcrypt hash. So does one with a `hashedPassword`, which costs at most a needless new key.
-  return isRestored || users.some(({ passwordHash }) => passwordHash?.startsWith('$'));
+  return users.some(({ passwordHash }) => passwordHash?.startsWith('$'));
 }
 
 /** Whether the key has the prefix. */
