@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
+import { hashWithBcrypt } from '../../node/etcd/services/auth/bcrypt.ts';
 import { enableAuth } from '../../node/etcd/testing/enable-auth.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { createClient } from '../client.ts';
@@ -24,7 +25,10 @@ async function start(t: TestContext) {
     endpoints: [etcd.url],
     logIns: () => etcd.calls.filter((call) => call.startsWith('/etcdserverpb.Auth/Authenticate')).length,
     /** Invalidates the user's tokens, to simulate expiry. */
-    voidTokens: () => etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', { name: user, password }),
+    voidTokens: async () => {
+      const hashedPassword = btoa(await hashWithBcrypt(password, 4));
+      await etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', { name: user, hashedPassword });
+    },
   };
 }
 

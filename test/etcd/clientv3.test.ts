@@ -67,7 +67,7 @@ function unexpected(): never {
   throw new Error('this scenario kills no one');
 }
 
-for (const scenario of ['keys', 'services', 'members', 'snapshot']) {
+for (const scenario of ['keys', 'services', 'members', 'snapshot', 'passwords']) {
   test(scenario, async () => {
     assert.deepEqual(await run(scenario), ['passed']);
   });

@@ -122,3 +122,32 @@ test('a watch sees every value once and in order while the leader is killed', as
   cluster.restart(leader);
   await cluster.settled();
 });
+
+test('a watch outlives the same password, and reports a new one, which a lease outlives', async (t) => {
+  // With one host, a member has applied a change before it gets the next call.
+  const hosts = cluster.members[0]!.url;
+  const connect = (username?: string): Etcd3 => {
+    const client = new Etcd3({ hosts, ...(username && { auth: { username, password: 'old' } }) });
+    t.after(() => client.close());
+    return client;
+  };
+  const anonymous = connect();
+  for (const name of ['root', 'app']) await (await anonymous.user(name).create('old')).addRole('root');
+  await anonymous.auth.authEnable();
+  const [root, app] = [connect('root'), connect('app')];
+  const watcher = await app.watch().key('secret').create();
+  const lease = app.lease(6);
+  await once(lease, 'keepaliveSucceeded');
+
+  await root.user('app').setPassword('old');
+  const [[{ value }]] = await Promise.all([once(watcher, 'put'), root.put('secret').value('same').exec()]);
+  assert.equal(String(value), 'same');
+
+  // No event follows, so the member must end the idle stream on its own.
+  const failure = once(watcher, 'error');
+  await root.user('app').setPassword('new');
+  assert.match((await failure)[0].message, /invalid auth token/);
+  await once(lease, 'keepaliveSucceeded');
+  lease.release();
+  await root.auth.authDisable();
+});

@@ -22,6 +22,7 @@ import type { EncodeKeys, Keys, Lease, LeaseId, Proposer, Sized } from '../../st
 import type { Member, Operations, ProposalOptions, ReadOptions, RequestOptions, WatchOptions } from '../types.ts';
 import { HANDLER_NEEDS, OPERATIONS, type Rule } from './operations.ts';
 import { describeAttachedKey, describeKeys, permissionDenied, rootRequired } from './permission-errors.ts';
+import { streamsEndMs } from './short-lived-tokens.ts';
 import type { Tokens } from './user-tokens.ts';
 
 /** Diagnostics show only the start of a key. */
@@ -68,6 +69,7 @@ class Caller {
    * outlive its token, because a lagging member accepts tokens that were revoked before the request.
    */
   #stream: 'Unconfirmed' | 'Confirming' | 'Established' = 'Unconfirmed';
+  #streamEndMs: number | undefined;
   #adminCheck: AdminCheck | null = null;
   /** The checks that `recheck` repeats. */
   #lasting: Map<string, () => void> | null = null;
@@ -116,6 +118,13 @@ class Caller {
   recheck(): void {
     if (this.#lasting !== null) for (const check of this.#lasting.values()) check();
     if (this.#request.isStream) this.#establishStream();
+  }
+
+  /** Checks that the credential of a watch stream still holds, as each batch of events does. @throws RequestError */
+  recheckWatcher(): void {
+    const state = this.#member.auth();
+    this.#check(state, ANY_USER);
+    this.#checkPassword(state);
   }
 
   async leases(options: ReadOptions): Promise<readonly Lease[]> {
@@ -377,6 +386,7 @@ class Caller {
       const { user, tokenKey } = this.#verified;
       const known = state.users.find(({ name }) => name === user.name);
       if (known === undefined) throw unauthenticated('the user was deleted');
+      if (this.#request.isStream) this.#checkStreamEnd();
       if (this.#stream === 'Established' || (known.changedAt === user.changedAt && state.tokenKey === tokenKey))
         return known;
     }
@@ -395,6 +405,15 @@ class Caller {
     this.#verified = { user, tokenKey: state.tokenKey };
     this.#recordUser(user.name);
     return user;
+  }
+
+  #checkStreamEnd(): void {
+    const { token: given, nowMs } = this.#credentials;
+    if (this.#streamEndMs === undefined) {
+      const token = given();
+      this.#streamEndMs = token === undefined ? Number.POSITIVE_INFINITY : streamsEndMs(token);
+    }
+    if (nowMs() >= this.#streamEndMs) throw unauthenticated('the short-lived token has expired: log in again');
   }
 
   /** The certificate's name, if it is the request's only credential and no user has it. */

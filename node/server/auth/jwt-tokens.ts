@@ -6,6 +6,7 @@ import type { KeyObject } from 'node:crypto';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { AuthState, User } from '../../store/auth/state.ts';
 import { type JwtMethodName, jwtMethods } from './jwt-method.ts';
+import { shortLivedClaims } from './short-lived-tokens.ts';
 import { type Claims, encodeJson, invalidToken, type Tokens } from './user-tokens.ts';
 import { VerifiedTokens } from './verified-tokens.ts';
 
@@ -35,10 +36,11 @@ export class JwtTokens implements Tokens {
     return this.#options.signingKey !== null;
   }
 
-  issue({ revision }: AuthState, { name }: User, nowMs: number): string | null {
+  issue({ revision }: AuthState, { name }: User, nowMs: number, isShortLived = false): string | null {
     const { method, signingKey, ttlMs } = this.#options;
     if (signingKey === null) return null;
-    const claims: Claims = { username: name, revision, exp: Math.floor((nowMs + ttlMs) / 1000) };
+    const expiry = isShortLived ? shortLivedClaims(nowMs, ttlMs) : { exp: Math.floor((nowMs + ttlMs) / 1000) };
+    const claims: Claims = { username: name, revision, ...expiry };
     const content = `${this.#header}.${encodeJson(claims)}`;
     return `${content}.${jwtMethods[method].sign(content, signingKey).toString('base64url')}`;
   }

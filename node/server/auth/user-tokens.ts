@@ -8,6 +8,7 @@ import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { AuthState, User } from '../../store/auth/state.ts';
 import { IdleTokens } from './idle-tokens.ts';
 import { jwtMethods } from './jwt-method.ts';
+import { shortLivedClaims } from './short-lived-tokens.ts';
 import { VerifiedTokens } from './verified-tokens.ts';
 
 /** A token type, as selected by `--auth-token`. */
@@ -19,7 +20,7 @@ export type Tokens = {
   /**
    * Returns a new token for the user, or null if this member has no signing key.
    *
-   * @param isShortLived makes a `simple` token expire. A `jwt` token always has its configured TTL.
+   * @param isShortLived see short-lived-tokens.ts
    */
   issue(state: AuthState, user: User, nowMs: number, isShortLived?: boolean): string | null;
   /**
@@ -36,7 +37,6 @@ export type Claims = { readonly username: string; readonly revision: number; rea
 /** `password` is a fingerprint of the password for which the token was issued. Tokens from release 0.1.0 have none. */
 type SimpleClaims = Claims & { readonly password?: string | undefined; readonly iat?: number };
 
-const SHORT_LIFETIME_SECONDS = 300;
 const METHOD = 'HS256';
 const HEADER = encodeJson({ alg: METHOD, typ: 'JWT' });
 
@@ -60,7 +60,7 @@ export class SimpleTokens implements Tokens {
   issue(state: AuthState, user: User, nowMs: number, isShortLived = false): string {
     const password = user.passwordHash === null ? undefined : this.#passwordMark(user);
     const iat = nowMs / 1000;
-    const expiry = isShortLived ? { exp: iat + SHORT_LIFETIME_SECONDS } : {};
+    const expiry = isShortLived ? shortLivedClaims(nowMs) : {};
     const claims: SimpleClaims = { username: user.name, revision: user.changedAt, password, iat, ...expiry };
     const content = `${HEADER}.${encodeJson(claims)}`;
     return `${content}.${jwtMethods[METHOD].sign(content, keyOf(state)).toString('base64url')}`;

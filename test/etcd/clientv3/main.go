@@ -27,15 +27,16 @@ import (
 const patience = 120 * time.Second
 
 var scenarios = map[string]func(context.Context, []string){
-	"keys":     keys,
-	"leases":   leases,
-	"watch":    watch,
-	"mutex":    mutex,
-	"services": services,
-	"election": election,
-	"members":  members,
-	"restarts": restarts,
-	"snapshot": snapshot,
+	"keys":      keys,
+	"leases":    leases,
+	"watch":     watch,
+	"mutex":     mutex,
+	"services":  services,
+	"election":  election,
+	"members":   members,
+	"restarts":  restarts,
+	"snapshot":  snapshot,
+	"passwords": passwords,
 }
 
 func main() {

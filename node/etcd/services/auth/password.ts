@@ -39,6 +39,18 @@ export function readBcryptHash(base64: string, configuredCost: number): string |
   return cost >= 4 && cost <= Math.max(MAX_GIVEN_COST, configuredCost) ? hash : null;
 }
 
+/** bcrypt ignores the rest of a password. */
+const BCRYPT_MAX_BYTES = 72;
+
+/** Whether the stored hash already stands for this password, so that storing a new one would change nothing. */
+export async function isHashOf(password: string, stored: string): Promise<boolean> {
+  // The oldest releases stored no bcrypt hash. Setting the password again adds it, for a rollback to etcd.
+  const needsNewHash = stored.startsWith('$')
+    ? Buffer.byteLength(password) >= BCRYPT_MAX_BYTES
+    : !stored.includes('$$');
+  return !needsNewHash && isPassword(password, stored);
+}
+
 /**
  * Verifies a password.
  * @param stored the stored hash; with null, verification fails but takes the usual time

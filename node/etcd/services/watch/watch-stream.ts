@@ -44,6 +44,8 @@ type Watching = {
 const NO_WATCH = -1;
 /** Bounds the memory of a client that never cancels its compacted watches. */
 const MAX_COMPACTED_IDS = 256;
+/** How soon a stream without events notices that its token no longer holds. */
+const TOKEN_CHECK_INTERVAL_MS = 5000;
 
 export class WatchStream {
   readonly #etcd: EtcdContext;
@@ -58,11 +60,13 @@ export class WatchStream {
   #progress: ProgressRequest | null = null;
   #nextId = 0;
   #progressTimer: Timer | null = null;
+  #tokenTimer: Timer | null = null;
   readonly #failed = Promise.withResolvers<never>();
   /** Whether the call has ended. A watch can fail the call while requests are still queued. */
   #isOver = false;
   #hasCancelRequest = false;
-  readonly #wasOpenedBeforeAuth: boolean;
+  /** Whether the stream's credential has been accepted, or the stream needed none when it opened. */
+  #wasAdmitted: boolean;
 
   constructor(etcd: EtcdContext, call: Call, send: Send<WatchResponse>) {
     const { member } = etcd;
@@ -74,7 +78,7 @@ export class WatchStream {
     });
     this.#etcd = etcd;
     this.#member = etcd.memberOf(call);
-    this.#wasOpenedBeforeAuth = !member.auth().isEnabled;
+    this.#wasAdmitted = !member.auth().isEnabled;
     this.#replies = new WatchReplies(send);
   }
 
@@ -91,6 +95,7 @@ export class WatchStream {
     } finally {
       this.#isOver = true;
       this.#progressTimer?.cancel();
+      this.#tokenTimer?.cancel();
       for (const watching of this.#watching.values()) this.#forget(watching);
     }
   }
@@ -125,6 +130,8 @@ export class WatchStream {
     const watch = await this.#watch(options);
     if (typeof watch === 'string') return this.#refuse(watch);
     if (this.#isOver) return watch.close();
+    this.#wasAdmitted = true;
+    if (this.#call.token !== undefined) this.#tokenTimer ??= this.#scheduleTokenCheck();
     const watching: Watching = {
       id,
       watch,
@@ -157,19 +164,33 @@ export class WatchStream {
 
   /**
    * The reason for canceling one watch, or null if the error is about neither permissions nor a replaced cluster.
-   *
-   * A client gets no token while authentication is disabled, and it cannot add one to an open stream. So if
-   * authentication was enabled after the stream opened, this throws a retryable status that ends the whole stream.
-   * clientv3 then logs in, reconnects and resumes its watches.
-   *
-   * @throws GrpcError
+   * @throws GrpcError if the whole stream must end
    */
   #cancelReason(error: unknown): string | null {
-    if (this.#wasOpenedBeforeAuth && error instanceof RequestError && error.code === 'unauthenticated')
-      throw new GrpcError(Code.Unavailable, 'etcdserver: authentication was enabled; log in and resume the watch');
+    if (this.#needsNewLogin(error)) throw loginRequired(error);
     // After a retryable status, clientv3 would reconnect forever, and never report that its keys are outdated.
     if (error instanceof RequestError && error.code === 'replaced') return requestErrorOf(error, this.#call).message;
     return refusalIn(error, this.#call);
+  }
+
+  /**
+   * A client cannot replace the token of an open stream, so a stream ends as a whole once its credential stops being
+   * enough. The next stream was never admitted, so a client that repeats the credential gets a refusal, and not a loop.
+   */
+  #needsNewLogin(error: unknown): error is RequestError {
+    return this.#wasAdmitted && error instanceof RequestError && error.code === 'unauthenticated';
+  }
+
+  #scheduleTokenCheck(): Timer {
+    return this.#etcd.member.admission.clock.after(TOKEN_CHECK_INTERVAL_MS, () => {
+      this.#tokenTimer = this.#scheduleTokenCheck();
+      try {
+        this.#member.recheckWatcher();
+      } catch (error) {
+        // Each watch reports any other failure itself, with its next batch.
+        if (this.#needsNewLogin(error)) this.#failed.reject(loginRequired(error));
+      }
+    });
   }
 
   #freeId(): number {
@@ -334,6 +355,11 @@ export class WatchStream {
     watching.watch.close();
     watching.joined?.take();
   }
+}
+
+/** After this status, clientv3 logs in again, and either resumes its watches or reports why the login failed. */
+function loginRequired({ message }: RequestError): GrpcError {
+  return new GrpcError(Code.Unavailable, `etcdserver: the watch stream needs a new login: ${message}`);
 }
 
 /** Returns a promise only under backpressure, because a promise ends the stream's turn. */
