@@ -45,6 +45,7 @@ const byCommand: Readonly<Record<string, (place: Place) => readonly string[]>> =
   'quorate import': ({ keys }) => [keys],
   'quorate cert init': ({ directory }) => [`${directory}/pki`, 'm1=127.0.0.1'],
   'quorate cert member': ({ directory }) => [`${directory}/pki`, 'm2=127.0.0.2'],
+  'quorate cert replace-ca': ({ directory }) => [`${directory}/pki`, 'trust'],
   'quorate completion': () => ['bash'],
   'quorate limit set': () => ['1', '--keys=1'],
   'quorate drill': ({ directory }) => ['--for=100ms', `--report-file=${directory}/report`],
