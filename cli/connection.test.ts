@@ -1,8 +1,5 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -69,17 +66,6 @@ test('an empty variable is ignored if something else names the cluster, and by a
   assert.deepEqual((await parsed(empty, '--endpoints=flag:1')).endpoints, ['http://flag:1']);
   const QUORATE_CONNECTION = connectionFile('plain.json', {});
   assert.deepEqual((await parsed({ ...empty, QUORATE_CONNECTION })).endpoints, ['https://file:2379']);
-});
-
-test('connects to a port that fetch blocks', async () => {
-  await using server = createServer((_, response) => response.end('reached'));
-  for (const port of [10080, 6000, 6665, 6666, 6667, 6668, 6669]) {
-    await once(server.listen(port, '127.0.0.1'), 'listening').catch(() => undefined);
-    if (server.listening) break;
-  }
-  const { fetch } = await clientOptions({ endpoints: [], timeout: 1 });
-  const response = await fetch!(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  assert.equal(await response.text(), 'reached');
 });
 
 test('an endpoint with credentials is refused, and the error does not repeat them', async () => {

@@ -170,15 +170,14 @@ export async function connect(options: ConnectionOptions): Promise<Client> {
 
 export async function clientOptions(options: ConnectionOptions): Promise<ClientOptions> {
   const { endpoints, timeout: timeoutMs } = options;
-  const readCertificates = await certificatesOf(options);
-  const { nodeFetch } = await import('../client/node/node-fetch.ts');
+  const { memberFetch } = await import('./member-fetch.ts');
+  const fetch = await memberFetch(await certificatesOf(options));
   return {
     endpoints,
     timeoutMs,
     timeoutExcludesTransfers: options.isTimeoutGiven !== true,
     ...(await credentials(options)),
-    // The global `fetch` blocks ports such as 6000 and 10080.
-    fetch: nodeFetch(readCertificates ?? {}),
+    fetch,
     onRetry: announceRetries(timeoutMs),
   };
 }

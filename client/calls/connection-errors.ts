@@ -40,6 +40,10 @@ export function classifyConnectionError(exception: unknown): 'Refused' | 'Certif
   return isClosedWithoutResponse(errors) ? 'Closed' : 'Other';
 }
 
+export function isBlockedPort(exception: unknown): boolean {
+  return errorsWithin(exception).some(({ message }) => message === BLOCKED_PORT);
+}
+
 export type ConnectionFailure = {
   /** Whether the request may have reached the member. */
   readonly wasConnected: boolean;
@@ -90,8 +94,7 @@ function withPublishedPortHint(why: string, errors: readonly SystemError[]): str
 function mistakeBehind(errors: readonly SystemError[], code: string | undefined, url: string): string | null {
   if (errors.some(({ name }) => name === 'HTTPParserError'))
     return "the server does not speak HTTP; check that this is a member's client port";
-  if (errors.some(({ message }) => message === BLOCKED_PORT))
-    return 'fetch blocks this port; use another port, or nodeFetch on Node.js';
+  if (isBlockedPort(errors[0])) return 'fetch blocks this port; use another port, or nodeFetch on Node.js';
   if (code === 'ERR_SSL_WRONG_VERSION_NUMBER') return 'the server does not speak TLS; try http:// instead of https://';
   if (code !== undefined && UNTRUSTED.has(code))
     return `the server's certificate is not signed by a trusted CA; trust the CA that issued it (${code})`;
