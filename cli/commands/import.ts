@@ -5,12 +5,14 @@ import { parseKey } from '../arguments/keys.ts';
 import { addConnectionOptions } from '../connection.ts';
 import { EntryFailure } from '../import/batches.ts';
 import type { Entry, Warn } from '../import/entry.ts';
-import { FORMATS, type Format, openEntries } from '../import/formats.ts';
+import { openEntries } from '../import/formats.ts';
 import { checkEntries, importEntries } from '../import/import-entries.ts';
 import type { Policy } from '../import/outcome.ts';
 import { fileSource, planPrune } from '../import/prune.ts';
+import { addReadingOptions, type ReadingFlags, readOptionsOf } from '../import/reading-options.ts';
 import { type Renaming, renameEntries } from '../import/renaming.ts';
 import { openSource, unchangedChunks } from '../import/source.ts';
+import { assertSplitsNoValue } from '../import/split-values.ts';
 import { surveyEntries } from '../import/survey.ts';
 import { connectRunner } from '../key-sync/connect-runner.ts';
 import { assertExclusionsApply, isExcluded } from '../key-sync/scope.ts';
@@ -18,17 +20,11 @@ import { syncKeys } from '../key-sync/sync-keys.ts';
 import { addSyncOptions, type SyncOptions } from '../key-sync/sync-options.ts';
 import { Progress } from '../terminal/output.ts';
 
-type Options = SyncOptions & Renaming & Policy & { prune?: true; format?: Format };
+type Options = SyncOptions & Renaming & ReadingFlags & Policy & { prune?: true };
 
 export function define(command: Command): void {
-  command
+  addReadingOptions(command)
     .argument('<FILE>', 'the file to import; - for standard input')
-    .addOption(
-      new Option(
-        '--format <FORMAT>',
-        'read the file as settings in this format, instead of detecting the format',
-      ).choices(FORMATS),
-    )
     .option('--overwrite', 'replace keys that exist with a different value or a lease, and make them permanent')
     .addOption(
       new Option(
@@ -66,6 +62,7 @@ Examples:
   quorate import config.jsonl --dry-run
   quorate import config.jsonl --to-prefix staging/ --overwrite
   quorate import settings.yaml --to-prefix config/ --prune --diff
+  quorate import settings.yaml --to-prefix shop/settings --depth 0 --schema schema.json --overwrite
   consul kv export app/ | quorate import -`,
     )
     .action(importKeys);
@@ -77,11 +74,13 @@ async function importKeys(file: string, options: Options): Promise<void> {
   if (file === '-' && (options.passwordFile === '-' || options.tokenFile === '-'))
     throw new UserError('standard input cannot hold both the keys and the credentials: pass one of them as a file', 2);
   assertExclusionsApply({ key: Buffer.from(options.toPrefix ?? ''), isPrefix: true, excluded: options.exclude ?? [] });
+  const reading = await readOptionsOf(options);
   const { handle, isPipe } = await openSource(file);
   await using source = handle;
   const name = file === '-' ? 'standard input' : file;
-  const readEntries = await openEntries(await unchangedChunks(source, name), { name, isPipe }, options.format);
+  const readEntries = await openEntries(await unchangedChunks(source, name), { name, isPipe }, reading);
   const readAll = (warn?: Warn) => renameEntries(readEntries(warn), name, options, warn);
+  if (options.depth !== undefined) await assertSplitsNoValue(options.exclude ?? [], readAll());
   const read = async function* (): AsyncGenerator<Entry> {
     for await (const entry of readAll()) if (!isExcluded(options.exclude ?? [], entry.key)) yield entry;
   };

@@ -3,15 +3,26 @@ import { UserError } from '../../platform/text/user-error.ts';
 import { beginsEntries, readEntries } from './entries.ts';
 import { type Entry, FORMAT_ADVICE, type Warn } from './entry.ts';
 import { parseEnvFile } from './env-file.ts';
+import { flatten } from './flatten.ts';
 import { parseObjectFile } from './object-file.ts';
 import { MAX_PROBLEMS } from './problems.ts';
 import { parsePropertiesFile } from './properties-file.ts';
 import { type JsonFields, type JsonRecord, readRecords } from './records.ts';
 import { isRangeResponse, looksLikeErrorResponse } from './responses.ts';
+import type { SchemaFile } from './schema.ts';
 import { decodeText } from './text.ts';
+import { type Fields, stringLeaf } from './tree.ts';
 
 export const FORMATS = ['json', 'yaml', 'env', 'properties'] as const;
-export type Format = (typeof FORMATS)[number];
+type Format = (typeof FORMATS)[number];
+
+export type ReadOptions = {
+  /** Replaces the detection of the format. */
+  readonly format?: Format | undefined;
+  /** See `flatten`. */
+  readonly depth?: number | undefined;
+  readonly schema?: SchemaFile | undefined;
+};
 
 /** Reads the input from its start. */
 export type EntryReader = (warn?: Warn) => AsyncIterable<Entry> | Iterable<Entry>;
@@ -34,7 +45,7 @@ const PROPERTIES_FILE_NAME = /\.properties$/i;
 export async function openEntries(
   readChunks: () => AsyncIterable<Buffer>,
   input: Input,
-  chosen?: Format,
+  { format: chosen, depth, schema }: ReadOptions,
 ): Promise<EntryReader> {
   const { name } = input;
   const warnings: string[] = [];
@@ -46,7 +57,13 @@ export async function openEntries(
   const readLossyText = () => decodeText(readChunks(), name, { isLossy: true });
   const format =
     chosen ?? (await detectFormat(PROPERTIES_FILE_NAME.test(name) ? readLossyText : readText, input, collect));
-  if (format === 'entries') return (warn = () => {}) => readEntries(readRecords(readText(), name), name, warn);
+  if (format === 'entries') {
+    if (depth === undefined && schema === undefined)
+      return (warn = () => {}) => readEntries(readRecords(readText(), name), name, warn);
+    throw new UserError(
+      `${name} is empty or looks like an export, but ${depth === undefined ? '--schema' : '--depth'} requires a settings file. If it is one JSON object of settings, use --format json`,
+    );
+  }
   const text = await readStart(format === 'properties' ? readLossyText : readText, MAX_DOCUMENT_MIB * 2 ** 20);
   if (Buffer.byteLength(text) > MAX_DOCUMENT_MIB * 2 ** 20) {
     throw new UserError(
@@ -55,15 +72,26 @@ export async function openEntries(
   }
   if (format === 'json') await assertOneDocument(readText, name);
   const isCertainlyEnv = chosen === 'env' || ENV_FILE_NAME.test(name);
-  let entries: Entry[];
-  if (format === 'env') entries = parseEnvFile(text, name, isCertainlyEnv ? undefined : collect);
-  else if (format === 'properties') entries = parsePropertiesFile(text, name, collect, await hasInvalidBytes(readText));
-  else entries = parseObjectFile(text, name);
+  let root: Fields;
+  if (format === 'env') root = textFields(parseEnvFile(text, name, isCertainlyEnv ? undefined : collect));
+  else if (format === 'properties')
+    root = textFields(parsePropertiesFile(text, name, collect, await hasInvalidBytes(readText)));
+  else root = parseObjectFile(text, name, depth !== undefined);
+  const entries = root.size === 0 ? [] : flatten(root, name, depth);
   if (entries.length === 0) throw new UserError(`${name} has no keys; ${FORMAT_ADVICE}`);
+  // Few imports have a schema, and its library is slow to load.
+  if (schema !== undefined) (await import('./schema.ts')).checkAgainstSchema(root, name, schema);
   return (warn) => {
     for (const message of warnings) warn?.(message);
     return entries;
   };
+}
+
+/** These formats have neither types nor nesting, so every value is a string. */
+function textFields(entries: readonly Entry[]): Fields {
+  return new Map(
+    entries.map(({ key, value, position }) => [key.toString(), { tree: stringLeaf(value.toString()), position }]),
+  );
 }
 
 async function detectFormat(readText: TextReader, input: Input, warn: Warn): Promise<Format | 'entries'> {

@@ -1,4 +1,4 @@
-/** Reads a YAML or JSON object. Nested names are joined with a slash, lists become JSON, and values stay as typed. Pure. */
+/** Reads a YAML or JSON object. Its values stay as typed. Pure. */
 import {
   isAlias,
   isMap,
@@ -12,20 +12,24 @@ import {
 } from 'yaml';
 import { UserError } from '../../platform/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
-import { type Entry, FORMAT_ADVICE } from './entry.ts';
+import { FORMAT_ADVICE } from './entry.ts';
+import { limitExpansion } from './expansion.ts';
 import { Problems } from './problems.ts';
-import { type Fields, formatJson, inferLeaf, type Leaf, NULL_LEAF, stringLeaf, type Tree } from './tree.ts';
-
-/** Aliases and long names can make a small file expand without bounds. */
-const MAX_NAMES = 1_000_000;
-const MAX_EXPANDED_CHARACTERS = 64 * 2 ** 20;
+import { type Fields, inferLeaf, type Leaf, NULL_LEAF, stringLeaf, type Tree } from './tree.ts';
 
 const CORE_TAG = 'tag:yaml.org,2002:';
 const KNOWN_TAGS = new Set(['str', 'int', 'float', 'bool', 'null', 'map', 'seq'].map((name) => CORE_TAG + name));
 
-/** @throws {UserError} with the line of each mistake */
-export function parseObjectFile(text: string, name: string): Entry[] {
-  return new ObjectReader(text, name).read();
+/** The numbers of YAML 1.2's core schema (https://yaml.org/spec/1.2.2/#1032-tag-resolution). */
+const YAML_NUMBER =
+  /^(?:[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:[eE][-+]?\d+)?|0o[0-7]+|0x[\da-fA-F]+|[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/;
+
+/**
+ * @param keepsTypes whether the values will be stored as JSON, in which a number must not turn into a string
+ * @throws {UserError} with the line of each mistake
+ */
+export function parseObjectFile(text: string, name: string, keepsTypes: boolean): Fields {
+  return new ObjectReader(text, name, keepsTypes).read();
 }
 
 class ObjectReader {
@@ -34,16 +38,19 @@ class ObjectReader {
   readonly #name: string;
   readonly #lines = new LineCounter();
   readonly #anchors = new Map<string, Tree>();
-  readonly #entries = new Map<string, Entry>();
-  #nameCount = 0;
-  #expandedCharacters = 0;
+  readonly #keepsTypes: boolean;
+  readonly #count = limitExpansion((position, why) =>
+    this.#problems.abort(new UserError(`${this.#name}, ${position}: ${why}`)),
+  );
 
-  constructor(text: string, name: string) {
+  constructor(text: string, name: string, keepsTypes: boolean) {
+    this.#keepsTypes = keepsTypes;
     this.#text = text;
     this.#name = name;
   }
 
-  read(): Entry[] {
+  read(): Fields {
+    let root: Fields = new Map();
     // The failsafe schema reads every scalar as text. The library's check for unique names takes quadratic time.
     const options = {
       schema: 'failsafe',
@@ -62,12 +69,25 @@ class ObjectReader {
       }
       if (contents === null || (isScalar(contents) && contents.source === '')) continue;
       const [offset] = contents.range;
-      if (this.#entries.size > 0) this.#abort(offset, 'a second document begins: import each one separately');
+      if (root.size > 0) this.#abort(offset, 'a second document begins: import each one separately');
       if (!isMap(contents)) this.#abort(offset, `expected names with values; ${FORMAT_ADVICE}`);
-      this.#flatten(this.#readFields(contents), '');
+      root = this.#readFields(contents);
     }
     this.#problems.throwIfAny();
-    return [...this.#entries.values()];
+    return root;
+  }
+
+  #readValue(node: ParsedNode, subject: string): Tree {
+    const tree = this.#readNode(node, subject);
+    const isUntagged = isScalar(node) && node.type === 'PLAIN' && node.tag === undefined;
+    const mayBeNumber = isUntagged || node.tag === `${CORE_TAG}int` || node.tag === `${CORE_TAG}float`;
+    // Converting it would be a guess: `0755` can be octal, and `+4930123` a phone number.
+    if (this.#keepsTypes && mayBeNumber && 'text' in tree && tree.json !== tree.text && YAML_NUMBER.test(tree.text))
+      this.#report(
+        node.range[0],
+        `${subject} has a number that is not valid in JSON: write it like 8, -0.5 or 1e3, or quote it`,
+      );
+    return tree;
   }
 
   /** @param subject what the node is, for error messages */
@@ -81,7 +101,7 @@ class ObjectReader {
         `${subject} has a YAML tag, which import cannot interpret: remove the tag, or quote the value`,
       );
     const tree = isSeq(node)
-      ? node.items.map((item) => this.#problems.attempt(() => this.#readNode(item, subject)) ?? NULL_LEAF)
+      ? node.items.map((item) => this.#problems.attempt(() => this.#readValue(item, subject)) ?? NULL_LEAF)
       : isMap(node)
         ? this.#readFields(node)
         : this.#readScalar(node, subject);
@@ -117,7 +137,7 @@ class ObjectReader {
         if (value === null) this.#fail(offset, `${subject} has no value: add a colon, a space and the value`);
         if (own.has(name)) this.#report(offset, `${subject} appears twice in one object: remove one of them`);
         if (name === '<<' && isScalar(key) && key.type === 'PLAIN') this.#merge(value, merged);
-        else own.set(name, { tree: this.#readNode(value, subject), offset });
+        else own.set(name, { tree: this.#readValue(value, subject), position: this.#locate(offset) });
       });
     }
     return new Map([...merged, ...own]);
@@ -137,32 +157,10 @@ class ObjectReader {
       const fields = this.#readNode(source, "'<<'");
       if (!(fields instanceof Map)) this.#fail(source.range[0], "'<<' must refer to an object");
       for (const [name, field] of fields) {
-        this.#countName(0, field.offset);
+        this.#count(0, field.position);
         if (!into.has(name)) into.set(name, field);
       }
     }
-  }
-
-  #flatten(fields: Fields, parent: string): void {
-    for (const [name, { tree, offset }] of fields) {
-      const key = parent + name;
-      this.#countName(key.length + ('text' in tree ? tree.text.length : 0), offset);
-      if (tree instanceof Map) {
-        this.#flatten(tree, name.endsWith('/') ? key : `${key}/`);
-        continue;
-      }
-      const earlier = this.#entries.get(key);
-      if (earlier !== undefined)
-        this.#report(offset, `key '${printable(key)}' is already set on ${earlier.position}: remove one of them`);
-      const value = 'text' in tree ? tree.text : formatJson(tree, (characters) => this.#countName(characters, offset));
-      this.#entries.set(key, { key: Buffer.from(key), value: Buffer.from(value), position: this.#locate(offset) });
-    }
-  }
-
-  #countName(characters: number, offset: number): void {
-    this.#expandedCharacters += characters;
-    if (++this.#nameCount > MAX_NAMES || this.#expandedCharacters > MAX_EXPANDED_CHARACTERS)
-      this.#abort(offset, 'the object is too large once its aliases and nested names are expanded: split the file');
   }
 
   #locate(offset: number): string {

@@ -40,7 +40,8 @@ export async function* renameEntries(
 }
 
 function misplacesSlash(from: string, to: string, key: string): boolean {
-  if (to === '') return false;
+  // Under --depth 0, the key is empty, and the prefix is the whole new key.
+  if (to === '' || key === '') return false;
   if (from !== '') return from.endsWith('/') !== to.endsWith('/');
   return key.startsWith('/') ? to.endsWith('/') : /[\p{L}\p{N}]$/u.test(to);
 }

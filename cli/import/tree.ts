@@ -1,9 +1,11 @@
-/** The contents of a YAML or JSON file, and their JSON form. Numbers are never parsed, so they keep their digits. Pure. */
+/** The contents of a settings file, and their JSON form. Numbers are never parsed, so they keep their digits. Pure. */
 
 export type Tree = Leaf | Tree[] | Fields;
-/** `text` is the value of a key, and `json` is the same value inside a list. */
+/** `text` is the value as plain text, and `json` is the same value with its type. */
 export type Leaf = { readonly text: string; readonly json: string };
-export type Fields = Map<string, { readonly tree: Tree; readonly offset: number }>;
+/** `position` is for error messages, such as `line 7`. */
+export type Field = { readonly tree: Tree; readonly position: string };
+export type Fields = Map<string, Field>;
 
 export const NULL_LEAF: Leaf = { text: '', json: 'null' };
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;

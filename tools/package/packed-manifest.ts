@@ -7,6 +7,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 
 export const bundledOnly: readonly string[] = [
   '@kubernetes/client-node',
+  'ajv',
+  'ajv-formats',
   'bcryptjs',
   'croner',
   'dot-properties',

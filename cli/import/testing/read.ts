@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import type { Warn } from '../entry.ts';
-import { type Format, openEntries } from '../formats.ts';
+import { openEntries, type ReadOptions } from '../formats.ts';
 import { type Renaming, renameEntries } from '../renaming.ts';
 
-type Options = Renaming & { readonly name?: string; readonly format?: Format; readonly isPipe?: boolean };
+type Options = Renaming & ReadOptions & { readonly name?: string; readonly isPipe?: boolean };
 
 /** Returns `KEY=VALUE` for each entry. The result must not depend on where the chunks end. */
 export async function read(input: string | Buffer, options: Options = {}): Promise<string[]> {
@@ -21,11 +21,11 @@ export async function readWarnings(input: string, options: Options = {}): Promis
 }
 
 async function readInChunks(bytes: Buffer, size: number, options: Options, warn?: Warn): Promise<string[]> {
-  const { name = 'f', format, isPipe = false } = options;
+  const { name = 'f', isPipe = false } = options;
   const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
     bytes.subarray(at * size, (at + 1) * size),
   );
-  const readEntries = await openEntries(() => Readable.from(chunks), { name, isPipe }, format);
+  const readEntries = await openEntries(() => Readable.from(chunks), { name, isPipe }, options);
   const shown: string[] = [];
   for await (const { key, value, isLeased, hasFlags } of renameEntries(readEntries(warn), name, options, warn))
     shown.push(`${key.toString()}=${value.toString()}${isLeased ? ' leased' : ''}${hasFlags ? ' flags' : ''}`);

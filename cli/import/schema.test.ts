@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { z } from 'zod';
+import { readOptionsOf } from './reading-options.ts';
+import { read } from './testing/read.ts';
+
+const check = (text: string, schema: unknown, name = 'f.yaml') =>
+  read(text, { name, schema: { name: 's.json', text: JSON.stringify(schema) } });
+
+const Settings = z.strictObject({
+  url: z.url(),
+  owner: z.email().meta({ id: 'Owner', team: 'payments' }),
+  handle: z.string().regex(/^@\w+$/),
+  icon: z.emoji(),
+  opens: z.iso.time(),
+  since: z.iso.datetime({ local: true }),
+  ratio: z.number().multipleOf(0.1),
+  pair: z.tuple([z.string(), z.int()]),
+  servers: z.array(z.object({ 'a/b': z.int().max(10) })),
+  retries: z.int().default(3),
+  timeout: z.string().transform(Number),
+});
+
+const VALID = `url: https://example.com/a
+owner: ann@example.com
+handle: '@ann'
+icon: 🙂
+opens: 09:30
+since: 2026-12-24T09:30:00
+ratio: 0.3
+pair: [a, 1]
+servers:
+  - a/b: 1
+  - a/b: 2
+timeout: '5'
+`;
+
+for (const target of ['draft-2020-12', 'draft-07'] as const) {
+  const schema = z.toJSONSchema(Settings, { io: 'input', target });
+
+  test(`a file that Zod accepts matches its schema of ${target}, and gets no defaults`, async () => {
+    assert.equal((await check(VALID, schema)).length, 10);
+  });
+
+  test(`each mismatch with ${target} has its line and path, but not its value`, async () => {
+    const text = VALID.replace('https://example.com/a', 'hunter2')
+      .replace('[a, 1]', '[a, hunter2]')
+      .replace('a/b: 2', 'a/b: 4711')
+      .replace('timeout', 'timeuot');
+    const message = [
+      "f.yaml: the top level must have required property 'timeout'",
+      "f.yaml, line 12: 'timeuot' is not in the schema: correct the name, or remove it",
+      `f.yaml, line 1: 'url' must match format "uri"`,
+      "f.yaml, line 8: 'pair.1' must be integer",
+      "f.yaml, line 11: 'servers.1.a/b' must be <= 10",
+    ].join('\n');
+    await assert.rejects(check(text, schema), { message });
+  });
+}
+
+test('inherited names and an asynchronous schema do not let a file pass', async () => {
+  await assert.rejects(check('a: 1', { required: ['constructor'] }), /required property 'constructor'/);
+  await assert.rejects(check('__proto__: 1', { additionalProperties: false }), /line 1: '__proto__' is not in/);
+  await assert.rejects(check('a: 1', { $async: true, required: ['b'] }), /required property 'b'/);
+});
+
+test('the values of a .env file are strings', async () => {
+  await assert.rejects(check('PORT=80', { properties: { PORT: { type: 'number' } } }, '.env'), /'PORT' must be number/);
+});
+
+test('a schema that cannot be used is an error', async () => {
+  await assert.rejects(check('a: 1', []), /s.json is not a JSON object/);
+  await assert.rejects(check('a: 1', { type: 'text' }), /s.json is not a valid JSON Schema/);
+  await assert.rejects(check('a: 1', { $ref: 'other.json' }), /can't resolve reference other.json/);
+  await assert.rejects(check('a: 1', { $schema: 'http://json-schema.org/draft-04/schema#' }), /convert it to draft/);
+  await assert.rejects(check('{"key":"a","value":"b"}', {}), /--schema requires a settings file/);
+  await assert.rejects(readOptionsOf({ schema: import.meta.dirname }), /cannot read the schema/);
+});
