@@ -4,8 +4,8 @@
  */
 import type { KeyChange } from '../../client/keys/history.ts';
 
-export function hasExactTime({ time, user, lease_ended }: KeyChange): boolean {
-  return time !== undefined && (user !== undefined || lease_ended === true);
+export function hasExactTime(change: KeyChange): change is KeyChange & { readonly time: string } {
+  return change.time !== undefined && (change.user !== undefined || change.lease_ended === true);
 }
 
 /** Lowers an estimate to the time of the following change. */

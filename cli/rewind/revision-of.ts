@@ -2,6 +2,7 @@
 import type { Client } from '../../client/client.ts';
 import type { KeyChange } from '../../client/keys/history.ts';
 import { UserError } from '../../platform/text/user-error.ts';
+import { hasExactTime } from '../blame/times.ts';
 import type { Scope } from '../key-sync/scope.ts';
 import { printable } from '../terminal/printable.ts';
 
@@ -37,7 +38,7 @@ async function lastChangeBefore(time: Date, changes: AsyncIterable<MarkedChange>
   let omittedCount = 0;
   let before: number | null = null;
   for await (const { change, hasEffect } of changes) {
-    const writtenMs = exactTimeMs(change);
+    const writtenMs = hasExactTime(change) ? Date.parse(change.time) : null;
     if (writtenMs === null) {
       if (!hasEffect) continue;
       if (undated.length < MAX_LISTED) undated.push(change);
@@ -59,9 +60,4 @@ async function lastChangeBefore(time: Date, changes: AsyncIterable<MarkedChange>
       'pass --to with the revision before the first change to undo',
     ].join('\n'),
   );
-}
-
-/** A change has its own time only together with its author. Any other time is that of the next sample. */
-function exactTimeMs({ time, user, lease_ended }: KeyChange): number | null {
-  return time !== undefined && (user !== undefined || lease_ended === true) ? Date.parse(time) : null;
 }
