@@ -355,7 +355,7 @@ export const bugs: readonly Bug[] = [
     find: 'Math.min(clockMs - this.#contact.clockMs, this.#maxGapMs)',
     replace: '(clockMs - this.#contact.clockMs)',
     seeds: 300,
-    lastFoundBy: 1,
+    lastFoundBy: 47,
   },
   {
     name: 'does not time existing leases after an election',
