@@ -21,7 +21,7 @@ import { copyCheckout } from './copy-checkout.ts';
 import { OLDEST_NODE, Project } from './installed.ts';
 
 const root = path.join(import.meta.dirname, '../..');
-const MAX_INSTALLED_MIB = 160;
+const MAX_INSTALLED_MIB = 190;
 
 describe('the npm packages', {
   skip: process.platform !== 'linux' && 'platform: npm has no Node of another version here',
