@@ -67,9 +67,9 @@ export function newestEntryOf(ledger: Ledger, holderName: string): Entry {
   throw new UserError(`no certificate was issued to '${holderName}'; the names are ${names.join(', ')}`);
 }
 
-/** The newest holder of the name, even a revoked one. */
-export function holderOf(ledger: Ledger, holderName: string): Holder | null {
-  return ledger.findLast(({ holder }) => holder.name === holderName)?.holder ?? null;
+/** The holder of each certificate with this name, revoked or not, in the order of issue. */
+export function holdersOf(ledger: Ledger, holderName: string): Holder[] {
+  return ledger.map(({ holder }) => holder).filter((holder) => holder.name === holderName);
 }
 
 /**
@@ -79,8 +79,8 @@ export function holderOf(ledger: Ledger, holderName: string): Holder | null {
  */
 export function assertNameIsFree(ledger: Ledger, wanted: Holder): void {
   const active = activeHolders(ledger).find((holder) => holder.name.toLowerCase() === wanted.name.toLowerCase());
-  const taken = active ?? holderOf(ledger, wanted.name);
-  if (taken === null) return;
+  const taken = active ?? holdersOf(ledger, wanted.name).at(-1);
+  if (taken === undefined) return;
   if (taken.name !== wanted.name || (taken.kind === 'member') !== (wanted.kind === 'member'))
     throw new UserError(
       `${taken.name} is already the name of a ${taken.kind === 'member' ? 'member' : 'user'}: choose another name`,

@@ -36,25 +36,29 @@ export function stepsAfterMembers(root: string, members: readonly Member[]): str
   ];
 }
 
-/** @param previous the revoked holder of that name, whose user the cluster already has */
-export function stepsAfterUser(root: string, user: User, previous: Holder | null): string[] {
+/** @param earlier the kinds of the name's revoked certificates, oldest first. The cluster still has their user and roles. */
+export function stepsAfterUser(root: string, user: User, earlier: readonly Holder['kind'][]): string[] {
   return [
-    ...step('As an administrator, give the user its access:', accessCommands(user, previous)),
+    ...step('As an administrator, set up the user, unless you already have:', accessCommands(user, earlier)),
     '',
     `Copy ${directoryOf(root, user)} to the client, and pass its connection.json as --connection or QUORATE_CONNECTION.`,
   ];
 }
 
-function accessCommands({ kind, name }: User, previous: Holder | null): string[] {
+function accessCommands({ kind, name }: User, earlier: readonly Holder['kind'][]): string[] {
   // Enabling authentication has added root.
-  if (name === 'root' || previous?.kind === kind) return [];
-  const user = previous === null ? [`quorate user add ${name} --no-password`] : [];
+  if (name === 'root' || earlier.at(-1) === kind) return [];
+  const user = earlier.length === 0 ? [`quorate user add ${name} --no-password`] : [];
   if (kind === 'admin') return [...user, `quorate user grant-role ${name} root`];
-  return [
-    ...(previous === null ? user : [`quorate user revoke-role ${name} root`]),
+  const role = [
     `quorate role add ${name}`,
     `quorate role grant-permission ${name} readwrite ${name}/ --prefix`,
     `quorate user grant-role ${name} ${name}`,
+  ];
+  return [
+    ...user,
+    ...(earlier.at(-1) === 'admin' ? [`quorate user revoke-role ${name} root`] : []),
+    ...(earlier.includes('user') ? [] : role),
   ];
 }
 

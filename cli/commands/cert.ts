@@ -8,7 +8,7 @@ import { LIFETIME_MS } from '../cert/authority.ts';
 import { CertDirectory, FIRST_ADMIN } from '../cert/cert-directory.ts';
 import { type Holder, hostWarnings, parseMembers, parseUser } from '../cert/holders.ts';
 import { CA_DIRECTORY, directoryOf } from '../cert/layout.ts';
-import { activeHolders, activeMembers, holderOf, newestEntries, newestEntryOf } from '../cert/ledger.ts';
+import { activeHolders, activeMembers, holdersOf, newestEntries, newestEntryOf } from '../cert/ledger.ts';
 import { issuerOf, type Lineage, newestOf, STAGES, type Stage, stageOf } from '../cert/lineage.ts';
 import {
   stepsAfterInit,
@@ -119,10 +119,10 @@ function addMembers(root: string, words: string[], options: Options): Promise<vo
 
 function addUser(root: string, name: string, options: Options & { readonly admin?: boolean }): Promise<void> {
   return CertDirectory.change(root, Date.now(), async (directory) => {
-    const previous = holderOf(directory.ledger, name);
-    const user = parseUser(name, (options.admin ?? previous?.kind === 'admin') ? 'admin' : 'user');
+    const earlier = holdersOf(directory.ledger, name).map(({ kind }) => kind);
+    const user = parseUser(name, (options.admin ?? earlier.at(-1) === 'admin') ? 'admin' : 'user');
     await directory.addUser(user);
-    printIssued(directory, [user], stepsAfterUser(root, user, previous), options);
+    printIssued(directory, [user], stepsAfterUser(root, user, earlier), options);
   });
 }
 

@@ -34,15 +34,15 @@ test('a role limits its user from the start, and a name keeps its kind unless a 
   };
   await follow(await runCommand(`cert user ${pki} app --admin`));
   await reissue('');
-  await runCommand(as('app', 'limit list'));
-  for (const flags of [' --no-admin', '']) {
-    await reissue(flags);
+  for (let round = 0; round < 2; round++) {
+    await runCommand(as('app', 'limit list'));
+    await reissue(' --no-admin');
+    await reissue('');
     await runCommand(as('app', 'put app/a 1'));
     await assert.rejects(runCommand(as('app', 'put other 1')), { code: 'permission_denied' });
     await assert.rejects(runCommand(as('app', 'user list')), { code: 'permission_denied' });
+    await reissue(' --admin');
   }
-  await reissue(' --admin');
-  await runCommand(as('app', 'limit list'));
   await follow(await runCommand(`cert user ${pki} root --admin`));
   await runCommand(as('root', 'limit list'));
 });
