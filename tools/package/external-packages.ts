@@ -5,6 +5,8 @@ export const externalPackages: readonly string[] = [
   'commander',
   // The client library is not bundled, so this package is installed in any case.
   'eventsource-parser',
+  // The member serves its browser build to the console.
+  'diff',
   // These are large and often unused, and V8 keeps the whole source of a bundle in memory.
   '@aws-sdk/client-s3',
   '@azure/identity',
