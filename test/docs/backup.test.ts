@@ -60,7 +60,7 @@ test("blame reports a key's changes from the cluster and from the archive", asyn
   const lines = linesOf('docs/guides/backup-restore.md', 'Audit who changed a key');
   assert.equal(lines.length, 2);
   for (const { text, shown } of lines) {
-    // This cluster has no users, so it has no authors, and its times are estimates.
+    // This cluster has no users.
     const typed = text
       .replace(' --user ann', '')
       .replace('/backups', 'backups')
@@ -70,7 +70,7 @@ test("blame reports a key's changes from the cluster and from the archive", asyn
       const reported = await shell.run(typed);
       return reported.trimEnd().split('\n').length === shown.length ? reported : null;
     });
-    const plain = (line: string): string => withoutValues(line.replace(/\b(ann|deploy)\b/g, '-').replaceAll('~', ''));
+    const plain = (line: string): string => withoutValues(line.replace(/\b(ann|deploy)\b/g, '-'));
     assert.equal(plain(output.replaceAll('\n', ' ')).trim(), plain(shown.join(' ')).trim());
   }
 });
