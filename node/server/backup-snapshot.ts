@@ -7,7 +7,7 @@ import type { AuthState } from '../store/auth/state.ts';
 import { redactRows } from '../store/backup-redaction.ts';
 import { readReplication } from '../store/layout/replication-rows.ts';
 import type { Dependency } from '../store/replication/availability.ts';
-import { assertAvailable } from './reads/available-read.ts';
+import { assertAvailable } from './assert-available.ts';
 
 /**
  * Replaces the signing key in the snapshot's chunks. Its `rows` are exported only to etcd's format, which has no key.

@@ -1,9 +1,9 @@
-/** Applies the rule of store/replication/availability.ts to a read. */
+/** Applies the rule of store/replication/availability.ts to the operations that do not pass through the log. */
 
-import { type Dependency, refuseUnavailable } from '../../store/replication/availability.ts';
-import type { ReplicatedState } from '../../store/replication/replaced.ts';
-import { acceptsWrites } from '../../store/replication/state.ts';
-import { refusalOf } from '../store-errors.ts';
+import { type Dependency, refuseUnavailable } from '../store/replication/availability.ts';
+import type { ReplicatedState } from '../store/replication/replaced.ts';
+import { acceptsWrites } from '../store/replication/state.ts';
+import { refusalOf } from './store-errors.ts';
 
 /** @throws RequestError */
 export function assertAvailable(state: ReplicatedState, dependency: Dependency): void {
