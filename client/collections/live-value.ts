@@ -71,7 +71,8 @@ async function* readChanges<Value>(
       (error: QuorateError) => changes.errors.push(error),
     );
     await waitForSchema(decoding, signal);
-    if (previous === null && changes.errors.length > 0) throw changes.errors[0];
+    const [error] = changes.errors;
+    if (previous === null && error !== undefined) throw error;
     previous = { text: item?.value };
     yield changes;
   }
