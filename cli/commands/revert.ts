@@ -43,6 +43,8 @@ async function revert(
   try {
     await revertKeys(revisions, { connection: await connectRunner(options), scope, options });
   } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ERR_SQLITE_ERROR')
+      throw new UserError(`cannot keep the keys in a temporary file: ${(error as Error).message}; set TMPDIR`);
     if (!(error instanceof CompactedError)) throw error;
     const { first } = revisions[0]!;
     throw new UserError(
