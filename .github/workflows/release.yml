@@ -27,7 +27,7 @@ jobs:
           version: v3.19.0
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.12
+          go-version: 1.27.5
           cache: false
       - run: npm ci
       - run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"

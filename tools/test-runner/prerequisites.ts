@@ -22,6 +22,7 @@ const sudo = process.getuid?.() === 0 ? '' : 'sudo ';
 /** The directories that the install commands below write to. The runner puts them first on PATH. */
 export const programDirectories: readonly string[] = [
   'go',
+  'python',
   'etcd',
   'etcd-3.4',
   'etcdctl-3.4',
@@ -49,9 +50,9 @@ export const prerequisites = {
   zsh: programs(['zsh'], fromApt('zsh')),
   prometheus: programs(['prometheus', 'promtool'], fromApt('prometheus')),
   python: {
-    description: 'python3 with venv and pip',
-    isMet: () => succeeds('python3', '-c', 'import venv, ensurepip'),
-    remedy: fromApt('python3-venv'),
+    description: 'Python 3.15 or later as python3, with venv and pip',
+    isMet: () => succeeds('python3', '-c', 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 15))'),
+    remedy: fromCondaForge('python', 'python=3.15'),
   },
   'ssh-keygen': programs(['ssh-keygen'], fromApt('openssh-client')),
   // The test machines share this machine's programs, and reach no mirror.
@@ -64,7 +65,7 @@ export const prerequisites = {
   micromamba: programs(['micromamba'], {
     advice: 'see https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html',
   }),
-  go: { description: 'Go 1.26 or later', isMet: hasRecentGo, remedy: fromCondaForge('go', 'go-nocgo=1.26') },
+  go: { description: 'Go 1.27 or later', isMet: hasRecentGo, remedy: fromCondaForge('go', 'go-nocgo=1.27') },
   // The remedy builds etcd from source, so a test file that needs `etcd` also declares `go`.
   etcd: programs(['etcd', 'etcdctl', 'etcdutl'], {
     command: Object.entries({ etcd: 'server', etcdctl: 'etcdctl', etcdutl: 'etcdutl' })
@@ -96,7 +97,7 @@ export const prerequisites = {
   'debian-12': {
     description: 'Debian 12, whose packages the image is built from',
     isMet: () => existsSync('/etc/debian_version') && readFileSync('/etc/debian_version', 'utf8').startsWith('12.'),
-    remedy: { advice: 'run the suite in the container image node:24-bookworm' },
+    remedy: { advice: 'run the suite in the container image node:26-bookworm' },
   },
   ipv6: {
     description: 'the IPv6 loopback address',
@@ -177,5 +178,5 @@ function succeeds(program: string, ...args: readonly string[]): boolean {
 
 function hasRecentGo(): boolean {
   const { status, stdout } = spawnSync('go', ['env', 'GOVERSION'], { encoding: 'utf8' });
-  return status === 0 && Number(/^go1\.(\d+)/.exec(stdout)?.[1]) >= 26;
+  return status === 0 && Number(/^go1\.(\d+)/.exec(stdout)?.[1]) >= 27;
 }

@@ -1,6 +1,7 @@
+// Stays at etcd 3.6, to prove that applications with that client work.
 module quorate/test/clientv3
 
-go 1.25
+go 1.27.0
 
 require (
 	go.etcd.io/etcd/api/v3 v3.6.8

@@ -1,7 +1,7 @@
-// Pins the etcd, etcdctl and etcdutl that the test suites install.
+// Pins the etcd, etcdctl and etcdutl that the test suites install. They stay at 3.6, to prove migrations from it.
 module quorate/test/etcd-programs
 
-go 1.25
+go 1.27.0
 
 tool (
 	go.etcd.io/etcd/etcdctl/v3

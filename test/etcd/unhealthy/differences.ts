@@ -1,5 +1,5 @@
 /**
- * The calls to which etcd's Go client reacts differently on etcd 3.7.4 and on `quorate etcd`.
+ * The calls to which etcd's Go client reacts differently on etcd 3.7.5 and on `quorate etcd`.
  * docs/reference/etcd-api.md gives the reason for each, under "Unhealthy members".
  */
 import { SUCCEEDS, WAITS } from './reaction.ts';

@@ -1,7 +1,7 @@
 // @test {"needs": ["go"]}
 
 /**
- * Makes every unary call on an unhealthy member of etcd 3.7.4 and of `quorate etcd`, and compares what etcd's Go client
+ * Makes every unary call on an unhealthy member of etcd 3.7.5 and of `quorate etcd`, and compares what etcd's Go client
  * does with the responses.
  */
 import assert from 'node:assert/strict';

@@ -1,16 +1,16 @@
 // Pins the Jsonnet interpreter that evaluates etcd's monitoring mixin.
 module quorate/test/jsonnet
 
-go 1.25
+go 1.27.0
 
 tool github.com/google/go-jsonnet/cmd/jsonnet
 
 require (
 	github.com/fatih/color v1.18.0 // indirect
-	github.com/google/go-jsonnet v0.21.0 // indirect
+	github.com/google/go-jsonnet v0.22.0 // indirect
 	github.com/mattn/go-colorable v0.1.13 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect
-	golang.org/x/crypto v0.36.0 // indirect
-	golang.org/x/sys v0.31.0 // indirect
+	golang.org/x/crypto v0.45.0 // indirect
+	golang.org/x/sys v0.38.0 // indirect
 	sigs.k8s.io/yaml v1.4.0 // indirect
 )

@@ -28,7 +28,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
 
 const program = join(directory, 'ordinary');
 if (spawnSync('go', ['build', '-o', program, './ordinary'], { cwd: GO_MODULE, stdio: 'inherit' }).status !== 0) {
-  command.error('could not build the workloads: put Go 1.26 or later on PATH');
+  command.error('could not build the workloads: put Go 1.27 or later on PATH');
 }
 for (const workload of workloads) {
   const { summary, peaksMiB, findings } = await runWorkload(workload, scale, program, join(directory, workload));

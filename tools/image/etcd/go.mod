@@ -1,7 +1,7 @@
 // Pins the etcdctl and etcdutl of the etcd-compatible image, at the version of the API that Quorate serves.
 module quorate/tools/etcd-tools
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	go.etcd.io/etcd/etcdctl/v3
