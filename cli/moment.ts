@@ -35,7 +35,10 @@ export function parseSince(text: string): Date {
   return parseMoment(text) as Date;
 }
 
-/** Daylight saving time repeats or skips some times of day, and `Date` would silently choose one. */
+/**
+ * Daylight saving time repeats or skips some times of day, and `Date` would silently choose one. `Temporal` is no
+ * alternative: it takes a POSIX zone such as `TZ=JST-9` for UTC.
+ */
 function onlyOccurrenceToday(text: string): Date {
   const first = new Date(`${today()}T${text}`);
   const showsText = (time: Date): boolean => time.toTimeString().startsWith(text);

@@ -25,18 +25,18 @@ export function jsonField<Name extends string>(
   bytes: Bytes,
 ): { [Field in Name]?: string } & { [Field in `${Name}_base64`]?: string } {
   const text = exactText(name, bytes);
-  const field = text === null ? { [`${name}_base64`]: toBase64(toBytes(bytes)) } : { [name]: text };
+  const field = text === null ? { [`${name}_base64`]: toBytes(bytes).toBase64() } : { [name]: text };
   return field as { [Field in Name]?: string } & { [Field in `${Name}_base64`]?: string };
 }
 
 /** The inverse of `jsonField`. */
 export function fromJsonField(text: string | undefined, base64: string | undefined): Bytes {
-  return base64 === undefined ? (text ?? '') : fromBase64(base64);
+  return base64 === undefined ? (text ?? '') : Uint8Array.fromBase64(base64);
 }
 
 export function setParameter(query: URLSearchParams, name: string, bytes: Bytes): void {
   const text = exactText(name, bytes);
-  if (text === null) query.set(`${name}_base64`, toBase64(toBytes(bytes)));
+  if (text === null) query.set(`${name}_base64`, toBytes(bytes).toBase64());
   else query.set(name, text);
 }
 
@@ -76,14 +76,4 @@ function exactText(name: string, bytes: Bytes): string | null {
   } catch {
     return null;
   }
-}
-
-function toBase64(bytes: Uint8Array): string {
-  let binary = '';
-  for (let at = 0; at < bytes.length; at += 8192) binary += String.fromCharCode(...bytes.subarray(at, at + 8192));
-  return btoa(binary);
-}
-
-function fromBase64(text: string): Uint8Array {
-  return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
 }

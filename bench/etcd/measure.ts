@@ -137,12 +137,12 @@ function describeRound({ rounds }: Session, round: number, { name }: System): st
 function record(session: Session, system: System, title: string, load: string, cost: Cost): void {
   const { costs } = session.recorded.get(system)!;
   console.log(`${title}: ${describe(load, cost)}`);
-  costs.set(load, [...(costs.get(load) ?? []), cost]);
+  costs.getOrInsert(load, []).push(cost);
 }
 
 function recordFigure(session: Session, system: System, figure: string, value: number): void {
   const { figures } = session.recorded.get(system)!;
-  figures.set(figure, [...(figures.get(figure) ?? []), value]);
+  figures.getOrInsert(figure, []).push(value);
 }
 
 async function compareAfterPauses(session: Session): Promise<void> {

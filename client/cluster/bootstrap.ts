@@ -136,8 +136,7 @@ export async function foundingRecord(
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map((initialMember, index) => ({ id: index + 1, ...initialMember }));
   const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(JSON.stringify(founders)));
-  const hexadecimal = Array.from(new Uint8Array(digest, 0, 8), (byte) => byte.toString(16).padStart(2, '0')).join('');
-  return { cluster_id: hexadecimal, founders };
+  return { cluster_id: new Uint8Array(digest, 0, 8).toHex(), founders };
 }
 
 function findDisagreement(members: readonly Responder[]): string | null {

@@ -31,8 +31,7 @@ export function attendBody(request: HttpRequest): void {
 
 /** Charges an incomplete request for the time since the last check. */
 export function chargeBody(request: HttpRequest, elapsedMs: number): 'InTime' | 'Overdue' {
-  const body = bodies.get(request) ?? { delayMs: 0, unattendedMs: 0 };
-  bodies.set(request, body);
+  const body = bodies.getOrInsert(request, { delayMs: 0, unattendedMs: 0 });
   body.delayMs += elapsedMs;
   body.unattendedMs += elapsedMs;
   const mayOutliveKey = body.unattendedMs > MAX_UNATTENDED_MS && request.headers['idempotency-key'] !== undefined;

@@ -15,8 +15,8 @@ export class RoundRobin<T extends { readonly client: Client }> implements Iterab
 
   push(item: T): void {
     const { client } = item;
-    const clients = this.#hosts.get(client.host) ?? new Map<Client, Set<T>>();
-    this.#hosts.set(client.host, clients.set(client, (clients.get(client) ?? new Set<T>()).add(item)));
+    const clients = this.#hosts.getOrInsertComputed(client.host, () => new Map());
+    clients.getOrInsertComputed(client, () => new Set()).add(item);
     this.#size += 1;
   }
 

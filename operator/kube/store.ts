@@ -29,9 +29,7 @@ export class Store<T extends KubeObject> {
     if (before !== null) this.#forget(before);
     this.#byName.set(keyOf(after), after);
     for (const { uid: owner } of after.metadata.ownerReferences ?? []) {
-      const names = this.#namesByOwner.get(owner);
-      if (names === undefined) this.#namesByOwner.set(owner, new Set([keyOf(after)]));
-      else names.add(keyOf(after));
+      this.#namesByOwner.getOrInsertComputed(owner, () => new Set()).add(keyOf(after));
     }
     return [{ namespace, name, before, after }];
   }

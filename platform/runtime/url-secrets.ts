@@ -57,8 +57,7 @@ export function findPasswordFragments(source: string): string[] {
 
 /** Skips matches inside a word: a message with all its `e`s hidden would reveal the fragment. */
 function hideFragment(message: string, fragment: string): string {
-  const escaped = fragment.replace(/\W/g, '\\$&');
-  return message.replace(new RegExp(`(?<!\\w)${escaped}(?!\\w)`, 'g'), HIDDEN);
+  return message.replace(new RegExp(`(?<!\\w)${RegExp.escape(fragment)}(?!\\w)`, 'g'), HIDDEN);
 }
 
 /**

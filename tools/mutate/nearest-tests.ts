@@ -10,7 +10,7 @@ export function importersIn(sources: ReadonlyMap<string, string>): Importers {
   for (const [file, source] of sources) {
     for (const { specifier } of importsOf(source.replaceAll(/^import type [^;]*;/gm, ''))) {
       const imported = path.join(path.dirname(file), specifier);
-      importers.set(imported, [...(importers.get(imported) ?? []), file]);
+      importers.getOrInsert(imported, []).push(file);
     }
   }
   return importers;

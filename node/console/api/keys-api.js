@@ -1,6 +1,5 @@
 /** The console's key-value API calls. Keys that cannot appear in a path are sent in the query, as base64. */
 
-import { fromBase64, toBase64 } from '../text/bytes-text.js';
 import { keyBytes, nameOf, startAfterKey } from '../text/key-text.js';
 import { call, codeOf } from './call.js';
 import { parseEtag } from './etag.js';
@@ -74,9 +73,10 @@ export async function readKey(/** @type {KeyName} */ item) {
 
 /** A proxy may remove the headers with the revision and the lease. A range has them in its body. */
 async function readKeyAsRange(/** @type {KeyName} */ name) {
-  const [item] = (await readRange({ from_base64: toBase64(keyBytes(name)), to_base64: startAfterKey(name) })).items;
+  const [item] = (await readRange({ from_base64: keyBytes(name).toBase64(), to_base64: startAfterKey(name) })).items;
   if (item === undefined) return null;
-  const bytes = item.value === undefined ? fromBase64(item.value_base64 ?? '') : new TextEncoder().encode(item.value);
+  const bytes =
+    item.value === undefined ? Uint8Array.fromBase64(item.value_base64 ?? '') : new TextEncoder().encode(item.value);
   return { bytes, revision: item.mod_revision, lease: item.lease ?? null };
 }
 

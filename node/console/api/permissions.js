@@ -2,7 +2,6 @@
  * The logged-in user's permissions, as far as the console knows them. The member enforces them, so the console allows
  * everything if they are unknown, as with a client certificate.
  */
-import { toBase64 } from '../text/bytes-text.js';
 import { keyBytes } from '../text/key-text.js';
 import { areReadsStale } from './keys-api.js';
 import { readPermissions, session } from './user.js';
@@ -62,7 +61,7 @@ export function mayWrite(/** @type {KeyRange} */ range) {
 
 /** @returns {KeyRange} */
 export function rangeOfKey(/** @type {import('../text/key-text.js').KeyName} */ key) {
-  const from = atob(toBase64(keyBytes(key)));
+  const from = atob(keyBytes(key).toBase64());
   return { from, to: `${from}\0` };
 }
 

@@ -2,7 +2,6 @@
 import { codeOf } from '../api/call.js';
 import { deleteKey, readKey, readLease, revokeLease, transact, writeKey } from '../api/keys-api.js';
 import { isLockKey } from '../keys/locks.js';
-import { toBase64 } from '../text/bytes-text.js';
 import { keyText, nameOf } from '../text/key-text.js';
 
 /** @typedef {import('../text/key-text.js').KeyName} KeyName */
@@ -80,7 +79,7 @@ async function rename(source, { value, lease }, target, bytes, onUnknown) {
       { ...from, mod_revision: value?.revision ?? 0 },
       { ...to, exists: false },
     ],
-    then: [{ delete: from }, { put: { ...to, value_base64: toBase64(bytes), ...(lease && { lease }) } }],
+    then: [{ delete: from }, { put: { ...to, value_base64: bytes.toBase64(), ...(lease && { lease }) } }],
     else: [{ get: { ...to, count_only: true } }],
   };
   const { succeeded, results, revision } = await transact(txn, { onUnknown });

@@ -3,7 +3,7 @@
 import { readHistory } from '../api/keys-api.js';
 import { mayWriteKey } from '../api/permissions.js';
 import { button, byId, element, messageOf, setText } from '../page/dom.js';
-import { fromBase64, previewOf } from '../text/bytes-text.js';
+import { previewOf } from '../text/bytes-text.js';
 import { clockOf, bytes as sizeText } from '../text/numbers.js';
 import { exactText, markOuterWhitespace } from '../text/visible-text.js';
 import { drawDifference } from './difference.js';
@@ -128,7 +128,7 @@ export class History {
 
 /** @returns {Value} */
 function valueIn(/** @type {Change['item']} */ { value, value_base64, mod_revision, lease }) {
-  const bytes = value_base64 === undefined ? new TextEncoder().encode(value) : fromBase64(value_base64);
+  const bytes = value_base64 === undefined ? new TextEncoder().encode(value) : Uint8Array.fromBase64(value_base64);
   return { bytes, revision: mod_revision, lease: lease ?? null };
 }
 

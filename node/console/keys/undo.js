@@ -2,7 +2,6 @@
 
 import { codeOf } from '../api/call.js';
 import { readRange, transact, writeKey } from '../api/keys-api.js';
-import { fromBase64, toBase64 } from '../text/bytes-text.js';
 import { keyBytes, nameOf, startAfterKey } from '../text/key-text.js';
 import { isLockKey } from './locks.js';
 
@@ -35,7 +34,7 @@ export class Undo {
 
   async run(/** @type {Deletion} */ { target, revision }) {
     const range =
-      'prefix' in target ? target : { from_base64: toBase64(keyBytes(target)), to_base64: startAfterKey(target) };
+      'prefix' in target ? target : { from_base64: keyBytes(target).toBase64(), to_base64: startAfterKey(target) };
     const limit = String(batchKeys);
     let page = await readRange({ ...range, limit, revision: String(revision - 1) });
     for (;;) {
@@ -84,7 +83,13 @@ export class Undo {
 async function restoreAlone(item, onUnknown) {
   for (;;) {
     try {
-      await writeKey(item, item.value ?? fromBase64(item.value_base64 ?? ''), null, item.lease ?? null, onUnknown);
+      await writeKey(
+        item,
+        item.value ?? Uint8Array.fromBase64(item.value_base64 ?? ''),
+        null,
+        item.lease ?? null,
+        onUnknown,
+      );
       return 'restored';
     } catch (error) {
       const code = codeOf(error);

@@ -1,22 +1,11 @@
-/** Converts the base64 of JSON responses, and previews values. */
+/** Previews values. */
 import { decode, exactText, markOuterWhitespace } from './visible-text.js';
-
-/** @returns {Uint8Array<ArrayBuffer>} */
-export function fromBase64(/** @type {string} */ base64) {
-  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
-}
-
-export function toBase64(/** @type {Uint8Array} */ bytes) {
-  let binary = '';
-  for (const byte of bytes) binary += String.fromCharCode(byte);
-  return btoa(binary);
-}
 
 /** Returns a truncated preview of a text or base64 value from a JSON response. */
 export function preview(/** @type {string | undefined} */ text, /** @type {string | undefined} */ base64) {
   const length = 200;
   // Four base64 characters encode three bytes. Decode more than is shown, to detect truncation.
-  return previewOf(text ?? fromBase64((base64 ?? '').slice(0, 4 * length)), length);
+  return previewOf(text ?? Uint8Array.fromBase64((base64 ?? '').slice(0, 4 * length)), length);
 }
 
 /** Like `excerptOf`, with the outer whitespace marked. */

@@ -1,5 +1,4 @@
 /** Formats keys for display and computes successor keys for pagination. */
-import { fromBase64, toBase64 } from './bytes-text.js';
 import { exactName } from './visible-text.js';
 
 /** @typedef {{ key?: string, key_base64?: string }} KeyName */
@@ -9,7 +8,7 @@ const encoder = new TextEncoder();
 /** @param {string} folder a prefix of the key to omit, unless it is the whole key */
 export function keyText(/** @type {KeyName} */ { key, key_base64 }, folder = '') {
   if (key !== undefined) return exactName(key.slice(folder.length) || key);
-  return exactName(fromBase64(key_base64 ?? '').subarray(encoder.encode(folder).length));
+  return exactName(Uint8Array.fromBase64(key_base64 ?? '').subarray(encoder.encode(folder).length));
 }
 
 /**
@@ -21,16 +20,16 @@ export function nameOf(/** @type {KeyName} */ { key, key_base64 = '' }) {
 }
 
 export function keyBytes(/** @type {KeyName} */ { key, key_base64 }) {
-  return key === undefined ? fromBase64(key_base64 ?? '') : encoder.encode(key);
+  return key === undefined ? Uint8Array.fromBase64(key_base64 ?? '') : encoder.encode(key);
 }
 
 /** The smallest key greater than the given key, as base64. */
 export function startAfterKey(/** @type {KeyName} */ name) {
-  return toBase64(Uint8Array.of(...keyBytes(name), 0));
+  return Uint8Array.of(...keyBytes(name), 0).toBase64();
 }
 
 /** The smallest key greater than all keys in a directory, as base64. */
 export function startAfterFolder(/** @type {string} */ folder) {
   // The digit 0 is the character after the slash.
-  return toBase64(encoder.encode(`${folder.slice(0, -1)}0`));
+  return encoder.encode(`${folder.slice(0, -1)}0`).toBase64();
 }

@@ -121,8 +121,7 @@ function sharesOf(command: Command, usage: PrefixUsage): Share[] {
     const keyText = put.key.toString('latin1');
     const prefix = usage.prefixOf(keyText);
     if (prefix === null) continue;
-    const puts = shares.get(prefix) ?? new Map<string, Put>();
-    shares.set(prefix, puts);
+    const puts = shares.getOrInsertComputed(prefix, () => new Map());
     // Both branches may put the same key, but only one of them runs.
     const other = puts.get(keyText);
     if (other === undefined || valueBytes(other) < valueBytes(put)) puts.set(keyText, put);

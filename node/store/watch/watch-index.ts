@@ -29,7 +29,7 @@ export class WatchIndex<W extends { readonly keys: Keys }> {
 
   add(watch: W): void {
     const { from, to } = boundsOf(watch.keys);
-    if (watch.keys.rangeEnd === null) addTo(this.#byKey, from, watch);
+    if (watch.keys.rangeEnd === null) this.#byKey.getOrInsertComputed(from, () => new Set()).add(watch);
     else this.#ranges.add(from, to ?? UNBOUNDED, watch);
   }
 
@@ -48,12 +48,6 @@ export class WatchIndex<W extends { readonly keys: Keys }> {
     this.#byKey.get(keyText)?.forEach(visit);
     for (const watches of this.#ranges.containing(keyText)) watches.forEach(visit);
   }
-}
-
-function addTo<W>(sets: Map<string, Set<W>>, key: string, watch: W): void {
-  const set = sets.get(key);
-  if (set === undefined) sets.set(key, new Set([watch]));
-  else set.add(watch);
 }
 
 function removeFrom<W>(sets: Map<string, Set<W>>, key: string, watch: W): void {

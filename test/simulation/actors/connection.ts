@@ -22,8 +22,7 @@ export class Connection {
   /** @param caller the name in the client's certificate */
   constructor(member: LocalMember, caller: Caller) {
     const { admission } = member;
-    this.etcd = contexts.get(member) ?? new EtcdContext(etcdOptions(member));
-    contexts.set(member, this.etcd);
+    this.etcd = contexts.getOrInsertComputed(member, () => new EtcdContext(etcdOptions(member)));
     const request = admission.begin(admission.clients.of(this.#socket), 'simulated');
     this.call = new Call(request, {}, this.#socket, null, REQUEST_TIMEOUT_MS);
     Object.defineProperty(this.call, 'certificateName', { value: caller });

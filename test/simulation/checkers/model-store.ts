@@ -306,15 +306,9 @@ export class ModelStore {
     const event = { revision, key, item };
     if (!this.#changed) this.#revisions.push(revision);
     this.#changed = true;
-    append(this.#versions, key, event);
-    append(this.#events, revision, event);
+    this.#versions.getOrInsert(key, []).push(event);
+    this.#events.getOrInsert(revision, []).push(event);
   }
-}
-
-function append<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [value]);
-  else list.push(value);
 }
 
 export function isIn(keys: Keys, key: string): boolean {

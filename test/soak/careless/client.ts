@@ -147,9 +147,7 @@ export class CarelessClient {
     // A truncated request is not the request that was drawn, so the member may call it malformed.
     if (outcome.kind !== 'Ok' && (options.conduct === 'StopsSending' || options.conduct === 'Cancels')) return;
     const key = outcome.text.replaceAll(/\w*\d\w*/g, 'N');
-    const tally = this.#tallies.get(key) ?? { outcome, firstRequest: request, count: 0 };
-    tally.count += 1;
-    this.#tallies.set(key, tally);
+    this.#tallies.getOrInsert(key, { outcome, firstRequest: request, count: 0 }).count += 1;
   }
 
   async #succeeds(request: Request): Promise<boolean> {
