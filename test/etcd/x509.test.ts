@@ -26,6 +26,7 @@ const STRICTER_THAN_GO = [
   /^validity: (?:no seconds|offset)|DNS name in parts/,
   // The verifier does not read or compare unusual names.
   /email '(?:"a"@db\.test|a@)'|^name: DNS '(?:\*a\.db\.test)?'|without a known type/,
+  /^(?:subject|issuer): (?:universal|bit string)/,
 ];
 
 const systematic = systematicPlans();

@@ -12,6 +12,7 @@ type NameType = Readonly<Record<'name' | 'constraint', (text: string) => boolean
 
 /** Limits the time that one connection can block the event loop. */
 const MAX_COMPARISONS = 10_000;
+const IPV4_MAPPED = `${'\0'.repeat(10)}\xff\xff`;
 const MAILBOX = /^(?!\.|.*\.[.@])([\w!#-'*+/=?^`{-~.-]+)@([\w-]+(?:\.[\w-]+)*)$/;
 const URI_HOST = /^[a-z][a-z\d+.-]*:\/\/(?:[\w.:-]+@)?([\w*-]+(?:\.[\w*-]+)*|\[[\da-f:]+\]|)(?::\d+)?(?:[/?#]|$)/i;
 const URI_WITHOUT_HOST = /^(?:[a-z][a-z\d+.-]*:|(?!.*:))(?!\/\/)/i;
@@ -33,7 +34,7 @@ const types: ReadonlyMap<number, NameType> = new Map<number, NameType>([
   ],
   [0x82, { name: isAscii, constraint: isDomain, match: matchDomain }],
   [0x86, { name: isUri, constraint: (text) => isDomain(text) && isIP(text) === 0, match: matchUri }],
-  [0x87, { name: ({ length }) => length === 4 || length === 16, constraint: isNetwork, match: matchAddress }],
+  [0x87, { name: isAddress, constraint: isNetwork, match: matchAddress }],
 ]);
 
 /** @param needsKnownType whether at least one of the elements must be of a type that Go reads */
@@ -92,9 +93,15 @@ function matchUri(name: string, constraint: string): boolean | null {
   return isIP(host) === 0 ? matchDomain(host, constraint) : null;
 }
 
+/** Like Go, this rejects an IPv4-mapped IPv6 address, which would evade the constraints on IPv4 addresses. */
+function isAddress(text: string): boolean {
+  return text.length === 4 || (text.length === 16 && !text.startsWith(IPV4_MAPPED));
+}
+
 /** A network is an address followed by its mask, which must be a prefix. */
 function isNetwork(text: string): boolean {
-  return [8, 32].includes(text.length) && /^\xff*[\x80\xc0\xe0\xf0\xf8\xfc\xfe]?\0*$/.test(text.slice(text.length / 2));
+  const [address, mask] = [text.slice(0, text.length / 2), text.slice(text.length / 2)];
+  return isAddress(address) && mask.length === address.length && /^\xff*[\x80\xc0\xe0\xf0\xf8\xfc\xfe]?\0*$/.test(mask);
 }
 
 function matchAddress(address: string, network: string): boolean {

@@ -29,6 +29,7 @@ export const namesByType: readonly { readonly names: Names; readonly constraints
       '00000000/00000000',
       '0a000003/ff0000ff',
       '0a000000',
+      `00000000000000000000ffff0a000000/${'ff'.repeat(13)}000000`,
       `${IPV6}/${'ff'.repeat(8)}${'00'.repeat(8)}`,
     ),
   },
