@@ -29,7 +29,7 @@ test('rejects a time of day that a change of the clocks repeats or skips', (t) =
   t.mock.timers.setTime(Date.parse('2026-03-08T12:00:00Z'));
   assert.throws(() => parseMoment('02:30'), /does not occur today/);
   assert.deepEqual(parseMoment('01:30'), new Date('2026-03-08T06:30:00Z'));
+  assert.deepEqual(parseMoment('03:00'), new Date('2026-03-08T07:00:00Z'));
   process.env['TZ'] = 'JST-9';
   assert.deepEqual(parseMoment('14:05'), new Date('2026-03-08T05:05:00Z'));
-  assert.deepEqual(parseMoment('03:00'), new Date('2026-03-08T07:00:00Z'));
 });
