@@ -23,6 +23,11 @@ export function newestOf({ owned, trusted }: Lineage): string {
   return owned.find(({ certificatePem }) => trusted.includes(certificatePem))!.certificatePem;
 }
 
+/** Whether a trusted CA is from elsewhere, so that the ledger lacks its certificates. */
+export function trustsExternalCa({ owned, trusted }: Lineage): boolean {
+  return trusted.some((pem) => !owned.some(({ certificatePem }) => certificatePem === pem));
+}
+
 /** The last stage that has run. */
 export function stageOf(lineage: Lineage): Stage {
   if (lineage.trusted.length === 1) return 'finish';

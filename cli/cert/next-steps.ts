@@ -79,11 +79,13 @@ export function stepsAfterRenewal(root: string, holders: readonly Holder[]): str
 }
 
 /** @param members the remaining ones */
-export function stepsAfterRevocation(root: string, revoked: Holder, members: readonly Member[]): string[] {
+export function stepsAfterRevocation(root: string, revoked: Holder, members: readonly Member[], last: Stage): string[] {
+  // After `issue`, the revoked member also has certificates from the new CAs.
+  const remedy = last === 'issue' ? 'finish this replacement of the CAs, and start another' : 'also replace the CAs';
   return [
     ...copyFromCa(root, '.crl', members, 'A member accepts the certificates until it has the new revocation lists.'),
     ...step(
-      `Clients read no lists, so they still accept ${revoked.name}. If its keys may have leaked, also replace the CAs:`,
+      `Clients read no lists, so they still accept ${revoked.name}. If its keys may have leaked, ${remedy}:`,
       revoked.kind === 'member' ? [replaceCa(root, 'trust')] : [],
     ),
   ];

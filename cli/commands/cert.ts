@@ -7,9 +7,9 @@ import { parseOutputPath } from '../arguments/destination.ts';
 import { LIFETIME_MS } from '../cert/authority.ts';
 import { CertDirectory, FIRST_ADMIN } from '../cert/cert-directory.ts';
 import { type Holder, hostWarnings, parseMembers, parseUser } from '../cert/holders.ts';
-import { CA_DIRECTORY, directoryOf } from '../cert/layout.ts';
+import { CA_DIRECTORY, directoryOf, EXTERNAL_DIRECTORY } from '../cert/layout.ts';
 import { activeHolders, activeMembers, holdersOf, newestEntries, newestEntryOf } from '../cert/ledger.ts';
-import { issuerOf, type Lineage, newestOf, STAGES, type Stage, stageOf } from '../cert/lineage.ts';
+import { issuerOf, type Lineage, newestOf, STAGES, type Stage, stageOf, trustsExternalCa } from '../cert/lineage.ts';
 import {
   stepsAfterInit,
   stepsAfterMembers,
@@ -136,10 +136,15 @@ function renew(root: string, name: string | undefined, options: Options): Promis
 function revoke(root: string, name: string, { json }: Options): Promise<void> {
   return CertDirectory.change(root, Date.now(), async (directory) => {
     const entries = await directory.revoke(name);
+    const { lineages, ledger } = directory;
+    if (lineages.some(trustsExternalCa))
+      printWarning(
+        `members still accept an external CA's certificates for ${name}: revoke them with that CA, copy its lists to ${join(root, EXTERNAL_DIRECTORY)}, and repeat the command`,
+      );
     if (json) return printJson({ name, revoked: entries.map(({ ca, serial }) => ({ ca, serial })) });
     printLines([
       `revoked ${entries.length} ${entries.length === 1 ? 'certificate' : 'certificates'} of ${name}`,
-      ...stepsAfterRevocation(root, newestEntryOf(entries, name).holder, activeMembers(directory.ledger)),
+      ...stepsAfterRevocation(root, newestEntryOf(entries, name).holder, activeMembers(ledger), stageOf(lineages[0]!)),
     ]);
   });
 }

@@ -8,8 +8,8 @@ import type { Authorize } from '../http-api/http-api.ts';
 import type { Route } from '../http-api/routes.ts';
 import { restrictBrowserHosts } from '../http-api/server/browser-hosts.ts';
 import type { Exchange } from '../http-api/server/exchange.ts';
-import { assertSameOrigin } from '../http-api/server/same-origin.ts';
 import { clientConnectionOf } from '../http2/port-sharing.ts';
+import { assertSameOrigin } from '../http2/same-origin.ts';
 import type { Member } from '../server/types.ts';
 
 export type EtcdRules = {

@@ -1,11 +1,15 @@
 /** The commands that `quorate cert` prints give each certificate exactly the access that its owner chose. */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { request } from 'node:https';
 import { join } from 'node:path';
 import test, { type TestContext } from 'node:test';
+import { SimpleTokens } from '../../node/server/auth/user-tokens.ts';
 import { startTestCluster } from '../../node/server/testing/test-cluster.ts';
+import { changeAuth, ENABLE, rootUser } from '../../node/server/testing/test-users.ts';
 import { createTestDirectory } from '../harness/temporary-directory.ts';
 import { runCommand, warningsOf } from './run-command.ts';
-import { serveAsNode } from './serve-member.ts';
+import { serveAsEtcd, serveAsNode } from './serve-member.ts';
 
 async function start(t: TestContext, hasClientCa = true) {
   const pki = join(createTestDirectory(t), 'pki');
@@ -61,6 +65,46 @@ test('--grant-root does not lock the administrator out of members that ignore ce
   const { member, as } = await start(t, false);
   await assert.rejects(runCommand(as('admin', 'auth enable --grant-root')), /disabled again.*--client-tls-ca/);
   assert.deepEqual([member.auth().isEnabled, member.auth().users.map(({ name }) => name)], [false, ['admin']]);
+});
+
+test("a page of another origin cannot use the browser's certificate", async (t) => {
+  const { pki, member } = await start(t);
+  await changeAuth(member, ...rootUser('root'), ...rootUser('admin'), ENABLE);
+  const tls = {
+    'cert-file': `${pki}/members/m1/client.crt`,
+    'key-file': `${pki}/members/m1/client.key`,
+    'trusted-ca-file': `${pki}/ca/client-ca.crt`,
+    'client-cert-auth': 'true',
+  };
+  const [ca, cert, key] = ['client-ca.crt', 'client.crt', 'client.key'].map((file) =>
+    readFileSync(`${pki}/users/admin/${file}`),
+  );
+  const origin = 'https://page.example.com';
+  const token = new SimpleTokens().issue(member.auth(), member.auth().users[0]!, Date.now());
+  for (const cors of ['', '*', origin]) {
+    const { url } = await serveAsEtcd(t, member, { ...tls, cors });
+    const ask = (headers: Record<string, string>): Promise<number | undefined> =>
+      new Promise((resolve, reject) => {
+        const options = { method: 'POST', headers, ca, cert, key, agent: false };
+        request(`${url}/v3/auth/user/list`, options, (response) => resolve(response.resume().statusCode))
+          .on('error', reject)
+          .end('{}');
+      });
+    const callers: Record<string, string>[] = [{ origin }, { origin, authorization: token }, { origin: url }, {}];
+    assert.deepEqual(await Promise.all(callers.map(ask)), [400, 200, 200, 200], `--cors=${cors}`);
+  }
+});
+
+test('a revocation during a replacement of the CAs says what it leaves valid', async (t) => {
+  const directory = createTestDirectory(t);
+  const [pki, other] = [join(directory, 'pki'), join(directory, 'other')];
+  for (const root of [pki, other]) await runCommand(`cert init ${root} m1=db1,m2=db2`);
+  await runCommand(`cert replace-ca ${pki} trust --external ${other}/ca`);
+  assert.match(await warningsOf(`cert revoke ${pki} admin`), /external CA.*admin/);
+  await runCommand(`cert replace-ca ${pki} issue`);
+  assert.match(await runCommand(`cert revoke ${pki} m2`), /finish this replacement.*\n.*replace-ca \S+ trust/);
+  await runCommand(`cert replace-ca ${pki} finish`);
+  assert.equal(await warningsOf(`cert revoke ${pki} admin`), '');
 });
 
 test('quorate cert names what a certificate cannot do', async (t) => {

@@ -13,6 +13,7 @@ import type { Bytes } from '../../admission/spliced-bytes.ts';
 import { streamChunks } from '../../admission/streamed-response.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
+import { isCrossOrigin } from '../../http2/same-origin.ts';
 import { isUpgradable } from '../../http2/websocket-handshake.ts';
 import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import type { EtcdContext } from '../context.ts';
@@ -147,6 +148,7 @@ export class Gateway {
       etcd.limits.requestTimeoutMs,
     );
     call.request.isStream = method.kind !== 'Unary';
+    call.isCrossOrigin = isCrossOrigin(request.headers);
     // Converting a message to JSON blocks the event loop, so limit its size.
     call.maxReplyBytes = Math.max(MAX_JOINED_BYTES, etcd.limits.maxRequestBytes * 2);
     this.#calls.add(client, 1);

@@ -38,6 +38,8 @@ export class Call {
   maxReplyBytes: number = 64 << 20;
   /** State that the handler keeps for the duration of the call. */
   kept: unknown = null;
+  /** Whether a web page of another origin made the call, as `--cors` may allow. */
+  isCrossOrigin = false;
   readonly #headers: Metadata;
   readonly #stream: CallStream;
   #controller: AbortController | null = null;
@@ -95,6 +97,8 @@ export class Call {
 
   /** The common name of the client certificate, if the client CA issued it. */
   get certificateName(): string | null {
+    // A browser presents its user's certificate on behalf of any page.
+    if (this.isCrossOrigin) return null;
     return this.isGrpc || GATEWAY_CALLS_BY_CERTIFICATE.test(this.path) ? certificateOf(this).user : null;
   }
 

@@ -3,9 +3,9 @@
 import type { TestContext } from 'node:test';
 import { adminCredentialsOf } from '../../http-api/server/admin-auth.ts';
 import { Drain } from '../../http-api/server/drain.ts';
-import { assertSameOrigin } from '../../http-api/server/same-origin.ts';
 import { startTestApi, type TestApi, type TestApiOptions } from '../../http-api/testing/start-test-api.ts';
 import type { TestMember } from '../../http-api/testing/test-member.ts';
+import { assertSameOrigin } from '../../http2/same-origin.ts';
 import { type Http2Limits, Http2Server, http2Limits } from '../../http2/server.ts';
 import { testMover } from '../../http2/testing/test-mover.ts';
 import { etcdSnapshotOf } from '../../migration/snapshot-file/to-etcd.ts';

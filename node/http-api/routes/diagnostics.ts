@@ -5,10 +5,10 @@ import { LIMITS } from '../../admission/limit-table.ts';
 import { recordCpuProfile } from '../../diagnostics/cpu-profile.ts';
 import { describeRequest, isOpenEnded } from '../../diagnostics/describe-request.ts';
 import { displayRange, displayUser } from '../../diagnostics/display-text.ts';
+import { assertSameOrigin } from '../../http2/same-origin.ts';
 import { ClientGone, invalid } from '../server/errors.ts';
 import type { Exchange } from '../server/exchange.ts';
 import type { Query } from '../server/query.ts';
-import { assertSameOrigin } from '../server/same-origin.ts';
 
 const topParameters: ReadonlySet<string> = new Set(['seconds', 'limit', 'depth']);
 const disconnectParameters: ReadonlySet<string> = new Set(['client']);

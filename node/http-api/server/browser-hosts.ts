@@ -5,7 +5,7 @@
 import type { IncomingHttpHeaders, IncomingMessage, RequestListener } from 'node:http';
 import { isIP } from 'node:net';
 import os from 'node:os';
-import { isFromBrowser, isWebSocket } from './browser-request.ts';
+import { isFromBrowser, isWebSocket } from '../../http2/browser-request.ts';
 
 /** Nobody can register a name in these domains in the public DNS. */
 const RESERVED_DOMAINS = ['localhost', 'local', 'internal', 'test', 'example', 'invalid', 'home.arpa'];

@@ -16,6 +16,7 @@ import { LARGE_RESPONSE_BYTES } from '../../admission/transfer.ts';
 import { certificateOf } from '../../http2/client-certificate.ts';
 import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
+import { assertSameOrigin } from '../../http2/same-origin.ts';
 import type { AuthorizedMember } from '../../server/auth/authorized-member.ts';
 import { totalBytes } from '../../store/reads/encoded-pages.ts';
 import { bearerToken, hasAdminToken } from './admin-auth.ts';
@@ -23,7 +24,6 @@ import type { ApiContext } from './context.ts';
 import { ClientGone, errorBody, httpStatusOf, isTransientError } from './errors.ts';
 import { jsonChunks } from './paged-json.ts';
 import { parseQuery, type Query } from './query.ts';
-import { assertSameOrigin } from './same-origin.ts';
 import { awaitsContinue, DRAINABLE_BYTES } from './unread-body.ts';
 
 /** Up to this body size, joining headers and body into one string is cheaper than two writes. */

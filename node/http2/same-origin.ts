@@ -3,16 +3,19 @@
  * browser. Pages cannot forge these headers.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import { RequestError } from '../../../platform/runtime/request-error.ts';
+import { RequestError } from '../../platform/runtime/request-error.ts';
 import { isFromBrowser } from './browser-request.ts';
 
-export function assertSameOrigin(headers: IncomingHttpHeaders): void {
-  const { origin } = headers;
-  if (origin === undefined || !isFromBrowser(headers)) return;
-  const site = headers['sec-fetch-site'];
+export function isCrossOrigin(headers: IncomingHttpHeaders): boolean {
+  const { origin, 'sec-fetch-site': site } = headers;
+  if (origin === undefined || !isFromBrowser(headers)) return false;
   // Prefer `Sec-Fetch-Site`, which stays correct behind a proxy that rewrites Host.
-  const isOwn = site === undefined ? hostOf(origin) === headers.host : site === 'same-origin' || site === 'none';
-  if (isOwn) return;
+  return site === undefined ? hostOf(origin) !== headers.host : site !== 'same-origin' && site !== 'none';
+}
+
+export function assertSameOrigin(headers: IncomingHttpHeaders): void {
+  if (!isCrossOrigin(headers)) return;
+  const { origin, 'sec-fetch-site': site } = headers;
   // Browsers send `Sec-Fetch-Site` only over HTTPS and to loopback addresses.
   const remedy =
     site === undefined
