@@ -73,7 +73,6 @@ async function importKeys(file: string, options: Options): Promise<void> {
     throw new UserError('--from-prefix requires --to-prefix', 2);
   if (file === '-' && (options.passwordFile === '-' || options.tokenFile === '-'))
     throw new UserError('standard input cannot hold both the keys and the credentials: pass one of them as a file', 2);
-  assertExclusionsApply({ key: Buffer.from(options.toPrefix ?? ''), isPrefix: true, excluded: options.exclude ?? [] });
   const reading = await readOptionsOf(options);
   const { handle, isPipe } = await openSource(file);
   await using source = handle;
@@ -87,6 +86,9 @@ async function importKeys(file: string, options: Options): Promise<void> {
   const progress = new Progress();
   try {
     const survey = await surveyEntries(readAll, progress);
+    const toPrefix = Buffer.from(options.toPrefix ?? '');
+    const selected = survey.exportPrefixes.map((prefix) => ({ key: prefix ?? toPrefix, isPrefix: true }));
+    assertExclusionsApply(options.exclude ?? [], selected);
     const input = { name, read: readAll, survey };
     const plan = options.prune ? await planPrune(input, options) : null;
     const connection = await connectRunner(options);

@@ -2,7 +2,7 @@
 import type { Client } from '../../client/client.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import type { Pair } from '../key-sync/changes.ts';
-import { assertExclusionsApply, isExcluded, readRevision, type Scope } from '../key-sync/scope.ts';
+import { isExcluded, readRevision, type Scope } from '../key-sync/scope.ts';
 import type { Source } from '../key-sync/sync-keys.ts';
 import type { SyncOptions } from '../key-sync/sync-options.ts';
 import { printWarning } from '../terminal/output.ts';
@@ -54,9 +54,7 @@ export async function planPrune({ name, read, survey }: PruneInput, options: Opt
       `--to-prefix ${printable(toPrefix)} would also prune keys such as '${printable(`${toPrefix}2/a`)}': end it with a separator, such as /`,
       2,
     );
-  const scope = { key: prefix!, isPrefix: true, excluded: options.exclude ?? [] };
-  assertExclusionsApply(scope);
-  return { scope, lastEntries };
+  return { scope: { key: prefix!, isPrefix: true, excluded: options.exclude ?? [] }, lastEntries };
 }
 
 /** @throws UserError if nobody would confirm that the file replaces all keys */

@@ -7,6 +7,8 @@ export type Survey = {
   readonly total: number;
   /** Whether the input is known to lack keys of its source. */
   readonly isPartial: boolean;
+  /** The prefixes of the exports in the input, and null if it has any other entries. */
+  readonly exportPrefixes: readonly (Buffer | null)[];
   /** True for every key that the input has more than once, and for a few others. */
   readonly mayRepeat: (key: Buffer) => boolean;
   /** Whether the entry is from a listing without any value. */
@@ -17,13 +19,15 @@ export async function surveyEntries(read: (warn: Warn) => AsyncIterable<Entry>, 
   const warnings = new Set<string>();
   const [seen, repeated] = [new KeyFilter(), new KeyFilter()];
   const listingHasValues = new Map<number | undefined, boolean>();
+  const exportPrefixes = new Map<string | undefined, Buffer | null>();
   let [total, flaggedCount, emptyCount] = [0, 0, 0];
   let isPartial = false;
   const warn: Warn = (message, cause) => {
     warnings.add(message);
     isPartial ||= cause === 'Partial';
   };
-  for await (const { key, value, hasFlags, listingId } of read(warn)) {
+  for await (const { key, value, hasFlags, listingId, exportPrefix } of read(warn)) {
+    exportPrefixes.set(exportPrefix?.toString('latin1'), exportPrefix ?? null);
     if (hasFlags) flaggedCount++;
     if (value.length === 0) emptyCount++;
     (seen.mayHave(key) ? repeated : seen).add(key);
@@ -38,6 +42,7 @@ export async function surveyEntries(read: (warn: Warn) => AsyncIterable<Entry>, 
   return {
     total,
     isPartial,
+    exportPrefixes: [...exportPrefixes.values()],
     mayRepeat: (key) => repeated.mayHave(key),
     looksKeysOnly: ({ listingId }) => listingHasValues.get(listingId) === false,
   };

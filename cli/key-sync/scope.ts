@@ -20,7 +20,7 @@ export function selectScope(
 ): Scope {
   const { key, isPrefix } = selectKeysToChange(argument, options);
   const scope = { key: Buffer.from(key), isPrefix, excluded: options.exclude ?? [] };
-  assertExclusionsApply(scope);
+  assertExclusionsApply(scope.excluded, [scope]);
   return scope;
 }
 
@@ -41,12 +41,14 @@ export function isExcluded(excluded: Scope['excluded'], key: Uint8Array): boolea
   return excluded.some((prefix) => startsWith(key, Buffer.from(prefix)));
 }
 
-/** Refuses an exclusion that can match no key of the scope, because the user expects it to protect one. */
-export function assertExclusionsApply({ key, isPrefix, excluded }: Scope): void {
-  const idle = excluded.find((text) => !isExcluded([text], key) && !(isPrefix && startsWith(Buffer.from(text), key)));
-  if (idle === undefined) return;
+/** Refuses an exclusion that can match no selected key, because the user expects it to protect one. */
+export function assertExclusionsApply(excluded: Scope['excluded'], selected: readonly Omit<Scope, 'excluded'>[]): void {
+  const applies = (text: string): boolean =>
+    selected.some(({ key, isPrefix }) => isExcluded([text], key) || (isPrefix && startsWith(Buffer.from(text), key)));
+  const idle = excluded.find((text) => !applies(text));
+  if (idle === undefined || selected[0] === undefined) return;
   throw new UserError(
-    `--exclude ${printable(idle)} is not under '${printable(key)}': give the whole key, with that prefix`,
+    `--exclude ${printable(idle)} is not under '${printable(selected[0].key)}': give the whole key, with that prefix`,
     2,
   );
 }

@@ -17,7 +17,13 @@ test('an import does not overwrite a write that was made after it started', asyn
     if (++passes === 2) await connection.client.put('a', 'concurrent');
     yield { key: Buffer.from('a'), value: Buffer.from('imported'), position: 'line 1' };
   };
-  const survey = { total: 1, isPartial: false, mayRepeat: () => false, looksKeysOnly: () => false };
+  const survey = {
+    total: 1,
+    isPartial: false,
+    exportPrefixes: [null],
+    mayRepeat: () => false,
+    looksKeysOnly: () => false,
+  };
   const progress = new Progress();
   t.mock.method(progress, 'done', () => {});
   const job = { connection, name: 'file', read, survey, options, progress };

@@ -91,6 +91,19 @@ test('a plain import refuses an exclusion that lacks the target prefix', async (
   assert.deepEqual(await contents('idle/'), {});
 });
 
+test('a plain import of exports refuses an exclusion that is under none of their prefixes', async () => {
+  const exportOf = (prefix: string) =>
+    `{"quorate_export":1,"prefix":"${prefix}"}\n{"key":"${prefix}secret","value":"1"}\n{"quorate_export_end":true}\n`;
+  const run = (exclusion: string) =>
+    cluster.run(['import', '-', `--exclude=${exclusion}`], exportOf('two/a/') + exportOf('two/b/'));
+  const { code, stderr } = await run('secret');
+  assert.equal(code, 2);
+  assert.match(stderr, /--exclude secret is not under 'two\/a\/'/);
+  assert.deepEqual(await contents('two/'), {});
+  assert.equal((await run('two/b/secret')).code, 0);
+  assert.deepEqual(await contents('two/'), { 'a/secret': '1' });
+});
+
 test('an import that a closed pipe stops is a failure, unless it only lists changes', async () => {
   const cases = [
     [['--prune', '--yes'], 1],
