@@ -24,6 +24,9 @@ const KNOWN_TAGS = new Set(['str', 'int', 'float', 'bool', 'null', 'map', 'seq']
 const YAML_NUMBER =
   /^(?:[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:[eE][-+]?\d+)?|0o[0-7]+|0x[\da-fA-F]+|[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/;
 
+/** The end of a parser's message that quotes the file, which may be a secret such as `|hunter2`. */
+const QUOTED_SOURCE = /(?<=\S): .*|(?<=escape sequence) .*/s;
+
 /**
  * @param keepsTypes whether the values will be stored as JSON, in which a number must not turn into a string
  * @throws {UserError} with the line of each mistake
@@ -65,7 +68,7 @@ class ObjectReader {
       if (error !== undefined) {
         const hasNoBreakSpace = this.#text.slice(...error.pos).includes('\u00a0');
         const advice = hasNoBreakSpace ? ': replace the no-break space with a space' : '';
-        this.#abort(error.pos[0], `invalid YAML (${error.message})${advice}`);
+        this.#abort(error.pos[0], `invalid YAML (${error.message.replace(QUOTED_SOURCE, '')})${advice}`);
       }
       if (contents === null || (isScalar(contents) && contents.source === '')) continue;
       const [offset] = contents.range;

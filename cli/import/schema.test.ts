@@ -58,6 +58,18 @@ for (const target of ['draft-2020-12', 'draft-07'] as const) {
   });
 }
 
+test('large amounts and the URLs that Zod accepts match', async () => {
+  const schema = z.toJSONSchema(z.object({ amounts: z.array(z.number().multipleOf(0.01)), urls: z.array(z.url()) }));
+  const urls = "urls: ['https://a.example/{id}', 'https://münchen.example', 'postgres://db/app?a[b]=1']";
+  await check(`amounts: [0, -0.07, 300000.03, 1234567.89]\n${urls}`, schema);
+  await assert.rejects(check(`amounts: [1234567.891]\n${urls}`, schema), /'amounts.0' must be a multiple of 0.01/);
+});
+
+test('a syntax error prints no value either', async () => {
+  for (const value of ['|hunter2', '>hunter2', '!hunter2!a b', '"\\Uhunter22"'])
+    await assert.rejects(check(`password: ${value}`, {}), /line 1: invalid YAML \((?!.*hunter2)/);
+});
+
 test('inherited names and an asynchronous schema do not let a file pass', async () => {
   await assert.rejects(check('a: 1', { required: ['constructor'] }), /required property 'constructor'/);
   await assert.rejects(check('__proto__: 1', { additionalProperties: false }), /line 1: '__proto__' is not in/);
@@ -72,6 +84,7 @@ test('a schema that cannot be used is an error', async () => {
   await assert.rejects(check('a: 1', []), /s.json is not a JSON object/);
   await assert.rejects(check('a: 1', { type: 'text' }), /s.json is not a valid JSON Schema/);
   await assert.rejects(check('a: 1', { $ref: 'other.json' }), /can't resolve reference other.json/);
+  await assert.rejects(check('a: 1', { $ref: '#' }), /s.json refers to itself/);
   await assert.rejects(check('a: 1', { $schema: 'http://json-schema.org/draft-04/schema#' }), /convert it to draft/);
   await assert.rejects(check('{"key":"a","value":"b"}', {}), /--schema requires a settings file/);
   await assert.rejects(readOptionsOf({ schema: import.meta.dirname }), /cannot read the schema/);

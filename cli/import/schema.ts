@@ -1,5 +1,12 @@
 /** Checks a settings file against a JSON Schema. Values can be secrets, so no message has one. */
-import { Ajv, type ErrorObject, type Options, type SchemaObject, type ValidateFunction } from 'ajv';
+import {
+  Ajv,
+  type ErrorObject,
+  type KeywordDefinition,
+  type Options,
+  type SchemaObject,
+  type ValidateFunction,
+} from 'ajv';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import formats from 'ajv-formats';
 import { UserError } from '../../platform/text/user-error.ts';
@@ -21,16 +28,29 @@ const OPTIONS: Options = {
   strict: false,
   strictNumbers: true,
   logger: false,
-  // Otherwise, 0.3 is not a multiple of 0.1.
-  multipleOfPrecision: 9,
   code: { regExp: Object.assign(compilePattern, { code: 'compilePattern' }) },
+};
+
+/** Ajv's own keyword allows only an absolute rounding error, so 300000.03 would not be a multiple of 0.01. */
+const MULTIPLE_OF: KeywordDefinition = {
+  keyword: 'multipleOf',
+  type: 'number',
+  errors: false,
+  error: { message: ({ schema }) => `must be a multiple of ${schema}` },
+  validate: (step: number, value: number) =>
+    Math.abs(value / step - Math.round(value / step)) <= 4 * Number.EPSILON * Math.abs(value / step),
 };
 
 /** @throws {UserError} with the line and the path of each mismatch */
 export function checkAgainstSchema(root: Fields, name: string, schema: SchemaFile): void {
   const validate = compile(schema);
   const [whole] = flatten(root, name, 0);
-  if (validate(JSON.parse(whole!.value.toString()))) return;
+  try {
+    if (validate(JSON.parse(whole!.value.toString()))) return;
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    throw new UserError(`${schema.name} refers to itself without end: correct its $ref`);
+  }
   const problems = new Problems();
   for (const error of validate.errors!) problems.add(describe(error, root, name));
   problems.throwIfAny();
@@ -45,6 +65,9 @@ function compile({ name, text }: SchemaFile): ValidateFunction {
   const ajv = DRAFT_07.test($schema ?? '') ? new Ajv(OPTIONS) : new Ajv2020(OPTIONS);
   // Ajv rejects draft-04's `id`, which is also a name in Zod's metadata.
   formats.default(ajv.removeKeyword('id'));
+  ajv.removeKeyword('multipleOf').addKeyword(MULTIPLE_OF);
+  // Zod exports z.url() as this format, but accepts more than RFC 3986, such as `https://example.com/{id}`.
+  ajv.addFormat('uri', (text) => URL.canParse(text));
   try {
     // An asynchronous schema would return a promise, which looks like success.
     return ajv.compile({ ...schema, $async: false });
