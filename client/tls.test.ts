@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { issue, makeCa, makeTlsPaths } from '../node/transport/testing/certificates.ts';
@@ -50,6 +50,23 @@ for (const createFetch of [tlsFetch, nodeFetch]) {
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const response = await createFetch({ ca })(`https://127.0.0.1:${(server.address() as AddressInfo).port}`, {});
     assert.equal(await response.text(), '1.1');
+  });
+
+  test(`a handshake that hangs does not delay the other requests of ${createFetch.name}`, async (t) => {
+    const files = makeTlsPaths(t);
+    await issue(await makeCa('authority'), files, ['127.0.0.1']);
+    const [ca, cert, key] = [files.caPath, files.certPath, files.keyPath].map((file) => readFileSync(file, 'utf8'));
+    const server = createServer({ cert, key }, (_, response) => response.setHeader('connection', 'close').end('ok'));
+    const balancer = createTcpServer();
+    t.after(() => balancer.close());
+    await once(balancer.listen(0, '127.0.0.1'), 'listening');
+    const fetch = createFetch({ ca });
+    const send = () => fetch(`https://127.0.0.1:${(balancer.address() as AddressInfo).port}`, {});
+    const first = send().catch(() => 'failed');
+    const [hung] = (await once(balancer, 'connection')) as [Socket];
+    t.after(() => hung.destroy());
+    balancer.on('connection', (socket) => server.emit('connection', socket));
+    assert.equal(await Promise.race([first, send().then((response) => response.text())]), 'ok');
   });
 
   test(`the errors of ${createFetch.name} explain TLS configuration mistakes`, async (t) => {

@@ -18,7 +18,9 @@ export type ClientTls = {
  */
 export function tlsFetch(tls: ClientTls | (() => ClientTls)): typeof globalThis.fetch {
   if (process.versions['bun'] !== undefined) return bunFetch(typeof tls === 'function' ? tls : () => tls);
-  const dispatcher = new Agent({ connect: typeof tls === 'function' ? rereadingConnector(tls) : connectorOf(tls) });
+  const connect = typeof tls === 'function' ? rereadingConnector(tls) : connectorOf(tls);
+  // An agent that allows HTTP/2 makes all requests wait for its first handshake, even if that one hangs.
+  const dispatcher = new Agent({ connect, allowH2: false });
   // Node's types and undici's both declare fetch, and TypeScript treats the declarations as incompatible.
   const withCertificates = (url: string, init: Parameters<typeof undiciFetch>[1]) =>
     undiciFetch(url, { ...init, dispatcher });

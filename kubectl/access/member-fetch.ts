@@ -44,7 +44,7 @@ export function memberFetch(
       },
     );
   };
-  const dispatcher = new Agent({ connect });
+  const dispatcher = new Agent({ connect, allowH2: false });
   const fetch = (url: string, init: Parameters<typeof undiciFetch>[1]) => undiciFetch(url, { ...init, dispatcher });
   return { fetch: fetch as unknown as Fetch, refusal: () => refusal, close: () => dispatcher.destroy() };
 }

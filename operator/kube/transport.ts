@@ -106,7 +106,7 @@ export class Transport {
 function poolsFor(server: ApiServer): Pools {
   const { origin } = new URL(server.url);
   // Disable undici's timeouts. Request deadlines use the injected clock, which tests can advance.
-  const options = { connect: connectorFor(server), headersTimeout: 0, bodyTimeout: 0 };
+  const options = { connect: connectorFor(server), allowH2: false, headersTimeout: 0, bodyTimeout: 0 };
   return { requests: new Pool(origin, { ...options, connections: 8 }), watches: new Pool(origin, options) };
 }
 
