@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { MEMBER_DETAILS_FORMAT } from '../formats/data-formats.ts';
 import { REVISION_GAP, restoredRevision } from '../formats/revision-clock.ts';
+import { randomTokenKey, standInFor } from './auth/token-key.ts';
 import { keepRevisionsRow, recoveryOperations, restoredRows } from './initial-state.ts';
+import { putAuth } from './layout/auth-row.ts';
 import { readMeta } from './layout/meta.ts';
 import { Store } from './store.ts';
 import {
@@ -89,6 +91,15 @@ test('a restored snapshot starts a new cluster with the same keys and leases', a
   assert.deepEqual([store.clusterId, store.appliedIndex, store.appliedTerm], ['c3', 1, 1]);
   assert.deepEqual(store.membership, membership);
   await assertCarriedOn(subject, revision);
+});
+
+test("a restored cluster does not keep its source's private signing key", async () => {
+  const engine = await bootstrappedEngine();
+  const { auth, cluster } = await readMeta(engine);
+  const tokenKey = randomTokenKey((count) => Buffer.alloc(count, 7));
+  await engine.write([putAuth({ ...auth, tokenKey })]);
+  await engine.write(await restoredRows(engine, cluster));
+  assert.equal((await readMeta(engine)).auth.tokenKey, standInFor(tokenKey));
 });
 
 test('a restore raises the format if its members have several peer URLs', async () => {

@@ -7,9 +7,11 @@
 
 import { IDENTITY_FORMAT, MEMBER_DETAILS_FORMAT, REPLICATION_FORMAT } from '../formats/data-formats.ts';
 import { REVISION_GAP, restoredRevision } from '../formats/revision-clock.ts';
+import { hasPrivateKey, standInFor } from './auth/token-key.ts';
 import type { EngineOperation, EngineReader } from './engine.ts';
 import { invariant } from './errors.ts';
 import { amongMembers, putAlarm } from './layout/alarms.ts';
+import { putAuth } from './layout/auth-row.ts';
 import { hasIdentity } from './layout/identity-row.ts';
 import { LINEAGE_ROW } from './layout/lineage-row.ts';
 import { type Applied, type Cluster, clusterRows, putApplied, readMeta } from './layout/meta.ts';
@@ -86,7 +88,7 @@ export async function restoredRows(
   { clusterId, membership }: { readonly clusterId: string; readonly membership: Membership },
   restoredAtMs?: number,
 ): Promise<EngineOperation[]> {
-  const { applied, cluster } = await readMeta(reader);
+  const { applied, cluster, auth } = await readMeta(reader);
   invariant(membership.configIndex === 1, 'the initial membership must have index 1');
   const keepsRevisions = (await reader.get(KEEP_REVISIONS_ROW)) !== null;
   const bumped =
@@ -98,6 +100,8 @@ export async function restoredRows(
     { kind: 'Delete', key: KEEP_REVISIONS_ROW },
     { kind: 'Delete', key: LINEAGE_ROW },
     ...clusterRows({ clusterId, format: formatFor(membership, cluster.format), membership }),
+    // A member of release 0.11.0 puts even a private key into its backups. The members replace a stand-in.
+    ...(hasPrivateKey(auth) ? [putAuth({ ...auth, tokenKey: standInFor(auth.tokenKey) })] : []),
     // A restored cluster has a new ID and no `quorate follow` process, so it is not a standby.
     ...putReplication(PRIMARY),
     { kind: 'DeleteRange', ...stagedTable() },
