@@ -32,7 +32,7 @@ test('a switchover is recorded at once, with a deadline for marking the source',
   assert.deepEqual(recorded('Switch'), { ...takenOver, markSourceBy: inSeconds(900) });
   assert.deepEqual(recorded('Switch', '0.11.0'), takenOver, 'an image without the command');
   assert.deepEqual(recorded('Follow'), takenOver, 'a failover');
-  assert.deepEqual(recorded('SwitchFrozen'), recorded('Switch'));
+  assert.deepEqual(recorded('SwitchFrozen'), takenOver);
 });
 
 test('marking the source blocks nothing, and ends with its success or with a warning', () => {

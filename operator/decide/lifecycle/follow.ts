@@ -37,9 +37,8 @@ export const follow: Rule<ConfiguredView> = (view) => {
   // exception: that leader was just elected and has not applied the previous leader's entries yet.
   if (known?.state === 'Following' && revision > 1) {
     const message = `The cluster has taken over from cluster ${known.clusterID}, and accepts writes`;
-    // Only a switchover fences the source, and a failover may have lost it for good.
-    const marks =
-      asked !== null && asked.mode !== 'Follow' && observed.isSourceMarked !== undefined && canMark(reported.version);
+    // Only this mode always fences the source, and a failover may have lost it for good.
+    const marks = asked?.mode === 'Switch' && observed.isSourceMarked !== undefined && canMark(reported.version);
     const marking = marks && { markSourceBy: new Date(observed.nowMs + MARK_WITHIN_MS).toISOString() };
     return record({ follow: { ...known, state: 'TakenOver', ...marking } }, 'Normal', 'TakenOver', message, name);
   }
