@@ -139,6 +139,36 @@ test('a write whose response was lost before the switchover gets its stored resp
   assert.equal(await createClient({ endpoints: [successor.url] }).count(), 0);
 });
 
+for (const promotion of [
+  { kind: 'Promote', epoch: 1, revision: 1 },
+  { kind: 'FailOver', source: SUCCESSOR, incomplete: false },
+] as const) {
+  test(`a retry that reaches the successor first is not applied again, unless it began long after the ${promotion.kind}`, async (t) => {
+    const { url } = await startTestEtcd(t);
+    const admin = createClient({ endpoints: [url] });
+    await admin.changeReplication({ kind: 'Attach', source: SUCCESSOR, epoch: 1 });
+    await admin.changeReplication({ kind: 'Synced', epoch: 1, revision: 1, age_ms: 0 });
+    await admin.changeReplication(promotion);
+    const putAfterLostResponse = () => {
+      const stop = new AbortController();
+      let attempts = 0;
+      const lossy: typeof fetch = async (target, init) => {
+        attempts += 1;
+        if (attempts === 3) stop.abort(new Error('the retry was refused'));
+        if (attempts !== 2) throw new TypeError('fetch failed', { cause: { code: 'ECONNRESET' } });
+        return fetch(target, init);
+      };
+      return createClient({ endpoints: [url], fetch: lossy }).put('k', 'v', { signal: stop.signal });
+    };
+    await assert.rejects(putAfterLostResponse(), /the retry was refused/);
+    assert.equal(await admin.count(), 0);
+    const { now } = Date;
+    t.mock.method(Date, 'now', () => now() + 60_000);
+    await putAfterLostResponse();
+    assert.equal(await admin.count(), 1);
+  });
+}
+
 test('a user whose password or permission only the successor knows gets there, and the old password still logs in', async (t) => {
   const [etcd, successor] = [await startTestEtcd(t), await startTestEtcd(t)];
   const admin = createClient({ endpoints: [etcd.url] });

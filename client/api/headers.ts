@@ -1,4 +1,7 @@
-/** The response headers of the HTTP API. */
+/** The headers of the HTTP API. */
+
+/** On the retry of a write that may have been applied: the milliseconds since that attempt began. */
+export const RETRY_AGE_HEADER = 'x-quorate-retry-age-ms';
 
 /**
  * The headers of responses with raw bodies. `GET /v1/log` returns `clusterId`, and `GET /v1/kv/KEY` returns the others.

@@ -149,6 +149,13 @@ export class CallBudget {
     return this.#inDoubtSince !== null;
   }
 
+  /** The time since the first attempt that may have applied a write with an idempotency key, or null without one. */
+  retryAgeMs({ monotonicAtMs, wallAtMs }: Instant): number | null {
+    const since = this.#inDoubtSince;
+    if (since === null || !this.#call.hasIdempotencyKey) return null;
+    return Math.ceil(Math.max(monotonicAtMs - since.monotonicAtMs, wallAtMs - since.wallAtMs));
+  }
+
   /** Treats every endpoint as untried, for a new token. The call gets no more time. */
   resetAttempts(): void {
     this.#failureCount = 0;

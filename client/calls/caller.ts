@@ -1,5 +1,6 @@
 /** Executes calls: tries one endpoint after another, for as long as `call-budget.ts` allows. */
 
+import { RETRY_AGE_HEADER } from '../api/headers.ts';
 import { abortSignal, checkOptions, duration, type Kinds } from '../arguments.ts';
 import { ForeignResponseError, type QuorateError } from '../errors.ts';
 import { readClocks } from '../instant.ts';
@@ -122,10 +123,17 @@ export class Caller {
     for (let at = this.#preferred; ; at = (at + 1) % this.endpoints.length) {
       signal?.throwIfAborted();
       const endpoint = this.endpoints[at]!;
-      const limits = budget.planAttempt(readClocks());
+      const now = readClocks();
+      const limits = budget.planAttempt(now);
       if (limits === 'KeyMayHaveExpired') throw tooLateToRetry();
       const timer = new AttemptTimer(limits);
-      const result = await this.#transport.attempt(endpoint, request, signal, timer, read);
+      const result = await this.#transport.attempt(
+        endpoint,
+        withRetryAge(request, budget.retryAgeMs(now)),
+        signal,
+        timer,
+        read,
+      );
       if (result.isLeaving) this.#preferred = (at + 1) % this.endpoints.length;
       else if ('value' in result) this.#preferred = at;
       if ('value' in result) return result.value;
@@ -154,6 +162,10 @@ function describeCall(request: Request, { timeoutMs }: CallOptions, endpointCoun
   const isWrite = request.method !== 'GET' && request.isReadOnly !== true;
   const hasIdempotencyKey = request.headers?.[IDEMPOTENCY_HEADER] !== undefined;
   return { timeoutMs, workTimeoutMs, attemptTimeoutMs, endpointCount, isWrite, isRepeatable, hasIdempotencyKey };
+}
+
+function withRetryAge(request: Request, ageMs: number | null): Request {
+  return ageMs === null ? request : { ...request, headers: { ...request.headers, [RETRY_AGE_HEADER]: String(ageMs) } };
 }
 
 function withToken(request: Request, token: string | null): Request {

@@ -63,7 +63,7 @@ export type FollowerStatus = {
    * earlier sessions have no effect.
    */
   readonly epoch: number;
-  /** When `quorate follow` last reported. Null if there has been no session. */
+  /** When `quorate follow` last reported, which a promotion counts as. Null if there has been no session. */
   readonly activeMs: number | null;
   /** The last error of `quorate follow`, until replication makes progress again. */
   readonly problem: string | null;
@@ -131,6 +131,12 @@ export function acceptsWrites({ role }: Replication): boolean {
 /** The cluster that accepts writes in place of this one. Null if there is none, or none is known yet. */
 export function sourceOf({ role }: Replication): string | null {
   return 'source' in role ? role.source : null;
+}
+
+/** Whether this cluster was the standby of another one at or after this time. */
+export function wasStandbySince({ role, follower }: Replication, wallMs: number): boolean {
+  if (role.state === 'Promoted') return follower.activeMs !== null && follower.activeMs >= wallMs;
+  return role.state !== 'Primary' && role.state !== 'Fenced';
 }
 
 /** Whether the keys may be a state that the source never had. */

@@ -152,7 +152,7 @@ function failOver(current: Replication, change: Change<'FailOver'>, store: Store
     return failed('follower', 'this standby has no complete copy of its source');
   }
   const epoch = current.follower.epoch + 1;
-  const follower = { epoch, activeMs: null, problem: null };
+  const follower = { epoch, activeMs: store.wallMs, problem: null };
   if (source === null) return { ...current, role: { state: 'Primary' }, follower };
   // A fenced cluster has no known common revision with its successor, which may have used the same revision numbers for
   // other writes.
