@@ -10,7 +10,7 @@ export function isCrossOrigin(headers: IncomingHttpHeaders): boolean {
   const { origin, 'sec-fetch-site': site } = headers;
   if (origin === undefined || !isFromBrowser(headers)) return false;
   // Prefer `Sec-Fetch-Site`, which stays correct behind a proxy that rewrites Host.
-  return site === undefined ? hostOf(origin) !== headers.host : site !== 'same-origin' && site !== 'none';
+  return site === undefined ? !isHostOf(origin, headers.host) : site !== 'same-origin' && site !== 'none';
 }
 
 export function assertSameOrigin(headers: IncomingHttpHeaders): void {
@@ -24,6 +24,8 @@ export function assertSameOrigin(headers: IncomingHttpHeaders): void {
   throw new RequestError('permission_denied', `cross-origin writes from ${origin} are not allowed${remedy}`);
 }
 
-function hostOf(origin: string): string | null {
-  return URL.canParse(origin) ? new URL(origin).host : null;
+/** An origin omits its default port, which a proxy may add to Host. */
+function isHostOf(origin: string, host: string | undefined): boolean {
+  const url = URL.parse(origin);
+  return url !== null && host !== undefined && URL.parse(`${url.protocol}//${host}`)?.host === url.host;
 }
