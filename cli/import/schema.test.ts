@@ -65,6 +65,14 @@ test('large amounts and the URLs that Zod accepts match', async () => {
   await assert.rejects(check(`amounts: [1234567.891]\n${urls}`, schema), /'amounts.0' must be a multiple of 0.01/);
 });
 
+test('the durations and email addresses that Zod accepts match', async () => {
+  const owner = z.email({ pattern: z.regexes.unicodeEmail });
+  const schema = z.toJSONSchema(z.object({ timeout: z.iso.duration(), owners: z.array(owner) }));
+  await check('timeout: PT0.5S\nowners: [root@localhost, jörg@example.com]', schema);
+  for (const format of ['duration', 'email'])
+    await assert.rejects(check('a: 0.5S', { properties: { a: { format } } }), /'a' must match format/);
+});
+
 test('a syntax error prints no value either', async () => {
   for (const value of ['|hunter2', '>hunter2', '!hunter2!a b', '"\\Uhunter22"'])
     await assert.rejects(check(`password: ${value}`, {}), /line 1: invalid YAML \((?!.*hunter2)/);

@@ -41,6 +41,13 @@ const MULTIPLE_OF: KeywordDefinition = {
     Math.abs(value / step - Math.round(value / step)) <= 4 * Number.EPSILON * Math.abs(value / step),
 };
 
+/** Zod exports these formats, but accepts more than Ajv: `https://example.com/{id}`, `root@localhost` and `PT0.5S`. */
+const WIDER_FORMATS: Record<string, (text: string) => boolean> = {
+  uri: (text) => URL.canParse(text),
+  email: (text) => /^[^\s@]+@[^\s@]+$/.test(text),
+  duration: (text) => (formats.default.get('duration') as RegExp).test(text.replace(/[.,]\d+S$/, 'S')),
+};
+
 /** @throws {UserError} with the line and the path of each mismatch */
 export function checkAgainstSchema(root: Fields, name: string, schema: SchemaFile): void {
   const validate = compile(schema);
@@ -66,8 +73,7 @@ function compile({ name, text }: SchemaFile): ValidateFunction {
   // Ajv rejects draft-04's `id`, which is also a name in Zod's metadata.
   formats.default(ajv.removeKeyword('id'));
   ajv.removeKeyword('multipleOf').addKeyword(MULTIPLE_OF);
-  // Zod exports z.url() as this format, but accepts more than RFC 3986, such as `https://example.com/{id}`.
-  ajv.addFormat('uri', (text) => URL.canParse(text));
+  for (const [format, accepts] of Object.entries(WIDER_FORMATS)) ajv.addFormat(format, accepts);
   try {
     // An asynchronous schema would return a promise, which looks like success.
     return ajv.compile({ ...schema, $async: false });
