@@ -76,6 +76,8 @@ export type ApiStatus = {
   corrupt_members?: number[];
   /** Whether authentication is enabled. */
   auth_enabled?: boolean;
+  /** Changes whenever a user or a role changes, or authentication is enabled or disabled. */
+  auth_revision?: number;
   /** Present if the cluster has users. */
   has_users?: true;
   /** The ID of the source cluster if this cluster is a standby, which rejects client writes. Absent otherwise. */

@@ -42,6 +42,7 @@ const status: MemberStatus = {
     compactedRevision: 10,
     corruptMembers: [0, 2],
     isAuthEnabled: false,
+    authRevision: 1,
     hasUsers: false,
     isReplaced: false,
     replication: PRIMARY,

@@ -84,6 +84,7 @@ export type StoreStatus = {
   readonly corruptMembers: readonly number[];
   /** Whether every call requires an authenticated user. */
   readonly isAuthEnabled: boolean;
+  readonly authRevision: number;
   readonly hasUsers: boolean;
   readonly replication: Replication;
   /** Whether another cluster has replaced this one. */

@@ -101,6 +101,7 @@ function storeStatus(store: Store): StoreStatus {
     compactedRevision,
     corruptMembers: corrupt,
     isAuthEnabled: auth.isEnabled,
+    authRevision: auth.revision,
     hasUsers: auth.users.length > 0,
     replication,
     isReplaced: successorOf(store) !== null,

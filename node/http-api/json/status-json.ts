@@ -56,6 +56,7 @@ function runningToJson(status: RunningStatus): Partial<ApiStatus> {
     json.compacted_revision = store.compactedRevision;
     json.corrupt_members = [...store.corruptMembers];
     json.auth_enabled = store.isAuthEnabled;
+    json.auth_revision = store.authRevision;
     if (store.hasUsers) json.has_users = true;
     const source = sourceOf(store.replication);
     if (source !== null) json.following = source;
