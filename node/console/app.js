@@ -13,6 +13,7 @@ import { Tiles } from './cluster/tiles.js';
 import { KeyList } from './keys/key-list.js';
 import { Load } from './load/load.js';
 import { LogIn } from './login/login.js';
+import { ignoreKeyRepeats } from './page/confirmation.js';
 import { byId } from './page/dom.js';
 import { clusterHash, loadHash } from './page/location.js';
 import { trackPresses } from './page/redraw.js';
@@ -29,9 +30,12 @@ const otherConsoles = new OtherConsoles();
 let view = null;
 /** @type {number | undefined} */
 let storeRevision;
+/** The revision of the users and roles, or `denied` while the member requires a login. @type {number | 'denied' | undefined} */
+let access;
 
 offerThemes();
 trackPresses();
+ignoreKeyRepeats();
 showTab();
 addEventListener('hashchange', showTab);
 const logIn = new LogIn();
@@ -39,13 +43,14 @@ const keys = new KeyList(
   () => storeRevision,
   () => logIn.ask(),
 );
-new Load();
+const load = new Load();
 new Connection({
   view: (next) => {
     events.addView(view, next);
     view = next;
     show(next);
     otherConsoles.hide();
+    followAccess(ownStatusOf(next)?.auth_revision ?? access);
     // Without authentication, an edit would wait forever for its user's next login.
     if (ownStatusOf(next)?.auth_enabled === false) keys.resumeEdit();
     const { isStale } = healthOf(next);
@@ -53,8 +58,11 @@ new Connection({
     allowStaleReads(isStale);
     keys.reload();
   },
-  event: (event) => events.addEvent(event, view),
-  needsLogin: () => logIn.ask(),
+  event: (event) => events.addEvent(event),
+  needsLogin: () => {
+    logIn.ask();
+    followAccess('denied');
+  },
   lost: () => {
     if (view === null) return;
     show(forget(view));
@@ -71,6 +79,12 @@ function show(/** @type {import('./cluster/members.js').ClusterView} */ shown) {
   ring.show(shown);
   logs.show(shown);
   summarize(shown);
+}
+
+function followAccess(/** @type {typeof access} */ next) {
+  const hasChanged = access !== undefined && next !== access;
+  access = next;
+  if (hasChanged) for (const tab of [keys, load]) tab.readAgain();
 }
 
 function showTab() {

@@ -243,6 +243,26 @@ test("the events name the new leader after the page's own member has restarted",
   assert.equal(await page.locator('#event-list span').first().textContent(), 'm2 is the leader in term 4');
 });
 
+test('an election during a lost connection has its own time, or an upper bound', inBrowser, async (t) => {
+  const frame = (name: string, data: object) => `event: ${name}\ndata: ${JSON.stringify(data)}\n\n`;
+  const viewAt = (time_ms: number, term: number) =>
+    frame('cluster', {
+      time_ms,
+      members: [{ id: 1, name: 'm1', is_self: true, status: { role: 'Leader', term, leader: 1 } }],
+    });
+  const election = frame('member', { time_ms: 20_000, kind: 'RoleChanged', role: 'Leader', term: 4, leader: 1 });
+  const streams = [viewAt(0, 3), election + viewAt(60_000, 4), election + viewAt(120_000, 5)];
+  const page = await openPage(t, (await startTestApi(t)).url, '#cluster', { timezoneId: 'UTC' });
+  await page.locator('#connection.live').waitFor();
+  await page.route('**/v1/events', (route) => route.fulfill({ body: streams.shift() ?? '' }));
+  await page.reload();
+  await eventText(page, 'term 5');
+  assert.deepEqual(await page.locator('#event-list li').allTextContents(), [
+    'before 01/01/1970, 00:02:00m1 is the leader in term 5',
+    '01/01/1970, 00:00:20m1 is the leader in term 4',
+  ]);
+});
+
 test('events read as sentences', inBrowser, async (t) => {
   const { apis, url } = await startThree(t);
   apis[0]!.member.emit({ kind: 'StateChanged', state: 'Member', reason: null });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { createClient } from '../../client/index.ts';
 import {
+  changedLines,
   deleteOpenKey,
   editorErrorOf,
   openKey,
@@ -185,7 +186,7 @@ test('outer whitespace is marked, but never in a field', inBrowser, async (t) =>
   await page.click('#history summary');
   await page.getByLabel('compare').nth(1).check();
   assert.deepEqual(await texts('#history-rows code'), ['on\\x0a', 'on']);
-  assert.deepEqual(await texts('#difference :is(del, ins)'), ['- on', '+ on\\x0a']);
+  assert.deepEqual(await changedLines(page, '#difference'), ['- on', '+ on\\x0a']);
   await page.fill('#editor-value', 'on');
   await page.fill('#editor-key', ' b');
   assert.equal(await page.textContent('#editor-hints'), 'The name starts with whitespace (\\x20).');

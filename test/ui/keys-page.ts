@@ -22,6 +22,12 @@ export const storedUnder = async ({ request }: TestApi, key: string): Promise<st
   (await request(`/v1/kv/${key}`)).text();
 export const rowTexts = (page: Page): Promise<string[]> => page.locator('#key-rows tr').allTextContents();
 
+/** The removed and added lines of the difference in this element, once it is up to date. */
+export async function changedLines(page: Page, selector = '#conflict-value'): Promise<string[]> {
+  await page.locator(`${selector}[aria-busy=false] .note`).waitFor();
+  return page.locator(`${selector} :is(del, ins)`).allTextContents();
+}
+
 export async function openKey(page: Page, key: string): Promise<void> {
   await rowOf(page, key).locator('.name').click();
   await page.locator('#editor[open]').waitFor();

@@ -7,6 +7,7 @@ import test from 'node:test';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import {
   breadcrumbOf,
+  changedLines,
   editorErrorOf,
   noteOf,
   noticeOf,
@@ -191,7 +192,16 @@ test('JSON is formatted for display, and written in its original layout', inBrow
   await page.fill('#editor-value', shown.replace('1,\n', '2,\n'));
   await page.click('#editor-save');
   await rowOf(page, '[2,{}]').waitFor();
+  await waitForClosedEditor(page);
   assert.equal(await storedUnder(api, 'a'), '{"id":12345678901234567890,"list":[2,{}],"text":"a, \\"b\\": {"}');
+
+  // A change of only the layout is what the user means to store.
+  await openKey(page, 'id');
+  const reformatted = (await page.inputValue('#editor-value')).replaceAll('  ', '\t');
+  await page.fill('#editor-value', reformatted);
+  await page.click('#editor-save');
+  await waitForClosedEditor(page);
+  assert.equal(await storedUnder(api, 'a'), reformatted);
 });
 
 test('binary data is shown the same way in the list and in the dialog', inBrowser, async (t) => {
@@ -245,6 +255,31 @@ test('keys that differ only in invisible characters look different', inBrowser, 
   assert.doesNotMatch((await page.textContent('body'))!, /[\u202e\u200b]/);
 });
 
+test('ordinary spelling has no escapes, unless two names differ only in it', inBrowser, async (t) => {
+  const keys = ['❤', '❤\ufe0f', 'می\u200cخواهم', '山田\u3000太郎'];
+  const api = await startWith(t, Object.fromEntries(keys.map((key) => [encodeURIComponent(key), '⚠\ufe0f'])));
+  const page = await openPage(t, api.url);
+  await noteOf(page, '4 keys');
+  assert.deepEqual(await page.locator('#key-rows .name').allTextContents(), [keys[2], '❤', '❤\\u{fe0f}', keys[3]]);
+  assert.equal(await page.locator('#key-rows .value').first().textContent(), '⚠\ufe0f');
+  await openKey(page, '山田');
+  assert.equal(await page.textContent('#editor-title'), keys[3]);
+  assert.equal(await page.textContent('#editor-hints'), 'The name has invisible characters: 山田\\u{3000}太郎');
+});
+
+test("a folder's name as a new key, and a space in a search term, are pointed out", inBrowser, async (t) => {
+  const api = await startWith(t, { 'e/a': 'x' });
+  const page = await openPage(t, api.url, '#prefix=e/&contains=a+');
+  await noteOf(page, 'The search term ends with whitespace');
+  await page.click('#new-key');
+  await page.click('#editor-save');
+  await editorErrorOf(page, 'the name ends with a slash');
+  assert.equal((await api.request('/v1/kv?key=e/')).status, 404);
+  await page.click("text=save under a folder's name");
+  await waitForClosedEditor(page);
+  assert.equal((await api.request('/v1/kv?key=e/')).status, 200);
+});
+
 test('a key named like its folder has a name, and the next page starts at the top', inBrowser, async (t) => {
   const api = await startWith(t, { 'dir/': 'own' });
   await api.post('/v1/txn', {
@@ -280,7 +315,9 @@ test('a folder is deleted after a confirmation that counts all of its keys', inB
   const question = await ask();
   assert.match(question.message(), /^Delete 61 keys under app\/, including all subfolders\?/);
   await api.put('/v1/kv/app/late', 'x');
-  await question.accept();
+  const [again] = await Promise.all([page.waitForEvent('dialog'), question.accept()]);
+  assert.match(again.message(), /^Nothing was deleted, because the folder has new keys\.\s+Delete 62 keys/);
+  await again.accept();
   await noticeOf(page, 'Deleted 62 keys under app/.');
   await noteOf(page, '0 keys');
   await breadcrumbOf(page, 'all keys').click();
@@ -301,7 +338,7 @@ test("deleting a lock's key revokes its lease, and other leased keys keep theirs
   assert.equal(await leaseStatus(), 200);
   await openKey(page, 'holder');
   await page.click('#editor-delete');
-  await page.locator('#editor-note.bad', { hasText: 'Revoking lease 255' }).waitFor();
+  await page.locator('#conflict', { hasText: 'Revoking lease 255' }).waitFor();
   await page.click('text=revoke the lease');
   await noteOf(page, '0 keys');
   assert.equal(await leaseStatus(), 404);
@@ -402,7 +439,10 @@ test('the history shows whole values, and the difference between any two', inBro
   const change = (revision: number) => page.locator('#history-rows li', { hasText: `revision ${revision},` });
   await change(2).getByText('whole value').click();
   assert.equal(await change(2).locator('code').textContent(), version({}));
-  const difference = () => page.locator('#difference :is(.note, del, ins)').allTextContents();
+  const difference = async () => {
+    const lines = await changedLines(page, '#difference');
+    return [await page.textContent('#difference .note'), ...lines];
+  };
   await change(2).getByLabel('compare').check();
   assert.deepEqual(await difference(), ['revision 2 → 4', '-   "port": 80', '+   "port": 82']);
   await change(3).getByLabel('compare').check();

@@ -55,7 +55,34 @@ test('a held lock is shown with many contenders, across two reads, and in a sear
   const page = await openPage(t, api.url);
   assert.match(await textAt(page, 'prefix=locks/', 'busy/'), /locked by worker fe.*54 waiting/);
   assert.match(await textAt(page, 'prefix=locks/busy/', 'worker c8'), /position 54/);
+  const [first, second] = await rowTexts(page);
+  assert.match(`${first} ${second}`, /^feworker feholds the lock.* f9worker f9waiting, position 5 /);
   assert.match(await textAt(page, 'contains=busy/fe', 'worker fe'), /holds the lock/);
+});
+
+test("a lock's holder is current while the listing is not", inBrowser, async (t) => {
+  const api = await startWith(t, {});
+  for (const id of ['a1', 'a2']) await contend(api, 'job', id);
+  const page = await openPage(t, api.url, '#prefix=job/');
+  await rowOf(page, 'a1holds the lock').waitFor();
+  await page.route(/kv\?.*limit=50/, () => {});
+  await contend(api, 'job', 'a3');
+  for (const id of [0xa1, 0xa2]) await api.request(`/v1/leases/${id}`, { method: 'DELETE' });
+  await rowOf(page, 'worker a3holds the lock').waitFor();
+  assert.equal(await page.locator('#key-rows tr').count(), 1);
+});
+
+test("etcd's endpoint record is a registration, which is deleted like a lock", inBrowser, async (t) => {
+  const api = await startWith(t, {});
+  await api.post('/v1/leases', { id: '77', ttl_seconds: 600 });
+  await api.put('/v1/kv/service/77?lease=77', '{"Op":0,"Addr":"10.0.0.1:80","Metadata":null}');
+  const page = await openPage(t, api.url);
+  assert.equal(await rowOf(page, 'service/').textContent(), 'service/1 key');
+  assert.match(await textAt(page, 'prefix=service/', 'Addr'), /}registrationexpires2$/);
+  await openKey(page, 'Addr');
+  assert.equal(await page.isEditable('#editor-key'), false);
+  await page.click('#editor-delete');
+  await page.getByRole('button', { name: 'revoke the lease' }).waitFor();
 });
 
 test('a lock shows when each entry was queued, and marks an upper bound', inBrowser, async (t) => {

@@ -30,17 +30,24 @@ test('an administrator sees a running request as text, and disconnects its clien
   await page.reload();
   await enter('wrong');
   await page.getByText('the admin token was rejected').waitFor();
+  await page.check('#load-paused');
   await enter('admin');
   await page.getByLabel('Running requests').getByText('<img src=x>\\xff').waitFor();
-  await page.check('#load-paused');
+  assert.equal(await page.getByText('rejected').count(), 0);
+  await page.setViewportSize({ width: 375, height: 800 });
+  const { x, width, height } = (await page.getByLabel('disconnect 10.0.0.9:50000').boundingBox())!;
+  assert.ok(x + width <= 375 && height >= 44);
   page.once('dialog', (dialog) => dialog.accept());
   await page.getByLabel('disconnect 10.0.0.9:50000').click();
   await page.getByText('10.0.0.9:50000 was disconnected').waitFor();
   assert.equal(member.admission.clients.get(client.id), undefined);
+  await page.click('#admin-log-out');
+  await page.getByText('for administrators only').waitFor();
+  assert.equal(await page.textContent('#load-tables'), '');
 });
 
 test('a refresh keeps the scroll position, the selection, the focus and a click in progress', inBrowser, async (t) => {
-  const page = await openPage(t, (await startTestApi(t)).url, '', { viewport: { width: 390, height: 844 } });
+  const page = await openPage(t, (await startTestApi(t)).url, '', { viewport: { width: 720, height: 844 } });
   const load = { requests: 1, rows_scanned: 0, request_bytes: 0, response_bytes: 0, connections: 1, memory_bytes: 0 };
   const limit = { unit: 'count', capacity: 100, last_refused_client: null, remedy: 'Close some.' } as const;
   const requests: Route[] = [];
@@ -61,6 +68,7 @@ test('a refresh keeps the scroll position, the selection, the focus and a click 
   };
   await page.click('#load-tab');
   await refresh('10.0.0.1', '10.0.0.2');
+  await page.evaluate("document.styleSheets[0].insertRule('table { min-width: 900px }')");
   const scroller = page.getByLabel('Hosts').locator('.scroll');
   const button = page.getByLabel('disconnect 10.0.0.2');
   await button.focus();

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { createClient } from '../../client/client.ts';
 import { enableAuth } from '../../node/etcd/testing/enable-auth.ts';
-import { noteOf, rowTexts, waitForClosedEditor } from './keys-page.ts';
+import { logIn, noteOf, rowTexts, waitForClosedEditor } from './keys-page.ts';
 import { inBrowser, openPage } from './open-page.ts';
 import { startProxy } from './start-proxy.ts';
 
@@ -29,15 +29,10 @@ test('a user logs in and out when authentication is enabled', inBrowser, async (
 
   const page = await openPage(t, etcd.url);
   const note = (text: string) => page.locator('#keys-note', { hasText: text }).waitFor();
-  const logIn = async (password: string): Promise<void> => {
-    await page.fill('#user-name', 'app');
-    await page.fill('#password', password);
-    await page.press('#password', 'Enter');
-  };
   await note('authentication is enabled: log in');
-  await logIn('wrong');
+  await logIn(page, 'app', 'wrong');
   await page.locator('#log-in-note', { hasText: 'invalid user ID or password' }).waitFor();
-  await logIn('p');
+  await logIn(page, 'app', 'p');
   await note('You have access to');
   await page.locator('#key-rows').getByText('motd').click();
   await page.locator('#editor[open] #editor-title', { hasText: 'motd' }).waitFor();
@@ -62,10 +57,9 @@ test('a user logs in and out when authentication is enabled', inBrowser, async (
   await page.locator('#key-rows tr', { hasText: 'changed' }).waitFor();
 
   await changePassword('new');
-  await page.click('#filter button[type=submit]');
   await note('authentication is enabled: log in');
   assert.equal(await page.locator('#key-rows tr').count(), 0);
-  await logIn('new');
+  await logIn(page, 'app', 'new');
   await note('1 key,');
   assert.equal(
     await page.evaluate('JSON.stringify([{ ...localStorage }, { ...sessionStorage }, document.cookie])'),
@@ -76,7 +70,7 @@ test('a user logs in and out when authentication is enabled', inBrowser, async (
   assert.equal(await page.locator('#key-rows tr').count(), 0);
 
   await page.goto(`${etcd.url}/ui#key=app/a`);
-  await logIn('new');
+  await logIn(page, 'app', 'new');
   await page.locator('#editor[open]').waitFor();
   assert.equal(await page.inputValue('#editor-value'), 'changed', 'a link to a key opens it after the login');
 });
@@ -93,13 +87,10 @@ test('a user with one prefix follows a link through a path prefix, and edits a l
 
   // The page itself would encode the slash.
   const page = await openPage(t, `http://127.0.0.1:${port}/db`, '#prefix=app/');
-  await page.fill('#user-name', 'app');
-  await page.fill('#password', 'p');
-  await page.press('#password', 'Enter');
+  await logIn(page, 'app', 'p');
   await noteOf(page, 'You cannot read any keys');
   const perm = { permType: READWRITE, key: Buffer.from('app/'), range_end: Buffer.from('app0') };
   await etcd.asRoot('RoleGrantPermission', 'AuthRoleGrantPermissionRequest', { name: 'app', perm });
-  await page.click('#filter button[type=submit]');
   await page.locator('#key-rows tr .name').click();
   await page.locator('#editor-lease', { hasText: 'expires in' }).waitFor();
   await page.fill('#editor-value', 'new');

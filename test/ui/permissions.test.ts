@@ -85,7 +85,6 @@ test("writes are disabled until the user's roles cover them", inBrowser, async (
   assert.equal(await page.isDisabled('#delete-folder'), true);
 
   await grant([WRITE, 'app/', 'app/a']);
-  await page.click('#filter button[type=submit]');
   await page.locator('#delete-folder:enabled').waitFor();
 });
 

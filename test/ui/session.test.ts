@@ -123,7 +123,7 @@ test('a write of an ended session is not repeated as the next user', inBrowser, 
   await page.goto(`${url}/ui#prefix=app/`);
   await logIn(page, 'ann', 'p');
   page.once('dialog', (question) => void question.accept());
-  const deletion = await hold(page, 'DELETE', /v1\/kv/, () => page.click('#delete-folder'));
+  const deletion = await hold(page, 'POST', /v1\/txn/, () => page.click('#delete-folder'));
   await setPassword('new');
   await renewNow(page);
   await logIn(page, 'root', 'secret');
@@ -157,9 +157,12 @@ test('the end of a session forgets the admin token', inBrowser, async (t) => {
   await page.click('#load-tab');
   await page.fill('#admin-token', 'admin');
   await hold(page, 'GET', /v1\/top/, () => page.press('#admin-token', 'Enter'));
-  await setPassword('new');
-  const next = await hold(page, 'GET', /v1\/top/, () => renewNow(page));
-  assert.equal(next.request().headers()['authorization'], undefined);
+  // A refusal would also make the page forget the token.
+  await page.route('**/v1/top', () => {});
+  await Promise.all([
+    page.waitForRequest((request) => request.url().endsWith('v1/top') && !request.headers()['authorization']),
+    setPassword('new').then(() => renewNow(page)),
+  ]);
 });
 
 test('a key that was read before the session ended does not open after it', inBrowser, async (t) => {

@@ -28,10 +28,12 @@ async function fill(client: Client, prefix: string, count: number): Promise<void
   while (puts.length > 0) await client.txn({ then: puts.splice(0, 20) });
 }
 
-async function deleteFolder(page: Page): Promise<void> {
-  page.once('dialog', (question) => void question.accept());
+/** @returns the question */
+async function deleteFolder(page: Page): Promise<string> {
+  const asked = page.waitForEvent('dialog').then((question) => question.accept().then(() => question.message()));
   await page.click('#delete-folder');
   await noticeOf(page, 'Deleted');
+  return asked;
 }
 
 async function runShownCommand(page: Page): Promise<void> {
@@ -71,7 +73,7 @@ test('Undo of a folder skips new keys, locks and ended leases', inBrowser, async
   await client.put('app/session', 'x', { lease: ended });
   await client.delete('app/k1007');
   const page = await openPage(t, url, '#prefix=app/');
-  await deleteFolder(page);
+  assert.match(await deleteFolder(page), /Undo skips keys that are named after their lease, such as locks: 1 in/);
   await client.put('app/k1001', 'newer');
   await client.revokeLease(ended);
   await breadcrumbOf(page, 'all keys').click();
@@ -113,9 +115,9 @@ test('a failed Undo can be repeated, unless the revision is compacted', inBrowse
   await fill(client, 'app/', 3);
   const page = await openPage(t, url, '#prefix=app/');
   await deleteFolder(page);
-  await page.route('**/v1/txn', (route) => route.fulfill({ status: 507, json: { error: { code: 'no_space' } } }), {
-    times: 1,
-  });
+  // The first attempt is applied, although the page sees it fail.
+  const failure = { status: 507, json: { error: { code: 'no_space' } } };
+  await page.route('**/v1/txn', (route) => route.fetch().then(() => route.fulfill(failure)), { times: 1 });
   await undoButton(page).click();
   await noticeOf(page, 'Undo failed');
   await undoButton(page).click();

@@ -7,6 +7,7 @@ import test from 'node:test';
 import type { Page, Route } from 'playwright-core';
 import { createClient } from '../../client/index.ts';
 import {
+  changedLines,
   deleteOpenKey,
   editorErrorOf,
   noticeOf,
@@ -21,7 +22,6 @@ import { inBrowser, openPage } from './open-page.ts';
 
 const restoreButtonOf = (page: Page, hasText: string) =>
   page.locator('#history-rows li', { hasText }).getByText('restore');
-const conflictLines = (page: Page) => page.locator('#conflict :is(del, ins)').allTextContents();
 const noteOf = (page: Page, hasText: string) => page.locator('#editor-note', { hasText }).waitFor();
 
 /** Passes the next write to `handle` instead of the member. */
@@ -70,9 +70,9 @@ test('a refused restore comes into view, and repeating it overwrites nothing', i
   for (let round = 0; round < 2; round++) {
     await restoreButtonOf(page, 'oldest').click();
     await editorErrorOf(page, 'the key has changed');
+    assert.deepEqual(await changedLines(page), ['- theirs', '+ oldest']);
     const { y, height } = (await page.locator('#conflict').boundingBox())!;
     assert.ok(y > 0 && y + height < 900, `the conflict is at ${y}`);
-    assert.deepEqual(await conflictLines(page), ['- theirs', '+ oldest']);
   }
 
   // The overwrite button appears exactly under the previous click.
@@ -84,6 +84,8 @@ test('a refused restore comes into view, and repeating it overwrites nothing', i
   await page.keyboard.press('Tab');
   assert.equal(await page.isVisible('#conflict'), true);
   assert.equal(await storedUnder(api, 'a'), 'theirs');
+  await page.fill('#editor-value', 'typed');
+  assert.doesNotMatch((await page.textContent('#editor-note'))!, /Not restored/);
 });
 
 test('text that is typed during a slow save stays, and can be saved next', inBrowser, async (t) => {
@@ -175,14 +177,14 @@ test('a conflict shows the difference, and survives a repeated Ctrl+Enter', inBr
   await page.locator('#conflict').waitFor();
   await page.keyboard.press('Control+Enter');
   const difference = ['-   "host": "b",', '-   "port": 80', '+   "host": "a",', '+   "port": 81'];
-  assert.deepEqual(await conflictLines(page), difference);
+  assert.deepEqual(await changedLines(page), difference);
   const [download] = await Promise.all([page.waitForEvent('download'), page.click('#editor-download')]);
   assert.ok((await readFile(await download.path(), 'utf8')) === config(80, 'b'));
   await page.dblclick('#conflict-abandon');
   assert.ok((await page.inputValue('#editor-value')) === config(81), 'discarding needs a confirmation');
 
   await page.fill('#editor-value', config(81, 'b'));
-  assert.deepEqual(await conflictLines(page), ['-   "port": 80', '+   "port": 81']);
+  assert.deepEqual(await changedLines(page), ['-   "port": 80', '+   "port": 81']);
   await page.click('text=overwrite with my value');
   await waitForClosedEditor(page);
   assert.ok((await storedUnder(api, 'a')) === config(81, 'b'));
@@ -220,7 +222,7 @@ test('the history takes the current value from the store', inBrowser, async (t) 
   await api.put('/v1/kv/a', 'three');
   await page.click('#history summary');
   await page.locator('#history-rows li', { hasText: 'revision 2' }).getByLabel('compare').check();
-  assert.deepEqual(await page.locator('#difference :is(del, ins)').allTextContents(), ['- one', '+ three']);
+  assert.deepEqual(await changedLines(page, '#difference'), ['- one', '+ three']);
   assert.equal(await page.inputValue('#editor-value'), 'three');
   await restoreButtonOf(page, 'two').click();
   await noteOf(page, 'restored the value of revision 3');
@@ -241,7 +243,7 @@ test(
     await api.put('/v1/kv/a', 'theirs');
     await deleteOpenKey(page);
     await editorErrorOf(page, 'Not deleted: the key has changed');
-    assert.deepEqual(await conflictLines(page), ['- seen', '+ theirs']);
+    assert.deepEqual(await changedLines(page), ['- seen', '+ theirs']);
     await page.click('text=delete anyway');
     await noticeOf(page, 'Deleted a.');
   },

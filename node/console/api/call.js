@@ -9,7 +9,10 @@ import { logInAgain, userHeaders, userName } from './user.js';
  * @property {AbortSignal | null} [signal] for reads only
  * @property {OnUnknown} [onUnknown] marks the request as a write
  */
-/** @typedef {() => void} OnUnknown called when a write may have been applied, before it is repeated */
+/**
+ * Called when a write may have been applied. The write is then repeated, unless this throws.
+ * @typedef {(outcome: UnknownOutcome) => void} OnUnknown
+ */
 
 /** Well within the ten minutes for which the cluster remembers an idempotency key. */
 const longestWriteMs = 120_000;
@@ -74,7 +77,7 @@ export async function call(url, { onUnknown, ...request } = {}) {
       const error = /** @type {Error} */ (caught);
       if (conclusiveCodes.includes(codeOf(error) ?? '') || (attempt === 1 && !mayHaveApplied(error))) throw error;
       if (!mayHaveApplied(error) && !isTransient(error)) throw new UnknownOutcome(error);
-      onUnknown();
+      onUnknown(new UnknownOutcome(error));
       await new Promise((resolve) => setTimeout(resolve, retryMs));
       if (Date.now() > deadlineMs) throw new UnknownOutcome(error);
     }

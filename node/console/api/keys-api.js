@@ -121,11 +121,17 @@ export async function deleteKey(item, revision, onUnknown) {
 }
 
 /**
- * @param {string} prefix @param {OnUnknown} onUnknown
- * @returns {Promise<import('../../../client/api/keys.ts').ApiDeleteResponse>}
+ * @param {string} prefix @param {number} revision @param {OnUnknown} onUnknown
+ * @returns {Promise<import('../../../client/api/keys.ts').ApiDeleteResponse | null>} null, with nothing deleted, if a
+ *   key under the prefix was created after the revision
  */
-export async function deletePrefix(prefix, onUnknown) {
-  return (await call(`v1/kv?${given({ prefix })}`, { method: 'DELETE', onUnknown })).json();
+export async function deletePrefix(prefix, revision, onUnknown) {
+  const keys = { key: prefix, prefix: true };
+  const { results } = await transact(
+    { if: [{ ...keys, comparison: '<', create_revision: revision + 1 }], then: [{ delete: keys }] },
+    { onUnknown },
+  );
+  return results.find((result) => 'delete' in result)?.delete ?? null;
 }
 
 /**
@@ -136,9 +142,21 @@ export async function readLease(id, signal) {
   return (await call(`v1/leases/${id}`, { signal })).json();
 }
 
-/** @param {string} id @param {OnUnknown} onUnknown */
-export async function revokeLease(id, onUnknown) {
-  await call(`v1/leases/${id}`, { method: 'DELETE', onUnknown });
+/** @param {string} id @returns {Promise<KeyName[]>} */
+export async function readLeaseKeys(id) {
+  /** @type {import('../../../client/api/leases.ts').ApiLeaseStatus} */
+  const { keys = [], keys_base64 = [] } = await (await call(`v1/leases/${id}?keys=true`)).json();
+  return [...keys.sort().map((key) => ({ key })), ...keys_base64.sort().map((key_base64) => ({ key_base64 }))];
+}
+
+/** Never repeats the request, because the lease may have other keys by then. @param {string} id */
+export async function revokeLease(id) {
+  await call(`v1/leases/${id}`, {
+    method: 'DELETE',
+    onUnknown: (outcome) => {
+      throw outcome;
+    },
+  });
 }
 
 function urlOf(/** @type {KeyName} */ item, /** @type {Record<string, string>} */ more = {}) {

@@ -24,6 +24,9 @@ let renewalTimer;
 /** The member has rejected the request, and would reject it again. */
 class Rejected extends Error {}
 
+/** The member is down, or has no quorum. */
+export class Unavailable extends Error {}
+
 /** @param {string} name @param {string} password @throws {Error} if the name or password is wrong */
 export async function logIn(name, password) {
   user = { name, password, token: await requestToken(name, password) };
@@ -84,14 +87,15 @@ export async function readPermissions() {
 async function callAuth(path, request, headers) {
   const init = { method: 'POST', headers, body: JSON.stringify(request), signal: AbortSignal.timeout(30_000) };
   const response = await fetch(`v3/auth/${path}`, init).catch(() => {
-    throw new Error(`no response from ${location.host}`);
+    throw new Unavailable(`no response from ${location.host}`);
   });
   const reply = await response.json().catch(() => null);
   if (response.ok && reply !== null) return reply;
   if (typeof reply?.message !== 'string') throw new Error(`the member returned HTTP ${response.status}`);
   const message = reply.message.replace(/^etcdserver: /, '');
   if (response.status === 400) throw new Rejected(message);
-  throw new Error(response.status === 503 || response.status === 504 ? `${message}. ${noQuorumText}` : message);
+  if (response.status === 503 || response.status === 504) throw new Unavailable(`${message}. ${noQuorumText}`);
+  throw new Error(message);
 }
 
 /** @returns {Record<string, string>} */

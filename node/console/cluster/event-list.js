@@ -3,45 +3,55 @@ import { byId, element } from '../page/dom.js';
 import { changesBefore, changesBetween, describeEvent, describeLeader, describeMembership } from './members.js';
 
 const maxEvents = 200;
+/** Views arrive several times per second. After a longer gap, a view does not tell when something has changed. */
+const longestGapMs = 1000;
 
 /** @typedef {import('./members.js').ClusterView} ClusterView */
 /** @typedef {import('../../../client/api/status.ts').ApiMemberEvent} MemberEvent */
 
 export class EventList {
   #list = byId('event-list');
-  /** Events held until the first cluster status provides the member names. @type {MemberEvent[]} */
-  #early = [];
+  /** Events held until the next view provides the member names. @type {MemberEvent[]} */
+  #held = [];
+  /** The latest line about the leader, which both an event and a view report. */
+  #leaderText = '';
   /** Events already seen, in order. Used to deduplicate, because every new connection replays recent events. */
   #seen = /** @type {Set<string>} */ (new Set());
 
   addView(/** @type {ClusterView | null} */ before, /** @type {ClusterView} */ after) {
-    const changes = before === null ? changesBefore(after) : changesBetween(before, after);
-    for (const change of changes) this.#add(change.time_ms ?? after.time_ms, change);
-    const memberships = this.#early.filter((event) => event.kind === 'MembershipChanged');
+    const events = this.#held.splice(0);
+    const memberships = before === null ? events.filter((event) => event.kind === 'MembershipChanged') : [];
     for (const [at, event] of memberships.entries())
       for (const text of describeMembership(memberships[at - 1], event))
         this.#add(event.time_ms, { kind: 'membership', text });
-    for (const event of this.#early.splice(0)) {
+    for (const event of events) {
       const described = describeLeader(event, after) ?? describeEvent(event, selfOf(after));
       if (described !== null) this.#add(event.time_ms, described);
     }
+    const isAfterGap = before === null || after.time_ms - before.time_ms > longestGapMs;
+    for (const change of before === null ? changesBefore(after) : changesBetween(before, after))
+      this.#add(change.time_ms ?? after.time_ms, change, isAfterGap && change.time_ms === undefined);
   }
 
-  addEvent(/** @type {MemberEvent} */ event, /** @type {ClusterView | null} */ view) {
+  addEvent(/** @type {MemberEvent} */ event) {
     const text = JSON.stringify(event);
     if (this.#seen.has(text)) return;
     this.#seen.add(text);
     for (const oldest of this.#seen) if (this.#seen.size > maxEvents) this.#seen.delete(oldest);
-    if (view === null) this.#early.push(event);
-    const described = view === null ? null : describeEvent(event, selfOf(view));
-    if (described !== null) this.#add(event.time_ms, described);
+    this.#held.push(event);
   }
 
-  #add(/** @type {number} */ timeMs, /** @type {{ kind: string, text: string }} */ { kind, text }) {
+  /** @param {number} timeMs @param {{ kind: string, text: string }} happening */
+  #add(timeMs, { kind, text }, isUpperBound = false) {
+    if (kind === 'leader' || kind === 'leaderless') {
+      if (text === this.#leaderText) return;
+      this.#leaderText = text;
+    }
     const time = new Date(timeMs);
     const isToday = time.toDateString() === new Date().toDateString();
     const clock = `${time.toLocaleTimeString('en-GB')}.${String(time.getMilliseconds()).padStart(3, '0')}`;
     const shown = element('time', { datetime: time.toISOString() }, isToday ? clock : time.toLocaleString('en-GB'));
+    if (isUpperBound) shown.prepend('before ');
     const times = [...this.#list.querySelectorAll('time')];
     const later = times.findLast(({ dateTime }) => dateTime > time.toISOString());
     const item = element('li', {}, shown, element('span', { class: kind }, text));

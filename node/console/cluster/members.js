@@ -83,7 +83,7 @@ export function entryAt(
   return index <= (status.commit ?? 0) ? 'committed' : 'appended';
 }
 
-/** @typedef {{ kind: string, text: string, time_ms?: number }} Happening `time_ms`: set if it predates the view */
+/** @typedef {{ kind: string, text: string, time_ms?: number | undefined }} Happening `time_ms`: set if it is known */
 
 /**
  * Describes the changes between two views, for the event list.
@@ -126,15 +126,15 @@ export function changesBetween(/** @type {ClusterView | null} */ before, /** @ty
   if (newLeader !== null && (oldLeader?.id !== newLeader.id || oldLeader?.term !== newLeader.term)) {
     changes.push({ kind: 'leader', text: `${newLeader.name} is the leader in term ${newLeader.term}` });
   } else if (newLeader === null && oldLeader !== null) {
-    changes.push({ kind: 'lost', text: 'no leader is known' });
+    changes.push({ kind: 'leaderless', text: 'no leader is known' });
   }
   return changes;
 }
 
 /** When the leader last heard from a member, which may be long before the page was opened. */
 function lastContactMs(/** @type {MemberView} */ { id }, /** @type {ClusterView} */ view) {
-  const peer = leaderOf(view)?.status?.peers?.find((one) => one.id === id);
-  return view.time_ms - (peer?.last_contact_ms ?? 0);
+  const silenceMs = leaderOf(view)?.status?.peers?.find((one) => one.id === id)?.last_contact_ms ?? null;
+  return silenceMs === null ? undefined : view.time_ms - silenceMs;
 }
 
 /**
@@ -146,7 +146,7 @@ export function changesBefore(/** @type {ClusterView} */ view) {
   return changesBetween(forget(view), view).filter(({ kind }) => kind !== 'leader');
 }
 
-/** Describes the leader in an event from before the first view. Returns null if the event names no leader. */
+/** Describes the leader that an event names. Returns null if it names none. */
 export function describeLeader(
   /** @type {import('../../../client/api/status.ts').ApiMemberEvent} */ event,
   /** @type {ClusterView} */ view,
@@ -176,7 +176,7 @@ export function describeMembership(/** @type {Membership | undefined} */ before,
   ];
 }
 
-/** Describes an event of the member that serves the console. Returns null if `changesBetween` already reports it. */
+/** Describes an event of the member that serves the console. Returns null if another function reports it. */
 export function describeEvent(
   /** @type {import('../../../client/api/status.ts').ApiMemberEvent} */ event,
   /** @type {string} */ self,

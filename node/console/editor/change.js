@@ -1,6 +1,9 @@
-/** The editor's writes. Each applies only if the key is still in the state that the user has seen. */
+/**
+ * The editor's writes. Each carries its base, the state that the user has seen, and applies only if the store still has
+ * that state. Otherwise, it changes nothing, and returns the present state as a conflict.
+ */
 import { codeOf } from '../api/call.js';
-import { deleteKey, readKey, readLease, revokeLease, transact, writeKey } from '../api/keys-api.js';
+import { deleteKey, readKey, readLease, readLeaseKeys, revokeLease, transact, writeKey } from '../api/keys-api.js';
 import { isLockKey } from '../keys/locks.js';
 import { keyText, nameOf } from '../text/key-text.js';
 
@@ -12,6 +15,7 @@ import { keyText, nameOf } from '../text/key-text.js';
  * @typedef {object} Base
  * @property {Value | null} value the value that the change replaces, or null if the key must not exist
  * @property {string | null} lease the lease that a written key gets
+ * @property {KeyName[]} [leaseKeys] all keys that revoking the lease deletes. Only the delete of a lock's key has them.
  */
 /**
  * @typedef {{ key: KeyName, base: Base } & (
@@ -23,13 +27,13 @@ import { keyText, nameOf } from '../text/key-text.js';
 /**
  * @typedef {object} Conflict
  * @property {Change} change what the user meant to write
- * @property {Base} base the key's present state. Repeating the change on it overrides the conflict.
+ * @property {Base} base the present state
  * @property {string | null} endedLease the key's lease, if it has ended and a repeated change would not have one
  */
 /**
  * @typedef {{ kind: 'written', value: Value }
  *   | { kind: 'deleted', revision: number, deleted: number }
- *   | { kind: 'revoked', lease: string }
+ *   | { kind: 'revoked', lease: string, deleted: number }
  *   | { kind: 'conflict', conflict: Conflict }} Outcome
  */
 
@@ -53,15 +57,30 @@ async function write(change, onUnknown) {
   if (change.kind === 'delete') {
     if (lease === null || !isLockKey(key, lease))
       return { kind: 'deleted', ...(await deleteKey(key, base.value?.revision ?? 0, onUnknown)) };
-    // etcd's clients watch only the lease, and would keep acting as the holder if just the key were gone.
-    await revokeLease(lease, onUnknown);
-    return { kind: 'revoked', lease };
+    return release(change, lease);
   }
   const { bytes } = change;
   const revision = await (change.kind === 'save' && change.newName !== null
     ? rename(key, base, change.newName, bytes, onUnknown)
     : writeKey(key, bytes, base.value?.revision ?? null, lease, onUnknown));
   return revision === null ? null : { kind: 'written', value: { bytes, revision, lease } };
+}
+
+/**
+ * Revokes the lease of a lock's key. etcd's clients watch only the lease, and would keep acting as the holder if just
+ * the key were gone. A revocation has no condition, so the base is compared here, which leaves a short race.
+ * @param {Change} change @param {string} lease
+ * @returns {Promise<Outcome>}
+ */
+async function release(change, lease) {
+  const conflict = await readConflict(change);
+  const { value, leaseKeys } = conflict.base;
+  const isAsShown =
+    value?.revision === change.base.value?.revision &&
+    JSON.stringify(leaseKeys) === JSON.stringify(change.base.leaseKeys);
+  if (leaseKeys === undefined || !isAsShown) return { kind: 'conflict', conflict };
+  await revokeLease(lease);
+  return { kind: 'revoked', lease, deleted: leaseKeys.length };
 }
 
 /**
@@ -92,7 +111,12 @@ async function rename(source, { value, lease }, target, bytes, onUnknown) {
 /** @param {Change} change @returns {Promise<Conflict>} */
 async function readConflict(change) {
   const value = await readKey(change.key);
-  if (value !== null) return { change, base: { value, lease: value.lease }, endedLease: null };
+  if (value !== null) {
+    const { lease } = value;
+    const revokes = change.kind === 'delete' && lease !== null && isLockKey(change.key, lease);
+    const base = { value, lease, ...(revokes && { leaseKeys: await readLeaseKeys(lease) }) };
+    return { change, base, endedLease: null };
+  }
   // A key that is created again keeps its lease, unless the user agrees to a permanent key.
   const { lease } = change.base;
   const endedLease = lease !== null && (await hasEnded(lease)) ? lease : null;

@@ -1,24 +1,45 @@
-/** The editor's panel that shows a conflict, and lets the user resolve it. */
-import { isLockKey } from '../keys/locks.js';
-import { ignoreRepeats } from '../page/confirm-button.js';
-import { byId, setText } from '../page/dom.js';
-import { drawDifference } from './difference.js';
+/** The editor's panel that shows a state that the user has not seen, and lets the user decide about it. */
+import { ignoreDoubleClicks } from '../page/confirmation.js';
+import { byId, element, setText } from '../page/dom.js';
+import { keyText } from '../text/key-text.js';
+import { count, keysText } from '../text/numbers.js';
+import { choicesOf, comparisonOf, stateOf } from './choices.js';
+import { Difference } from './difference.js';
 
 /** @typedef {import('./change.js').Conflict} Conflict */
+/** @typedef {import('./change.js').Base} Base */
 
 /** A click within this distance of the previous one is a repeat. */
 const repeatPixels = 12;
+const mostListedKeys = 1000;
 
 export class ConflictPanel {
-  overrideButton = byId('conflict-override');
-  abandonButton = byId('conflict-abandon');
   #panel = byId('conflict');
-  #difference = byId('conflict-value');
+  #choiceButtons = [byId('conflict-override'), byId('conflict-alternative')];
+  #abandon = byId('conflict-abandon');
+  #difference = new Difference(byId('conflict-value'), () => this.#setShown(true));
+  /** @type {Conflict | null} */
+  #conflict = null;
+  #isShown = false;
   /** The last click outside the panel. @type {MouseEvent | null} */
   #lastClick = null;
 
-  constructor() {
-    for (const button of [this.overrideButton, this.abandonButton]) ignoreRepeats(button);
+  /**
+   * @typedef {(conflict: Conflict, button: Element) => void} Resolve
+   * @param {{ choose: Resolve, abandon: Resolve }} listener `choose` gets the conflict with the chosen base
+   */
+  constructor(listener) {
+    for (const button of [...this.#choiceButtons, this.#abandon]) ignoreDoubleClicks(button);
+    for (const [at, button] of this.#choiceButtons.entries()) {
+      button.addEventListener('click', () => {
+        const conflict = this.#conflict;
+        const choice = conflict && choicesOf(conflict)[at];
+        if (choice) listener.choose({ ...conflict, base: choice.base }, button);
+      });
+    }
+    this.#abandon.addEventListener('click', () => {
+      if (this.#conflict !== null) listener.abandon(this.#conflict, this.#abandon);
+    });
     addEventListener('click', (event) => this.#ignoreUnaimed(event), { capture: true });
   }
 
@@ -35,55 +56,49 @@ export class ConflictPanel {
 
   /** @param {Conflict | null} conflict null hides the panel */
   draw(conflict) {
+    const isNew = conflict?.base !== this.#conflict?.base;
+    this.#conflict = conflict;
     this.#panel.hidden = conflict === null;
-    if (conflict === null) return this.#difference.replaceChildren();
-    const label = overrideLabelOf(conflict);
-    setText(byId('conflict-title'), titleOf(conflict));
-    setText(this.overrideButton, label ?? '');
-    this.overrideButton.hidden = label === null;
-    setText(this.abandonButton, conflict.base.value === null ? 'cancel' : 'keep the stored value');
-    this.#difference.replaceChildren(...differenceOf(conflict));
+    if (isNew) {
+      this.#difference.clear();
+      this.#setShown(false);
+      byId('conflict-keys').replaceChildren(...(conflict === null ? [] : drawRevocation(conflict.base)));
+    }
+    if (conflict === null) return;
+    const choices = choicesOf(conflict);
+    setText(byId('conflict-title'), stateOf(conflict));
+    for (const [at, button] of this.#choiceButtons.entries()) {
+      setText(button, choices[at]?.label ?? '');
+      button.hidden = at >= choices.length;
+    }
+    const hasValueToKeep = conflict.base.value !== null && conflict.base.leaseKeys === undefined;
+    setText(this.#abandon, hasValueToKeep ? 'keep the stored value' : 'cancel');
+    const comparison = comparisonOf(conflict);
+    if (comparison === null) this.#setShown(true);
+    else this.#difference.show(comparison);
   }
 
-  /** @param {boolean} takesFocus no button gets the focus, so that a repeated Enter presses nothing */
-  reveal(takesFocus) {
-    if (takesFocus) this.#panel.focus({ preventScroll: true });
-    this.#panel.scrollIntoView({ block: 'center' });
+  /** No button gets the focus, so that a second Enter presses nothing. */
+  focus() {
+    this.#panel.focus({ preventScroll: true });
+  }
+
+  /** The user can choose only after the whole state is on screen. @param {boolean} isShown */
+  #setShown(isShown) {
+    if (isShown && !this.#isShown) this.#panel.scrollIntoView({ block: 'center' });
+    this.#isShown = isShown;
+    for (const button of this.#choiceButtons) button.toggleAttribute('disabled', !isShown);
   }
 }
 
-/** Why the change was not applied, as a phrase. @param {Conflict} conflict */
-export function causeOf({ change, base, endedLease }) {
-  if (endedLease !== null) return `lease ${endedLease} has ended`;
-  if (base.value === null) return 'the key has been deleted';
-  return change.base.value === null ? 'a key with this name exists' : 'the key has changed';
-}
-
-/** @param {Conflict} conflict */
-function titleOf({ base, endedLease }) {
-  if (base.value !== null) return `The key has a value from revision ${base.value.revision}.`;
-  return `This key no longer exists${endedLease === null ? '' : `, and its lease ${endedLease} has ended`}.`;
-}
-
-/** @param {Conflict} conflict @returns {string | null} null if the change cannot be repeated */
-function overrideLabelOf({ change, base, endedLease }) {
-  if (change.kind === 'delete') return base.value === null ? null : 'delete anyway';
-  // A permanent key would block its lock forever.
-  if (endedLease !== null) return isLockKey(change.key, endedLease) ? null : 'create as a permanent key';
-  const verb = base.value === null ? 'create' : 'overwrite';
-  if (change.kind === 'restore') return `${verb} with revision ${change.revision}`;
-  return `${verb} with my value${change.newName !== null && base.value !== null ? ' and rename' : ''}`;
-}
-
-/** @param {Conflict} conflict */
-function differenceOf({ change, base: { value } }) {
-  if (value === null) return [];
-  if (change.kind === 'delete')
-    return drawDifference(
-      'the value that you saw (-) → stored (+)',
-      change.base.value?.bytes ?? value.bytes,
-      value.bytes,
-    );
-  const meant = change.kind === 'restore' ? `revision ${change.revision}` : 'my value';
-  return drawDifference(`stored (-) → ${meant} (+)`, value.bytes, change.bytes);
+/** @param {Base} base */
+function drawRevocation({ lease, leaseKeys }) {
+  if (leaseKeys === undefined) return [];
+  const names = leaseKeys.slice(0, mostListedKeys).map((key) => keyText(key));
+  if (leaseKeys.length > names.length) names.push(`… and ${count(leaseKeys.length - names.length)} more`);
+  const effect = `Its owner loses every lock, queue position and registration on it. There is no Undo.`;
+  return [
+    element('p', {}, `Revoking lease ${lease} deletes ${keysText(leaseKeys.length)}. ${effect}`),
+    element('pre', {}, names.join('\n')),
+  ];
 }

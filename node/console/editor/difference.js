@@ -1,32 +1,82 @@
-/** Draws the difference between two values. */
+/** Shows the difference between two values. Its element is `aria-busy` while a comparison runs. */
 import { element } from '../page/dom.js';
-import { diffLines } from '../text/diff.js';
-import { layOut } from '../text/json-layout.js';
-import { decode, exactText, markOuterWhitespace, outerWhitespace } from '../text/visible-text.js';
 
-/** @param {string} title @param {Uint8Array} older @param {Uint8Array} newer */
-export function drawDifference(title, older, newer) {
-  const [before, after] = [exactText(older), exactText(newer)];
-  if (before === after) return [element('div', { class: 'note' }, `${title}: no difference`)];
-  // Single-line JSON is compared property by property, unless that would hide a difference in layout.
-  const [laidOutBefore, laidOutAfter] = [laidOut(older), laidOut(newer)];
-  const lines = laidOutBefore === laidOutAfter ? diffValues(before, after) : diffValues(laidOutBefore, laidOutAfter);
+/** @typedef {{ title: string, older: Uint8Array, newer: Uint8Array }} Comparison */
+
+export class Difference {
+  #target;
+  #drawn;
+  /** @type {Worker | null} */
+  #worker = null;
+  /** @type {Comparison | null} */
+  #running = null;
+  /** Only the newest request waits, so that fast typing builds no backlog. @type {Comparison | null} */
+  #waiting = null;
+
+  /** @param {HTMLElement} target @param {() => void} drawn */
+  constructor(target, drawn) {
+    this.#target = target;
+    this.#drawn = drawn;
+  }
+
+  /** The previous difference stays until this one is ready. @param {Comparison} comparison */
+  show(comparison) {
+    if (!this.#target.hasChildNodes()) this.#target.append(note('comparing …'));
+    this.#waiting = comparison;
+    if (this.#running === null) this.#runNext();
+  }
+
+  clear() {
+    if (this.#running !== null) this.#stopWorker();
+    this.#waiting = null;
+    this.#runNext();
+    this.#target.replaceChildren();
+  }
+
+  #runNext() {
+    this.#running = this.#waiting;
+    this.#waiting = null;
+    this.#target.ariaBusy = String(this.#running !== null);
+    if (this.#running === null) return;
+    this.#worker ??= this.#startWorker();
+    this.#worker.postMessage(this.#running);
+  }
+
+  #startWorker() {
+    const worker = new Worker(new URL('compare-worker.js', import.meta.url), { type: 'module' });
+    worker.addEventListener('message', ({ data: lines }) => {
+      if (worker === this.#worker) this.#finish(drawLines(this.#running?.title ?? '', lines));
+    });
+    worker.addEventListener('error', () => {
+      if (worker !== this.#worker) return;
+      this.#stopWorker();
+      this.#finish([note('The values could not be compared. Download the stored value to compare it yourself.')]);
+    });
+    return worker;
+  }
+
+  #stopWorker() {
+    this.#worker?.terminate();
+    this.#worker = null;
+  }
+
+  /** @param {Node[]} nodes */
+  #finish(nodes) {
+    this.#target.replaceChildren(...nodes);
+    this.#runNext();
+    this.#drawn();
+  }
+}
+
+/** @param {string} title @param {string[] | null} lines */
+function drawLines(title, lines) {
+  if (lines === null) return [note(`${title}: the values differ in too many lines to compare them here`)];
+  if (lines.length === 0) return [note(`${title}: no difference`)];
   const drawn = element('pre', { class: 'difference' });
   for (const line of lines) drawn.append(element({ '-': 'del', '+': 'ins' }[line[0] ?? ''] ?? 'div', {}, line));
-  return [element('div', { class: 'note' }, title), drawn];
+  return [note(title), drawn];
 }
 
-/** @param {Uint8Array} bytes */
-function laidOut(bytes) {
-  return exactText(layOut(decode(bytes) ?? '')?.text ?? bytes);
-}
-
-/**
- * Marks the outer whitespace only if it differs. Otherwise, appending a line would also change the previous one.
- * @param {string} before @param {string} after
- */
-function diffValues(before, after) {
-  const [old, now] = [outerWhitespace(before), outerWhitespace(after)];
-  if (old.leading === now.leading && old.trailing === now.trailing) return diffLines(before, after);
-  return diffLines(markOuterWhitespace(before), markOuterWhitespace(after));
+function note(/** @type {string} */ text) {
+  return element('div', { class: 'note' }, text);
 }

@@ -8,15 +8,16 @@ import { mayWriteKey, refreshPermissions } from '../api/permissions.js';
 import { session, userName } from '../api/user.js';
 import { reportDeletion, reportRevocation } from '../keys/delete-notice.js';
 import { isLockKey } from '../keys/locks.js';
-import { ignoreRepeats, isAskedTwice } from '../page/confirm-button.js';
+import { ignoreDoubleClicks, isAskedTwice } from '../page/confirmation.js';
 import { byId, messageOf, setText } from '../page/dom.js';
 import { openKeyOf } from '../page/location.js';
-import { previewOf } from '../text/bytes-text.js';
+import { describeWhitespace } from '../text/bytes-text.js';
 import { keyBytes, keyText } from '../text/key-text.js';
 import { bytes as sizeText } from '../text/numbers.js';
-import { decode, outerWhitespace } from '../text/visible-text.js';
+import { decode, spelledOut } from '../text/visible-text.js';
 import { applyChange } from './change.js';
-import { ConflictPanel, causeOf } from './conflict.js';
+import { causeOf } from './choices.js';
+import { ConflictPanel } from './conflict.js';
 import { enterEditorEntry, isAtEditorEntry, leaveEditorEntry, waitForTraversal } from './editor-entry.js';
 import { History } from './history.js';
 import { LeaseCountdown } from './lease-countdown.js';
@@ -26,15 +27,15 @@ import { ValueField } from './value-field.js';
 /** @typedef {import('../api/keys-api.js').Value} Value */
 /** @typedef {import('./change.js').Change} Change */
 /** @typedef {import('./change.js').Base} Base */
+/** @typedef {import('./change.js').Conflict} Conflict */
 /**
  * `unread`: the read of the key failed. `unknown`: a response was lost, and the write is being repeated.
  * `suspended`: the session has ended, and the hidden dialog keeps the unsaved text for its user's next login.
  * @typedef {{ name: 'closed' | 'unread' | 'editing' | 'suspended' }
  *   | { name: 'writing' | 'unknown', change: Change }
- *   | { name: 'conflict', conflict: import('./change.js').Conflict }} State
+ *   | { name: 'conflict', conflict: Conflict }} State
  */
 
-const longestWhitespace = 8;
 const wording = {
   save: { running: 'Saving …', failed: 'Not saved' },
   restore: { running: 'Restoring …', failed: 'Not restored' },
@@ -53,7 +54,10 @@ export class Editor {
   #close = /** @type {HTMLButtonElement} */ (byId('editor-close'));
   #edit = /** @type {HTMLButtonElement} */ (byId('editor-edit'));
   #download = /** @type {HTMLAnchorElement} */ (byId('editor-download'));
-  #conflict = new ConflictPanel();
+  #conflict = new ConflictPanel({
+    choose: (conflict, button) => this.#choose(conflict, button),
+    abandon: (conflict, button) => this.#abandon(conflict, button),
+  });
   #history = new History({ restore: (old) => this.#restore(old), newest: (value) => this.#catchUp(value) });
   #countdown = new LeaseCountdown();
   #listener;
@@ -65,15 +69,13 @@ export class Editor {
   #known = null;
   /** The user who opened the dialog. @type {string | null} */
   #owner = null;
-  /** The note about the shown value. It returns when a new value stops looking like JSON. */
+  /** The note about the shown value. Typing brings it back after another message. */
   #description = '';
-  /** Whether the last input was validated as JSON. */
-  #isValidated = false;
 
   /** @param {{ changed: () => void, needsLogin: () => void }} listener */
   constructor(listener) {
     this.#listener = listener;
-    for (const button of [this.#save, this.#delete, this.#close]) ignoreRepeats(button);
+    for (const button of [this.#save, this.#delete, this.#close]) ignoreDoubleClicks(button);
     this.#listenToFields();
     this.#listenToButtons();
     this.#listenToPage();
@@ -84,7 +86,7 @@ export class Editor {
       if (event.key !== 'Enter' || event.isComposing) return;
       if (event.ctrlKey || event.metaKey) {
         event.preventDefault();
-        if (!event.repeat) this.#save.click();
+        this.#save.click();
       } else if (event.target === this.#key) {
         event.preventDefault();
         this.#value.area.focus();
@@ -93,8 +95,8 @@ export class Editor {
     this.#value.area.addEventListener('input', () => this.#followValue());
     this.#key.addEventListener('input', () => {
       // A conflict was about a change with the previous name.
-      if (this.#state.name === 'conflict') this.#showMessage(this.#description);
       this.#enter({ name: 'editing' });
+      this.#showMessage(this.#description);
     });
   }
 
@@ -104,31 +106,9 @@ export class Editor {
       this.#submit(this.#save, this.#base());
     });
     this.#delete.addEventListener('click', () => {
-      const isLock = this.#isLock();
-      if (isAskedTwice(this.#delete, isLock ? 'revoke the lease' : 'confirm delete')) {
+      // A release is confirmed in the conflict panel, because the user has not seen the lease's keys yet.
+      if (this.#isLock() || isAskedTwice(this.#delete, 'confirm delete'))
         void this.#carryOut({ kind: 'delete', key: this.#openKey(), base: this.#base() });
-      } else if (isLock) {
-        const effect = 'deletes all of its keys. Its owner loses the lock, or its place in the queue';
-        this.#showMessage(`This key looks like a lock's. Revoking lease ${this.#known?.lease} ${effect}.`, 'bad');
-      }
-    });
-    this.#conflict.overrideButton.addEventListener('click', () => {
-      if (this.#state.name !== 'conflict') return;
-      const { change, base } = this.#state.conflict;
-      if (change.kind === 'save') this.#submit(this.#conflict.overrideButton, base);
-      else void this.#carryOut({ ...change, base });
-    });
-    this.#conflict.abandonButton.addEventListener('click', () => {
-      if (this.#state.name !== 'conflict') return;
-      if (this.#value.isEdited() && !isAskedTwice(this.#conflict.abandonButton, 'discard my value')) return;
-      const { change, base } = this.#state.conflict;
-      // The stored revision and lease belong to this name, so the key is no longer a new one.
-      if (this.#item === null && base.value !== null) {
-        this.#setItem(change.key);
-        enterEditorEntry(change.key);
-      } else this.#history.of(this.#item);
-      this.#show(base.value);
-      this.#value.area.focus();
     });
     // The browser reads the link after the event, also for the context menu's "Save link as".
     for (const type of ['pointerdown', 'click']) this.#download.addEventListener(type, () => this.#prepareDownload());
@@ -168,7 +148,6 @@ export class Editor {
   resume() {
     if (this.#state.name !== 'suspended') return;
     this.#history.of(this.#item);
-    this.#countdown.follow(this.#known?.lease ?? null);
     enterEditorEntry(this.#item);
     this.#open();
     this.#enter({ name: 'editing' });
@@ -248,7 +227,6 @@ export class Editor {
   /** @param {Value | null} known @param {string[]} notes */
   #setKnown(known, notes) {
     this.#known = known;
-    this.#countdown.follow(known?.lease ?? null);
     this.#description = describe(known, this.#item === null, notes);
   }
 
@@ -269,12 +247,11 @@ export class Editor {
       const change = { ...state.conflict.change, bytes: this.#value.bytes() };
       this.#enter({ name: 'conflict', conflict: { ...state.conflict, change } });
     } else this.#enter({ name: 'editing' });
-    const wasValidated = this.#isValidated;
-    this.#isValidated = this.#value.isValidatedLive();
-    if (!this.#isValidated) {
-      if (wasValidated) this.#showMessage(this.#description);
-    } else if (this.#value.breaksJson()) this.#showMessage('The value is not valid JSON.', 'bad');
-    else this.#showMessage('JSON');
+    const isValidated = this.#value.isValidatedLive();
+    if (isValidated && this.#value.breaksJson()) this.#showMessage('The value is not valid JSON.', 'bad');
+    else if (this.#state.name === 'conflict') this.#showCause(this.#state.conflict);
+    else if (isValidated) this.#showMessage(this.#value.isSavedInOneLine() ? 'JSON, stored on one line' : 'JSON');
+    else this.#showMessage(this.#description);
   }
 
   /**
@@ -310,10 +287,14 @@ export class Editor {
       ...describeWhitespace('name', this.#key.value),
       ...describeWhitespace('value', decode(this.#value.bytes()) ?? ''),
     ];
+    const spelling = spelledOut(this.#key.value);
+    if (spelling !== this.#key.value) hints.push(`The name has invisible characters: ${spelling}`);
     if (denied !== undefined) hints.push(`You have no write permission for ${keyText(denied)}.`);
-    else if (isLock) hints.push("A lock's key cannot be renamed.");
+    else if (isLock) hints.push('A key that is named after its lease cannot be renamed.');
     setText(this.#hints, hints.join(' '));
     this.#download.hidden = this.#stored() === null;
+    const base = conflict?.base ?? ('change' in state ? state.change.base : this.#base());
+    this.#countdown.follow(state.name === 'suspended' ? null : base.lease);
     this.#conflict.draw(conflict);
   }
 
@@ -329,12 +310,36 @@ export class Editor {
     this.#download.download = this.#openKey().key?.split('/').at(-1) || 'value';
   }
 
-  /** @param {Element} button asks for the confirmation of invalid JSON @param {Base} base */
+  /** @param {Conflict} conflict @param {Element} button */
+  #choose({ change, base }, button) {
+    if (change.kind === 'save') this.#submit(button, base);
+    else void this.#carryOut({ ...change, base });
+  }
+
+  /** @param {Conflict} conflict @param {Element} button */
+  #abandon({ change, base }, button) {
+    if (this.#value.isEdited() && !isAskedTwice(button, 'discard my value')) return;
+    // The stored revision and lease belong to this name, so the key is no longer a new one.
+    if (this.#item === null && base.value !== null) {
+      this.#setItem(change.key);
+      enterEditorEntry(change.key);
+    } else this.#history.of(this.#item);
+    this.#show(base.value);
+    this.#value.area.focus();
+  }
+
+  /** @param {Element} button asks for the confirmation of a likely mistake @param {Base} base */
   #submit(button, base) {
     if (this.#targetKey().key === '') return this.#showMessage('Not saved: enter a name.', 'bad');
     const newName = this.#isRenaming() ? this.#targetKey() : null;
-    if (this.#value.breaksJson() && !isAskedTwice(button, `save invalid JSON${newName === null ? '' : ' and rename'}`))
-      return this.#showMessage('Not saved: the value is not valid JSON.', 'bad');
+    const isNameNew = this.#state.name === 'editing' && (this.#item === null || newName !== null);
+    const doubts = [];
+    if (this.#value.breaksJson()) doubts.push({ label: 'invalid JSON', cause: 'the value is not valid JSON' });
+    if (isNameNew && this.#key.value.endsWith('/'))
+      doubts.push({ label: "under a folder's name", cause: 'the name ends with a slash, like a folder' });
+    const question = ['save', ...doubts.map(({ label }) => label), ...(newName === null ? [] : ['and rename'])];
+    if (doubts.length > 0 && !isAskedTwice(button, question.join(' ')))
+      return this.#showMessage(`Not saved: ${doubts.map(({ cause }) => cause).join(', and ')}.`, 'bad');
     void this.#carryOut({ kind: 'save', key: this.#openKey(), base, bytes: this.#value.bytes(), newName });
   }
 
@@ -374,13 +379,18 @@ export class Editor {
     if (isLoginNeeded || this.#owner !== userName()) this.#suspend();
   }
 
-  /** @param {import('./change.js').Conflict} conflict */
+  /** @param {Conflict} conflict */
   #showConflict(conflict) {
     const { change } = conflict;
     const typed = change.kind === 'save' ? { ...change, bytes: this.#value.bytes() } : change;
     this.#enter({ name: 'conflict', conflict: { ...conflict, change: typed } });
-    this.#showMessage(`${wording[change.kind].failed}: ${causeOf(conflict)}.`, 'bad');
-    this.#conflict.reveal(change.kind !== 'save');
+    this.#showCause(conflict);
+    if (change.kind !== 'save') this.#conflict.focus();
+  }
+
+  /** @param {Conflict} conflict */
+  #showCause(conflict) {
+    this.#showMessage(`${wording[conflict.change.kind].failed}: ${causeOf(conflict)}.`, 'bad');
   }
 
   /**
@@ -405,7 +415,7 @@ export class Editor {
     // The next user must not see the line, or its Undo.
     if (this.#owner !== userName()) return;
     if (outcome.kind === 'deleted') reportDeletion({ target: change.key, ...outcome }, this.#listener.changed);
-    if (outcome.kind === 'revoked') reportRevocation(change.key, outcome.lease);
+    if (outcome.kind === 'revoked') reportRevocation(change.key, outcome);
   }
 
   /** @returns {Base} */
@@ -452,7 +462,6 @@ export class Editor {
   #suspend() {
     if (!this.#isTyped()) return this.#hide();
     this.#history.of(null);
-    this.#countdown.follow(null);
     this.#enter({ name: 'suspended' });
     this.#dialog.close();
   }
@@ -483,14 +492,6 @@ export class Editor {
 function editableName(/** @type {KeyName} */ key) {
   const name = decode(keyBytes(key)) ?? '';
   return /[\r\n\0]/.test(name) ? '' : name;
-}
-
-/** A field cannot mark its outer whitespace, because the marks would be saved. */
-function describeWhitespace(/** @type {string} */ field, /** @type {string} */ text) {
-  const { leading, trailing } = outerWhitespace(text);
-  return Object.entries({ starts: leading, ends: trailing })
-    .filter(([, whitespace]) => whitespace !== '')
-    .map(([verb, whitespace]) => `The ${field} ${verb} with whitespace (${previewOf(whitespace, longestWhitespace)}).`);
 }
 
 /** @param {Value | null} value @param {boolean} isNew @param {string[]} notes */

@@ -6,7 +6,7 @@ import { button, byId, element, messageOf, setText } from '../page/dom.js';
 import { previewOf } from '../text/bytes-text.js';
 import { clockOf, bytes as sizeText } from '../text/numbers.js';
 import { exactText, markOuterWhitespace } from '../text/visible-text.js';
-import { drawDifference } from './difference.js';
+import { Difference } from './difference.js';
 
 /** @typedef {import('../api/keys-api.js').Value} Value */
 /** @typedef {import('../../../client/api/keys.ts').ApiKeyChange} Change */
@@ -19,7 +19,8 @@ export class History {
   #rows = byId('history-rows');
   #note = byId('history-note');
   #older = byId('history-older');
-  #difference = byId('difference');
+  #comparison = byId('difference');
+  #difference = new Difference(this.#comparison, () => this.#comparison.scrollIntoView({ block: 'nearest' }));
   #listener;
   /** @type {import('../text/key-text.js').KeyName | null} */
   #item = null;
@@ -59,9 +60,10 @@ export class History {
     this.#present = null;
     this.#cursor = undefined;
     this.#selected.clear();
-    this.#difference.hidden = true;
+    this.#comparison.hidden = true;
+    this.#difference.clear();
     this.#older.hidden = true;
-    for (const part of [this.#difference, this.#rows, this.#note]) part.replaceChildren();
+    for (const part of [this.#rows, this.#note]) part.replaceChildren();
   }
 
   async #read() {
@@ -92,7 +94,8 @@ export class History {
     const { type, item } = change;
     const old = valueIn(item);
     const what = type === 'put' ? sizeText(old.bytes.length) : 'deleted';
-    const facts = [`revision ${old.revision}`, what, ...authorship(change)].join(', ');
+    const lease = old.lease === null ? [] : [`lease ${old.lease}`];
+    const facts = [`revision ${old.revision}`, what, ...lease, ...authorship(change)].join(', ');
     const note = element('div', { class: 'note' }, facts);
     if (type === 'delete') return element('li', {}, note);
     const value = element('code', {}, previewOf(old.bytes, previewBytes));
@@ -117,12 +120,12 @@ export class History {
     for (const one of [...this.#selected.keys()].filter(({ checked }) => checked).slice(0, -2)) one.checked = false;
     for (const one of this.#selected.keys()) if (!one.checked) this.#selected.delete(one);
     const [first, second = this.#present] = this.#selected.values();
-    this.#difference.hidden = first === undefined || second === null || first.revision === second.revision;
+    this.#difference.clear();
+    this.#comparison.hidden = first === undefined || second === null || first.revision === second.revision;
     if (first === undefined || second === null) return;
     const [older, newer] = first.revision < second.revision ? [first, second] : [second, first];
     const title = `revision ${older.revision} → ${newer.revision}`;
-    this.#difference.replaceChildren(...drawDifference(title, older.bytes, newer.bytes));
-    this.#difference.scrollIntoView({ block: 'nearest' });
+    this.#difference.show({ title, older: older.bytes, newer: newer.bytes });
   }
 }
 

@@ -10,9 +10,13 @@ const pollIntervalMs = 1000;
 export class LeaseCountdown {
   #line = byId('editor-lease');
   #stop = new AbortController();
+  /** @type {string | null} */
+  #lease = null;
 
   /** @param {string | null} lease null hides the countdown */
   follow(lease) {
+    if (lease === this.#lease) return;
+    this.#lease = lease;
     this.#stop.abort();
     this.#stop = new AbortController();
     this.#line.hidden = lease === null;

@@ -90,7 +90,17 @@ export class ValueField {
   /** The value to save. An unedited value keeps its bytes, because the text may be only a preview. */
   bytes() {
     if (!this.isEdited()) return this.#shownBytes;
-    const text = this.#style === null ? this.area.value : putTogether(this.area.value, this.#style);
-    return new TextEncoder().encode(text.replaceAll('\n', this.#lineEnding));
+    return new TextEncoder().encode((this.#inOneLine() ?? this.area.value).replaceAll('\n', this.#lineEnding));
+  }
+
+  isSavedInOneLine() {
+    return this.#style !== null && (!this.isEdited() || this.#inOneLine() !== null);
+  }
+
+  /** The edited text in the value's single-line style. Null without one, or if the user has changed only the layout. */
+  #inOneLine() {
+    if (this.#style === null) return null;
+    const line = putTogether(this.area.value, this.#style);
+    return line === putTogether(this.#shownText, this.#style) ? null : line;
   }
 }

@@ -1,7 +1,6 @@
 /** The line at the bottom of the window that reports the last delete, and offers to undo it. */
 
 import { codeOf } from '../api/call.js';
-import { deletePrefix } from '../api/keys-api.js';
 import { session, userName } from '../api/user.js';
 import { button, byId, element, messageOf, setText } from '../page/dom.js';
 import { keyText } from '../text/key-text.js';
@@ -16,16 +15,24 @@ const retrying = 'The cluster has not confirmed the change yet. Retrying, which 
 // The line names keys, and its Undo would run as the next user.
 session.addEventListener('end', () => byId('notices').replaceChildren());
 
-/** @param {string} prefix @param {() => void} changed called after the delete, and after an undo */
-export async function deleteFolder(prefix, changed) {
+/**
+ * Reports the delete of a folder while it runs, and afterward.
+ * @param {string} prefix
+ * @param {(onUnknown: () => void) => Promise<Omit<Deletion, 'target'> | null>} remove null if it deleted nothing
+ * @param {() => void} changed called after the delete, and after an undo
+ * @returns {Promise<boolean>} whether the folder was deleted
+ */
+export async function reportFolderDeletion(prefix, remove, changed) {
   const running = `Deleting the keys under ${keyText({ key: prefix })} …`;
   // The previous line stays until this delete has succeeded.
   const message = addNotice(running);
   message.className = 'is-running';
   try {
-    const response = await whileStaying(deletePrefix(prefix, () => setText(message, `${running} ${retrying}`)));
+    const response = await whileStaying(remove(() => setText(message, `${running} ${retrying}`)));
+    if (response === null) return false;
     changed();
     if (message.isConnected) reportDeletion({ target: { prefix }, ...response }, changed);
+    return true;
   } finally {
     message.parentElement?.remove();
   }
@@ -51,9 +58,10 @@ export function reportDeletion(deletion, changed) {
   }
 }
 
-/** @param {import('../text/key-text.js').KeyName} key @param {string} lease */
-export function reportRevocation(key, lease) {
-  showNotice(`Revoked lease ${lease}, which deleted ${keyText(key)}.`);
+/** @param {import('../text/key-text.js').KeyName} key @param {{ lease: string, deleted: number }} revocation */
+export function reportRevocation(key, { lease, deleted }) {
+  const others = deleted > 1 ? ` and ${keysText(deleted - 1)} more` : '';
+  showNotice(`Revoked lease ${lease}, which deleted ${keyText(key)}${others}.`);
 }
 
 /** @param {string} prefix @param {number} revision the revision of the delete */

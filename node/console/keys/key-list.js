@@ -1,32 +1,23 @@
 /** The key list, with directories, search, pagination and live updates. */
 
-import { Refusal } from '../api/call.js';
-import { readRange } from '../api/keys-api.js';
 import { isReadOnlyUser, mayWrite, rangeOfPrefix, readableRanges, refreshPermissions } from '../api/permissions.js';
 import { session } from '../api/user.js';
 import { Editor } from '../editor/editor.js';
 import { byId, messageOf, setText } from '../page/dom.js';
 import { hashOf, isKeysTab, placeOf } from '../page/location.js';
 import { redraw } from '../page/redraw.js';
+import { describeWhitespace } from '../text/bytes-text.js';
 import { keyText } from '../text/key-text.js';
 import { count, keysText } from '../text/numbers.js';
+import { tellApart } from '../text/visible-text.js';
 import { drawBreadcrumbs } from './breadcrumbs.js';
-import { deleteFolder } from './delete-notice.js';
+import { deleteFolder } from './delete-folder.js';
 import { drawGrants } from './grants.js';
 import { drawFolder, drawKey } from './key-row.js';
-import { listFolder, searchKeys } from './listing.js';
-import { readLockStates } from './lock-states.js';
+import { followPage } from './live-page.js';
 import { ScrollPositions } from './scroll-positions.js';
-import { maxUndoKeys } from './undo.js';
 
-/** @typedef {(import('./lock-states.js').LockState | null)[]} Locks one element for each row */
-
-/** Limits live updates: reloading the list may take at most this fraction of the time, however often keys change. */
-const largestShareOfTime = 1 / 20;
-const shortestPauseMs = 300;
-/** A listing can be slow because of an election, which must not delay the next one for minutes. */
-const longestListingPauseMs = 10_000;
-const retryMs = 2000;
+/** @typedef {import('./lock-states.js').LabeledRow} LabeledRow */
 
 export class KeyList {
   #rows = byId('key-rows');
@@ -74,7 +65,7 @@ export class KeyList {
       void this.#editor.open({ key: this.#place.prefix });
     });
     this.#deleteFolder.addEventListener('click', () => {
-      this.#removeFolder().catch((error) => alert(messageOf(error)));
+      deleteFolder(this.#place.prefix, () => this.reload()).catch((error) => alert(messageOf(error)));
     });
     // Without this, a row that changes twice in a row would flash only once.
     this.#rows.addEventListener('animationend', ({ target }) => {
@@ -102,50 +93,42 @@ export class KeyList {
     this.#left.abort();
     this.#editor.followUrl();
     if (!isKeysTab()) return;
-    this.#left = new AbortController();
     this.#place = placeOf(location.hash);
     this.#prefix.value = this.#place.prefix;
     this.#part.value = this.#place.contains;
     setLink(byId('keys-tab'), hashOf(this.#place));
     redraw(byId('breadcrumbs'), drawBreadcrumbs(this.#place.prefix));
     this.#revisions.clear();
-    void this.#follow(this.#place, this.#left.signal);
+    this.readAgain();
+  }
+
+  /** Call this if the user's access may have changed. Unlike `reload`, it keeps the text in the filter's fields. */
+  readAgain() {
+    this.#left.abort();
+    if (!isKeysTab()) return;
+    this.#left = new AbortController();
+    void this.#follow(this.#left.signal);
   }
 
   resumeEdit() {
     if (isKeysTab()) this.#editor.resume();
   }
 
-  async #follow(/** @type {import('../page/location.js').KeysPlace} */ place, /** @type {AbortSignal} */ signal) {
+  async #follow(/** @type {AbortSignal} */ signal) {
     let isFirstRead = true;
-    while (!signal.aborted) {
-      let pauseMs = retryMs;
-      try {
-        const startMs = performance.now();
-        const page = await this.#read(place, signal);
-        const locks = await readLockStates(page, signal);
-        if (signal.aborted) return;
-        this.#show(page, locks);
+    /** @type {import('./live-page.js').Listener} */
+    const listener = {
+      storeRevision: this.#storeRevision,
+      show: (page, rows) => {
+        this.#show(page, rows);
         if (isFirstRead) void this.#applyPermissions();
         isFirstRead = false;
-        pauseMs = Math.max(shortestPauseMs, (performance.now() - startMs) / largestShareOfTime);
-        if (place.contains === '') pauseMs = Math.min(pauseMs, longestListingPauseMs);
-        // A watch would hold one of the browser's few connections for each tab.
-        while (!signal.aborted && this.#storeRevision() === page.revision) await pause(shortestPauseMs);
-      } catch (error) {
-        if (signal.aborted) return;
-        if (error instanceof Refusal && !isPassing(error)) return this.#refuse(error, signal);
-        this.#showMessage(messageOf(error), 'bad');
-      }
-      await pause(pauseMs);
-    }
-  }
-
-  #read(/** @type {import('../page/location.js').KeysPlace} */ place, /** @type {AbortSignal} */ signal) {
-    if (place.contains === '') return listFolder(place, signal);
-    return searchKeys(place, signal, (searched, of) =>
-      this.#showMessage(`searched ${count(searched)} of ${count(of)} keys …`),
-    );
+      },
+      progress: (searched, of) => this.#showMessage(`searched ${count(searched)} of ${count(of)} keys …`),
+      failed: (error) => this.#showMessage(messageOf(error), 'bad'),
+    };
+    const refusal = await followPage(this.#place, listener, signal);
+    if (refusal !== null && !signal.aborted) await this.#refuse(refusal, signal);
   }
 
   async #applyPermissions() {
@@ -159,12 +142,13 @@ export class KeyList {
     this.#note.className = kind;
   }
 
-  /** @param {import('./listing.js').Page} page @param {Locks} locks */
-  #show({ rows, count: keyCount, revision, next }, locks) {
+  /** @param {import('./listing.js').Page} page @param {LabeledRow[]} labeled */
+  #show({ rows, count: keyCount, revision, next }, labeled) {
     const { prefix, contains, from } = this.#place;
     const keys = `${keysText(keyCount)}${from === '' ? '' : ' from this page on'}`;
     const what = contains === '' ? keys : `${next === null ? '' : 'at least '}${count(rows.length)} found in ${keys}`;
-    this.#showMessage(`${what}, revision ${count(revision)}`);
+    const hints = [...describeWhitespace('prefix', prefix), ...describeWhitespace('search term', contains)];
+    this.#showMessage([`${what}, revision ${count(revision)}`, ...hints].join(' · '));
     setLink(this.#first, from === '' ? null : hashOf({ prefix, contains }));
     setLink(this.#next, next === null ? null : hashOf({ prefix, contains, from: next }));
     // The list has no deleted keys, so offer the history of a name that the user has typed.
@@ -172,37 +156,28 @@ export class KeyList {
     setLink(this.#keyHistory, mayBeDeletedKey ? hashOf(this.#place, { key: prefix }) : null);
     setText(this.#keyHistory, `history of ${keyText({ key: prefix })}`);
     this.#deleteFolder.hidden = !prefix.endsWith('/') || contains !== '' || keyCount === 0;
-    const shown = JSON.stringify([rows, locks]);
+    const shown = JSON.stringify(labeled);
     if (shown === this.#shown) return;
     this.#shown = shown;
-    redraw(this.#rows, this.#draw(rows, locks));
+    redraw(this.#rows, this.#draw(labeled));
     this.#scrollPositions.restore(hashOf(this.#place));
   }
 
-  /** @param {import('./listing.js').Page['rows']} rows @param {Locks} locks */
-  #draw(rows, locks) {
+  /** @param {LabeledRow[]} rows */
+  #draw(rows) {
     const { prefix, contains } = this.#place;
     const parent = contains === '' ? prefix.slice(0, prefix.lastIndexOf('/') + 1) : '';
     const isFirst = this.#revisions.size === 0;
-    return rows.map((row, at) => {
-      const lock = locks[at] ?? null;
-      if ('folder' in row) return drawFolder(row, parent, lock);
-      const drawn = drawKey(row, parent, lock, () => void this.#editor.open(row));
+    const names = tellApart(rows.map(({ row }) => keyText('folder' in row ? { key: row.folder } : row, parent)));
+    return rows.map(({ row, lock }, at) => {
+      const name = names[at] ?? '';
+      if ('folder' in row) return drawFolder(row, name, lock);
+      const drawn = drawKey(row, name, lock, () => void this.#editor.open(row));
       const key = keyText(row);
       drawn.classList.toggle('is-changed', !isFirst && this.#revisions.get(key) !== row.mod_revision);
       this.#revisions.set(key, row.mod_revision);
       return drawn;
     });
-  }
-
-  async #removeFolder() {
-    const { prefix } = this.#place;
-    const { count: keyCount } = await readRange({ prefix, count_only: 'true' }, this.#left.signal);
-    const question = `Delete ${keysText(keyCount)} under ${keyText({ key: prefix })}, including all subfolders?`;
-    const warnings = ['If a lock is among them, its holder may not notice that it has lost the lock.'];
-    if (keyCount > maxUndoKeys)
-      warnings.push(`Above ${keysText(maxUndoKeys)}, there is no Undo. Only quorate rewind can restore them.`);
-    if (confirm([question, ...warnings].join('\n\n'))) await deleteFolder(prefix, () => this.reload());
   }
 
   /** Removes everything that describes the previous page. */
@@ -213,7 +188,7 @@ export class KeyList {
     this.#showMessage(message, kind);
   }
 
-  async #refuse(/** @type {Refusal} */ { code, message }, /** @type {AbortSignal} */ signal) {
+  async #refuse(/** @type {import('../api/call.js').Refusal} */ { code, message }, /** @type {AbortSignal} */ signal) {
     if (code === 'permission_denied') return this.#showGrants(message, signal);
     this.#clear(code === 'unauthenticated' ? 'authentication is enabled: log in' : message, 'bad');
     if (code === 'unauthenticated') this.#needsLogin();
@@ -239,17 +214,4 @@ function setPermitted(/** @type {HTMLElement} */ button, /** @type {boolean} */ 
 function setLink(/** @type {HTMLElement} */ link, /** @type {string | null} */ hash) {
   link.toggleAttribute('hidden', hash === null);
   if (hash !== null) link.setAttribute('href', hash);
-}
-
-/** Whether the error is transient and needs no user action. */
-function isPassing(/** @type {Refusal} */ { code }) {
-  return !['invalid_request', 'unauthenticated', 'permission_denied'].includes(code ?? '');
-}
-
-/** Waits for `ms`, and then until the tab is visible. */
-async function pause(/** @type {number} */ ms) {
-  await new Promise((resolve) => setTimeout(resolve, ms));
-  while (document.hidden) {
-    await new Promise((resolve) => document.addEventListener('visibilitychange', resolve, { once: true }));
-  }
 }

@@ -4,21 +4,17 @@ import { hashOf } from '../page/location.js';
 import { preview } from '../text/bytes-text.js';
 import { keyText } from '../text/key-text.js';
 import { clockOf, count, keysText } from '../text/numbers.js';
+import { isRegistration } from './locks.js';
 
 /** @typedef {import('../api/keys-api.js').KeyValue} KeyValue */
 /** @typedef {import('./lock-states.js').LockState} LockState */
 
 const longestName = 1000;
-const lockHint = 'A key that is named after its lease is shown as a lock, even if it is a service registration.';
+const lockHint = 'A key that is named after its lease is shown as a lock.';
 
-/**
- * @param {import('./listing.js').Folder} row
- * @param {string} parent the current directory, which the name omits
- * @param {LockState | null} lock
- */
-export function drawFolder({ folder, keyCount, items }, parent, lock) {
-  const name = keyText({ key: folder }, parent).slice(0, longestName);
-  const link = element('a', { class: 'name', href: hashOf({ prefix: folder }) }, name);
+/** @param {import('./listing.js').Folder} row @param {string} name @param {LockState | null} lock */
+export function drawFolder({ folder, keyCount, items }, name, lock) {
+  const link = element('a', { class: 'name', href: hashOf({ prefix: folder }) }, name.slice(0, longestName));
   const keys = keyCount === null ? `at least ${keysText(items.length)}` : keysText(keyCount);
   const content = lock === null ? element('div', {}, element('span', { class: 'note' }, keys)) : drawLock(lock);
   return element(
@@ -29,19 +25,20 @@ export function drawFolder({ folder, keyCount, items }, parent, lock) {
   );
 }
 
-/** @param {KeyValue} item @param {string} parent @param {LockState | null} lock @param {() => void} open */
-export function drawKey(item, parent, lock, open) {
-  const name = element('button', { class: 'name', type: 'button' }, keyText(item, parent).slice(0, longestName));
+/** @param {KeyValue} item @param {string} name @param {LockState | null} lock @param {() => void} open */
+export function drawKey(item, name, lock, open) {
+  const opener = element('button', { class: 'name', type: 'button' }, name.slice(0, longestName));
   const hasValue = item.value !== undefined || item.value_base64 !== undefined;
   const value = hasValue ? preview(item.value, item.value_base64) : 'open the key to see its value';
   const state = [];
+  if (isRegistration(item)) state.push(element('span', { class: 'tag' }, 'registration'));
   if (lock !== null) state.push(drawEntry(lock));
   else if (item.lease !== undefined)
-    state.push(element('span', { class: 'expires', title: `Deleted when lease ${item.lease} ends` }, 'expires'));
+    state.push(element('span', { class: 'tag', title: `Deleted when lease ${item.lease} ends` }, 'expires'));
   const row = element(
     'tr',
     { 'data-key': `key ${keyText(item)}` },
-    element('td', { class: 'key' }, name),
+    element('td', { class: 'key' }, opener),
     element('td', { class: 'value' }, element('div', hasValue ? {} : { class: 'note' }, value), ...state),
     element('td', { class: 'number revision' }, count(item.mod_revision)),
   );

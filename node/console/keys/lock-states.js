@@ -1,8 +1,10 @@
-/** Finds the locks among a page's rows, and reads each one's state from its whole queue. */
+/** Finds the locks among a page's rows, and reads each one's present state from its whole queue. */
 import { readValues } from '../api/keys-api.js';
-import { isHolder, lockOf, readQueue, readQueuedTime } from './locks.js';
+import { isHolder, isRegistration, lockOf, readQueue, readQueuedTime } from './locks.js';
 
 /** @typedef {import('../api/keys-api.js').KeyValue} KeyValue */
+/** @typedef {import('./listing.js').Page['rows'][number]} Row */
+/** @typedef {import('./locks.js').Queue} Queue */
 /**
  * The state of a key's entry, or of the first entry in a folder.
  * @typedef {object} LockState
@@ -13,33 +15,51 @@ import { isHolder, lockOf, readQueue, readQueuedTime } from './locks.js';
  * @property {KeyValue | null} blocker
  * @property {import('./locks.js').QueuedTime | null} queued
  */
+/** @typedef {{ row: Row, lock: LockState | null }} LabeledRow */
 
 /**
- * @param {import('./listing.js').Page} page @param {AbortSignal} signal
- * @returns {Promise<(LockState | null)[]>} one element for each row
+ * Puts the entries of each lock in the order of its queue, and drops those that have left it since the listing.
+ * @param {Row[]} rows
+ * @param {string | null} folder the listed folder. If it is a lock, its first entry is added to every page.
+ * @param {AbortSignal} signal
+ * @returns {Promise<LabeledRow[]>}
  */
-export function readLockStates({ rows, revision }, signal) {
-  /** @type {Map<string, ReturnType<typeof readQueue>>} */
-  const queues = new Map();
-  return Promise.all(
-    rows.map(async (row) => {
-      const folder = 'folder' in row ? row.items.map(lockOf).find((lock) => lock === row.folder) : lockOf(row);
-      if (!folder) return null;
-      if (!queues.has(folder)) queues.set(folder, readQueue(folder, revision, signal));
-      const queue = await queues.get(folder);
-      if (!queue) return null;
-      const position = 'folder' in row ? 0 : queue.entries.findIndex(({ key }) => key === row.key);
-      const found = queue.entries[position];
-      if (found === undefined) return null;
-      const entry = 'folder' in row ? await withValue(found, row.items, signal) : row;
-      const { entries, blocker } = queue;
-      const queued = await readQueuedTime(entry);
-      return { entry, position, entryCount: entries.length, isHolder: isHolder(entry, queue), blocker, queued };
-    }),
-  );
+export async function labelLocks(rows, folder, signal) {
+  const groups = Map.groupBy(rows, (row) => lockOfRow(row) ?? row);
+  const labeled = Array.from(groups, async ([lock, group]) => {
+    const queue = typeof lock === 'string' ? await readQueue(lock, signal) : null;
+    if (queue === null) return group.map((row) => ({ row, lock: null }));
+    const [first] = group;
+    if (first !== undefined && 'folder' in first)
+      return [{ row: first, lock: await readState(queue, 0, first.items, signal) }];
+    const listed = /** @type {KeyValue[]} */ (group);
+    const keys = new Set(listed.map(({ key }) => key));
+    const states = queue.entries.flatMap(({ key }, position) =>
+      keys.has(key) || (position === 0 && lock === folder) ? [readState(queue, position, listed, signal)] : [],
+    );
+    return (await Promise.all(states)).flatMap((state) => (state === null ? [] : { row: state.entry, lock: state }));
+  });
+  return (await Promise.all(labeled)).flat();
 }
 
-/** @param {KeyValue} entry @param {KeyValue[]} listed @param {AbortSignal} signal */
-async function withValue(entry, listed, signal) {
-  return listed.find(({ key }) => key === entry.key) ?? (await readValues([entry], signal))[0] ?? entry;
+/** The directory of the lock that the row is, or is an entry of. @param {Row} row @returns {string | null} */
+export function lockOfRow(row) {
+  if ('folder' in row) return row.items.some((item) => lockOfRow(item) === row.folder) ? row.folder : null;
+  return isRegistration(row) ? null : lockOf(row);
+}
+
+/**
+ * @param {Queue} queue @param {number} position @param {KeyValue[]} listed keys with their values
+ * @param {AbortSignal} signal @returns {Promise<LockState | null>}
+ */
+async function readState(queue, position, listed, signal) {
+  const { entries, blocker } = queue;
+  const found = entries[position];
+  if (found === undefined) return null;
+  const known = listed.find(({ key, mod_revision }) => key === found.key && mod_revision === found.mod_revision);
+  const [[entry = found], queued] = await Promise.all([
+    known === undefined ? readValues([found], signal) : [known],
+    readQueuedTime(found),
+  ]);
+  return { entry, position, entryCount: entries.length, isHolder: isHolder(found, queue), blocker, queued };
 }

@@ -32,6 +32,11 @@ export function isLockKey(key, lease) {
   return !!lease && [lease, BigInt(lease).toString(16)].some((name) => keyText(key).endsWith(`/${name}`));
 }
 
+/** Whether the value is an endpoint record of etcd's naming library, whose keys often end in their lease ID too. */
+export function isRegistration(/** @type {KeyValue} */ { value = '' }) {
+  return /^\{\s*"Op":\s*\d+,\s*"Addr":\s*"/.test(value);
+}
+
 /** The directory of the lock whose entry this key is, or null. @param {KeyValue} item */
 export function lockOf(item) {
   return item.key !== undefined && isLockKey(item, item.lease)
@@ -46,11 +51,11 @@ export function isHolder(entry, { entries, blocker }) {
 }
 
 /**
- * @param {string} folder @param {number} revision @param {AbortSignal} signal
+ * @param {string} folder @param {AbortSignal} signal
  * @returns {Promise<Queue | null>} null if the user cannot read the whole queue
  */
-export async function readQueue(folder, revision, signal) {
-  const query = { prefix: folder, keys_only: 'true', limit: String(mostKeys), revision: String(revision) };
+export async function readQueue(folder, signal) {
+  const query = { prefix: folder, keys_only: 'true', limit: String(mostKeys) };
   const response = await readRange(query, signal).catch((error) => {
     if (codeOf(error) === 'permission_denied') return null;
     throw error;

@@ -1,7 +1,7 @@
 /** Undoes a delete from the revision before it. It never overwrites a key, so an interrupted undo can be repeated. */
 
 import { codeOf } from '../api/call.js';
-import { readRange, transact, writeKey } from '../api/keys-api.js';
+import { readKey, readRange, transact, writeKey } from '../api/keys-api.js';
 import { keyBytes, nameOf, startAfterKey } from '../text/key-text.js';
 import { isLockKey } from './locks.js';
 
@@ -81,22 +81,29 @@ export class Undo {
  * @param {KeyValue} item @param {import('../api/call.js').OnUnknown} onUnknown @returns {Promise<keyof Counts>}
  */
 async function restoreAlone(item, onUnknown) {
+  const bytes =
+    item.value === undefined ? Uint8Array.fromBase64(item.value_base64 ?? '') : new TextEncoder().encode(item.value);
+  const lease = item.lease ?? null;
   for (;;) {
     try {
-      await writeKey(
-        item,
-        item.value ?? Uint8Array.fromBase64(item.value_base64 ?? ''),
-        null,
-        item.lease ?? null,
-        onUnknown,
-      );
+      await writeKey(item, bytes, null, lease, onUnknown);
       return 'restored';
     } catch (error) {
       const code = codeOf(error);
-      if (code === 'precondition_failed') return 'existing';
+      if (code === 'precondition_failed') return (await isStored(item, bytes, lease)) ? 'restored' : 'existing';
       if (code === 'lease_not_found') return 'expired';
       if (code !== 'rate_limited') throw error;
     }
     await new Promise((resolve) => setTimeout(resolve, throttledPauseMs));
   }
+}
+
+/**
+ * Whether the key is as it was before the delete, as after an earlier attempt of this undo.
+ * @param {KeyValue} item @param {Uint8Array} bytes @param {string | null} lease
+ */
+async function isStored(item, bytes, lease) {
+  const stored = await readKey(item);
+  if (stored?.lease !== lease || stored.bytes.length !== bytes.length) return false;
+  return stored.bytes.every((byte, at) => byte === bytes[at]);
 }

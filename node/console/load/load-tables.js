@@ -98,14 +98,21 @@ function table(
   /** @type {string[]} */ numberHeaders,
   /** @type {(Node | string | null)[][]} */ rows,
 ) {
+  const headers = [...textHeaders, ...numberHeaders];
   const row = (/** @type {'th' | 'td'} */ name, /** @type {(Node | string | null)[]} */ cells) =>
     element(
       'tr',
       // A row's first cells identify it when the ranking changes.
       { 'data-key': JSON.stringify(cells.slice(0, textHeaders.length)) },
-      ...cells.map((cell, at) => element(name, at < textHeaders.length ? {} : { class: 'number' }, cell ?? '–')),
+      ...cells.map((cell, at) =>
+        element(
+          name,
+          { class: at < textHeaders.length ? '' : 'number', 'data-header': headers[at] ?? '' },
+          cell ?? '–',
+        ),
+      ),
     );
-  const head = element('thead', {}, row('th', [...textHeaders, ...numberHeaders]));
+  const head = element('thead', {}, row('th', headers));
   const body = element('tbody', {}, ...rows.map((cells) => row('td', cells)));
   const content =
     rows.length === 0

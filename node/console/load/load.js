@@ -2,6 +2,7 @@
 
 import { call, codeOf } from '../api/call.js';
 import { session } from '../api/user.js';
+import { askInDialog } from '../page/confirmation.js';
 import { button, byId, messageOf, setText } from '../page/dom.js';
 import { loadHash } from '../page/location.js';
 import { redraw } from '../page/redraw.js';
@@ -12,8 +13,10 @@ const retryMs = 1000;
 
 export class Load {
   #note = byId('load-note');
+  #outcome = byId('load-outcome');
   #tables = byId('load-tables');
   #form = byId('admin-log-in');
+  #logOut = byId('admin-log-out');
   #isPaused = /** @type {HTMLInputElement} */ (byId('load-paused'));
   /** @type {Record<string, string>} */
   #headers = {};
@@ -27,30 +30,39 @@ export class Load {
       // A header cannot carry other characters.
       const isSendable = /^[ -~]+$/.test(input.value.trim());
       input.value = '';
-      if (isSendable) this.#restart();
+      if (isSendable) this.#startOver(this.#headers);
       else this.#askForCredentials();
     });
-    this.#isPaused.addEventListener('change', () => this.#restart());
-    session.addEventListener('start', () => this.#restart());
-    session.addEventListener('end', () => {
-      this.#headers = {};
-      redraw(this.#tables, []);
-      this.#restart();
-    });
-    addEventListener('hashchange', () => this.#restart());
-    document.addEventListener('visibilitychange', () => this.#restart());
-    this.#restart();
+    this.#logOut.addEventListener('click', () => this.#startOver({}));
+    this.#isPaused.addEventListener('change', () => this.readAgain());
+    session.addEventListener('start', () => this.#startOver(this.#headers));
+    session.addEventListener('end', () => this.#startOver({}));
+    addEventListener('hashchange', () => this.readAgain());
+    document.addEventListener('visibilitychange', () => this.readAgain());
+    this.readAgain();
   }
 
-  #restart() {
+  /** Discards everything that the previous credentials have caused. @param {Record<string, string>} headers */
+  #startOver(headers) {
+    this.#headers = headers;
+    this.#logOut.hidden = true;
+    redraw(this.#tables, []);
+    setText(this.#note, 'measuring …');
+    setText(this.#outcome, '');
+    this.readAgain();
+  }
+
+  /** Call this if the user's access may have changed. */
+  readAgain() {
     this.#left.abort();
-    if (location.hash !== loadHash || document.hidden || this.#isPaused.checked) return;
+    if (location.hash !== loadHash || document.hidden) return;
     this.#left = new AbortController();
     void this.#follow(this.#left.signal);
   }
 
   async #follow(/** @type {AbortSignal} */ signal) {
-    while (!signal.aborted) {
+    // A pause keeps a measurement on screen, so it needs one first.
+    while (!signal.aborted && !(this.#isPaused.checked && this.#tables.hasChildNodes())) {
       try {
         // The member responds when its measurement ends, which paces this loop.
         this.#show(await (await call('v1/top', { headers: this.#headers, signal })).json());
@@ -71,10 +83,12 @@ export class Load {
     setText(this.#note, `${problem}: enter the admin token, or log in with the root role`);
     this.#headers = {};
     this.#form.hidden = false;
+    this.#logOut.hidden = true;
   }
 
   #show(/** @type {import('../../../client/api/load.ts').ApiTop} */ top) {
     this.#form.hidden = true;
+    this.#logOut.hidden = !('authorization' in this.#headers);
     const memory = `${bytes(top.memory_bytes)} of ${bytes(top.memory_budget_bytes)}`;
     setText(this.#note, `connections to this member: ${count(top.connections)} · memory budget: ${memory}`);
     redraw(
@@ -89,12 +103,12 @@ export class Load {
   }
 
   async #disconnect(/** @type {string} */ address) {
-    if (!confirm(`Disconnect ${address}? Its running requests will fail.`)) return;
+    if (!(await askInDialog(`Disconnect ${address}? Its running requests will fail.`))) return;
     const url = `v1/top?${new URLSearchParams({ client: address })}`;
     const outcome = await call(url, { method: 'DELETE', headers: this.#headers })
       .then((response) => response.json())
       .then(({ disconnected }) => `${address} ${disconnected > 0 ? 'was disconnected' : 'has no connection to close'}`)
       .catch(messageOf);
-    setText(byId('load-outcome'), outcome);
+    setText(this.#outcome, outcome);
   }
 }

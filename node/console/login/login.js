@@ -1,7 +1,9 @@
 /** The login form and the logout button, which all tabs share. */
-import { endSession, logIn, noQuorumText, session, userName } from '../api/user.js';
+import { endSession, logIn, noQuorumText, session, Unavailable, userName } from '../api/user.js';
 import { byId, messageOf, setText } from '../page/dom.js';
 import { isKeysTab } from '../page/location.js';
+
+const readinessIntervalMs = 1000;
 
 export class LogIn {
   #form = byId('log-in');
@@ -13,6 +15,8 @@ export class LogIn {
   #isAuthEnabled = false;
   /** Whether the member has refused a request for lack of a login. */
   #isAsked = false;
+  /** Aborts when the next message replaces the present one. */
+  #message = new AbortController();
 
   constructor() {
     this.#form.addEventListener('submit', (event) => {
@@ -60,13 +64,25 @@ export class LogIn {
       this.#showMessage('', '');
     } catch (error) {
       this.#showMessage(messageOf(error), 'bad');
+      if (error instanceof Unavailable) void this.#withdrawWhenReady(this.#message.signal);
     }
     this.#password.value = '';
     this.#draw();
   }
 
+  /** Polls the readiness, because the member may deny its status to a user who is not logged in. */
+  async #withdrawWhenReady(/** @type {AbortSignal} */ signal) {
+    while (!signal.aborted) {
+      await new Promise((resolve) => setTimeout(resolve, readinessIntervalMs));
+      const response = await fetch('readyz', { cache: 'no-store', signal }).catch(() => null);
+      if (response?.ok && !signal.aborted) this.#showMessage('The member is available again. Log in.', 'note');
+    }
+  }
+
   /** @param {string} text @param {string} kind */
   #showMessage(text, kind) {
+    this.#message.abort();
+    this.#message = new AbortController();
     setText(this.#note, text);
     this.#note.className = kind;
   }

@@ -1,5 +1,7 @@
 /** Previews values. */
-import { decode, exactText, markOuterWhitespace } from './visible-text.js';
+import { decode, exactText, markOuterWhitespace, outerWhitespace } from './visible-text.js';
+
+const longestWhitespace = 8;
 
 /** Returns a truncated preview of a text or base64 value from a JSON response. */
 export function preview(/** @type {string | undefined} */ text, /** @type {string | undefined} */ base64) {
@@ -11,6 +13,14 @@ export function preview(/** @type {string | undefined} */ text, /** @type {strin
 /** Like `excerptOf`, with the outer whitespace marked. */
 export function previewOf(/** @type {string | Uint8Array} */ value, /** @type {number} */ length) {
   return markOuterWhitespace(excerptOf(value, length));
+}
+
+/** Hints for an input field. It cannot mark its outer whitespace, because the marks would become input. */
+export function describeWhitespace(/** @type {string} */ field, /** @type {string} */ text) {
+  const { leading, trailing } = outerWhitespace(text);
+  return Object.entries({ starts: leading, ends: trailing })
+    .filter(([, whitespace]) => whitespace !== '')
+    .map(([verb, whitespace]) => `The ${field} ${verb} with whitespace (${previewOf(whitespace, longestWhitespace)}).`);
 }
 
 /** The first `length` characters of a value, or its first bytes if it is not text. */

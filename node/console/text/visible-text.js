@@ -6,9 +6,41 @@
 /** Control and format characters, unusual spaces, and other characters without a glyph. Newlines and tabs print. */
 const invisible = /(?![ \n\t])[\p{Cc}\p{Cf}\p{Cs}\p{Co}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]/gu;
 
-/** Escapes invisible characters. `dom.js` passes all text of the page through this function. */
+const joiningScripts = 'Arab Syrc Nkoo Mong Deva Beng Guru Gujr Orya Taml Telu Knda Mlym Sinh Mymr Khmr';
+
+/** The places where an invisible character is part of ordinary spelling. */
+const spellings = [
+  // The lookahead spares other text the long list of emoji.
+  String.raw`(?=\p{Extended_Pictographic}|.\ufe0f)\p{RGI_Emoji}`,
+  // Joiners select the shape of the letters around them.
+  String.raw`(?<=${letterOf(joiningScripts)})[\u200c\u200d](?:(?=${letterOf(joiningScripts)})|(?<=\p{M}.))`,
+  // These scripts separate words with a space of zero width.
+  String.raw`(?<=${letterOf('Thai Laoo Khmr Mymr')})\u200b(?=\p{L})`,
+  String.raw`(?<=${letterOf('Hani Mong')})\p{Variation_Selector}`,
+  String.raw`(?<=\S)\u3000(?=\S)`,
+];
+const spellingOrInvisible = new RegExp(`(${spellings.join('|')})|${invisible.source}`, 'gv');
+
+function letterOf(/** @type {string} */ scripts) {
+  return String.raw`[[[\p{L}\p{M}]&&[${scripts.replace(/(\w+) ?/g, String.raw`\p{scx=$1}`)}]]--\p{scx=Latn}]`;
+}
+
+/** Escapes invisible characters, except in ordinary spelling. `dom.js` passes all text of the page through this. */
 export function visible(/** @type {string} */ text) {
+  if (text.search(invisible) < 0) return text;
+  return text.replace(spellingOrInvisible, (found, spelling) => spelling ?? escapeCharacter(found));
+}
+
+/** Also escapes the invisible characters of ordinary spelling. */
+export function spelledOut(/** @type {string} */ text) {
   return text.replace(invisible, escapeCharacter);
+}
+
+/** Spells out the names that differ from another one only in invisible characters. @param {string[]} names */
+export function tellApart(names) {
+  const lookOf = (/** @type {string} */ name) => name.replace(/\p{Z}/gu, ' ').replace(invisible, '');
+  const alike = Map.groupBy(new Set(names), lookOf);
+  return names.map((name) => (alike.get(lookOf(name))?.length === 1 ? name : spelledOut(name)));
 }
 
 /** A key or value as unambiguous text. If it is not UTF-8, all bytes outside ASCII are escaped. */

@@ -26,9 +26,6 @@ const { sumByName } = (await import(path.join(directory, 'cluster/tiles.js'))) a
 const { healthOf } = (await import(path.join(directory, 'cluster/health.js'))) as {
   healthOf(view: ApiClusterView): { level: string; text: string };
 };
-const { diffLines } = (await import(path.join(directory, 'text/diff.js'))) as {
-  diffLines(before: string, after: string): string[];
-};
 
 test('the console and all its files are served with a strict content security policy', async (t) => {
   const { request } = await startTestApi(t);
@@ -43,7 +40,11 @@ test('the console and all its files are served with a strict content security po
   for (const name of files) {
     const response = await request(`/ui/${name}`);
     assert.equal(response.status, 200, name);
-    assert.equal(await response.text(), readFileSync(path.join(directory, name), 'utf8'));
+    const text = await response.text();
+    if (name === 'text/diff-package.js') {
+      const { default: diff } = await import(`data:text/javascript,${encodeURIComponent(text)}`);
+      assert.equal(diff.diffArrays(['a'], ['b']).length, 2);
+    } else assert.equal(text, readFileSync(path.join(directory, name), 'utf8'));
     assert.equal(response.headers.get('x-content-type-options'), 'nosniff');
   }
   const html = await page.text();
@@ -148,17 +149,6 @@ test('the health says why writes fail', () => {
   assert.match(healthWith({ peers: peers(9000) }, 'certificate required'), /^warning: 1 of 2/);
   const self = { ...member(1, { leader: 1 }), is_self: true };
   assert.equal(healthOf(view(self, { ...member(2, 'any text'), is_denied: true })).level, 'good');
-});
-
-test('a difference has the changed lines and two lines of context', () => {
-  const diff = (before: string, after: string) =>
-    diffLines(before.split('').join('\n'), after.split('').join('\n')).join('|');
-  assert.equal(diff('abcdefghijklm', 'abcXefghijkm'), '…|  b|  c|- d|+ X|  e|  f|…|  j|  k|- l|  m');
-  assert.equal(diff('aa', 'aaa'), '  a|  a|+ a');
-  assert.equal(diff('abc', 'cab'), '+ c|  a|  b|- c');
-  assert.equal(diff('abc', 'abc'), '…');
-  const many = (mark: string) => Array.from({ length: 3000 }, (_, at) => `${mark}${at}`).join('\n');
-  assert.equal(diffLines(many('a'), many('b')).length, 6000);
 });
 
 test('the log strips of all members show the same indexes', () => {

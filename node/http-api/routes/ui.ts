@@ -1,6 +1,7 @@
 /** `GET /ui`: the console's static files, loaded once at startup. */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import path from 'node:path';
 import type { Exchange } from '../server/exchange.ts';
 import { parseEntityTags } from './entity-tags.ts';
@@ -35,11 +36,18 @@ const assets: ReadonlyMap<string, Asset> = new Map(
   readdirSync(directory, { recursive: true, encoding: 'utf8' }).flatMap((name): [string, Asset][] => {
     const type = types[path.extname(name)];
     if (type === undefined) return [];
-    const content = readFileSync(path.join(directory, name));
+    const content = name === 'text/diff-package.js' ? readDiffPackage() : readFileSync(path.join(directory, name));
     const tag = createHash('sha256').update(content).digest('hex').slice(0, 16);
     return [[name, { type, tag, content }]];
   }),
 );
+
+/** The package's browser build, which defines a global, as a module. */
+function readDiffPackage(): Buffer {
+  const manifest = createRequire(import.meta.url).resolve('diff/package.json');
+  const build = readFileSync(path.join(manifest, '../dist/diff.min.js'), 'utf8');
+  return Buffer.from(`${build}\nexport default globalThis.Diff;\n`);
+}
 
 export async function uiPage(exchange: Exchange): Promise<void> {
   sendAsset(exchange, 'index.html');
