@@ -1,68 +1,131 @@
-// @test {"releaseOnly": true}
+// @test {"releaseOnly": true, "needs": ["chromium", "nginx"]}
 
-/** Tests the console of real members with authentication: behind a proxy with TLS, and under `quorate etcd`. */
+/** Tests the console of real members with authentication: behind nginx, with certificates or JWT, and as etcd. */
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
 import test from 'node:test';
+import type { Page } from 'playwright-core';
 import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { etcdCommand } from '../harness/member-commands.ts';
 import { makeClusterDirectory, ProcessCluster } from '../harness/process-cluster.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
-import { deleteOpenKey, logIn, noticeOf, openKey, renameOpenKey, rowOf } from './keys-page.ts';
+import { changedLines, deleteOpenKey, logIn, noteOf, noticeOf, openKey, renameOpenKey, rowOf } from './keys-page.ts';
 import { openPage } from './open-page.ts';
-import { startProxy } from './start-proxy.ts';
+import { isListening, startNginx } from './start-nginx.ts';
 
 const withProcesses = { timeout: 300_000 };
 
-async function enableAuth(url: string): Promise<void> {
-  for (const [path, request] of [
-    ['user/add', { name: 'root', password: 'secret' }],
-    ['role/add', { name: 'root' }],
-    ['user/grant', { user: 'root', role: 'root' }],
-    ['enable', {}],
-  ] as const) {
-    const response = await fetch(`${url}/v3/auth/${path}`, { method: 'POST', body: JSON.stringify(request) });
-    assert.equal(response.status, 200, await response.text());
-  }
+async function callAuth(url: string, method: string, request: object, token?: string): Promise<{ token: string }> {
+  const headers = token === undefined ? {} : { authorization: token };
+  const response = await fetch(`${url}/v3/auth/${method}`, { method: 'POST', headers, body: JSON.stringify(request) });
+  assert.equal(response.status, 200, await response.clone().text());
+  return response.json() as Promise<{ token: string }>;
 }
 
-test('a user logs in and edits behind a proxy with TLS and a path prefix', withProcesses, async (t) => {
-  const cluster = await LocalCluster.form(1);
-  t.after(() => cluster.remove());
-  const { url } = cluster.members[0]!;
-  await cluster.client().put('a', 'old');
-  await enableAuth(url);
-  const paths = makeTlsPaths(t);
-  await issue(await makeCa('test CA'), paths, ['db.example.com']);
-  const tls = { cert: await readFile(paths.certPath), key: await readFile(paths.keyPath) };
-  const port = await startProxy(
-    t,
-    url,
-    (request) => ({
-      path: request.url!.replace(/^\/db/, ''),
-      headers: { ...request.headers, host: new URL(url).host },
-    }),
-    tls,
-  );
-  const page = await openPage(t, `https://db.example.com:${port}/db`, '', { ignoreHTTPSErrors: true });
+async function enableAuth(url: string): Promise<void> {
+  await callAuth(url, 'user/add', { name: 'root', password: 'secret' });
+  await callAuth(url, 'role/add', { name: 'root' });
+  await callAuth(url, 'user/grant', { user: 'root', role: 'root' });
+  await callAuth(url, 'enable', {});
+}
+
+/** Logs in as root, and checks that the token expires within five minutes. */
+async function logInAsRoot(page: Page): Promise<void> {
   const login = page.waitForResponse('**/authenticate');
   await logIn(page, 'root', 'secret');
   const { token } = await (await login).json();
-  const { iat, exp } = JSON.parse(Buffer.from(token.split('.')[1], 'base64url').toString());
-  assert.equal(Math.round(exp - iat), 300);
-  await openKey(page, 'old');
-  await page.fill('#editor-value', 'new');
+  const { exp } = JSON.parse(Buffer.from(token.split('.')[1], 'base64url').toString());
+  assert.ok(exp <= Date.now() / 1000 + 300);
+}
+
+/** Uses each kind of request that the console has: writes, the event stream, the comparison's worker and the load. */
+async function useConsole(page: Page): Promise<void> {
+  await page.click('#new-key');
+  await page.fill('#editor-key', 'a');
+  await page.fill('#editor-value', 'first');
+  await page.click('#editor-save');
+  await openKey(page, 'first');
+  await page.fill('#editor-value', 'second');
+  await page.click('#editor-save');
+  await openKey(page, 'second');
+  await page.click('#history summary');
+  await page.getByLabel('compare').nth(1).check();
+  assert.deepEqual(await changedLines(page, '#difference'), ['- first', '+ second']);
   await renameOpenKey(page, 'b');
-  await openKey(page, 'new');
+  await openKey(page, 'bsecond');
   await deleteOpenKey(page);
   await page.click('text=Undo');
   await noticeOf(page, 'Restored 1 key.');
-  await rowOf(page, 'new').waitFor();
+  await rowOf(page, 'second').waitFor();
   await page.locator('#connection.live').waitFor();
   await page.click('#load-tab');
   await page.getByLabel('Hosts').waitFor();
+}
+
+test('a user logs in and edits behind nginx, with TLS and a path prefix', withProcesses, async (t) => {
+  const cluster = await LocalCluster.form(1);
+  t.after(() => cluster.remove());
+  const { url } = cluster.members[0]!;
+  const paths = makeTlsPaths(t);
+  await issue(await makeCa('test CA'), paths, ['db.example.com']);
+  await enableAuth(url);
+  const port = await startNginx(t, paths, `location /db/ { proxy_pass ${url}/; }`);
+  const page = await openPage(t, `https://db.example.com:${port}/db`, '', { ignoreHTTPSErrors: true });
+  await logInAsRoot(page);
+  await useConsole(page);
+});
+
+test('a client certificate replaces the login', withProcesses, async (t) => {
+  const ca = await makeCa('test CA');
+  const [server, user] = [makeTlsPaths(t), makeTlsPaths(t)];
+  await issue(ca, server, ['127.0.0.1']);
+  await issue(ca, user, ['root']);
+  const cluster = await LocalCluster.form(1);
+  t.after(() => cluster.remove());
+  const member = cluster.members[0]!;
+  await enableAuth(member.url);
+  await cluster.kill(member);
+  member.commandLine = [
+    ...member.commandLine,
+    `--client-tls-cert=${server.certPath}`,
+    `--client-tls-key=${server.keyPath}`,
+    `--client-tls-ca=${server.caPath}`,
+    '--client-tls-require-client-cert',
+  ];
+  cluster.restart(member);
+  const origin = member.url.replace('http:', 'https:');
+  await until('the member listens', () => isListening(member.port));
+  const clientCertificates = [{ origin, certPath: user.certPath, keyPath: user.keyPath }];
+  const page = await openPage(t, origin, '', { ignoreHTTPSErrors: true, clientCertificates });
+  await noteOf(page, '0 keys');
+  await page.locator('#connection.live').waitFor();
+  assert.equal(await page.isVisible('#log-in'), false);
+  await useConsole(page);
+});
+
+test('with JWT, the list follows a change of access, and the page renews its token', withProcesses, async (t) => {
+  await using directory = await temporaryDirectory();
+  const secret = path.join(directory.path, 'secret');
+  await writeFile(secret, 'secret'.repeat(11));
+  const cluster = await LocalCluster.form(1, [`--auth-token=jwt,sign-method=HS512,priv-key=${secret},ttl=10m`]);
+  t.after(() => cluster.remove());
+  const { url } = cluster.members[0]!;
+  const page = await openPage(t, url);
+  await noteOf(page, '0 keys');
+  await page.locator('#connection.live').waitFor();
+  await enableAuth(url);
+  await noteOf(page, 'log in');
+  await logInAsRoot(page);
+  await noteOf(page, '0 keys');
+  // Setting the same password invalidates the token, but not the login.
+  const root = { name: 'root', password: 'secret' };
+  const { token } = await callAuth(url, 'authenticate', root);
+  await Promise.all([page.waitForResponse('**/authenticate'), callAuth(url, 'user/changepw', root, token)]);
+  await useConsole(page);
 });
 
 test('under quorate etcd with authentication, the page tells unknown from down', withProcesses, async (t) => {
@@ -97,5 +160,7 @@ test('under quorate etcd with authentication, the page tells unknown from down',
     await logIn(page, 'root', 'secret');
     const note = page.locator('#log-in-note.bad:not(:empty)');
     assert.match((await note.textContent())!, /Nobody can log in .* only a quorum can confirm/);
+    for (const member of cluster.members) if (member !== follower) cluster.restart(member);
+    await page.locator('#log-in-note', { hasText: 'available again' }).waitFor({ timeout: 120_000 });
   });
 });

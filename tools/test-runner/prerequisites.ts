@@ -46,6 +46,7 @@ export const prerequisites = {
   iproute2: programs(['ip'], fromApt('iproute2')),
   jq: programs(['jq'], fromApt('jq')),
   mmdebstrap: programs(['mmdebstrap', 'ip', 'newuidmap'], fromApt('mmdebstrap iproute2 uidmap')),
+  nginx: programs(['nginx'], fromApt('nginx-light')),
   openssl: programs(['openssl'], fromApt('openssl')),
   zsh: programs(['zsh'], fromApt('zsh')),
   prometheus: programs(['prometheus', 'promtool'], fromApt('prometheus')),
