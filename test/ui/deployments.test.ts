@@ -121,10 +121,11 @@ test('with JWT, the list follows a change of access, and the page renews its tok
   await noteOf(page, 'log in');
   await logInAsRoot(page);
   await noteOf(page, '0 keys');
-  // Setting the same password invalidates the token, but not the login.
-  const root = { name: 'root', password: 'secret' };
-  const { token } = await callAuth(url, 'authenticate', root);
-  await Promise.all([page.waitForResponse('**/authenticate'), callAuth(url, 'user/changepw', root, token)]);
+  // A change of its user invalidates a JWT.
+  const { token } = await callAuth(url, 'authenticate', { name: 'root', password: 'secret' });
+  await callAuth(url, 'role/add', { name: 'app' }, token);
+  const grant = { user: 'root', role: 'app' };
+  await Promise.all([page.waitForResponse('**/authenticate'), callAuth(url, 'user/grant', grant, token)]);
   await useConsole(page);
 });
 
