@@ -9,19 +9,26 @@ const PREFIX = 'quorate-scratch';
 /** The subdirectory with the files. It appears only after its owner holds the lock on the parent. */
 const FILES = 'files';
 
-/** Calls `use` with an empty directory in TMPDIR, and removes it afterwards. */
-export async function inScratchDirectory<T>(use: (directory: string) => Promise<T>): Promise<T> {
+/** Calls `use` with an empty directory in TMPDIR, and removes it afterwards. See `withTemporary` for the signals. */
+export async function inScratchDirectory<T>(
+  use: (directory: string) => Promise<T>,
+  exitSignals?: readonly NodeJS.Signals[],
+): Promise<T> {
   for (const name of await readdir(tmpdir())) {
     // The directory may be in use, or disappear meanwhile. Neither concerns this command.
     if (name.startsWith(`${PREFIX}-`)) await removeAbandoned(join(tmpdir(), name)).catch(() => undefined);
   }
-  return withTemporary(join(tmpdir(), PREFIX), async (directory) => {
-    await mkdir(directory, { mode: 0o700 });
-    return whileLocked(directory, async () => {
-      await mkdir(join(directory, FILES));
-      return use(join(directory, FILES));
-    });
-  });
+  return withTemporary(
+    join(tmpdir(), PREFIX),
+    async (directory) => {
+      await mkdir(directory, { mode: 0o700 });
+      return whileLocked(directory, async () => {
+        await mkdir(join(directory, FILES));
+        return use(join(directory, FILES));
+      });
+    },
+    exitSignals,
+  );
 }
 
 async function removeAbandoned(directory: string): Promise<void> {

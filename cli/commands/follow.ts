@@ -1,8 +1,5 @@
 /** `quorate follow` */
 
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
 import { writeStandardError } from '../../platform/process/journal.ts';
@@ -184,20 +181,21 @@ async function withSource(
   (await import('../../platform/runtime/dns-fallback.ts')).installDnsFallback();
   const access = await sourceAccessOf(options);
   const admin = await connect(connectionTo(endpoints, options.timeout, access));
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-follow-'));
-  try {
-    await use(
-      grpcSource({
-        endpoints,
-        admin,
-        credentials: () => credentialsOf(access),
-        user: access.user,
-        usesClientCertificate: access.cert !== undefined,
-        directory,
-        onProgress: (text) => progress.show(text),
-      }),
-    );
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  const { inScratchDirectory } = await import('../backup/scratch-directory.ts');
+  // After SIGINT or SIGTERM, the command must still lift its fence.
+  await inScratchDirectory(
+    (directory) =>
+      use(
+        grpcSource({
+          endpoints,
+          admin,
+          credentials: () => credentialsOf(access),
+          user: access.user,
+          usesClientCertificate: access.cert !== undefined,
+          directory,
+          onProgress: (text) => progress.show(text),
+        }),
+      ),
+    ['SIGHUP'],
+  );
 }

@@ -73,19 +73,26 @@ async function prepareDirectory(directory: string): Promise<void> {
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** Calls `use` with a temporary path, and always removes that path afterwards. */
-export async function withTemporary<T>(prefix: string, use: (path: string) => Promise<T>): Promise<T> {
+/**
+ * Calls `use` with a temporary path, and always removes that path afterwards.
+ * @param exitSignals the signals that end the process at once. Leave out those that the caller handles.
+ */
+export async function withTemporary<T>(
+  prefix: string,
+  use: (path: string) => Promise<T>,
+  exitSignals: readonly NodeJS.Signals[] = SIGNALS,
+): Promise<T> {
   const path = `${prefix}-${randomBytes(4).toString('hex')}`;
   const remove = (): void => rmSync(path, { recursive: true, force: true, maxRetries: 3 });
   const end = (signal: NodeJS.Signals): never => process.exit(128 + constants.signals[signal]);
   // `process.exit` skips `finally`. A closed standard output also calls it.
   process.on('exit', remove);
-  for (const signal of SIGNALS) process.on(signal, end);
+  for (const signal of exitSignals) process.on(signal, end);
   try {
     return await use(path);
   } finally {
     remove();
     process.off('exit', remove);
-    for (const signal of SIGNALS) process.off(signal, end);
+    for (const signal of exitSignals) process.off(signal, end);
   }
 }
