@@ -1,5 +1,7 @@
 /** Computes the changes that make keys equal to a wanted state. */
+
 import type { KeyValue } from '../../client/keys/key-value.ts';
+import { lockNameOf } from '../../client/locks/lock-key.ts';
 
 export type Wanted = Pick<KeyValue, 'keyBytes' | 'valueBytes' | 'lease'>;
 
@@ -45,12 +47,16 @@ export function isWrite({ kind }: Pick<Change, 'kind'>): boolean {
 /**
  * Yields the writes that free space before those that need space. Usage then first falls and afterward rises to its
  * final value, so a quota that allows the final state also allows every step.
- * @param changes a function that returns the changes; it is called twice
+ * @param changes a function that returns the changes; it is called again if a write needs space
  */
 export async function* shrinkingFirst(changes: () => AsyncIterable<Change>): AsyncGenerator<Change, void, void> {
-  for (const isGrowing of [false, true]) {
-    for await (const change of changes()) if (isWrite(change) && grows(change) === isGrowing) yield change;
+  let hasGrowth = false;
+  for await (const change of changes()) {
+    if (!isWrite(change)) continue;
+    if (grows(change)) hasGrowth = true;
+    else yield change;
   }
+  if (hasGrowth) for await (const change of changes()) if (isWrite(change) && grows(change)) yield change;
 }
 
 function grows({ wanted, present }: Pair): boolean {
@@ -98,9 +104,6 @@ function isSame(wanted: Wanted | null, present: KeyValue | null): boolean {
   return wanted.lease === present.lease && Buffer.compare(wanted.valueBytes, present.valueBytes) === 0;
 }
 
-/** A contender names its key after its lease, in hexadecimal if it is an etcd client. The console has the same rule. */
 export function isLockKey(key: Uint8Array, lease: string | null): boolean {
-  if (lease === null) return false;
-  const text = Buffer.from(key).toString('latin1');
-  return [lease, BigInt(lease).toString(16)].some((name) => text.endsWith(`/${name}`));
+  return lease !== null && lockNameOf({ key: Buffer.from(key).toString('latin1'), lease }) !== null;
 }
