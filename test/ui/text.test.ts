@@ -39,6 +39,15 @@ test('a comparison gives up if too many lines differ', () => {
   assert.equal(compare(many('a'), many('b')), null);
 });
 
+test('long lines share one time limit, after which they are shown whole', (t) => {
+  let now = 0;
+  t.mock.method(Date, 'now', () => (now += 100));
+  const many = (mark: string) => Array.from({ length: 100 }, (_, at) => `${mark}${'x'.repeat(1000)}${at}`);
+  const lines = compare(many('ab').join('\n'), many('ba').join('\n'));
+  assert.match(lines![0]!, /^- abx+…x+0$/);
+  assert.equal(lines!.at(-1), `+ ${many('ba').at(-1)}`);
+});
+
 test('ordinary spelling is not escaped', () => {
   const persian = 'می\u200cخواهم';
   const indic = ['क्\u200dष', 'ශ්\u200dරී', 'അവന്\u200d'];

@@ -33,11 +33,12 @@ function compareTexts(before, after) {
   // If equal outer whitespace were marked, appending a line would also change the previous one.
   const isMarked = old.leading !== now.leading || old.trailing !== now.trailing;
   const linesOf = (/** @type {string} */ text) => (isMarked ? markOuterWhitespace(text) : text).split('\n');
+  const deadlineMs = Date.now() + limits.timeout;
   const parts = diff.diffArrays(linesOf(before), linesOf(after), limits);
   if (parts === undefined) return null;
   return parts.flatMap(({ value, added, removed }, at) => {
     const [previous, next] = [parts[at - 1], parts[at + 1]];
-    if (removed) return markReplacement(value, next?.added ? next.value : []);
+    if (removed) return markReplacement(value, next?.added ? next.value : [], deadlineMs);
     if (added) return previous?.removed ? [] : mark('+', value);
     const [head, tail] = [previous ? contextLines : 0, next ? contextLines : 0];
     if (value.length <= head + tail) return mark(' ', value);
@@ -45,16 +46,20 @@ function compareTexts(before, after) {
   });
 }
 
-/** @param {string[]} removed @param {string[]} added */
-function markReplacement(removed, added) {
+/** @param {string[]} removed @param {string[]} added @param {number} deadlineMs */
+function markReplacement(removed, added, deadlineMs) {
   if (removed.length !== added.length) return [...mark('-', removed), ...mark('+', added)];
-  const pairs = removed.map((line, at) => shorten(line, added[at] ?? ''));
+  const pairs = removed.map((line, at) => shorten(line, added[at] ?? '', deadlineMs));
   return [...pairs.map(({ old }) => `- ${old}`), ...pairs.map(({ now }) => `+ ${now}`)];
 }
 
-/** Reduces two versions of a long line to the surroundings of their differences. @param {string} old @param {string} now */
-function shorten(old, now) {
-  const parts = old.length > longLineLength ? diff.diffChars(old, now, { maxEditLength: longLineLength }) : undefined;
+/**
+ * Reduces two versions of a long line to the surroundings of their differences. After the deadline, they stay whole.
+ * @param {string} old @param {string} now @param {number} deadlineMs
+ */
+function shorten(old, now, deadlineMs) {
+  const lineLimits = { maxEditLength: longLineLength, timeout: deadlineMs - Date.now() };
+  const parts = old.length > longLineLength ? diff.diffChars(old, now, lineLimits) : undefined;
   if (parts === undefined) return { old, now };
   const without = (/** @type {'added' | 'removed'} */ side) =>
     parts.map((part) => (part[side] ? '' : part.added || part.removed ? part.value : endsOf(part.value))).join('');
