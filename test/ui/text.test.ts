@@ -44,8 +44,15 @@ test('long lines share one time limit, after which they are shown whole', (t) =>
   t.mock.method(Date, 'now', () => (now += 100));
   const many = (mark: string) => Array.from({ length: 100 }, (_, at) => `${mark}${'x'.repeat(1000)}${at}`);
   const lines = compare(many('ab').join('\n'), many('ba').join('\n'));
-  assert.match(lines![0]!, /^- abx+…x+0$/);
+  assert.match(lines![1]!, /^- abx+…x+0$/);
   assert.equal(lines!.at(-1), `+ ${many('ba').at(-1)}`);
+});
+
+test('a comparison says if it cannot find the changes within a long line', () => {
+  const line = 'x'.repeat(5000);
+  const lines = compare(`${line}a`, `${'pasted'.repeat(200)}${line}b`);
+  assert.match(lines![0]!, /differ too much to compare them by character/);
+  assert.equal(lines!.length, 3);
 });
 
 test('ordinary spelling is not escaped', () => {

@@ -8,6 +8,7 @@ const longLineLength = 1000;
 const contextCharacters = 40;
 /** Nobody reads more changes than these, and the page would take seconds to draw them. */
 const limits = { maxEditLength: 5000, timeout: 10_000 };
+const unshortenedNote = '(The following long lines differ too much to compare them by character.)';
 
 /**
  * @param {Uint8Array} older @param {Uint8Array} newer
@@ -50,17 +51,21 @@ function compareTexts(before, after) {
 function markReplacement(removed, added, deadlineMs) {
   if (removed.length !== added.length) return [...mark('-', removed), ...mark('+', added)];
   const pairs = removed.map((line, at) => shorten(line, added[at] ?? '', deadlineMs));
-  return [...pairs.map(({ old }) => `- ${old}`), ...pairs.map(({ now }) => `+ ${now}`)];
+  return [
+    ...(pairs.includes(null) ? [unshortenedNote] : []),
+    ...removed.map((line, at) => `- ${pairs[at]?.old ?? line}`),
+    ...added.map((line, at) => `+ ${pairs[at]?.now ?? line}`),
+  ];
 }
 
 /**
- * Reduces two versions of a long line to the surroundings of their differences. After the deadline, they stay whole.
+ * Reduces two versions of a long line to the surroundings of their differences. Returns null if it gives up.
  * @param {string} old @param {string} now @param {number} deadlineMs
  */
 function shorten(old, now, deadlineMs) {
-  const lineLimits = { maxEditLength: longLineLength, timeout: deadlineMs - Date.now() };
-  const parts = old.length > longLineLength ? diff.diffChars(old, now, lineLimits) : undefined;
-  if (parts === undefined) return { old, now };
+  if (old.length <= longLineLength) return { old, now };
+  const parts = diff.diffChars(old, now, { maxEditLength: longLineLength, timeout: deadlineMs - Date.now() });
+  if (parts === undefined) return null;
   const without = (/** @type {'added' | 'removed'} */ side) =>
     parts.map((part) => (part[side] ? '' : part.added || part.removed ? part.value : endsOf(part.value))).join('');
   return { old: without('added'), now: without('removed') };
