@@ -180,6 +180,26 @@ test("a key's history is paginated, and an earlier value can be restored", inBro
   assert.equal(await storedUnder(api, 'a'), '\0binary');
 });
 
+test("a key's history marks estimated times, and keeps them in order across pages", inBrowser, async (t) => {
+  const api = await startWith(t, { a: 'first' });
+  const page = await openPage(t, api.url, '#key=a', { timezoneId: 'UTC' });
+  const item = { key: 'a', value: '', create_revision: 2, mod_revision: 2, version: 1 };
+  const at = (second: number) => ({ type: 'put', item, time: `2020-01-01T00:00:${second}.000Z` });
+  const pages = [
+    { changes: [at(45), { ...at(37), type: 'delete', lease_ended: true }], cursor: 'next' },
+    { changes: [at(45), at(35), { ...at(30), user: 'ann' }] },
+  ];
+  await page.route(/v1\/history/, (route) => route.fulfill({ json: pages.shift() }));
+  await page.click('#history summary');
+  await page.click('#history-older');
+  await page.locator('#history-note', { hasText: 'created at' }).waitFor();
+  const notes = await page.locator('#history-rows .note').allTextContents();
+  assert.deepEqual(
+    notes.map((note) => /(about )?01\/01\/2020, 00:00:(\d+)/.exec(note)?.slice(1).join('')),
+    ['about 45', '37', 'about 37', 'about 35', '30'],
+  );
+});
+
 test('JSON is formatted for display, and written in its original layout', inBrowser, async (t) => {
   const api = await startWith(t, { a: '{"id":12345678901234567890,"list":[1,{}],"text":"a, \\"b\\": {"}' });
   const page = await openPage(t, api.url);

@@ -1,5 +1,6 @@
 /** A key's change history with user and time: newest first, paginated, where each value can be compared and restored. */
 
+import { hasExactTime, noLaterThan } from '../api/change-times.js';
 import { readHistory } from '../api/keys-api.js';
 import { mayWriteKey } from '../api/permissions.js';
 import { button, byId, element, messageOf, setText } from '../page/dom.js';
@@ -30,6 +31,8 @@ export class History {
   #selected = new Map();
   /** @type {string | undefined} */
   #cursor;
+  /** The change in the last row. @type {Change | null} */
+  #oldest = null;
   /** The read that may still add rows. @type {object | null} */
   #reading = null;
 
@@ -59,6 +62,7 @@ export class History {
     this.#reading = null;
     this.#present = null;
     this.#cursor = undefined;
+    this.#oldest = null;
     this.#selected.clear();
     this.#comparison.hidden = true;
     this.#difference.clear();
@@ -80,7 +84,10 @@ export class History {
         this.#present = changes[0]?.type === 'put' ? valueIn(changes[0].item) : null;
         this.#listener.newest(this.#present);
       }
-      this.#rows.append(...changes.map((change) => this.#row(change, mayWriteKey(item))));
+      for (const change of changes) {
+        this.#oldest = noLaterThan(change, this.#oldest);
+        this.#rows.append(this.#row(this.#oldest, mayWriteKey(item)));
+      }
       this.#cursor = cursor;
       setText(this.#note, cursor === undefined ? beginningOf(changes.at(-1)) : '');
     } catch (error) {
@@ -136,9 +143,10 @@ function valueIn(/** @type {Change['item']} */ { value, value_base64, mod_revisi
 }
 
 /** Describes the time and author of a change, if known. */
-function authorship(/** @type {Change} */ { time, before, user, lease_ended }) {
+function authorship(/** @type {Change} */ change) {
+  const { time, before, user, lease_ended } = change;
   const phrases = [];
-  if (time !== undefined) phrases.push(clockOf(new Date(time)));
+  if (time !== undefined) phrases.push(`${hasExactTime(change) ? '' : 'about '}${clockOf(new Date(time))}`);
   if (before !== undefined) phrases.push(`before ${clockOf(new Date(before))}`);
   if (user !== undefined) phrases.push(`by ${user}`);
   if (lease_ended) phrases.push('because its lease ended');

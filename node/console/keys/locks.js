@@ -1,5 +1,6 @@
 /** Reads the queues of locks. Each contender creates a key in the lock's directory, named after its lease ID. */
 import { codeOf } from '../api/call.js';
+import { hasExactTime } from '../api/change-times.js';
 import { readHistory, readRange } from '../api/keys-api.js';
 import { keyText } from '../text/key-text.js';
 
@@ -80,8 +81,7 @@ export async function readQueuedTime(entry) {
   if (history === null) return null;
   const oldest = history.changes.findLast(({ item }) => item.create_revision === entry.create_revision);
   const time = oldest?.time ?? oldest?.before;
-  // A change has its exact time only if it has an author.
-  const isExact = oldest?.item.version === 1 && oldest.time !== undefined && oldest.user !== undefined;
+  const isExact = oldest?.item.version === 1 && hasExactTime(oldest);
   const queued = time === undefined ? null : { time, isExact };
   if (knownTimes.size >= mostKnownTimes) knownTimes.clear();
   knownTimes.set(id, queued);
