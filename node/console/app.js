@@ -43,7 +43,7 @@ const keys = new KeyList(
   () => storeRevision,
   () => logIn.ask(),
 );
-const load = new Load();
+const load = new Load(() => logIn.offer());
 new Connection({
   view: (next) => {
     events.addView(view, next);

@@ -105,6 +105,7 @@ test('a client certificate replaces the login', withProcesses, async (t) => {
   await page.locator('#connection.live').waitFor();
   assert.equal(await page.isVisible('#log-in'), false);
   await useConsole(page);
+  assert.equal(await page.isVisible('#log-in'), false, 'on the Load tab');
 });
 
 test('with JWT, the list follows a change of access, and the page renews its token', withProcesses, async (t) => {

@@ -21,8 +21,11 @@ export class Load {
   /** @type {Record<string, string>} */
   #headers = {};
   #left = new AbortController();
+  #offerLogin;
 
-  constructor() {
+  /** @param {() => void} offerLogin */
+  constructor(offerLogin) {
+    this.#offerLogin = offerLogin;
     this.#form.addEventListener('submit', (event) => {
       event.preventDefault();
       const input = /** @type {HTMLInputElement} */ (byId('admin-token'));
@@ -84,6 +87,7 @@ export class Load {
     this.#headers = {};
     this.#form.hidden = false;
     this.#logOut.hidden = true;
+    this.#offerLogin();
   }
 
   #show(/** @type {import('../../../client/api/load.ts').ApiTop} */ top) {

@@ -1,7 +1,6 @@
 /** The login form and the logout button, which all tabs share. */
 import { endSession, logIn, noQuorumText, session, Unavailable, userName } from '../api/user.js';
 import { byId, messageOf, setText } from '../page/dom.js';
-import { isKeysTab } from '../page/location.js';
 
 const readinessIntervalMs = 1000;
 
@@ -15,6 +14,10 @@ export class LogIn {
   #isAuthEnabled = false;
   /** Whether the member has refused a request for lack of a login. */
   #isAsked = false;
+  /** Whether the member knows no user without a login. A client certificate names one. */
+  #isAnonymous = false;
+  /** Whether the present tab needs a user with more permissions. */
+  #isOffered = false;
   /** Aborts when the next message replaces the present one. */
   #message = new AbortController();
 
@@ -25,7 +28,10 @@ export class LogIn {
     });
     // Reloading discards the credentials and everything that was read with them.
     this.#logOut.addEventListener('click', () => location.reload());
-    addEventListener('hashchange', () => this.#draw());
+    addEventListener('hashchange', () => {
+      this.#isOffered = false;
+      this.#draw();
+    });
     session.addEventListener('end', () => {
       this.#showMessage(`The member no longer accepts the login of ${this.#name.value}. Log in again.`, 'bad');
       this.#draw();
@@ -39,20 +45,35 @@ export class LogIn {
     this.#draw();
   }
 
+  /** Shows the form on the present tab, also to a user with a client certificate. */
+  offer() {
+    this.#isOffered = true;
+    this.#draw();
+  }
+
   /** @param {import('../../../client/api/status.ts').ApiStatus | undefined} status of the member that serves the page */
   showStatus(status) {
     if (status?.auth_enabled !== undefined) {
       if (this.#isAuthEnabled && !status.auth_enabled) this.#isAsked = false;
+      if (!this.#isAuthEnabled && status.auth_enabled) void this.#checkAnonymity();
       this.#isAuthEnabled = status.auth_enabled;
     }
     setText(this.#quorumNote, status === undefined || status.leader ? '' : noQuorumText);
     this.#draw();
   }
 
+  /** The status is open to everyone, so only a read of keys tells whether the user needs a login. */
+  async #checkAnonymity() {
+    const url = 'v1/kv?prefix=%00&limit=1&keys_only=true&consistency=serializable';
+    const response = await fetch(url, { cache: 'no-store' }).catch(() => null);
+    this.#isAnonymous = !response?.ok && response?.status !== 403;
+    this.#draw();
+  }
+
   #draw() {
     const name = userName();
-    // A user with a client certificate needs no login. Only the Keys tab finds that out, by reading keys.
-    this.#form.hidden = name !== null || !(this.#isAsked || (this.#isAuthEnabled && !isKeysTab()));
+    this.#form.hidden =
+      name !== null || !(this.#isAsked || (this.#isAuthEnabled && (this.#isAnonymous || this.#isOffered)));
     this.#logOut.hidden = name === null;
     setText(this.#logOut, `log out ${name ?? ''}`);
   }
