@@ -27,7 +27,7 @@ type Check = (client: Client, url: string) => Promise<void>;
 export function testStoredData(release: Release): void {
   const name = releaseName(release);
 
-  for (let format = 1; format <= release.newestFormat; format++) {
+  for (let format = release.initialFormat ?? 1; format <= release.newestFormat; format++) {
     test(`a data directory and a snapshot of ${name} open in format ${format}`, async () => {
       await using directory = await temporaryDirectory();
       const kept = await copyKeys(release, format, directory.path);

@@ -8,6 +8,8 @@ export type Release = {
   readonly commit: string;
   /** The newest data format that the release supports. */
   readonly newestFormat: number;
+  /** The format of a new cluster's first state, below which the release creates no data. Default: 1. */
+  readonly initialFormat?: number;
 };
 
 export const releases: readonly Release[] = [
@@ -24,7 +26,7 @@ export const releases: readonly Release[] = [
   { version: '0.9.0', commit: '8f7dd0b4d4f3827a0c8a5e93a380284924ae750b', newestFormat: 7 },
   { version: '0.10.0', commit: '0286dd62f799d9de5edc2a7b124047927b332be5', newestFormat: 7 },
   { version: '0.11.0', commit: '2fae867d44087c5b75b172007e72b2ae5f517e80', newestFormat: 7 },
-  { version: '0.12.0', commit: 'b709e2bd255236b53701d43e6694a71e81029aa7', newestFormat: 8 },
+  { version: '0.12.0', commit: 'b709e2bd255236b53701d43e6694a71e81029aa7', newestFormat: 8, initialFormat: 4 },
 ];
 
 export const lastRelease: Release = releases.at(-1)!;
