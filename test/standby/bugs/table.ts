@@ -68,7 +68,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'fences whichever cluster has the address',
-    file: 'standby/failover.ts',
+    file: 'standby/fence-former-source.ts',
     find: "if (clusterId !== sourceId) throw wrongCluster(clusterId, sourceId, 'It was not fenced');",
     replace: '',
     finds: /unrelated cluster was fenced/,
@@ -104,7 +104,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'cannot fence the source after a rollback of the standby',
-    file: 'standby/failover.ts',
+    file: 'standby/fence-former-source.ts',
     find: 'if (!(error instanceof FenceOutdated)) ',
     replace: '',
     finds: /failover could not be completed/,
@@ -158,7 +158,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'leaves the source unmarked after a failover that lost writes',
-    file: 'standby/failover.ts',
+    file: 'standby/fence-former-source.ts',
     find: 'if (isQuorate) await markReplaced(source.admin, standby);',
     replace: '',
     finds: /still serves its keys as current/,
