@@ -101,7 +101,8 @@ export async function restoredRows(
     { kind: 'Delete', key: LINEAGE_ROW },
     ...clusterRows({ clusterId, format: formatFor(membership, cluster.format), membership }),
     // A member of release 0.11.0 puts even a private key into its backups. The members replace a stand-in.
-    ...(hasPrivateKey(auth) ? [putAuth({ ...auth, tokenKey: standInFor(auth.tokenKey) })] : []),
+    // An import from etcd, which keeps its revisions, has just generated its key.
+    ...(hasPrivateKey(auth) && !keepsRevisions ? [putAuth({ ...auth, tokenKey: standInFor(auth.tokenKey) })] : []),
     // A restored cluster has a new ID and no `quorate follow` process, so it is not a standby.
     ...putReplication(PRIMARY),
     { kind: 'DeleteRange', ...stagedTable() },
