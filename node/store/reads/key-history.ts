@@ -82,11 +82,13 @@ export async function changeOf(
   { kind, item }: StoredEvent,
   authorship: Authorship | null,
   reached: Reached,
+  previous?: KeyChange,
 ): Promise<KeyChange> {
-  const time =
-    authorship === null || authorship.wallMs === null
-      ? await timeOf(reader, item.modRevision, reached)
-      : { wallMs: authorship.wallMs, isLatest: false };
+  let time: ChangeTime | null;
+  if (authorship !== null && authorship.wallMs !== null) time = { wallMs: authorship.wallMs, isLatest: false };
+  // An estimate costs a read, and a transaction can have many changes.
+  else if (previous?.item.modRevision === item.modRevision) time = previous.time;
+  else time = await timeOf(reader, item.modRevision, reached);
   return { kind, item, user: authorship?.user ?? null, isLeaseEnd: authorship?.user === null, time };
 }
 

@@ -35,7 +35,7 @@ export async function readRangeHistory(
     next = positionOfHistory(row.key);
     const event = decodeEvent(next, row.value);
     if (includes(keys, event.item.key))
-      changes.push(await changeOf(reader, event, decodeAuthorship(row.value), applied));
+      changes.push(await changeOf(reader, event, decodeAuthorship(row.value), applied, changes.at(-1)));
     if (changes.length === limit) break;
   }
   return { revision, changes, next };
