@@ -24,8 +24,7 @@ export async function revertKeys(revisions: Revisions, sync: Sync): Promise<void
     throw new UserError(`${problem}: check the revisions and --endpoints`, 1, 'future_revision');
   }
   using keys = new RevertedKeys();
-  for await (const { type, item } of changesIn(client, scope, revisions))
-    keys.addChange(item.keyBytes, item.modRevision, type === 'delete');
+  for await (const change of changesIn(client, scope, revisions)) keys.addChange(change);
   // After a single put, the key's present revision shows any other change. That spares the rest of the history.
   if (!keys.hasOnlySinglePuts) {
     for await (const { item } of changesIn(client, scope, gapsOf(revisions, newest)))
@@ -64,8 +63,10 @@ async function* changesIn(client: Client, scope: Scope, revisions: Revisions): A
 }
 
 async function* pairsOf(client: Client, keys: Iterable<RevertedKey>, newest: number): AsyncGenerator<Pair> {
-  const readsOf = ({ key, first }: RevertedKey) => [first - 1, newest].map((revision) => ({ key, revision }));
-  for await (const [reverted, [wanted = null, present = null]] of lookUp(client, keys, readsOf)) {
+  // A past revision costs a member ten times as much as the present one, and a created key has no earlier state.
+  const readsOf = ({ key, first, isCreated }: RevertedKey) =>
+    (isCreated ? [newest] : [newest, first - 1]).map((revision) => ({ key, revision }));
+  for await (const [reverted, [present = null, wanted = null]] of lookUp(client, keys, readsOf)) {
     const { key, last, isDeleted, hasOtherChange } = reverted;
     const isAsLeft = (present?.modRevision ?? 0) === (isDeleted ? 0 : last);
     yield { key, wanted, present, hasChangedSince: hasOtherChange === 1 || !isAsLeft };

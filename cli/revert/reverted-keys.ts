@@ -1,11 +1,14 @@
 /** The keys that a revert's revisions changed. They may not fit into memory, so SQLite holds them. */
 import { DatabaseSync, type StatementSync } from 'node:sqlite';
+import type { KeyChange } from '../../client/keys/history.ts';
 
 export type RevertedKey = {
   readonly key: Uint8Array;
   /** The first and the last of the reverted revisions that changed the key. */
   readonly first: number;
   readonly last: number;
+  /** 1 if the first of them created the key. */
+  readonly isCreated: 0 | 1;
   /** 1 if the last of them deleted the key. */
   readonly isDeleted: 0 | 1;
   /** 1 if `addOtherChange` reported a change after the first of them. */
@@ -22,17 +25,23 @@ export class RevertedKeys implements Disposable {
     this.#database.exec(`
       PRAGMA cache_size = -16384;
       PRAGMA journal_mode = OFF;
-      CREATE TABLE keys (key BLOB PRIMARY KEY, first, last, isDeleted, hasOtherChange DEFAULT 0) WITHOUT ROWID;
+      CREATE TABLE keys (key BLOB PRIMARY KEY, first, last, isCreated, isDeleted, hasOtherChange DEFAULT 0) WITHOUT ROWID;
       BEGIN`);
     this.#addChange = this.#database.prepare(`
-      INSERT INTO keys (key, first, last, isDeleted) VALUES (:key, :revision, :revision, :isDeleted)
-      ON CONFLICT DO UPDATE SET first = :revision`);
+      INSERT INTO keys (key, first, last, isCreated, isDeleted) VALUES (:key, :revision, :revision, :isCreated, :isDeleted)
+      ON CONFLICT DO UPDATE SET first = :revision, isCreated = :isCreated`);
     this.#addOtherChange = this.#database.prepare('UPDATE keys SET hasOtherChange = 1 WHERE key = ? AND first < ?');
   }
 
   /** Records a change to revert. The changes must come newest first. */
-  addChange(key: Uint8Array, revision: number, isDeleted: boolean): void {
-    this.#addChange.run({ key, revision, isDeleted: Number(isDeleted) });
+  addChange({ type, item }: KeyChange): void {
+    const isDeleted = type === 'delete';
+    this.#addChange.run({
+      key: item.keyBytes,
+      revision: item.modRevision,
+      isCreated: Number(!isDeleted && item.version === 1),
+      isDeleted: Number(isDeleted),
+    });
   }
 
   /** Records a change that is not to be reverted, after all that are. */
