@@ -35,7 +35,8 @@ test('a flag takes a value exactly if it does in etcd, and etcd accepts its defa
     if (output.includes('not defined')) continue;
     const { type, fallback } = etcdFlags[name];
     assert.equal(output.includes('needs an argument'), type.placeholder !== null, spelling);
-    defaults.push(`--${spelling}=${fallback}`);
+    // This flag's default depends on authentication, and etcd rejects an empty list of origins.
+    if (name !== 'cors') defaults.push(`--${spelling}=${fallback}`);
   }
   assert.ok(defaults.length > 120);
   // The last value counts, so this prints the version instead of starting a server.
