@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import type { RaftCluster, RaftClusterStatus } from '../../operator/api/types.ts';
 import { KubeError } from '../../operator/kube/errors.ts';
 import { Reconciler, type ReconcilerParts } from '../../operator/reconcile/reconciler.ts';
-import { lastRelease } from '../../tools/release/releases.ts';
+import { lastRelease, type Release, releases } from '../../tools/release/releases.ts';
 import { type AdminStage, deleteCluster, LONG_MS, readyReason } from '../operator/simulation/administrator/stage.ts';
 import { BROKEN, CRASHING, OLD_RELEASE } from '../operator/simulation/images.ts';
 import type { Fields, Live } from '../operator/simulation/object-store.ts';
@@ -15,20 +15,27 @@ import { createStage } from '../operator/simulation/run.ts';
 import { NAME, NAMESPACE } from '../operator/simulation/stored-cluster.ts';
 import { releasedTree } from './released-tree.ts';
 
-const tree = await releasedTree(lastRelease);
-const load = (file: string) => import(pathToFileURL(join(tree, 'operator', file)).href);
-const released = {
-  ...(await load('decide/decide.ts')),
-  ...(await load('kube/errors.ts')),
-  ...(await load('reconcile/cluster-memory.ts')),
-  ...(await load('reconcile/reconciler.ts')),
-  ...(await load('resources/pod-template.ts')),
-  ...(await load('status/status-of.ts')),
-};
-// The simulated API server throws this tree's errors.
-Object.setPrototypeOf(KubeError.prototype, released.KubeError.prototype);
+async function loadOperator(release: Release) {
+  const tree = await releasedTree(release);
+  const load = (file: string) => import(pathToFileURL(join(tree, 'operator', file)).href);
+  return {
+    ...(await load('decide/decide.ts')),
+    ...(await load('kube/errors.ts')),
+    ...(await load('reconcile/cluster-memory.ts')),
+    ...(await load('reconcile/reconciler.ts')),
+    ...(await load('resources/pod-template.ts')),
+    ...(await load('status/status-of.ts')),
+  };
+}
 
-function createReleasedReconciler(parts: ReconcilerParts): Reconciler {
+const lastOperator = await loadOperator(lastRelease);
+/** The last one that runs members of 0.10.0, and that creates no default NetworkPolicy. */
+const oldOperator = await loadOperator(releases.find(({ version }) => version === '0.11.0')!);
+// The simulated API server throws this tree's errors.
+Object.setPrototypeOf(KubeError.prototype, lastOperator.KubeError.prototype);
+Object.setPrototypeOf(lastOperator.KubeError.prototype, oldOperator.KubeError.prototype);
+
+function createReleasedReconciler(released: typeof lastOperator, parts: ReconcilerParts): Reconciler {
   const templateHashes = (cluster: RaftCluster) => {
     const desired = { image: cluster.status.image ?? cluster.spec.image };
     return Object.fromEntries(['Voters', 'Readers'].map((set) => [set, released.templateHash(cluster, desired, set)]));
@@ -43,10 +50,14 @@ function createReleasedReconciler(parts: ReconcilerParts): Reconciler {
 }
 
 /** Creates a cluster with a pinned image. The release reconciles it until `isUpgradeDue` returns true. */
-async function startCluster(spec: Fields, isUpgradeDue: (status: RaftClusterStatus) => boolean) {
+async function startCluster(
+  spec: Fields,
+  isUpgradeDue: (status: RaftClusterStatus) => boolean,
+  released = lastOperator,
+) {
   const seen = { isUpgraded: false, podUids: new Set<string>() };
   const stage = createStage((parts) => {
-    const [before, after] = [createReleasedReconciler(parts), new Reconciler(parts)];
+    const [before, after] = [createReleasedReconciler(released, parts), new Reconciler(parts)];
     return {
       reconcile: (key) => {
         seen.isUpgraded ||= isUpgradeDue(stage.cluster.status());
@@ -221,8 +232,8 @@ for (const authentication of [undefined, 'Disabled']) {
   });
 }
 
-test('the upgrade adds the default policy, and a rollback deletes it', async () => {
-  const { stage, seen } = await startCluster({}, () => false);
+test('an upgrade from 0.11.0 adds the default policy, and a rollback deletes it', async () => {
+  const { stage, seen } = await startCluster({}, () => false, oldOperator);
   for (const isUpgraded of [true, false]) {
     seen.isUpgraded = isUpgraded;
     await stage.settle();
@@ -232,9 +243,9 @@ test('the upgrade adds the default policy, and a rollback deletes it', async () 
 
 const podsOf = ({ store }: AdminStage) => memberPods(store).map((pod) => [pod.metadata.uid, podImage(pod)]);
 
-/** The release bootstraps a cluster whose members run 0.10.0, and applies `lastEdit` before it is upgraded. */
+/** 0.11.0 bootstraps a cluster whose members run 0.10.0, and applies `lastEdit` before it is upgraded. */
 async function upgradeBesideOldMembers(lastEdit: Fields = {}): Promise<AdminStage> {
-  const { stage, seen } = await startCluster({ image: OLD_RELEASE }, () => false);
+  const { stage, seen } = await startCluster({ image: OLD_RELEASE }, () => false, oldOperator);
   stage.editSpec(lastEdit);
   await stage.settle();
   seen.isUpgraded = true;
