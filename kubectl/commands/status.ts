@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { printJson, printLines } from '../../cli/terminal/output.ts';
 import type { Condition, RaftCluster, RaftClusterStatus } from '../../operator/api/types.ts';
-import { queryMember } from '../../operator/observe/query-members.ts';
+import { queryMember } from '../../operator/observe/members/query-members.ts';
 import type { MemberReport } from '../../operator/observe/types.ts';
 import { type Kubernetes, openKubernetes } from '../access/kubernetes.ts';
 import { openMembers } from '../access/members.ts';

@@ -6,7 +6,7 @@ import { isKubeError } from '../../operator/kube/errors.ts';
 import { type Pod, podKind } from '../../operator/kube/kinds.ts';
 import type { KubeApi, Stored } from '../../operator/kube/types.ts';
 import { raftClusterKind, readCluster } from '../../operator/observe/cluster-kind.ts';
-import { podView } from '../../operator/observe/pod-view.ts';
+import { podView } from '../../operator/observe/pods/pod-view.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { ignoreTransient } from '../access/transient-errors.ts';
 import { whyNotSteady } from './preconditions.ts';

@@ -11,7 +11,7 @@ import { isKubeError } from '../../operator/kube/errors.ts';
 import { collectionPath, objectPath } from '../../operator/kube/paths.ts';
 import type { Stored } from '../../operator/kube/types.ts';
 import { type RaftClusterObject, raftClusterKind } from '../../operator/observe/cluster-kind.ts';
-import { says } from '../../operator/observe/message-patterns.ts';
+import { says } from '../../operator/observe/pods/message-patterns.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 

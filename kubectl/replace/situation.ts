@@ -20,7 +20,7 @@ import {
   hasProvisioner,
   NO_PROVISIONER,
   type Storage,
-} from '../../operator/observe/spare-volumes.ts';
+} from '../../operator/observe/placement/spare-volumes.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import type { MemberAccess } from '../access/members.ts';

@@ -2,16 +2,16 @@
 import { provisionedByAnnotation, volumeName } from '../../operator/api/names.ts';
 import type { Instance } from '../../operator/decide/view/cluster-view.ts';
 import type { PersistentVolume } from '../../operator/kube/kinds.ts';
-import { listConfiningLabels } from '../../operator/observe/disk.ts';
-import { isSuitable } from '../../operator/observe/node-constraints.ts';
-import { listNodesBesideMembers, type Placement } from '../../operator/observe/spare-nodes.ts';
+import { listConfiningLabels } from '../../operator/observe/placement/disk.ts';
+import { isSuitable } from '../../operator/observe/placement/node-constraints.ts';
+import { listNodesBesideMembers, type Placement } from '../../operator/observe/placement/spare-nodes.ts';
 import {
   capacityBytesOf,
   countSpareVolumes,
   listBindableVolumes,
   listNodesOf,
   type Storage,
-} from '../../operator/observe/spare-volumes.ts';
+} from '../../operator/observe/placement/spare-volumes.ts';
 import { requestedBytesOf } from './claim-templates.ts';
 import type { Situation } from './situation.ts';
 

@@ -5,7 +5,7 @@ import type { ApiStatus } from '../../client/api/status.ts';
 import type { MemberStatus } from '../../operator/api/types.ts';
 import { decide } from '../../operator/decide/decide.ts';
 import { viewOf } from '../../operator/decide/view/cluster-view.ts';
-import { classifyUnschedulable } from '../../operator/observe/pod-causes.ts';
+import { classifyUnschedulable } from '../../operator/observe/pods/pod-causes.ts';
 import type { Observed, PodView, Slot, VolumeView } from '../../operator/observe/types.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { annotations, argoCdProtection, homeOf } from '../api/names.ts';
 import { finalizer, foregroundFinalizer } from '../api/types.ts';
-import { bootstrappedMark } from '../observe/origin.ts';
+import { bootstrappedMark } from '../observe/cluster/origin.ts';
 import { childMeta } from '../resources/child-meta.ts';
 import { podOf, votersSet } from '../status/testing/healthy.ts';
 import { leaseDeadlineOf } from './lease-deadline.ts';

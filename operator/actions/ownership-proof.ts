@@ -7,7 +7,7 @@ import { kind as clusterKindName } from '../api/types.ts';
 import { userKindName } from '../api/user.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import type { ObjectMeta } from '../kube/types.ts';
-import { ownerUidOf } from '../observe/ownership.ts';
+import { ownerUidOf } from '../observe/cluster/ownership.ts';
 
 /**
  * Whether the object names the wanted owner, or has the cluster's label and no controller, as after a restore.

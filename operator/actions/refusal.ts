@@ -2,7 +2,7 @@
 
 import { isKubeError } from '../kube/errors.ts';
 import type { KubeErrorCode } from '../kube/types.ts';
-import { says } from '../observe/message-patterns.ts';
+import { says } from '../observe/pods/message-patterns.ts';
 import { NameTaken } from './ownership-proof.ts';
 
 /** Whether the API server rejects this particular object but would accept others. */

@@ -33,7 +33,7 @@ import {
 import { controllerOf } from '../kube/controller-of.ts';
 import { type Secret, secretKind } from '../kube/kinds.ts';
 import type { KubeApi, Stored } from '../kube/types.ts';
-import { isDetachedFrom } from '../observe/ownership.ts';
+import { isDetachedFrom } from '../observe/cluster/ownership.ts';
 import { adminTokenSecretOf } from '../resources/admin-token-secret.ts';
 import { childMeta } from '../resources/child-meta.ts';
 import { detachedAnnotations, detachedIfProtected } from '../resources/deletion-protection.ts';

@@ -24,8 +24,8 @@ import {
   storageClassKind,
 } from '../kube/kinds.ts';
 import type { Cache, Change, Kind, KubeApi, KubeObject, Random, Scope, Stored } from '../kube/types.ts';
-import { type RaftBackupObject, raftBackupKind } from '../observe/backup-runs.ts';
 import { type RaftClusterObject, raftClusterKind } from '../observe/cluster-kind.ts';
+import { type RaftBackupObject, raftBackupKind } from '../observe/jobs/backup-runs.ts';
 import type { Caches } from '../observe/source.ts';
 import type { MonitoringContext } from '../observe/types.ts';
 import { raftUserKind } from '../observe/user-kind.ts';

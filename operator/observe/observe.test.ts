@@ -6,9 +6,9 @@ import { archiveText } from '../api/restore.ts';
 import type { Members } from '../members/types.ts';
 import { readCluster } from './cluster-kind.ts';
 import { type ObserverParts, observe } from './observe.ts';
+import type { WarningsOf } from './pods/warning-events.ts';
 import type { Source } from './source.ts';
 import { createEvent } from './testing/warnings.ts';
-import type { WarningsOf } from './warning-events.ts';
 
 const name = { namespace: 'ns', name: 'db' };
 const meta = (object: string, more: object = {}) => ({

@@ -11,26 +11,28 @@ import { deepFreeze } from '../kube/freeze.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../kube/kinds.ts';
 import type { ObjectName, Stored } from '../kube/types.ts';
 import type { Members } from '../members/types.ts';
-import { observeAccess } from './access.ts';
+import { observeAccess } from './cluster/access.ts';
+import { type FindTakenSecrets, importBlockers } from './cluster/import-blockers.ts';
+import { originOf } from './cluster/origin.ts';
+import { rollingElsewhere } from './cluster/other-rollouts.ts';
+import { isDetachedFrom, orphansDetachedObjects } from './cluster/ownership.ts';
+import { findSettingsError } from './cluster/settings-error.ts';
 import { readCluster } from './cluster-kind.ts';
-import { crowdedNode, lacksNodes, nodesFor } from './critical-node.ts';
-import { type CheckClaimDeletion, observeDeadNodes } from './dead-nodes.ts';
-import { findDiskAffinity, isStranded, type NodeLabel, nodeOfDisk } from './disk.ts';
-import { comparisonOf } from './hash-check.ts';
-import { type FindTakenSecrets, importBlockers } from './import-blockers.ts';
-import { splitWords } from './message-patterns.ts';
-import { addMissingLabels } from './missing-labels.ts';
-import { originOf } from './origin.ts';
-import { rollingElsewhere } from './other-rollouts.ts';
-import { isDetachedFrom, orphansDetachedObjects } from './ownership.ts';
-import { classifyRefusal, explainPending, findDeploymentRefusal } from './pod-causes.ts';
-import { nodeView, podView } from './pod-view.ts';
-import { queryMembers, readConfiguration } from './query-members.ts';
-import { findQuorumZone } from './quorum-zone.ts';
-import { hasRaisedRequest } from './requests.ts';
-import { restorerPod, restorerView } from './restorer-view.ts';
-import { findSettingsError } from './settings-error.ts';
-import { slotsOf } from './slots.ts';
+import { restorerPod, restorerView } from './jobs/restorer-view.ts';
+import { comparisonOf } from './members/hash-check.ts';
+import { queryMembers, readConfiguration } from './members/query-members.ts';
+import { slotsOf } from './members/slots.ts';
+import { setView, volumeView } from './members/volume-view.ts';
+import { crowdedNode, lacksNodes, nodesFor } from './placement/critical-node.ts';
+import { type CheckClaimDeletion, observeDeadNodes } from './placement/dead-nodes.ts';
+import { findDiskAffinity, isStranded, type NodeLabel, nodeOfDisk } from './placement/disk.ts';
+import { addMissingLabels } from './placement/missing-labels.ts';
+import { findQuorumZone } from './placement/quorum-zone.ts';
+import { hasRaisedRequest } from './placement/requests.ts';
+import { splitWords } from './pods/message-patterns.ts';
+import { classifyRefusal, explainPending, findDeploymentRefusal } from './pods/pod-causes.ts';
+import { nodeView, podView } from './pods/pod-view.ts';
+import { findLatest, type WarningsOf } from './pods/warning-events.ts';
 import type { Source } from './source.ts';
 import type {
   BlockedAction,
@@ -47,8 +49,6 @@ import type {
   TemplateTest,
   VolumeView,
 } from './types.ts';
-import { setView, volumeView } from './volume-view.ts';
-import { findLatest, type WarningsOf } from './warning-events.ts';
 
 export type ObserverParts = {
   readonly clock: Pick<Clock, 'wallMs'>;

@@ -27,7 +27,7 @@ import {
 } from '../kube/kinds.ts';
 import type { Cache, Kind, KubeApi, KubeObject, ObjectName, Stored } from '../kube/types.ts';
 import { type RaftClusterObject, raftClusterKind } from './cluster-kind.ts';
-import type { NodeLabel } from './disk.ts';
+import type { NodeLabel } from './placement/disk.ts';
 import { type RaftUserObject, raftUserKind } from './user-kind.ts';
 
 /** The result of a lookup. `NotKnown`: the operator may not read this kind, for example with namespace-scoped RBAC. */

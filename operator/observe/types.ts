@@ -14,8 +14,8 @@ import type { SetName } from '../api/names.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { PersistentVolume } from '../kube/kinds.ts';
-import type { BackupReport } from './backup-report.ts';
-import type { FetchedSnapshot } from './fetched-snapshot.ts';
+import type { BackupReport } from './jobs/backup-report.ts';
+import type { FetchedSnapshot } from './pods/fetched-snapshot.ts';
 
 export type Observed = {
   /** The wall-clock time of the observation. Thresholds compare it with timestamps in objects. */

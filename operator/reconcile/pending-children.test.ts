@@ -6,7 +6,7 @@ import { finalizer, orphanFinalizer, type RaftClusterSpecInput } from '../api/ty
 import type { OperatorCaches } from '../cache/caches.ts';
 import { trimPod } from '../cache/trim-objects.ts';
 import { type Job, podDisruptionBudgetKind, serviceKind } from '../kube/kinds.ts';
-import { isSourceMarked } from '../observe/source-mark.ts';
+import { isSourceMarked } from '../observe/jobs/source-mark.ts';
 import { childMeta } from '../resources/child-meta.ts';
 import { templateTestJob } from '../resources/template-test-job.ts';
 import { clusterOf, decisionOf, observedOf } from '../status/testing/healthy.ts';

@@ -29,7 +29,7 @@ import {
   statefulSetKind,
 } from '../kube/kinds.ts';
 import type { Cache, Kind, KubeObject, ObjectMeta, Stored } from '../kube/types.ts';
-import { ownerUidOf } from '../observe/ownership.ts';
+import { ownerUidOf } from '../observe/cluster/ownership.ts';
 import type { Observed } from '../observe/types.ts';
 import { childObjects } from '../resources/child-objects.ts';
 import { deletionMarkerService } from '../resources/deletion-protection.ts';

@@ -6,7 +6,7 @@ import type { Condition, ConditionType, RaftClusterStatus } from '../api/types.t
 import { decide } from '../decide/decide.ts';
 import type { Decision } from '../decide/types.ts';
 import { viewOf } from '../decide/view/cluster-view.ts';
-import { classifyUnschedulable } from '../observe/pod-causes.ts';
+import { classifyUnschedulable } from '../observe/pods/pod-causes.ts';
 import type { Observed, Slot, VolumeView } from '../observe/types.ts';
 import { statusOf } from './status-of.ts';
 import {

@@ -11,8 +11,8 @@ import {
 } from '../../operator/kube/kinds.ts';
 import { collectionPath } from '../../operator/kube/paths.ts';
 import type { Kind, KubeObject } from '../../operator/kube/types.ts';
-import { raftBackupKind } from '../../operator/observe/backup-runs.ts';
 import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
+import { raftBackupKind } from '../../operator/observe/jobs/backup-runs.ts';
 import { type NotYet, until } from '../harness/until.ts';
 import { ApiReader } from './api-reader.ts';
 

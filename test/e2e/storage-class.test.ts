@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StorageClass } from '../../operator/kube/kinds.ts';
 import type { Stored } from '../../operator/kube/types.ts';
-import { findDefaultClass } from '../../operator/observe/spare-volumes.ts';
+import { findDefaultClass } from '../../operator/observe/placement/spare-volumes.ts';
 import { Application } from './application.ts';
 import {
   claimUids,

@@ -21,7 +21,6 @@ import { isKubeError, isStaleView } from '../../kube/errors.ts';
 import { type Deployment, jobKind, type Pod, podKind } from '../../kube/kinds.ts';
 import type { Cache, EventRecorder, KubeApi, Leadership, ObjectName } from '../../kube/types.ts';
 import type { Work } from '../../kube/work-queue.ts';
-import { backupRun, hasEnded, raftBackupKind } from '../../observe/backup-runs.ts';
 import {
   clusterEventSubject,
   isOfAnother,
@@ -29,8 +28,9 @@ import {
   readCluster,
   SpecNotUnderstood,
 } from '../../observe/cluster-kind.ts';
+import { backupRun, hasEnded, raftBackupKind } from '../../observe/jobs/backup-runs.ts';
+import { Warnings } from '../../observe/pods/warning-events.ts';
 import type { BackupJob, BackupRun, RefusedJob } from '../../observe/types.ts';
-import { Warnings } from '../../observe/warning-events.ts';
 import { BlockedWork } from '../../reconcile/blocked-work.ts';
 import { backupJob, scheduledBackup } from '../../resources/backup-job.ts';
 import { childMeta } from '../../resources/child-meta.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
-import { classifyUnschedulable } from '../../observe/pod-causes.ts';
+import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
 import { warnRefused } from '../../observe/testing/warnings.ts';
 import type { Observed, Slot } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';

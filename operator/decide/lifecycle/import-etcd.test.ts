@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../../../test/fast-check.ts';
+import { volumeView } from '../../observe/members/volume-view.ts';
 import type { Observed, Slot } from '../../observe/types.ts';
-import { volumeView } from '../../observe/volume-view.ts';
 import {
   clusterOf,
   configurationOf,

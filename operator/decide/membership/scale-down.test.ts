@@ -1,7 +1,7 @@
 /** Tests when a healthy member is removed. decide.test.ts checks that this never breaks quorum. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { classifyUnschedulable } from '../../observe/pod-causes.ts';
+import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
 import type { PodView, Slot } from '../../observe/types.ts';
 import {
   configurationOf,

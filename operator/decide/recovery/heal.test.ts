@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
-import { classifyUnschedulable } from '../../observe/pod-causes.ts';
+import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
 import { warnPending } from '../../observe/testing/warnings.ts';
 import type { Observed, Slot, VolumeView } from '../../observe/types.ts';
 import {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ParkedReason } from '../../../client/api/status.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
-import { classifyUnschedulable } from '../../observe/pod-causes.ts';
+import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
 import type { Disk, Slot, TlsFailure } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import {

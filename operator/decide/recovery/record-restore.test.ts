@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
-import type { FetchedSnapshot } from '../../observe/fetched-snapshot.ts';
+import type { FetchedSnapshot } from '../../observe/pods/fetched-snapshot.ts';
 import { clusterOf, observedOf, podOf, slotOf } from '../../status/testing/healthy.ts';
 import { viewOf } from '../view/cluster-view.ts';
 import { recordRestore } from './record-restore.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../../api/types.ts';
-import { classifyUnschedulable } from '../../observe/pod-causes.ts';
+import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
 import type { PodView, SetView, Slot } from '../../observe/types.ts';
 import {
   ledSlots,

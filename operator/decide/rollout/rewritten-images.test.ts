@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
-import { podView } from '../../observe/pod-view.ts';
+import { podView } from '../../observe/pods/pod-view.ts';
 import type { Observed, PodView } from '../../observe/types.ts';
 import { podTemplate } from '../../resources/pod-template.ts';
 import { clusterOf, ledSlots, podOf, settledOf, startMs } from '../../status/testing/healthy.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Rollout } from '../../api/status.ts';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
-import { classifyUnschedulable } from '../../observe/pod-causes.ts';
+import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
 import { warnPending, warnRefused } from '../../observe/testing/warnings.ts';
 import type { Disk, Observed, PodView, Slot } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';

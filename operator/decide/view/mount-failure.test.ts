@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KubeApi } from '../../kube/types.ts';
-import { explainPending } from '../../observe/pod-causes.ts';
-import { Warnings } from '../../observe/warning-events.ts';
+import { explainPending } from '../../observe/pods/pod-causes.ts';
+import { Warnings } from '../../observe/pods/warning-events.ts';
 import { ledSlots, podOf, settledOf, startMs } from '../../status/testing/healthy.ts';
 import { isoTime, viewOf } from './cluster-view.ts';
 import { isDiskAtFault } from './mount-failure.ts';

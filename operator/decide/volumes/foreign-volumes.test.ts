@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { annotations, argoCdProtection, labels } from '../../api/names.ts';
+import { volumeView } from '../../observe/members/volume-view.ts';
 import type { Observed, VolumeView } from '../../observe/types.ts';
-import { volumeView } from '../../observe/volume-view.ts';
 import { clusterId, clusterOf, ledSlots, settledOf } from '../../status/testing/healthy.ts';
 import { decide } from '../decide.ts';
 import { viewOf } from '../view/cluster-view.ts';

@@ -1,7 +1,7 @@
 /** Builds warnings from the messages of Kubernetes, with the real classification. */
-import { classifyRefusal, explainPending } from '../pod-causes.ts';
+import { classifyRefusal, explainPending } from '../pods/pod-causes.ts';
+import type { WarningEvent } from '../pods/warning-events.ts';
 import type { PodWarning } from '../types.ts';
-import type { WarningEvent } from '../warning-events.ts';
 
 export function createEvent(reason: string, note: string, firstMs = 0, lastMs = firstMs): WarningEvent {
   return { reason, note, message: note, firstMs, lastMs };

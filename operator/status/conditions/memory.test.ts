@@ -5,7 +5,7 @@ import { decide } from '../../decide/decide.ts';
 import { viewOf } from '../../decide/view/cluster-view.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
-import { podView } from '../../observe/pod-view.ts';
+import { podView } from '../../observe/pods/pod-view.ts';
 import type { Observed } from '../../observe/types.ts';
 import { statusOf } from '../status-of.ts';
 import { ledSlots, peerOf, podOf, reportedStatusOf, settledOf, startMs } from '../testing/healthy.ts';

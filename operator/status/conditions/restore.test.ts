@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
 import { viewOf } from '../../decide/view/cluster-view.ts';
-import type { FetchedSnapshot } from '../../observe/fetched-snapshot.ts';
+import type { FetchedSnapshot } from '../../observe/pods/fetched-snapshot.ts';
 import { statusOf } from '../status-of.ts';
 import { podOf, reportedStatusOf, settledOf, slotOf, startMs, volumeOf, votersSet } from '../testing/healthy.ts';
 

@@ -18,8 +18,8 @@ import {
   storageClassKind,
 } from '../../../operator/kube/kinds.ts';
 import type { Kind, KubeObject } from '../../../operator/kube/types.ts';
-import { raftBackupKind } from '../../../operator/observe/backup-runs.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
+import { raftBackupKind } from '../../../operator/observe/jobs/backup-runs.ts';
 import { raftUserKind } from '../../../operator/observe/user-kind.ts';
 import { grafanaDashboardKind } from '../../../operator/resources/grafana-dashboard.ts';
 import { podMonitorKind } from '../../../operator/resources/pod-monitor.ts';

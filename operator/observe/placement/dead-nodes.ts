@@ -1,0 +1,50 @@
+/** Checks what a pod needs to leave a dead node: a place for its successor, and the permission to delete its claim. */
+import { stableMessage } from '../../api/stable-message.ts';
+import { isKubeError } from '../../kube/errors.ts';
+import { persistentVolumeClaimKind } from '../../kube/kinds.ts';
+import type { KubeApi, ObjectName } from '../../kube/types.ts';
+import type { Source } from '../source.ts';
+import { findHomeNode, type Observed } from '../types.ts';
+import { findSuccessorNeed, hasMovableDisk } from './successor.ts';
+
+/** Returns the API server's objection to deleting a claim; null if it has none. */
+export type CheckClaimDeletion = (claim: ObjectName) => Promise<string | null>;
+
+export async function dryRunClaimDeletion(api: Pick<KubeApi, 'delete'>, claim: ObjectName): Promise<string | null> {
+  try {
+    await api.delete(persistentVolumeClaimKind, claim, { isDryRun: true });
+    return null;
+  } catch (error) {
+    if (isKubeError(error)) return stableMessage(error);
+    throw error;
+  }
+}
+
+export async function observeDeadNodes(
+  { cluster, sets, slots, nowMs }: Pick<Observed, 'cluster' | 'sets' | 'slots' | 'nowMs'>,
+  source: Pick<Source, 'nodes' | 'persistentVolumes' | 'storageClasses' | 'clusters'>,
+  checkDeletion: CheckClaimDeletion | undefined,
+): Promise<Pick<Observed, 'successors' | 'claimDeletions'>> {
+  const { spec, metadata } = cluster;
+  const affected = slots.filter((slot) => findHomeNode(slot)?.isReady === false);
+  if (spec.healing.deadNodeAfterSeconds === undefined || affected.length === 0) return {};
+  const [nodes, volumes, classes, clusters] = await Promise.all([
+    source.nodes(),
+    source.persistentVolumes(),
+    source.storageClasses(),
+    source.clusters(),
+  ]);
+  const inventory = { cluster, sets, slots, nodes, volumes, classes, clusters };
+  const successors = affected.map((slot) => ({
+    name: slot.name,
+    lacks: findSuccessorNeed(slot, inventory),
+    isMovable: hasMovableDisk(slot, inventory),
+  }));
+  if (checkDeletion === undefined) return { successors };
+  const deadBeforeMs = nowMs - spec.healing.deadNodeAfterSeconds * 1000;
+  const checks = affected
+    .filter((slot) => (findHomeNode(slot)?.unreadySinceMs ?? nowMs) <= deadBeforeMs && slot.report?.kind !== 'Answered')
+    .flatMap(({ volume }) => (volume?.ownerUid === metadata.uid && !volume.isTerminating ? volume.name : []))
+    .map(async (name) => ({ name, refusal: await checkDeletion({ namespace: metadata.namespace, name }) }));
+  return { successors, claimDeletions: await Promise.all(checks) };
+}

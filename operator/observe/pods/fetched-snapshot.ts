@@ -1,0 +1,28 @@
+/** Parses the report of `quorate snapshot fetch` in an initial member's pod, which may run another Quorate version. */
+import * as z from 'zod';
+import { fetchContainer } from '../../api/restore.ts';
+import type { Pod } from '../../kube/kinds.ts';
+
+const schema = z.object({
+  cluster_id: z.string(),
+  revision: z.number(),
+  /** Present only for a restored archive. */
+  backup: z.string().optional(),
+  as_of: z.string().optional(),
+  /** Only an image before 0.12.0 serves a state other than the target. */
+  is_target: z.boolean().default(true),
+  /** What may be older than the restored revision. */
+  warning: z.string().optional(),
+});
+
+export type FetchedSnapshot = z.output<typeof schema>;
+
+/** Null if nothing was fetched, or if an earlier release fetched it without a report. */
+export function fetchedSnapshot({ status }: Pod): FetchedSnapshot | null {
+  const ended = status?.initContainerStatuses?.find(({ name }) => name === fetchContainer)?.state?.terminated;
+  try {
+    return schema.parse(JSON.parse(ended?.message ?? ''));
+  } catch {
+    return null;
+  }
+}
