@@ -211,7 +211,7 @@ async function passwordOf(name: string, file: string | undefined): Promise<Secre
 async function certificatesOf({ endpoints, ca, cert, key }: ConnectionOptions): Promise<(() => ClientTls) | null> {
   if ((cert === undefined) !== (key === undefined)) throw new UserError('--cert and --key must be used together', 2);
   if (cert === undefined && ca === undefined) return null;
-  const { readCaCertificates, readMaterial } = await import('../node/transport/pem-files.ts');
+  const { readCaCertificates, readMaterial } = await import('../node/transport/tls/pem-files.ts');
   const usesTls = endpoints.some((endpoint) => endpoint.startsWith('https:'));
   const read = (): ClientTls => {
     if (cert === undefined || key === undefined) return { ca: readCaCertificates(ca!).toString() };

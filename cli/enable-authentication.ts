@@ -2,7 +2,7 @@
 import { randomUUID, X509Certificate } from 'node:crypto';
 import { QuorateError } from '../client/errors.ts';
 import type { AuthApi } from '../client/gateway/auth-api.ts';
-import { checked, readPem } from '../node/transport/pem-files.ts';
+import { checked, readPem } from '../node/transport/tls/pem-files.ts';
 import { UserError } from '../platform/text/user-error.ts';
 import type { ConnectionOptions } from './connection.ts';
 import { connectToUsers } from './users.ts';

@@ -6,7 +6,7 @@ import { type AddressInfo, createServer as createTcpServer, type Socket } from '
 import { test } from 'node:test';
 import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { issue, makeCa, makeTlsPaths } from '../node/transport/testing/certificates.ts';
-import { ReloadingTls } from '../node/transport/tls.ts';
+import { ReloadingTls } from '../node/transport/tls/tls.ts';
 import { createClient } from './client.ts';
 import { nodeFetch } from './node/index.ts';
 import { mockTime } from './testing/mock-time.ts';

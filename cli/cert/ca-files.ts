@@ -5,9 +5,9 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { certificatesIn } from '../../node/transport/pem-certificates.ts';
-import { checked, privateKeyIn, readPem, TlsFileError } from '../../node/transport/pem-files.ts';
-import { parseRevocations } from '../../node/transport/revocations.ts';
+import { certificatesIn } from '../../node/transport/tls/pem-certificates.ts';
+import { checked, privateKeyIn, readPem, TlsFileError } from '../../node/transport/tls/pem-files.ts';
+import { parseRevocations } from '../../node/transport/tls/revocations.ts';
 import { revocationListPem } from '../../operator/certificates/issue.ts';
 import { authorityOf } from './authority.ts';
 import type { CaName } from './ledger.ts';

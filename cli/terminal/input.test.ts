@@ -3,7 +3,7 @@ import { mkdtemp, open, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { readCaCertificates } from '../../node/transport/pem-files.ts';
+import { readCaCertificates } from '../../node/transport/tls/pem-files.ts';
 import { readInput } from './input.ts';
 import { reportError } from './report-error.ts';
 

@@ -8,7 +8,7 @@ import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { SimpleTokens } from '../server/auth/user-tokens.ts';
 import { changeAuth, ENABLE, rootUser } from '../server/testing/test-users.ts';
 import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
-import { ReloadingTls } from '../transport/tls.ts';
+import { ReloadingTls } from '../transport/tls/tls.ts';
 import { Code } from './grpc/status.ts';
 import { bearer, enableAuth } from './testing/enable-auth.ts';
 import { GrpcClient } from './testing/grpc-client.ts';

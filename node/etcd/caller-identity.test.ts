@@ -9,7 +9,7 @@ import { type ConnectionOptions, connect } from 'node:tls';
 import { WebSocket } from 'ws';
 import { changeAuth, ENABLE, rootUser } from '../server/testing/test-users.ts';
 import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
-import { ReloadingTls } from '../transport/tls.ts';
+import { ReloadingTls } from '../transport/tls/tls.ts';
 import { Code } from './grpc/status.ts';
 import { GrpcClient } from './testing/grpc-client.ts';
 import { startTestEtcd } from './testing/start-test-etcd.ts';

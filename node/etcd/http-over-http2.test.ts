@@ -12,7 +12,7 @@ import { encodeHeaders } from '../http2/hpack/encode.ts';
 import { Flag, FrameType, PREFACE } from '../http2/protocol.ts';
 import { frameOf, RawClient } from '../http2/testing/raw-client.ts';
 import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
-import { ReloadingTls } from '../transport/tls.ts';
+import { ReloadingTls } from '../transport/tls/tls.ts';
 import { startTestEtcd } from './testing/start-test-etcd.ts';
 
 type Reply = { readonly status: number; readonly headers: OutgoingHttpHeaders; readonly body: string };

@@ -9,7 +9,7 @@ import { connect as connectTls } from 'node:tls';
 import { spinUntil } from '../../test/harness/spin-until.ts';
 import { startTestApi, type TestApiOptions } from '../http-api/testing/start-test-api.ts';
 import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
-import { ReloadingTls } from '../transport/tls.ts';
+import { ReloadingTls } from '../transport/tls/tls.ts';
 import type { Http2Acceptor } from './port-sharing.ts';
 
 /** An HTTP/2 acceptor that responds `two` to every request except `/never`. */

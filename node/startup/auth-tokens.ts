@@ -10,8 +10,8 @@ import { JwtTokens } from '../server/auth/jwt-tokens.ts';
 import { RekeyingTokens } from '../server/auth/rekeying-tokens.ts';
 import { SimpleTokens, type Tokens } from '../server/auth/user-tokens.ts';
 import type { LocalMember } from '../server/member.ts';
-import { pemText } from '../transport/pem-certificates.ts';
-import { privateKeyIn } from '../transport/pem-files.ts';
+import { pemText } from '../transport/tls/pem-certificates.ts';
+import { privateKeyIn } from '../transport/tls/pem-files.ts';
 
 type JwtSetting = Extract<AuthTokenSetting, { kind: 'Jwt' }>;
 

@@ -36,7 +36,7 @@ import type { Tokens } from '../server/auth/user-tokens.ts';
 import { findMove, passesProbe } from '../server/health/effects.ts';
 import type { Fault } from '../server/health/policy.ts';
 import type { LocalMember } from '../server/member.ts';
-import type { ReloadingTls } from '../transport/tls.ts';
+import type { ReloadingTls } from '../transport/tls/tls.ts';
 import type { Addresses } from './addresses.ts';
 import { startListeners } from './listeners.ts';
 import type { StartMode } from './start-mode.ts';

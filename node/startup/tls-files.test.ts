@@ -9,9 +9,9 @@ import { type TestContext, test } from 'node:test';
 import type { ConnectionOptions } from 'node:tls';
 import type { NetworkConfig, TlsSettings } from '../config/listeners.ts';
 import { startHttpServer } from '../http-api/server/http-server.ts';
-import { FileCheck } from '../transport/file-check.ts';
 import { issue, makeCa, makeTlsPaths, writeCrl } from '../transport/testing/certificates.ts';
-import type { ReloadingTls } from '../transport/tls.ts';
+import { FileCheck } from '../transport/tls/file-check.ts';
+import type { ReloadingTls } from '../transport/tls/tls.ts';
 import { loadTls } from './tls-files.ts';
 
 const ca = await makeCa('root');

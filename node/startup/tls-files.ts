@@ -5,11 +5,11 @@ import { systemClock, type Timer } from '../../platform/runtime/clock.ts';
 import type { Log } from '../../platform/runtime/log.ts';
 import { reasonOf } from '../../platform/text/file-error-reason.ts';
 import type { NetworkConfig, TlsSettings } from '../config/listeners.ts';
-import { TlsFileError } from '../transport/pem-files.ts';
-import type { Expectations } from '../transport/renewal-checks.ts';
-import { RevocationList } from '../transport/revocation-list.ts';
-import { ReloadingTls, type TlsRules } from '../transport/tls.ts';
-import type { TlsPolicy } from '../transport/tls-policy.ts';
+import { TlsFileError } from '../transport/tls/pem-files.ts';
+import type { Expectations } from '../transport/tls/renewal-checks.ts';
+import { RevocationList } from '../transport/tls/revocation-list.ts';
+import { ReloadingTls, type TlsRules } from '../transport/tls/tls.ts';
+import type { TlsPolicy } from '../transport/tls/tls-policy.ts';
 import type { Addresses } from './addresses.ts';
 
 const POLL_INTERVAL_MS = 5000;

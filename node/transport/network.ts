@@ -5,15 +5,14 @@
 
 import { TokenBucket } from '../../platform/runtime/token-bucket.ts';
 import type { MemberId } from '../raft/types.ts';
-import type { Connection } from './connection.ts';
-import { type DialAttempt, dial } from './dial.ts';
-import { type Roster, refuseCaller } from './handshake.ts';
-import type { Purpose } from './handshake-frames.ts';
-import { Listener } from './listener.ts';
+import type { Connection } from './connections/connection.ts';
+import { type DialAttempt, dial } from './connections/dial.ts';
+import { type Roster, refuseCaller } from './connections/handshake.ts';
+import { Listener } from './connections/listener.ts';
 import type { TcpNetworkOptions } from './options.ts';
-import { PeerLink, unknownPeer } from './peer-link.ts';
-import { SnapshotIntake } from './snapshot-receiver.ts';
-import { SnapshotTransfer } from './snapshot-sender.ts';
+import { SnapshotIntake } from './snapshots/snapshot-receiver.ts';
+import { SnapshotTransfer } from './snapshots/snapshot-sender.ts';
+import { PeerLink, unknownPeer } from './streams/peer-link.ts';
 import type {
   Expected,
   Hello,
@@ -25,6 +24,7 @@ import type {
   RefusedHandshake,
   SnapshotOffer,
 } from './types.ts';
+import type { Purpose } from './wire/handshake-frames.ts';
 
 /**
  * How many peers that are not in this member's membership may be connected at once. A lagging member may see a few;

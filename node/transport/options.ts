@@ -3,7 +3,7 @@
 import type { Clock } from '../../platform/runtime/clock.ts';
 import type { Log } from '../../platform/runtime/log.ts';
 import type { HostPort } from './address.ts';
-import type { ReloadingTls } from './tls.ts';
+import type { ReloadingTls } from './tls/tls.ts';
 
 /** Serves inquiries (inquiry.ts). */
 export interface InquiryHandler {

@@ -9,7 +9,7 @@ import { createClient } from '../../client/index.ts';
 import { deadEndpoint } from '../../client/testing/fake-member.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
-import { ReloadingTls } from '../../node/transport/tls.ts';
+import { ReloadingTls } from '../../node/transport/tls/tls.ts';
 import { packClient } from '../../tools/package/pack.ts';
 import { Program } from '../cli/testing/program.ts';
 import { root } from '../docs/console-lines.ts';

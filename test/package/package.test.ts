@@ -9,7 +9,7 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
-import { ReloadingTls } from '../../node/transport/tls.ts';
+import { ReloadingTls } from '../../node/transport/tls/tls.ts';
 import { hostPlatform, platforms } from '../../tools/image/platforms.ts';
 import { packForLinux } from '../../tools/package/linux-package.ts';
 import { packPackages, type Tarballs } from '../../tools/package/pack.ts';

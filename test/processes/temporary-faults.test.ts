@@ -14,7 +14,7 @@ import { startHttpServer } from '../../node/http-api/server/http-server.ts';
 import { EntryKind } from '../../node/raft/types.ts';
 import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { startMember } from '../../node/transport/testing/members.ts';
-import { ReloadingTls } from '../../node/transport/tls.ts';
+import { ReloadingTls } from '../../node/transport/tls/tls.ts';
 import { logOutputs } from '../../platform/process/log-output.ts';
 import { createLogger } from '../../platform/process/logging.ts';
 import { installDnsFallback } from '../../platform/runtime/dns-fallback.ts';

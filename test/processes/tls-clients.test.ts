@@ -11,7 +11,7 @@ import { tlsFetch } from '../../client/tls.ts';
 import { startTls } from '../../kubectl/access/member-fetch.ts';
 import { statusOverHttp } from '../../node/http-api/server/status-over-http.ts';
 import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
-import { ReloadingTls } from '../../node/transport/tls.ts';
+import { ReloadingTls } from '../../node/transport/tls/tls.ts';
 import { apiServerOf } from '../../operator/kube/api-server.ts';
 import { oidcToken } from '../../operator/kube/oidc.ts';
 import { MemberConnections } from '../../operator/members/connections.ts';

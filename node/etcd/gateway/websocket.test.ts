@@ -9,7 +9,7 @@ import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { until } from '../../../test/harness/until.ts';
 import { testMover } from '../../http2/testing/test-mover.ts';
 import { issue, makeCa, makeTlsPaths } from '../../transport/testing/certificates.ts';
-import { ReloadingTls } from '../../transport/tls.ts';
+import { ReloadingTls } from '../../transport/tls/tls.ts';
 import { Code } from '../grpc/status.ts';
 import { enableAuth } from '../testing/enable-auth.ts';
 import type { Message } from '../testing/grpc-client.ts';

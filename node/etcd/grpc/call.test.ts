@@ -8,7 +8,7 @@ import { startTestApi, type TestApiOptions } from '../../http-api/testing/start-
 import { Http2Server, http2Limits } from '../../http2/server.ts';
 import { testMover } from '../../http2/testing/test-mover.ts';
 import { issue, makeCa, makeTlsPaths } from '../../transport/testing/certificates.ts';
-import { ReloadingTls } from '../../transport/tls.ts';
+import { ReloadingTls } from '../../transport/tls/tls.ts';
 import { GrpcClient } from '../testing/grpc-client.ts';
 import type { Call } from './call.ts';
 import { unary } from './method.ts';

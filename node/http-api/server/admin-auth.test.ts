@@ -13,7 +13,7 @@ import { BY_MEMBER, clientIn } from '../../store/auth/proposer.ts';
 import type { AuthChange } from '../../store/auth/state.ts';
 import { tokenKeyFrom } from '../../store/auth/token-key.ts';
 import { type Ca, issue, makeCa, makeTlsPaths } from '../../transport/testing/certificates.ts';
-import { ReloadingTls } from '../../transport/tls.ts';
+import { ReloadingTls } from '../../transport/tls/tls.ts';
 import { routes } from '../routes.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 

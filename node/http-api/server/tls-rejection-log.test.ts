@@ -4,7 +4,7 @@ import { connect as connectPlainly } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { connect } from 'node:tls';
 import { issue, makeCa, makeTlsPaths } from '../../transport/testing/certificates.ts';
-import { ReloadingTls } from '../../transport/tls.ts';
+import { ReloadingTls } from '../../transport/tls/tls.ts';
 import { startTestApi } from '../testing/start-test-api.ts';
 import type { ClientCertificates } from './http-server.ts';
 import type { Refusal } from './tls-rejection-log.ts';

@@ -4,7 +4,7 @@ import { type JoinQuestion, replySchema } from '../../bootstrap/peer-messages.ts
 import { joinRecordOf } from '../../bootstrap/peer-steps.ts';
 import type { JoinRecord } from '../../data-directory/types.ts';
 import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
-import { inquire } from '../../transport/inquiry.ts';
+import { inquire } from '../../transport/connections/inquiry.ts';
 import { ImportRefused } from '../etcd-directory/import-refused.ts';
 import type { Imported, Importing } from './messages.ts';
 import type { ImportOptions } from './options.ts';

@@ -14,7 +14,7 @@ import {
   X509CrlGenerator,
 } from '@peculiar/x509';
 import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
-import type { TlsFiles } from '../tls.ts';
+import type { TlsFiles } from '../tls/tls.ts';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 

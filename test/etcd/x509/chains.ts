@@ -1,6 +1,6 @@
 /** Plans certificate chains, and issues them. */
 import type { KeyObject } from 'node:crypto';
-import type { Usage } from '../../../node/transport/x509/verify-chain.ts';
+import type { Usage } from '../../../node/transport/tls/x509/verify-chain.ts';
 import fc from '../../fast-check.ts';
 import { der, extension, inDays, integer, nameOf, sequence, TRUE } from './encode.ts';
 import { type Fields, issue, keysOf } from './issue.ts';

@@ -4,7 +4,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { TrustedCas } from '../../../node/transport/x509/verify-chain.ts';
+import type { TrustedCas } from '../../../node/transport/tls/x509/verify-chain.ts';
 
 type Bug = readonly [file: string, original: string, replacement: string];
 
@@ -27,7 +27,7 @@ export const injectedBugs: Readonly<Record<string, Bug>> = {
 export async function verifierWith([file, original, replacement]: Bug): Promise<typeof TrustedCas> {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-x509-'));
   try {
-    cpSync(join(import.meta.dirname, '../../../node/transport/x509'), directory, { recursive: true });
+    cpSync(join(import.meta.dirname, '../../../node/transport/tls/x509'), directory, { recursive: true });
     const parts = readFileSync(join(directory, file), 'utf8').split(original);
     assert.equal(parts.length, 2, `${file} must contain '${original}' once: update test/etcd/x509/injected-bugs.ts`);
     writeFileSync(join(directory, file), parts.join(replacement));

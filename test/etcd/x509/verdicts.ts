@@ -3,14 +3,14 @@ import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { duplexPair } from 'node:stream';
 import { connect, createSecureContext, createServer, type SecureContextOptions, type TLSSocket } from 'node:tls';
-import { certificatesIn, trusted } from '../../../node/transport/pem-certificates.ts';
+import { certificatesIn, trusted } from '../../../node/transport/tls/pem-certificates.ts';
 import {
   contextOptions,
   policyProblem,
   type TlsPolicy,
   takePresentedChain,
-} from '../../../node/transport/tls-policy.ts';
-import { TrustedCas } from '../../../node/transport/x509/verify-chain.ts';
+} from '../../../node/transport/tls/tls-policy.ts';
+import { TrustedCas } from '../../../node/transport/tls/x509/verify-chain.ts';
 import { type Chain, issueChain } from './chains.ts';
 
 export type Verdict = string | null;

@@ -161,7 +161,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'does not check the incarnation in the handshake',
     finds: /./,
-    file: 'node/transport/handshake.ts',
+    file: 'node/transport/connections/handshake.ts',
     find: '  if (theirs.incarnation === known) return null;\n',
     replace: '  if (theirs.incarnation !== "") return null;\n',
     seeds: 300,
@@ -306,7 +306,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'accepts members of another cluster',
     finds: /accepts member \d+ of [0-9a-f]+|parks as/,
-    file: 'node/transport/handshake.ts',
+    file: 'node/transport/connections/handshake.ts',
     find: 'if (theirs.clusterId !== own.clusterId) {',
     replace: "if (theirs.clusterId === '') {",
     seeds: 250,
@@ -459,7 +459,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'accepts a copy of a connected peer',
     finds: /a copy has disrupted|of a healthy cluster accepts a write/,
-    file: 'node/transport/handshake.ts',
+    file: 'node/transport/connections/handshake.ts',
     find: ' ?? refuseCopy(theirs, roster.reached)',
     replace: '',
     seeds: 200,

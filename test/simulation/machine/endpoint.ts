@@ -2,7 +2,7 @@
  * One process on the simulated network, with an outgoing and an incoming stream per peer. Handshakes use the production
  * rules. Dialing, backoff and timeouts are modeled here.
  */
-import { refuseCaller, refuseResponder } from '../../../node/transport/handshake.ts';
+import { refuseCaller, refuseResponder } from '../../../node/transport/connections/handshake.ts';
 import type {
   Expected,
   Hello,

@@ -5,7 +5,7 @@ import { spinUntil } from '../../../../test/harness/spin-until.ts';
 import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
 import { certificatesNeedRoot } from '../../../store/auth/token-key.ts';
 import { issue, makeCa, makeTlsPaths } from '../../../transport/testing/certificates.ts';
-import { ReloadingTls } from '../../../transport/tls.ts';
+import { ReloadingTls } from '../../../transport/tls/tls.ts';
 import { etcdText } from '../../errors.ts';
 import { Code } from '../../grpc/status.ts';
 import { bearer, enableAuth, type TestAuth } from '../../testing/enable-auth.ts';

@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { logAuthFailures } from '../../../server/auth/failure-log.ts';
 import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
 import { type Ca, issue, makeCa, makeTlsPaths } from '../../../transport/testing/certificates.ts';
-import { ReloadingTls } from '../../../transport/tls.ts';
+import { ReloadingTls } from '../../../transport/tls/tls.ts';
 import { enableAuth } from '../../testing/enable-auth.ts';
 import { GrpcClient, type Message } from '../../testing/grpc-client.ts';
 
