@@ -1,4 +1,4 @@
-/** The requests and responses with which members bootstrap and join through their peer ports (transport/inquiry.ts). */
+/** The requests and responses with which members bootstrap and join through their peer ports (transport/connections/inquiry.ts). */
 import * as z from 'zod';
 import type { InitialMember } from '../data-directory/types.ts';
 
