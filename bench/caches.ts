@@ -8,19 +8,20 @@ import { join } from 'node:path';
 import { openRocksDbEngine } from '../node/data-directory/rocksdb-engine.ts';
 import { encodeItems } from '../node/etcd/proto/page-encoders.ts';
 import { FORMAT } from '../node/formats/data-formats.ts';
-import { AbsentRows } from '../node/store/caches/absent-rows.ts';
-import { CountCache } from '../node/store/caches/count-cache.ts';
-import { EncodedLists } from '../node/store/caches/encoded-lists.ts';
-import { LargeValues } from '../node/store/caches/large-values.ts';
-import { LeaseKeys } from '../node/store/caches/lease-keys.ts';
-import { RangeCache } from '../node/store/caches/range-cache.ts';
-import { RecentDeletes } from '../node/store/caches/recent-deletes.ts';
-import { ReplacedSizes } from '../node/store/caches/replaced-sizes.ts';
-import { SmallLeases } from '../node/store/caches/small-leases.ts';
-import { VersionCache } from '../node/store/caches/version-cache.ts';
-import { BlockCounts } from '../node/store/counts/block-counts.ts';
-import { bootstrapRows } from '../node/store/initial-state.ts';
-import type { KnownKeys } from '../node/store/leases/list-keys.ts';
+import { BlockCounts } from '../node/store/engine/block-counts.ts';
+import { bootstrapRows } from '../node/store/engine/initial-state.ts';
+import type { KnownKeys } from '../node/store/engine/leases/list-keys.ts';
+import { THRESHOLDS } from '../node/store/engine/thresholds.ts';
+import { AbsentRows } from '../node/store/memory/absent-rows.ts';
+import { CountCache } from '../node/store/memory/counts/count-cache.ts';
+import { EncodedLists } from '../node/store/memory/encoded-lists.ts';
+import { LeaseKeys } from '../node/store/memory/lease-keys.ts';
+import { RangeCache } from '../node/store/memory/ranges/range-cache.ts';
+import { RecentDeletes } from '../node/store/memory/recent-deletes.ts';
+import { ReplacedSizes } from '../node/store/memory/replaced-sizes.ts';
+import { SmallLeases } from '../node/store/memory/small-leases.ts';
+import { LargeValues } from '../node/store/memory/versions/large-values.ts';
+import { VersionCache } from '../node/store/memory/versions/version-cache.ts';
 import { Store } from '../node/store/store.ts';
 import {
   applyAll,
@@ -32,7 +33,6 @@ import {
   range,
   span,
 } from '../node/store/testing/store-under-test.ts';
-import { THRESHOLDS } from '../node/store/thresholds.ts';
 import type { Command, Keys, LeaseId } from '../node/store/types.ts';
 import { RecentEvents } from '../node/store/watch/recent-events.ts';
 import { markdownTable } from './markdown-table.ts';

@@ -160,7 +160,7 @@ const GATEWAY_CODES: Readonly<Record<number, QuorateErrorCode>> = {
   504: 'timeout',
 };
 
-/** The gateway has no error codes. node/store/replication/refusal-phrases.ts keeps this text stable. */
+/** The gateway has no error codes. node/store/commands/refusal-phrases.ts keeps this text stable. */
 export const REPLACED_REFUSAL: RegExp = /this cluster was replaced by cluster/;
 
 function errorOfLogIn(status: number, refusal: string, url: string): QuorateError {

@@ -5,8 +5,8 @@
  * the revision, and the term and index of a restored cluster eventually pass their old values.
  */
 import type { ApiFollowed } from '../client/api/replication.ts';
-import { keyAfter } from '../node/store/key-range.ts';
-import { type Continuity, continuity } from '../node/store/lineage.ts';
+import { type Continuity, continuity } from '../node/store/cluster/lineage.ts';
+import { keyAfter } from '../node/store/keys/key-range.ts';
 import { replicationOf } from './cluster.ts';
 import { HistoriesDiffer } from './error.ts';
 import { type KeyPair, quoted } from './key-pairs.ts';
@@ -23,7 +23,7 @@ export async function processOf(connection: SourceConnection, clusterId: string)
 }
 
 /**
- * Applies the rule of node/store/lineage.ts to revisions. etcd's API shows only one writer of the source's history, the
+ * Applies the rule of node/store/cluster/lineage.ts to revisions. etcd's API shows only one writer of the source's history, the
  * process that serves it, so the result after a restart is `Unknown`.
  */
 export function sourceContinuity(standby: ApiFollowed, process: string | null, revision: number): Continuity {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { deletionOf } from '../node/store/key-event.ts';
+import { deletionOf } from '../node/store/keys/key-event.ts';
 import type { KeyEvent } from '../node/store/types.ts';
 import { EventQueue } from './event-queue.ts';
 

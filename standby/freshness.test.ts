@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createClient } from '../client/client.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
-import { replacementNote } from '../node/store/replication/replaced.ts';
+import { replacementNote } from '../node/store/cluster/replication/replaced.ts';
 import { replicationOf } from './cluster.ts';
 import { quorateFence } from './fence.ts';
 import { readFreshness } from './freshness.ts';

@@ -1,11 +1,11 @@
 /**
  * Makes a cluster (the standby) replicate an etcd or another Quorate cluster (the source), and optionally switches over
- * to the standby. All state is stored in the standby (node/store/replication/), so the process can be stopped and
+ * to the standby. All state is stored in the standby (node/store/cluster/replication/), so the process can be stopped and
  * restarted at any time.
  */
 
 import type { ApiFollowed } from '../client/api/replication.ts';
-import type { Continuity } from '../node/store/lineage.ts';
+import type { Continuity } from '../node/store/cluster/lineage.ts';
 import { type Clock, pause } from '../platform/runtime/clock.ts';
 import { clusterIdOf, replicationOf, type Standby } from './cluster.ts';
 import { processOf, sourceContinuity } from './continuity.ts';

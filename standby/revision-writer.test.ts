@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiReplicationChange } from '../client/api/replication.ts';
 import { decodeReplays } from '../node/store/codec/replays-codec.ts';
-import { deletionOf } from '../node/store/key-event.ts';
+import { deletionOf } from '../node/store/keys/key-event.ts';
 import type { KeyEvent, Replay } from '../node/store/types.ts';
 import { RevisionWriter } from './revision-writer.ts';
 import { TUNING } from './session.ts';

@@ -115,7 +115,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'node/etcd/proto/': {
     allowed: [
       'node/store/types.ts',
-      'node/store/auth/state.ts',
+      'node/store/commands/auth-state.ts',
       'node/admission/chunk.ts',
       'node/admission/spliced-bytes.ts',
     ],
@@ -123,19 +123,19 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   'node/migration/snapshot-file/': {
     allowed: ['node/formats/', 'node/etcd/proto/', 'node/data-directory/', 'node/store/'],
   },
-  'node/config/': { allowed: ['platform/process/', 'node/store/txn-size.ts', 'platform/text/'] },
+  'node/config/': { allowed: ['platform/process/', 'node/store/commands/txn-size.ts', 'platform/text/'] },
   'node/metrics/': {
     allowed: [
       'platform/runtime/',
       'node/admission/',
-      'node/store/engine.ts',
-      'node/store/replication/state.ts',
-      'node/store/etcd-ids.ts',
+      'node/store/engine/engine.ts',
+      'node/store/commands/replication-state.ts',
+      'node/store/cluster/etcd-ids.ts',
       'node/store/types.ts',
       'node/server/',
       'node/etcd/grpc/method.ts',
       'node/etcd/grpc/status.ts',
-      'node/store/quotas/prefix-quotas.ts',
+      'node/store/cluster/prefix-quotas.ts',
       'node/transport/types.ts',
       'node/raft/types.ts',
       'client/api/',

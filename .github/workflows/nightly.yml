@@ -43,9 +43,9 @@ jobs:
         paths:
           - node/raft
           - node/data-directory/log
-          - node/server/auth node/store/auth
+          - node/server/auth node/store/cluster/auth
           - node/store/watch node/etcd/services/watch
-          - node/store/leases node/store/execute/execute-lease.ts node/server/leader/lease-manager.ts node/server/leader/lease-renewals.ts
+          - node/store/cluster/leases node/store/engine/leases node/store/apply/operations/execute-lease.ts node/server/leader/lease-manager.ts node/server/leader/lease-renewals.ts
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:

@@ -20,7 +20,7 @@ const MAX_HEADER_BYTES = 4096;
 const headerSchema = z.object({
   quorate_archive: z.number().int(),
   encryption: encryptionSchema.exactOptional(),
-  /** In a log object: the writer of the entry before its first one (node/store/lineage.ts). */
+  /** In a log object: the writer of the entry before its first one (node/store/cluster/lineage.ts). */
   previous_writer: z.int().exactOptional(),
 });
 type Header = z.infer<typeof headerSchema>;

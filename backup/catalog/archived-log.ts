@@ -7,10 +7,10 @@
 
 import { encodeLogChunk, readLogChunks } from '../../node/data-directory/log/chunk-codec.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
-import { redactEntry } from '../../node/store/backup-redaction.ts';
+import { writerOf } from '../../node/store/cluster/lineage.ts';
 import { originOf } from '../../node/store/codec/codec.ts';
-import { DamagedRecord, UnknownEntry } from '../../node/store/errors.ts';
-import { writerOf } from '../../node/store/lineage.ts';
+import { DamagedRecord, UnknownEntry } from '../../node/store/commands/errors.ts';
+import { redactEntry } from '../../node/store/engine/backup-redaction.ts';
 import { pack, unpack } from '../archive/archive.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
 import { type Destination, ObjectExists, StoreUnavailable } from '../destination/types.ts';
@@ -24,7 +24,7 @@ const CHUNK_BYTES = 256 * 1024;
 const REMOVALS_AT_ONCE = 32;
 const NAME = /^(\d{16})-(\d{16})\.entries$/;
 
-/** An entry, its writer (node/store/lineage.ts) and that of the entry before it. An unknown writer is null. */
+/** An entry, its writer (node/store/cluster/lineage.ts) and that of the entry before it. An unknown writer is null. */
 export type ArchivedEntry = {
   readonly entry: Entry;
   readonly writer: number | null;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { REVISION_GAP } from '../../node/formats/revision-clock.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { encodeProposal } from '../../node/store/codec/codec.ts';
 import { Store } from '../../node/store/store.ts';
 import { del, put, range, StoreUnderTest } from '../../node/store/testing/store-under-test.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BODY_CHECK_INTERVAL_MS, MAX_UNATTENDED_MS } from '../../node/admission/body-pace.ts';
-import { RESULT_PERIOD_MS } from '../../node/store/execute/idempotency.ts';
+import { RESULT_PERIOD_MS } from '../../node/store/apply/batch/idempotency.ts';
 import { QuorateError, type QuorateErrorCode } from '../errors.ts';
 import {
   type AttemptLimits,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { startTestApi, type TestApi } from '../../node/http-api/testing/start-test-api.ts';
-import { PRIMARY } from '../../node/store/replication/state.ts';
+import { PRIMARY } from '../../node/store/commands/replication-state.ts';
 import { apiHeaders } from '../api/headers.ts';
 import { type Client, createClient } from '../client.ts';
 import { CompactedError } from '../errors.ts';

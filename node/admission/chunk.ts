@@ -1,6 +1,6 @@
 import type { Bytes } from './spliced-bytes.ts';
 
-/** Part of a response that is read only when it is sent (store/reads/deferred-pages.ts). */
+/** Part of a response that is read only when it is sent (store/read/deferred-pages.ts). */
 export type DeferredChunk = { readonly length: number; readonly read: () => Promise<Bytes> };
 export type Chunk = Bytes | DeferredChunk;
 

@@ -1,4 +1,4 @@
-/** Sends a response whose pages are read only when the client is ready for them (store/reads/deferred-pages.ts). */
+/** Sends a response whose pages are read only when the client is ready for them (store/read/deferred-pages.ts). */
 
 import type { Clock } from '../../platform/runtime/clock.ts';
 import { RequestError } from '../../platform/runtime/request-error.ts';

@@ -20,7 +20,7 @@ import {
   url,
   urls,
 } from '../../platform/text/values.ts';
-import { MAX_TXN_OPERATIONS } from '../store/txn-size.ts';
+import { MAX_TXN_OPERATIONS } from '../store/commands/txn-size.ts';
 import { authToken } from './auth-token-setting.ts';
 
 export type About = {

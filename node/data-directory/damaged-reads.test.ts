@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import test from 'node:test';
 import RocksDB from 'rocksdb-native';
 import { temporaryDirectory } from '../../test/harness/temporary-directory.ts';
-import type { EngineOperation, EngineReader, KeyRange } from '../store/engine.ts';
+import type { EngineOperation, EngineReader, KeyRange } from '../store/engine/engine.ts';
 import { DataDamaged } from './errors.ts';
 import { openRocksDbEngine } from './rocksdb-engine.ts';
 

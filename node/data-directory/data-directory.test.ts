@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { FaultyDisk } from '../../test/harness/faulty-disk.ts';
 import { SURVIVALS } from '../../test/simulation/machine/disk.ts';
 import { randomFrom } from '../raft/testing/random.ts';
-import type { Engine, EngineReader } from '../store/engine.ts';
+import type { Engine, EngineReader } from '../store/engine/engine.ts';
 import type { Membership } from '../store/types.ts';
 import { type DataDirectoryOptions, openDataDirectory, type StateOrigin } from './data-directory.ts';
 import type { Disk } from './disk.ts';

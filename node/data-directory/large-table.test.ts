@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { temporaryDirectory } from '../../test/harness/temporary-directory.ts';
-import type { Engine } from '../store/engine.ts';
+import type { Engine } from '../store/engine/engine.ts';
 import { openRocksDbEngine } from './rocksdb-engine.ts';
 import { StateDirectories } from './state-directories.ts';
 import { systemDisk } from './system-disk.ts';

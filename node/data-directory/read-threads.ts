@@ -3,10 +3,10 @@
  * the pool has a single queue. Range reads therefore queue here, and leave a third of the pool to the log, the applier
  * and the member's other work.
  *
- * One request can queue hundreds of reads (store/concurrent-scans.ts). Requests therefore take turns. An ended
+ * One request can queue hundreds of reads (store/engine/concurrent-scans.ts). Requests therefore take turns. An ended
  * request has no turn or reservation that would limit its reads, so they leave the queue at once.
  */
-import type { EngineReader, RequestLifetime, Row } from '../store/engine.ts';
+import type { EngineReader, RequestLifetime, Row } from '../store/engine/engine.ts';
 
 const LIBUV_THREADS = { default: 4, max: 1024 };
 /** Each part of a lookup costs a round trip through the binding. */

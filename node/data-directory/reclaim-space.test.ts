@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import fc from '../../test/fast-check.ts';
-import type { Engine, ReclaimOptions } from '../store/engine.ts';
+import type { Engine, ReclaimOptions } from '../store/engine/engine.ts';
 import { boundaryBetween } from './reclaim-space.ts';
 import { openRocksDbEngine } from './rocksdb-engine.ts';
 

@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import RocksDB from 'rocksdb-native';
 import { spinUntil } from '../../test/harness/spin-until.ts';
-import type { Engine } from '../store/engine.ts';
+import type { Engine } from '../store/engine/engine.ts';
 import { allRows } from './all-rows.ts';
 import { DataDamaged } from './errors.ts';
 import { openRocksDbEngine } from './rocksdb-engine.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import RocksDB from 'rocksdb-native';
-import type { Engine, EngineReader, Row } from '../store/engine.ts';
+import type { Engine, EngineReader, Row } from '../store/engine/engine.ts';
 import { allRows } from './all-rows.ts';
 import { openDataDirectory } from './data-directory.ts';
 import type { Disk } from './disk.ts';

@@ -3,7 +3,7 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
-import type { Engine } from '../store/engine.ts';
+import type { Engine } from '../store/engine/engine.ts';
 import { StateDirectories, stateDirectoriesAmong } from './state-directories.ts';
 import { systemDisk } from './system-disk.ts';
 

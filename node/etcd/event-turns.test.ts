@@ -6,7 +6,7 @@ import { setImmediate } from 'node:timers/promises';
 import { until } from '../../test/harness/until.ts';
 import { Http1Output } from '../http2/http1-output.ts';
 import { PATIENT } from '../server/testing/test-cluster.ts';
-import { BY_MEMBER } from '../store/auth/proposer.ts';
+import { BY_MEMBER } from '../store/cluster/auth/proposer.ts';
 import { put } from '../store/testing/store-under-test.ts';
 import { startTestEtcd, type TestEtcd } from './testing/start-test-etcd.ts';
 

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import test, { type TestContext } from 'node:test';
 import { PATIENT } from '../server/testing/test-cluster.ts';
-import { BY_MEMBER } from '../store/auth/proposer.ts';
+import { BY_MEMBER } from '../store/cluster/auth/proposer.ts';
 import { put } from '../store/testing/store-under-test.ts';
 import type { Command } from '../store/types.ts';
 import { protoRoot } from './proto/reflected.ts';

@@ -4,7 +4,7 @@ import { RequestError } from '../../platform/runtime/request-error.ts';
 import { until } from '../../test/harness/until.ts';
 import { testMemberOn } from '../http-api/testing/test-member.ts';
 import { PATIENT, startWithFollower } from '../server/testing/test-cluster.ts';
-import { BY_MEMBER } from '../store/auth/proposer.ts';
+import { BY_MEMBER } from '../store/cluster/auth/proposer.ts';
 import type { Message } from './testing/grpc-client.ts';
 import { startTestEtcd, type TestEtcd } from './testing/start-test-etcd.ts';
 

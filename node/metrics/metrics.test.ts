@@ -4,7 +4,7 @@ import { testAdmission, testClient } from '../admission/testing/test-admission.t
 import type { ElectionReason, RaftEvent } from '../raft/types.ts';
 import type { MemberStatus } from '../server/member-status.ts';
 import type { ProposalRefusal } from '../server/observer.ts';
-import { PRIMARY } from '../store/replication/state.ts';
+import { PRIMARY } from '../store/commands/replication-state.ts';
 import type { MetricSources } from './collect.ts';
 import { createMetrics, type Metrics } from './metrics.ts';
 import { metricsObserver } from './observer.ts';

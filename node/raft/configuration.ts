@@ -1,6 +1,6 @@
 /**
  * Voters and learners (thesis chapter 4). The state machine computes each new configuration
- * (node/store/membership.ts); the core only checks that it is valid.
+ * (node/store/cluster/membership.ts); the core only checks that it is valid.
  */
 import { invariant } from './invariant.ts';
 import type { Configuration, MemberId } from './types.ts';

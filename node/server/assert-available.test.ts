@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_FOLLOWER, type Replication } from '../store/replication/state.ts';
+import { NO_FOLLOWER, type Replication } from '../store/commands/replication-state.ts';
 import { readIfAvailable } from './assert-available.ts';
 
 type State = 'Copying' | 'Following';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { ANONYMOUS } from '../store/auth/proposer.ts';
+import { ANONYMOUS } from '../store/cluster/auth/proposer.ts';
 import { put, range } from '../store/testing/store-under-test.ts';
 import { PATIENT, startTestCluster } from './testing/test-cluster.ts';
 

@@ -3,10 +3,10 @@
 import { allRows } from '../data-directory/all-rows.ts';
 import { RowChunks } from '../data-directory/snapshot-source.ts';
 import type { SnapshotSource } from '../data-directory/types.ts';
-import type { AuthState } from '../store/auth/state.ts';
-import { redactRows } from '../store/backup-redaction.ts';
-import { readReplication } from '../store/layout/replication-rows.ts';
-import type { Dependency } from '../store/replication/availability.ts';
+import type { Dependency } from '../store/cluster/replication/availability.ts';
+import type { AuthState } from '../store/commands/auth-state.ts';
+import { redactRows } from '../store/engine/backup-redaction.ts';
+import { readReplication } from '../store/engine/layout/replication-rows.ts';
 import { assertAvailable } from './assert-available.ts';
 
 /**

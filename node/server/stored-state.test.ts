@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Entry, EntryKind } from '../raft/types.ts';
-import { BY_MEMBER } from '../store/auth/proposer.ts';
+import { BY_MEMBER } from '../store/cluster/auth/proposer.ts';
 import { encodeProposal } from '../store/codec/codec.ts';
 import { Store } from '../store/store.ts';
 import {

@@ -8,7 +8,7 @@ import { ConfigError } from '../../platform/process/configuration.ts';
 import { authToken } from '../config/auth-token-setting.ts';
 import { SimpleTokens } from '../server/auth/user-tokens.ts';
 import { ecPairs, edPair, otherRsaPair, rsaPair } from '../server/testing/foreign-jwt.ts';
-import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
+import { type AuthState, NO_AUTH } from '../store/commands/auth-state.ts';
 import { authTokens } from './auth-tokens.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-keys-'));

@@ -5,7 +5,7 @@ import { RequestError } from '../../platform/runtime/request-error.ts';
 import { until } from '../../test/harness/until.ts';
 import type { LocalMember } from '../server/member.ts';
 import { PATIENT, startTestCluster, type TestMachine } from '../server/testing/test-cluster.ts';
-import { BY_MEMBER } from '../store/auth/proposer.ts';
+import { BY_MEMBER } from '../store/cluster/auth/proposer.ts';
 import type { LeaseId } from '../store/types.ts';
 import type { ClientPort } from './client-port.ts';
 import { shutDown } from './shut-down.ts';

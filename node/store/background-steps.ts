@@ -3,18 +3,18 @@
  * replicated state, so each member takes them at its own pace.
  */
 
-import type { AbsentRows } from './caches/absent-rows.ts';
-import { splitBlockStep } from './counts/block-splitter.ts';
-import type { StoredBlocks } from './counts/stored-blocks.ts';
+import type { IsolatedEngine } from './engine/isolated-engine.ts';
+import type { Meta } from './engine/layout/meta.ts';
+import type { Thresholds } from './engine/thresholds.ts';
+import type { WriteBuffer } from './engine/write-buffer.ts';
 import type { Compaction } from './history/compaction.ts';
-import type { IsolatedEngine } from './isolated-engine.ts';
-import type { RangeTombstones } from './large-deletes/range-tombstones.ts';
-import type { Meta } from './layout/meta.ts';
-import type { PrefixUsage } from './quotas/prefix-usage.ts';
-import type { RangeLoader } from './reads/range-loader.ts';
-import type { Thresholds } from './thresholds.ts';
+import type { RangeTombstones } from './history/range-tombstones.ts';
+import type { AbsentRows } from './memory/absent-rows.ts';
+import { splitBlockStep } from './memory/counts/block-splitter.ts';
+import type { PrefixUsage } from './memory/counts/prefix-usage.ts';
+import type { StoredBlocks } from './memory/counts/stored-blocks.ts';
+import type { RangeLoader } from './memory/ranges/range-loader.ts';
 import type { WatchHub } from './watch/watch-hub.ts';
-import type { WriteBuffer } from './write-buffer.ts';
 
 type StoreParts = {
   readonly meta: () => Meta;

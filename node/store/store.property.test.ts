@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../test/fast-check.ts';
-import { StoreError } from './errors.ts';
-import { isIndexed } from './layout/indexed-events.ts';
-import { positionOfHistory } from './layout/row-keys.ts';
-import { decodeEvent, type StoredEvent } from './layout/row-values.ts';
-import { rangeOf } from './reads/range-of.ts';
+import { StoreError } from './commands/errors.ts';
+import { rangeOf } from './commands/range-of.ts';
+import { isIndexed } from './engine/layout/indexed-events.ts';
+import { positionOfHistory } from './engine/layout/row-keys.ts';
+import { decodeEvent, type StoredEvent } from './engine/layout/row-values.ts';
 import { Store, type StoreOptions } from './store.ts';
 import { cacheOptions, keyProposals, rangesAt, smallLeaseLimits, watches } from './testing/arbitraries.ts';
 import type { MemoryEngine } from './testing/memory-engine.ts';

@@ -3,7 +3,7 @@ import test from 'node:test';
 import { spinUntil } from '../../test/harness/spin-until.ts';
 import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
 import { ByteWriter } from './codec/byte-writer.ts';
-import { DamagedRecord } from './errors.ts';
+import { DamagedRecord } from './commands/errors.ts';
 import { Store } from './store.ts';
 import { MemoryEngine } from './testing/memory-engine.ts';
 import {

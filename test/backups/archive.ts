@@ -19,7 +19,7 @@ import { takeBackup } from '../../backup/snapshots/take.ts';
 import { type Selection, selectTimeline } from '../../backup/timelines/select.ts';
 import { allRecords, readTimelines } from '../../backup/timelines/timelines.ts';
 import { verifiedChunks } from '../../node/data-directory/snapshot-format/verified-chunks.ts';
-import type { Row } from '../../node/store/engine.ts';
+import type { Row } from '../../node/store/engine/engine.ts';
 import { MemoryEngine } from '../../node/store/testing/memory-engine.ts';
 import { Clock } from './clock.ts';
 import type { Cluster } from './cluster.ts';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { BackupError } from '../../backup/error.ts';
 import { type ClosestState, TargetMissed } from '../../backup/log/target-missed.ts';
-import type { Row } from '../../node/store/engine.ts';
-import { restoredRows } from '../../node/store/initial-state.ts';
-import { readMeta } from '../../node/store/layout/meta.ts';
+import type { Row } from '../../node/store/engine/engine.ts';
+import { restoredRows } from '../../node/store/engine/initial-state.ts';
+import { readMeta } from '../../node/store/engine/layout/meta.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Archive } from './archive.ts';
 import type { Cluster } from './cluster.ts';

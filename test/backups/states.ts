@@ -2,11 +2,11 @@
 
 import { FORMAT } from '../../node/formats/data-formats.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
+import type { Lineage } from '../../node/store/cluster/lineage.ts';
 import { encodeProposal } from '../../node/store/codec/codec.ts';
-import type { Row } from '../../node/store/engine.ts';
-import { bootstrapRows } from '../../node/store/initial-state.ts';
-import { readMeta } from '../../node/store/layout/meta.ts';
-import type { Lineage } from '../../node/store/lineage.ts';
+import type { Row } from '../../node/store/engine/engine.ts';
+import { bootstrapRows } from '../../node/store/engine/initial-state.ts';
+import { readMeta } from '../../node/store/engine/layout/meta.ts';
 import { Store } from '../../node/store/store.ts';
 import { MemoryEngine } from '../../node/store/testing/memory-engine.ts';
 import { INITIAL_MEMBERS } from '../../node/store/testing/store-under-test.ts';

@@ -112,7 +112,7 @@ async function changeValue({ kubectl, environment }: RaftClusterUnderTest, pod: 
   const contents = `
     import { readdirSync } from 'node:fs';
     import { openRocksDbEngine } from '../../node/data-directory/rocksdb-engine.ts';
-    import { currentKey } from '../../node/store/layout/row-keys.ts';
+    import { currentKey } from '../../node/store/engine/layout/row-keys.ts';
     const folder = readdirSync('/data').find((name) => name.startsWith('state'));
     const engine = await openRocksDbEngine('/data/' + folder);
     const key = currentKey(Buffer.from('key'));

@@ -15,7 +15,7 @@ import { SimpleTokens } from '../../node/server/auth/user-tokens.ts';
 import { LocalMember } from '../../node/server/member.ts';
 import { startTestCluster } from '../../node/server/testing/test-cluster.ts';
 import { changeAuth, ENABLE, rootUser } from '../../node/server/testing/test-users.ts';
-import { randomTokenKey } from '../../node/store/auth/token-key.ts';
+import { randomTokenKey } from '../../node/store/cluster/auth/token-key.ts';
 import { Store } from '../../node/store/store.ts';
 import { type Ca, issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { systemClock } from '../../platform/runtime/clock.ts';

@@ -12,7 +12,7 @@ import { readEvents } from '../../node/http-api/testing/read-events.ts';
 import type { LocalMember } from '../../node/server/member.ts';
 import { PATIENT, startTestCluster, startWithFollower } from '../../node/server/testing/test-cluster.ts';
 import { proposeAsRoot } from '../../node/server/testing/test-users.ts';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { RequestError } from '../../platform/runtime/request-error.ts';
 import { until } from '../harness/until.ts';
 import { withDeadline } from '../harness/with-deadline.ts';

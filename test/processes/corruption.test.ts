@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { openRocksDbEngine } from '../../node/data-directory/rocksdb-engine.ts';
-import { currentKey, historyKey } from '../../node/store/layout/row-keys.ts';
+import { currentKey, historyKey } from '../../node/store/engine/layout/row-keys.ts';
 import { run } from '../cli/testing/program.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';

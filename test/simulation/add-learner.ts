@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import type { Machine } from './machine/machine.ts';
 import type { Scenario } from './scenario.ts';
 

@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { putOf } from './actors/writer.ts';
 import { addLearner } from './add-learner.ts';
 import type { Machine } from './machine/machine.ts';

@@ -3,7 +3,7 @@
 /** Tests members whose streams are narrow or stalled, beside their urgent connections. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { putOf } from './actors/writer.ts';
 import type { Congestion } from './machine/links.ts';
 import type { Machine } from './machine/machine.ts';

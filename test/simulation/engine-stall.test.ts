@@ -4,8 +4,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
-import { rangeOf } from '../../node/store/reads/range-of.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
+import { rangeOf } from '../../node/store/commands/range-of.ts';
 import type { Machine } from './machine/machine.ts';
 import { type Scenario, scenario } from './scenario.ts';
 

@@ -28,7 +28,7 @@ export const failedSeeds: Readonly<Record<Subject, readonly Failure[]>> = {
     {
       seeds: [266],
       fault: 'Two large deletes in one transaction left keys counted.',
-      scenario: 'node/store/execute/large-delete.test.ts',
+      scenario: 'node/store/apply/operations/large-delete.test.ts',
     },
     {
       seeds: [485],

@@ -1,7 +1,7 @@
 /** Tests that a cluster that follows another store neither loses nor repeats revisions when members crash. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { rangeOf } from '../../node/store/reads/range-of.ts';
+import { rangeOf } from '../../node/store/commands/range-of.ts';
 import type { RangeResult } from '../../node/store/types.ts';
 import { call } from './actors/calls.ts';
 import { DiskLossBudget } from './actors/disk-loss-budget.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testClient } from '../../node/admission/testing/test-admission.ts';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import type { Put } from '../../node/store/types.ts';
 import type { Machine } from './machine/machine.ts';
 import { type Scenario, scenario } from './scenario.ts';

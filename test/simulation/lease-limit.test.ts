@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testClient } from '../../node/admission/testing/test-admission.ts';
 import type { Member } from '../../node/server/types.ts';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { scenario } from './scenario.ts';
 
 /** Requests leases on a new connection, and returns the number of refusals. */

@@ -1,7 +1,7 @@
 /** Tests the handover of a distant or partly connected leader. A round lasts one election timeout. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { putOf } from './actors/writer.ts';
 import type { Machine } from './machine/machine.ts';
 import { ELECTION_TIMEOUT_MS, type Scenario, scenario } from './scenario.ts';

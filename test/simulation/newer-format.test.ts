@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_FORMAT } from '../../node/formats/data-formats.ts';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { scenario } from './scenario.ts';
 
 test('a member that parks on a newer format responds to pending requests and can be stopped', () =>

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Outage } from '../../node/server/progress-monitor.ts';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { Watcher } from './actors/watcher.ts';
 import { putOf } from './actors/writer.ts';
 import { addLearner } from './add-learner.ts';

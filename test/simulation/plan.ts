@@ -3,7 +3,7 @@
  * always-on fault hides bugs that need long periods without it.
  */
 import type { CompactionPolicy } from '../../node/server/leader/auto-compaction.ts';
-import { THRESHOLDS } from '../../node/store/thresholds.ts';
+import { THRESHOLDS } from '../../node/store/engine/thresholds.ts';
 import type { DiskSettings } from './machine/disk.ts';
 import type { LinkSettings } from './machine/links.ts';
 import { drawLocalThresholds, type LocalThresholds } from './machine/thresholds.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { nextBatch } from '../../node/store/watch/next-batch.ts';
 import { putOf } from './actors/writer.ts';
 import type { Machine } from './machine/machine.ts';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
-import { rangeOf } from '../../node/store/reads/range-of.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
+import { rangeOf } from '../../node/store/commands/range-of.ts';
 import { ALL_KEYS } from './actors/workload.ts';
 import { putOf } from './actors/writer.ts';
 import type { Machine } from './machine/machine.ts';

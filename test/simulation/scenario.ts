@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import type { LocalMember } from '../../node/server/member.ts';
 import type { WriteOptions } from '../../node/server/types.ts';
-import { clientIn } from '../../node/store/auth/proposer.ts';
-import { THRESHOLDS, type Thresholds } from '../../node/store/thresholds.ts';
+import { clientIn } from '../../node/store/cluster/auth/proposer.ts';
+import { THRESHOLDS, type Thresholds } from '../../node/store/engine/thresholds.ts';
 import type { Command } from '../../node/store/types.ts';
 import { call, sleep } from './actors/calls.ts';
 import { Cluster } from './cluster.ts';

@@ -1,7 +1,7 @@
 /** Tests the handover of a slow leader. A round lasts one election timeout. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { stutter } from './liveness/permanent-faults.ts';
 import type { Machine } from './machine/machine.ts';
 import { MIN_FREE_BYTES } from './machine/member-options.ts';

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LocalMember } from '../../node/server/member.ts';
-import { BY_MEMBER } from '../../node/store/auth/proposer.ts';
-import { rangeOf } from '../../node/store/reads/range-of.ts';
+import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
+import { rangeOf } from '../../node/store/commands/range-of.ts';
 import { StoreReads } from '../../node/store/store-reads.ts';
 import type { Range } from '../../node/store/types.ts';
 import { keysUnder } from './actors/prefixes.ts';

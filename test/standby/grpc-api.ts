@@ -3,9 +3,9 @@
 import type { ApiUsers } from '../../client/api/replication.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { followedToJson } from '../../node/http-api/json/replication-json.ts';
-import { StoreError } from '../../node/store/errors.ts';
-import { rangeOf } from '../../node/store/reads/range-of.ts';
-import { isIncomplete } from '../../node/store/replication/state.ts';
+import { StoreError } from '../../node/store/commands/errors.ts';
+import { rangeOf } from '../../node/store/commands/range-of.ts';
+import { isIncomplete } from '../../node/store/commands/replication-state.ts';
 import { historyOf } from '../../node/store/testing/replays.ts';
 import { batchesOf } from '../../node/store/testing/watch-batches.ts';
 import { SourceCompacted, SourceIncomplete, SourceUnavailable } from '../../standby/error.ts';

@@ -1,5 +1,5 @@
 /** The invariants of replication between clusters, checked after every command. They rely only on what each site has recorded. */
-import type { ReplicationChange } from '../../node/store/replication/state.ts';
+import type { ReplicationChange } from '../../node/store/commands/replication-state.ts';
 import type { Applied, Moment, Site } from './site.ts';
 import type { World } from './world.ts';
 

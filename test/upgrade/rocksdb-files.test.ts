@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { openRocksDbEngine } from '../../node/data-directory/rocksdb-engine.ts';
-import type { EngineOperation } from '../../node/store/engine.ts';
+import type { EngineOperation } from '../../node/store/engine/engine.ts';
 import { lastRelease } from '../../tools/release/releases.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { releasedTree } from './released-tree.ts';

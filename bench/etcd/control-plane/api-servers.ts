@@ -1,5 +1,5 @@
 /** Sends the requests that kube-apiservers send, over one connection per member, and verifies the responses. */
-import { keyAfter } from '../../../node/store/key-range.ts';
+import { keyAfter } from '../../../node/store/keys/key-range.ts';
 import { until } from '../../../test/harness/until.ts';
 import { type EtcdClient, endOf, type RangeReply } from '../../client/etcd-client.ts';
 import { type WatchReply, WatchStream } from '../../client/watch-stream.ts';

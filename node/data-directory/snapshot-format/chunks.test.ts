@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { FaultyDisk } from '../../../test/harness/faulty-disk.ts';
 import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
-import type { Row } from '../../store/engine.ts';
+import type { Row } from '../../store/engine/engine.ts';
 import { NewerFormat, SnapshotDamaged } from '../errors.ts';
 import { readSnapshotFile, verifySnapshotFile } from '../snapshot-file.ts';
 import { EngineSnapshotSource } from '../snapshot-source.ts';

@@ -14,7 +14,7 @@ import type {
   PageOptions,
   Row,
   ScanOptions,
-} from '../../store/engine.ts';
+} from '../../store/engine/engine.ts';
 
 /** Manages one engine's storage, from creation to removal. */
 export interface EngineHarness {

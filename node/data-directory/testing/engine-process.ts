@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import type { Engine } from '../../store/engine.ts';
+import type { Engine } from '../../store/engine/engine.ts';
 import { openRocksDbEngine } from '../rocksdb-engine.ts';
 
 type Call = { readonly id: number; readonly method: RemoteMethod; readonly parameters: readonly unknown[] };

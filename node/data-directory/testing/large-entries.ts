@@ -1,7 +1,7 @@
 /** Applies entries that each touch every key of a store on RocksDB. Arguments: a directory and the number of keys. */
 import assert from 'node:assert/strict';
 import { FORMAT } from '../../formats/data-formats.ts';
-import { bootstrapRows } from '../../store/initial-state.ts';
+import { bootstrapRows } from '../../store/engine/initial-state.ts';
 import { Store } from '../../store/store.ts';
 import { applyBatch, del, entry, INITIAL_MEMBERS, put, range } from '../../store/testing/store-under-test.ts';
 import type { Command, Txn } from '../../store/types.ts';

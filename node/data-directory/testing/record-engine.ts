@@ -3,7 +3,7 @@
  * on flush.
  */
 import { join } from 'node:path';
-import type { Engine, EngineOperation, EngineReader, KeyRange, Row, ScanOptions } from '../../store/engine.ts';
+import type { Engine, EngineOperation, EngineReader, KeyRange, Row, ScanOptions } from '../../store/engine/engine.ts';
 import { pagesByScans } from '../../store/testing/pages-by-scans.ts';
 import type { Disk } from '../disk.ts';
 import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from '../record-file.ts';

@@ -1,10 +1,10 @@
 /** Pure functions that convert between the store's replication types and their JSON in the HTTP API. */
 
 import type { ApiFollowed, ApiReplication, ApiReplicationChange } from '../../../client/api/replication.ts';
-import { hashAuth } from '../../store/auth/auth-hash.ts';
-import { NO_AUTH } from '../../store/auth/state.ts';
-import { successorOf } from '../../store/replication/replaced.ts';
-import { isIncomplete, type Replication, sourceOf } from '../../store/replication/state.ts';
+import { hashAuth } from '../../store/cluster/auth/auth-hash.ts';
+import { successorOf } from '../../store/cluster/replication/replaced.ts';
+import { NO_AUTH } from '../../store/commands/auth-state.ts';
+import { isIncomplete, type Replication, sourceOf } from '../../store/commands/replication-state.ts';
 import type { Store } from '../../store/store.ts';
 import type { Replicate } from '../../store/types.ts';
 

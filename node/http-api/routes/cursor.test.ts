@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import { keyAfter, keysWithPrefix } from '../../store/key-range.ts';
+import { keyAfter, keysWithPrefix } from '../../store/keys/key-range.ts';
 import { assertWithin, decodeCursor, encodeCursor } from './cursor.ts';
 
 const bytes = fc.uint8Array({ minLength: 1 }).map((array) => Buffer.from(array));

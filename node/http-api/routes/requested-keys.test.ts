@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import { keysWithPrefix } from '../../store/key-range.ts';
+import { keysWithPrefix } from '../../store/keys/key-range.ts';
 import { parseQuery } from '../server/query.ts';
 import { isOpenEnd, keysOfQuery, keysParameters, oneKey } from './requested-keys.ts';
 

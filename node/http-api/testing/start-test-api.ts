@@ -6,7 +6,7 @@ import type { Http2Acceptor } from '../../http2/port-sharing.ts';
 import { testMover } from '../../http2/testing/test-mover.ts';
 import { etcdSnapshotOf } from '../../migration/snapshot-file/to-etcd.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
-import type { Thresholds } from '../../store/thresholds.ts';
+import type { Thresholds } from '../../store/engine/thresholds.ts';
 import { type Authorize, createHttpApi, type HttpApi } from '../http-api.ts';
 import type { HttpApiOptions } from '../server/context.ts';
 import { Drain } from '../server/drain.ts';

@@ -9,10 +9,10 @@ import {
 } from '../../etcd/proto/kv-requests.ts';
 import { permissionTypes, permittedKeys } from '../../etcd/proto/permission.ts';
 import { toCompact, toDeleteRange, toPut, toTxn } from '../../etcd/services/kv-commands.ts';
-import type { AuthChange } from '../../store/auth/state.ts';
-import { randomTokenKey } from '../../store/auth/token-key.ts';
-import { MAX_LEASE_TTL_SECONDS } from '../../store/execute/validate.ts';
-import { MAX_TXN_OPERATIONS } from '../../store/txn-size.ts';
+import { MAX_LEASE_TTL_SECONDS } from '../../store/apply/validate.ts';
+import { randomTokenKey } from '../../store/cluster/auth/token-key.ts';
+import type { AuthChange } from '../../store/commands/auth-state.ts';
+import { MAX_TXN_OPERATIONS } from '../../store/commands/txn-size.ts';
 import type { CommandOf } from '../../store/types.ts';
 import type { Alarm } from './backend.ts';
 import { NotReplayable } from './import-refused.ts';

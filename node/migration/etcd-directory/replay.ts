@@ -7,11 +7,11 @@
 import { GrpcError } from '../../etcd/grpc/status.ts';
 import { MalformedMessage } from '../../etcd/proto/reader.ts';
 import { LARGE_TXN_FORMAT } from '../../formats/data-formats.ts';
-import { clientIn } from '../../store/auth/proposer.ts';
-import type { Engine } from '../../store/engine.ts';
-import { putAuth } from '../../store/layout/auth-row.ts';
+import { clientIn } from '../../store/cluster/auth/proposer.ts';
+import { DEFAULT_TXN_OPERATIONS, txnSize } from '../../store/commands/txn-size.ts';
+import type { Engine } from '../../store/engine/engine.ts';
+import { putAuth } from '../../store/engine/layout/auth-row.ts';
 import { OFFLINE_OPTIONS, Store } from '../../store/store.ts';
-import { DEFAULT_TXN_OPERATIONS, txnSize } from '../../store/txn-size.ts';
 import type { Command, StoreErrorCode, TxnOperation } from '../../store/types.ts';
 import { type Alarm, AlarmType, type Backend } from './backend.ts';
 import { ImportRefused, LET_ETCD_REPLAY, NotReplayable } from './import-refused.ts';

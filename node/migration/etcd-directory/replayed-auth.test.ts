@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_AUTH } from '../../store/auth/state.ts';
+import { NO_AUTH } from '../../store/commands/auth-state.ts';
 import { NotReplayable } from './import-refused.ts';
 import { ReplayedAuth } from './replayed-auth.ts';
 

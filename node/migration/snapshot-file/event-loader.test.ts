@@ -2,10 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { ProtoWriter } from '../../etcd/proto/writer.ts';
-import type { Row } from '../../store/engine.ts';
-import { SPARSE_INDEX_FORMAT } from '../../store/layout/indexed-events.ts';
-import { attachmentKey, currentKey, historyKey, leaseKey, positionOfHistory } from '../../store/layout/row-keys.ts';
-import { decodeCurrent, decodeEvent, encodeEvent, encodeLease } from '../../store/layout/row-values.ts';
+import type { Row } from '../../store/engine/engine.ts';
+import { SPARSE_INDEX_FORMAT } from '../../store/engine/layout/indexed-events.ts';
+import {
+  attachmentKey,
+  currentKey,
+  historyKey,
+  leaseKey,
+  positionOfHistory,
+} from '../../store/engine/layout/row-keys.ts';
+import { decodeCurrent, decodeEvent, encodeEvent, encodeLease } from '../../store/engine/layout/row-values.ts';
 import { keyCommands } from '../../store/testing/arbitraries.ts';
 import { MemoryEngine } from '../../store/testing/memory-engine.ts';
 import { StoreUnderTest } from '../../store/testing/store-under-test.ts';

@@ -9,8 +9,8 @@ import { createTestDirectory } from '../../../test/harness/temporary-directory.t
 import { rowsOfSnapshotFile } from '../../data-directory/state-rows.ts';
 import { systemDisk } from '../../data-directory/system-disk.ts';
 import { REVISION_GAP } from '../../formats/revision-clock.ts';
-import type { AuthChange } from '../../store/auth/state.ts';
-import { restoredRows } from '../../store/initial-state.ts';
+import type { AuthChange } from '../../store/commands/auth-state.ts';
+import { restoredRows } from '../../store/engine/initial-state.ts';
 import { Store } from '../../store/store.ts';
 import { keyCommands } from '../../store/testing/arbitraries.ts';
 import { MemoryEngine } from '../../store/testing/memory-engine.ts';

@@ -4,10 +4,16 @@
  */
 import { createHash } from 'node:crypto';
 import { ProtoWriter } from '../../etcd/proto/writer.ts';
-import type { EngineReader } from '../../store/engine.ts';
-import { readMeta } from '../../store/layout/meta.ts';
-import { historyKey, leaseOfKey, leaseTable, positionOfHistory, SMALL_ROWS_FROM } from '../../store/layout/row-keys.ts';
-import { decodeEvent, decodeLease } from '../../store/layout/row-values.ts';
+import type { EngineReader } from '../../store/engine/engine.ts';
+import { readMeta } from '../../store/engine/layout/meta.ts';
+import {
+  historyKey,
+  leaseOfKey,
+  leaseTable,
+  positionOfHistory,
+  SMALL_ROWS_FROM,
+} from '../../store/engine/layout/row-keys.ts';
+import { decodeEvent, decodeLease } from '../../store/engine/layout/row-values.ts';
 import type { Entry } from './bolt-pages.ts';
 import { type Bucket, boltFile } from './bolt-writer.ts';
 import { encodeEtcdEvent, encodePosition } from './etcd-events.ts';

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { openRocksDbEngine } from '../../data-directory/rocksdb-engine.ts';
 import { FORMAT } from '../../formats/data-formats.ts';
-import type { EngineOperation } from '../../store/engine.ts';
-import { bootstrapRows } from '../../store/initial-state.ts';
-import { putApplied, readMeta } from '../../store/layout/meta.ts';
-import { currentKey, currentTable, historyKey, keyOfCurrent } from '../../store/layout/row-keys.ts';
-import { encodeCurrent, encodeEvent, putEvent } from '../../store/layout/row-values.ts';
+import type { EngineOperation } from '../../store/engine/engine.ts';
+import { bootstrapRows } from '../../store/engine/initial-state.ts';
+import { putApplied, readMeta } from '../../store/engine/layout/meta.ts';
+import { currentKey, currentTable, historyKey, keyOfCurrent } from '../../store/engine/layout/row-keys.ts';
+import { encodeCurrent, encodeEvent, putEvent } from '../../store/engine/layout/row-values.ts';
 import { type Loss, rebuildState } from './rebuild-state.ts';
 
 const KEYS = Array.from({ length: 1000 }, (_, at) => `key/${String(at).padStart(4, '0')}`);

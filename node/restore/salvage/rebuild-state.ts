@@ -1,10 +1,10 @@
 /**
  * Builds a consistent state, without history, from the readable rows of a damaged one. The newest version of a key has
- * a current row and a history row (store/layout/row-keys.ts), so one damaged block often loses nothing.
+ * a current row and a history row (store/engine/layout/row-keys.ts), so one damaged block often loses nothing.
  */
-import type { Engine, EngineOperation, EngineReader, KeyRange } from '../../store/engine.ts';
-import { readRangeTombstones } from '../../store/large-deletes/tombstone-rows.ts';
-import { putApplied, readMeta } from '../../store/layout/meta.ts';
+import type { Engine, EngineOperation, EngineReader, KeyRange } from '../../store/engine/engine.ts';
+import { readRangeTombstones } from '../../store/engine/large-deletes/tombstone-rows.ts';
+import { putApplied, readMeta } from '../../store/engine/layout/meta.ts';
 import {
   attachmentKey,
   currentKey,
@@ -17,7 +17,7 @@ import {
   metaTable,
   positionOfHistory,
   storedResultTable,
-} from '../../store/layout/row-keys.ts';
+} from '../../store/engine/layout/row-keys.ts';
 import {
   decodeCurrent,
   decodeEvent,
@@ -26,7 +26,7 @@ import {
   putEvent,
   toVersion,
   type Version,
-} from '../../store/layout/row-values.ts';
+} from '../../store/engine/layout/row-values.ts';
 import { readableRows, unlessDamaged } from './readable-rows.ts';
 
 export type Loss =

@@ -14,10 +14,10 @@ import {
   type Needs,
   permits,
   toAccess,
-} from '../../store/auth/authorization.ts';
-import { BY_MEMBER, clientIn } from '../../store/auth/proposer.ts';
-import type { AuthState, User } from '../../store/auth/state.ts';
-import { acceptsWrites, sourceOf } from '../../store/replication/state.ts';
+} from '../../store/cluster/auth/authorization.ts';
+import { BY_MEMBER, clientIn } from '../../store/cluster/auth/proposer.ts';
+import type { AuthState, User } from '../../store/commands/auth-state.ts';
+import { acceptsWrites, sourceOf } from '../../store/commands/replication-state.ts';
 import type { EncodeKeys, Keys, Lease, LeaseId, Proposer, Sized } from '../../store/types.ts';
 import type { Member, Operations, ProposalOptions, ReadOptions, RequestOptions, WatchOptions } from '../types.ts';
 import { HANDLER_NEEDS, OPERATIONS, type Rule } from './operations.ts';

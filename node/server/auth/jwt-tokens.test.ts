@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import { type AuthState, NO_AUTH } from '../../store/auth/state.ts';
+import { type AuthState, NO_AUTH } from '../../store/commands/auth-state.ts';
 import { ecPairs, edPair, jwt, otherRsaPair, type Pair, rsaPair, signatureBy } from '../testing/foreign-jwt.ts';
 import { type JwtMethodName, jwtMethods } from './jwt-method.ts';
 import { JwtTokens } from './jwt-tokens.ts';

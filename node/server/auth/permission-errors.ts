@@ -1,9 +1,9 @@
 /** The `permission_denied` errors, which name the user, the missing permission and the keys. */
 
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import type { Need } from '../../store/auth/authorization.ts';
-import { coversAllKeys, isOpenEnded, prefixOf } from '../../store/key-range.ts';
-import { textOfPrefix } from '../../store/quotas/prefix-quotas.ts';
+import type { Need } from '../../store/cluster/auth/authorization.ts';
+import { textOfPrefix } from '../../store/cluster/prefix-quotas.ts';
+import { coversAllKeys, isOpenEnded, prefixOf } from '../../store/keys/key-range.ts';
 import type { Keys, LeaseId } from '../../store/types.ts';
 
 /** A key can be as large as a request, so errors show only its start. */

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import test, { type TestContext } from 'node:test';
-import { hashAuth } from '../../store/auth/auth-hash.ts';
-import { clientIn } from '../../store/auth/proposer.ts';
+import { hashAuth } from '../../store/cluster/auth/auth-hash.ts';
+import { clientIn } from '../../store/cluster/auth/proposer.ts';
 import {
   certificatesNeedRoot,
   hasPrivateKey,
   randomTokenKey,
   standInFor,
   tokenKeyFrom,
-} from '../../store/auth/token-key.ts';
+} from '../../store/cluster/auth/token-key.ts';
 import { startTestCluster } from '../testing/test-cluster.ts';
 import { changeAuth, proposeAsRoot } from '../testing/test-users.ts';
 import { type RekeyingDependencies, RekeyingTokens } from './rekeying-tokens.ts';

@@ -1,5 +1,5 @@
 /**
- * Simple tokens that replace a signing key which is known outside the cluster (store/auth/token-key.ts).
+ * Simple tokens that replace a signing key which is known outside the cluster (store/cluster/auth/token-key.ts).
  *
  * - The initial members of a restored or imported cluster must start with the same key: a stand-in, a key derived
  *   from etcd's data, or the source's own, unmarked key. Any reader of the snapshot knows it, so it never signs or
@@ -9,10 +9,10 @@
  */
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Log } from '../../../platform/runtime/log.ts';
-import { clientIn } from '../../store/auth/proposer.ts';
-import type { AuthState, User } from '../../store/auth/state.ts';
-import { hasPrivateKey, hasStandInKey, mayHaveDerivedKey, replacementKey } from '../../store/auth/token-key.ts';
-import { sourceOf } from '../../store/replication/state.ts';
+import { clientIn } from '../../store/cluster/auth/proposer.ts';
+import { hasPrivateKey, hasStandInKey, mayHaveDerivedKey, replacementKey } from '../../store/cluster/auth/token-key.ts';
+import type { AuthState, User } from '../../store/commands/auth-state.ts';
+import { sourceOf } from '../../store/commands/replication-state.ts';
 import type { Command, Result } from '../../store/types.ts';
 import { refusalOf } from '../store-errors.ts';
 import type { Member } from '../types.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createSecretKey } from 'node:crypto';
 import { test } from 'node:test';
-import { type AuthState, NO_AUTH } from '../../store/auth/state.ts';
+import { type AuthState, NO_AUTH } from '../../store/commands/auth-state.ts';
 import { jwt, signatureBy } from '../testing/foreign-jwt.ts';
 import { SimpleTokens } from './user-tokens.ts';
 

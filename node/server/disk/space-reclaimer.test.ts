@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
-import type { Engine, ReclaimOptions } from '../../store/engine.ts';
-import { CompactionsStopped } from '../../store/errors.ts';
+import { CompactionsStopped } from '../../store/commands/errors.ts';
+import type { Engine, ReclaimOptions } from '../../store/engine/engine.ts';
 import { silentObserver } from '../observer.ts';
 import { SpaceReclaimer } from './space-reclaimer.ts';
 

@@ -9,9 +9,9 @@
 
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import type { Engine, KeyRange } from '../../store/engine.ts';
-import { CompactionsStopped } from '../../store/errors.ts';
-import { attachmentTable, currentTable } from '../../store/layout/row-keys.ts';
+import { CompactionsStopped } from '../../store/commands/errors.ts';
+import type { Engine, KeyRange } from '../../store/engine/engine.ts';
+import { attachmentTable, currentTable } from '../../store/engine/layout/row-keys.ts';
 import type { Observer } from '../observer.ts';
 
 export type SpaceReclaimerDependencies = {

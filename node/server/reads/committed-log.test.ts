@@ -5,7 +5,7 @@ import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
 import { readLogChunks } from '../../data-directory/log/chunk-codec.ts';
 import { type Entry, EntryKind, type RaftStatus } from '../../raft/types.ts';
-import { ANONYMOUS } from '../../store/auth/proposer.ts';
+import { ANONYMOUS } from '../../store/cluster/auth/proposer.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
 import { put } from '../../store/testing/store-under-test.ts';
 import { CommittedLog } from './committed-log.ts';

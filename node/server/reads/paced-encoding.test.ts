@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
-import type { EncodeItems } from '../../store/reads/encoded-pages.ts';
+import type { EncodeItems } from '../../store/read/encoded-pages.ts';
 import { del } from '../../store/testing/store-under-test.ts';
 import { encodeWriteResult, pacedChunks } from './paced-encoding.ts';
 

@@ -3,8 +3,8 @@
 import type { ClientRequest } from '../../admission/client-request.ts';
 import { LimitError } from '../../admission/limit-error.ts';
 import type { Pacer } from '../../admission/pacer.ts';
-import { type EncodeItems, encodePage, pagesOf } from '../../store/reads/encoded-pages.ts';
-import { itemBytes, responseBytes, resultBytes } from '../../store/reads/result-bytes.ts';
+import { itemBytes, responseBytes, resultBytes } from '../../store/commands/result-bytes.ts';
+import { type EncodeItems, encodePage, pagesOf } from '../../store/read/encoded-pages.ts';
 import { MAX_UNPACED_BYTES } from '../../store/store-reads.ts';
 import type { HeldPage, ItemList, KeyValue, Lease, TxnOperation, TxnResult } from '../../store/types.ts';
 

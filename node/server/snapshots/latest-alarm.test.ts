@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { systemClock } from '../../../platform/runtime/clock.ts';
 import type { RaftCore } from '../../raft/types.ts';
-import { BY_MEMBER } from '../../store/auth/proposer.ts';
+import { BY_MEMBER } from '../../store/cluster/auth/proposer.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
 import type { AppliedState } from '../state/applied-state.ts';
 import { LatestAlarm } from './latest-alarm.ts';

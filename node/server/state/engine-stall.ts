@@ -3,9 +3,9 @@
  * The write's purpose does not matter, because the engine performs one at a time.
  */
 
-import type { EngineOperation } from '../../store/engine.ts';
+import type { EngineOperation } from '../../store/engine/engine.ts';
+import { operationBytes } from '../../store/engine/write-buffer.ts';
 import type { Store } from '../../store/store.ts';
-import { operationBytes } from '../../store/write-buffer.ts';
 import type { Observer } from '../observer.ts';
 
 /** A write may take the stall limit once for each portion of this size, because it is then slow on every member. */

@@ -1,6 +1,6 @@
 /** Makes the detectors of a real member report a health fault. */
 import type { MockTracker } from 'node:test';
-import { replacementNote } from '../../store/replication/replaced.ts';
+import { replacementNote } from '../../store/cluster/replication/replaced.ts';
 import type { LocalMember } from '../member.ts';
 import { parked } from '../phase.ts';
 

@@ -1,8 +1,8 @@
 /** Users and roles for tests of authorization. */
 
 import assert from 'node:assert/strict';
-import { clientIn } from '../../store/auth/proposer.ts';
-import type { AuthChange } from '../../store/auth/state.ts';
+import { clientIn } from '../../store/cluster/auth/proposer.ts';
+import type { AuthChange } from '../../store/commands/auth-state.ts';
 import type { Command, Result } from '../../store/types.ts';
 import type { Member } from '../types.ts';
 import { PATIENT } from './test-cluster.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { LimitError, overloaded } from '../../admission/limit-error.ts';
-import { BY_MEMBER } from '../../store/auth/proposer.ts';
+import { BY_MEMBER } from '../../store/cluster/auth/proposer.ts';
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
 import { type Pending, PendingWrites } from './pending-writes.ts';
 

@@ -7,12 +7,12 @@
  */
 
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import { namesKeys } from '../../store/commands.ts';
-import { flattenTxn } from '../../store/flatten-txn.ts';
-import type { Version } from '../../store/layout/row-values.ts';
-import type { CountedPrefix, Usage } from '../../store/quotas/counted-prefix.ts';
-import { textOfPrefix } from '../../store/quotas/prefix-quotas.ts';
-import type { PrefixUsage } from '../../store/quotas/prefix-usage.ts';
+import { textOfPrefix } from '../../store/cluster/prefix-quotas.ts';
+import { namesKeys } from '../../store/commands/commands.ts';
+import { flattenTxn } from '../../store/commands/flatten-txn.ts';
+import type { Version } from '../../store/engine/layout/row-values.ts';
+import type { CountedPrefix, Usage } from '../../store/memory/counts/counted-prefix.ts';
+import type { PrefixUsage } from '../../store/memory/counts/prefix-usage.ts';
 import type { Command, PrefixQuota, Put } from '../../store/types.ts';
 
 export type GuardedStore = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FORMAT, RAISE_REVISION_FORMAT } from '../../formats/data-formats.ts';
-import { BY_MEMBER } from '../../store/auth/proposer.ts';
+import { BY_MEMBER } from '../../store/cluster/auth/proposer.ts';
 import { PATIENT, startTestCluster, TEST_CLUSTER_ID, type TestMachine } from '../testing/test-cluster.ts';
 
 test('raising the revision raises the data format, unless the cluster refuses it', async (t) => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FORMAT, INITIAL_FORMAT } from '../../formats/data-formats.ts';
-import { ANONYMOUS, BY_MEMBER } from '../../store/auth/proposer.ts';
+import { ANONYMOUS, BY_MEMBER } from '../../store/cluster/auth/proposer.ts';
 import type { Replica } from '../replica.ts';
 import type { ProposalOptions } from '../types.ts';
 import { adoptFormat } from './required-format.ts';

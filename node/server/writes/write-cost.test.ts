@@ -3,7 +3,7 @@ import test from 'node:test';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
 import type { Client } from '../../admission/client.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
-import { BY_MEMBER } from '../../store/auth/proposer.ts';
+import { BY_MEMBER } from '../../store/cluster/auth/proposer.ts';
 import { replayOf } from '../../store/testing/replays.ts';
 import {
   CACHED_OPTIONS,

@@ -4,10 +4,10 @@
  */
 
 import type { FairQueue } from '../../admission/fair-queue.ts';
-import { payloadBytes } from '../../store/commands.ts';
-import { namesRange } from '../../store/execute/prescan.ts';
-import { rangeComparesOf } from '../../store/execute/range-comparisons.ts';
-import { writesOf } from '../../store/execute/write-set.ts';
+import { rangeComparesOf } from '../../store/apply/operations/range-comparisons.ts';
+import { namesRange } from '../../store/apply/prescan.ts';
+import { payloadBytes } from '../../store/commands/commands.ts';
+import { writesOf } from '../../store/commands/write-set.ts';
 import type { Store } from '../../store/store.ts';
 import type { Command, Keys, Result } from '../../store/types.ts';
 import type { ProposalOptions } from '../types.ts';

@@ -1,7 +1,7 @@
 /** Encodes the auth state and auth changes as part of log entries. */
 
-import type { AuthChange, AuthState } from '../auth/state.ts';
-import { DamagedRecord, UnknownEntry } from '../errors.ts';
+import type { AuthChange, AuthState } from '../commands/auth-state.ts';
+import { DamagedRecord, UnknownEntry } from '../commands/errors.ts';
 
 const kinds: readonly AuthChange['kind'][] = [
   'Enable',

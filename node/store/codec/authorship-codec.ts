@@ -1,5 +1,5 @@
 /** Encodes the author and time of a change. */
-import type { Authorship } from '../types.ts';
+import type { Authorship } from '../commands/types.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 

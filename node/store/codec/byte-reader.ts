@@ -2,7 +2,7 @@
  * Reads numbers and bytes from a buffer, for every format in this directory. Returned bytes are views, not copies.
  * Reading past the end throws `DamagedRecord` instead of returning a short result.
  */
-import { DamagedRecord } from '../errors.ts';
+import { DamagedRecord } from '../commands/errors.ts';
 
 export class ByteReader {
   readonly #buffer: Buffer;

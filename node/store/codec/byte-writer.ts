@@ -1,5 +1,5 @@
 /** Appends numbers and bytes to a growing buffer, for every format in this directory. */
-import { invariant } from '../errors.ts';
+import { invariant } from '../commands/errors.ts';
 
 /** Larger records get their own allocation. */
 const MAX_SHARED_BYTES = 8 * 1024;

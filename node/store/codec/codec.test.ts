@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import { ANONYMOUS, BY_MEMBER } from '../auth/proposer.ts';
-import { DamagedRecord, UnknownEntry } from '../errors.ts';
+import { ANONYMOUS, BY_MEMBER } from '../cluster/auth/proposer.ts';
+import { DamagedRecord, UnknownEntry } from '../commands/errors.ts';
 import { proposals } from '../testing/arbitraries.ts';
 import { put } from '../testing/store-under-test.ts';
 import type { Proposal } from '../types.ts';

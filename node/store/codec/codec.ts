@@ -4,10 +4,10 @@
  *   0 version · 1 flags · 2 leader time (6 bytes) · 8 origin (6) · 14 sequence (6) · 20 [idempotency] [auth revision] [user] [prescan] command
  */
 
-import { ANONYMOUS, authRevisionOf, BY_MEMBER } from '../auth/proposer.ts';
-import { isMemberCommand, payloadBytes } from '../commands.ts';
-import { DamagedRecord, UnknownEntry } from '../errors.ts';
-import type { Command, Proposal, Proposer } from '../types.ts';
+import { ANONYMOUS, authRevisionOf, BY_MEMBER } from '../cluster/auth/proposer.ts';
+import { isMemberCommand, payloadBytes } from '../commands/commands.ts';
+import { DamagedRecord, UnknownEntry } from '../commands/errors.ts';
+import type { Command, Proposal, Proposer } from '../commands/types.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter, Slab } from './byte-writer.ts';
 import { readCommand, readUnlessKeyOperation, writeCommand } from './command-codec.ts';

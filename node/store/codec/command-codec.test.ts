@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DamagedRecord } from '../errors.ts';
+import { DamagedRecord } from '../commands/errors.ts';
 import { everyCommand } from '../testing/every-command.ts';
 import type { Command } from '../types.ts';
 import { ByteReader } from './byte-reader.ts';

@@ -1,17 +1,13 @@
 /** Encodes commands as a kind byte followed by the fields in declaration order. Kind numbers are never reused. */
 
-import { DamagedRecord, UnknownEntry } from '../errors.ts';
-import { deletionOf } from '../key-event.ts';
-import { hasDetails } from '../membership.ts';
+import { hasDetails } from '../cluster/membership.ts';
+import { DamagedRecord, UnknownEntry } from '../commands/errors.ts';
 import type {
   Command,
   Compare,
   Comparison,
   DeleteRange,
   Follow,
-  KeyEvent,
-  Keys,
-  LeaseId,
   MembershipChange,
   Put,
   Range,
@@ -20,7 +16,9 @@ import type {
   SortTarget,
   Txn,
   TxnOperation,
-} from '../types.ts';
+} from '../commands/types.ts';
+import { deletionOf } from '../keys/key-event.ts';
+import type { KeyEvent, Keys, LeaseId } from '../keys/types.ts';
 import { decodeAuth, decodeAuthChange, encodeAuthChange } from './auth-codec.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';

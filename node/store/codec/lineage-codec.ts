@@ -1,5 +1,5 @@
 /** Encodes a lineage as text, for the store, HTTP headers and backup records. */
-import type { Lineage, Mark } from '../lineage.ts';
+import type { Lineage, Mark } from '../cluster/lineage.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 

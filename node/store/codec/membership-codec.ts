@@ -1,7 +1,7 @@
 /** Encodes the membership for the store's metadata and for stored idempotent results. */
 
-import { hasDetails } from '../membership.ts';
-import type { MemberDetails, MemberRecord, Membership } from '../types.ts';
+import { hasDetails } from '../cluster/membership.ts';
+import type { MemberDetails, MemberRecord, Membership } from '../commands/types.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 

@@ -1,5 +1,5 @@
-import { UnknownEntry } from '../errors.ts';
-import type { Prescan } from '../types.ts';
+import { UnknownEntry } from '../commands/errors.ts';
+import type { Prescan } from '../commands/types.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 

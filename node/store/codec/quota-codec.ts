@@ -1,5 +1,5 @@
 /** Encodes a prefix quota for storage and for log entries. Limits are at least 1, so 0 means no limit. */
-import type { PrefixQuota } from '../types.ts';
+import type { PrefixQuota } from '../commands/types.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 

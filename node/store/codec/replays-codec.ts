@@ -1,6 +1,6 @@
 /** Encodes revisions that are sent to a standby cluster: a count, then one `Replay` command per revision. */
-import { DamagedRecord } from '../errors.ts';
-import type { Replay } from '../types.ts';
+import { DamagedRecord } from '../commands/errors.ts';
+import type { Replay } from '../commands/types.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { readCommand, writeCommand } from './command-codec.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import { DamagedRecord } from '../errors.ts';
+import { DamagedRecord } from '../commands/errors.ts';
 import { keyProposals } from '../testing/arbitraries.ts';
 import { Model } from '../testing/model.ts';
 import { entry, INITIAL_MEMBERS } from '../testing/store-under-test.ts';

@@ -1,7 +1,8 @@
 /** Encodes results. A result is stored under its idempotency key, so that a retry gets the original response. */
 
-import { DamagedRecord } from '../errors.ts';
-import type { DeleteRangeResult, KeyValue, RangeResult, Result, StoreErrorCode, TxnResult } from '../types.ts';
+import { DamagedRecord } from '../commands/errors.ts';
+import type { DeleteRangeResult, RangeResult, Result, StoreErrorCode, TxnResult } from '../commands/types.ts';
+import type { KeyValue } from '../keys/types.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { readMembership, writeMembership } from './membership-codec.ts';

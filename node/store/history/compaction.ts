@@ -11,12 +11,12 @@
 import { crc32 } from 'node:zlib';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
-import type { EngineOperation, EngineReader, Row } from '../engine.ts';
-import type { IsolatedEngine } from '../isolated-engine.ts';
-import { forgetTimes } from '../layout/revision-times.ts';
-import { historyKey, indexKey, metaKey, positionOfHistory } from '../layout/row-keys.ts';
-import { decodeEvent, type Position, type StoredEvent } from '../layout/row-values.ts';
-import type { ReadView } from '../store-view.ts';
+import type { EngineOperation, EngineReader, Row } from '../engine/engine.ts';
+import type { IsolatedEngine } from '../engine/isolated-engine.ts';
+import { forgetTimes } from '../engine/layout/revision-times.ts';
+import { historyKey, indexKey, metaKey, positionOfHistory } from '../engine/layout/row-keys.ts';
+import { decodeEvent, type Position, type StoredEvent } from '../engine/layout/row-values.ts';
+import type { ReadView } from '../engine/store-view.ts';
 import { HistoryPages } from './history-pages.ts';
 import type { RetainedSize } from './retained-size.ts';
 

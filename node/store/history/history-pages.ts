@@ -1,7 +1,7 @@
 /** Reads history in pages of bounded size, for background work that visits every event. */
-import type { EngineReader, Row } from '../engine.ts';
-import { historyKey, positionOfHistory } from '../layout/row-keys.ts';
-import type { Position } from '../layout/row-values.ts';
+import type { EngineReader, Row } from '../engine/engine.ts';
+import { historyKey, positionOfHistory } from '../engine/layout/row-keys.ts';
+import type { Position } from '../engine/layout/row-values.ts';
 
 const PAGE_BYTES = 4 << 20;
 

@@ -1,8 +1,8 @@
 /** Reads past events in slices, and the values that they replaced. */
-import type { EngineReader } from '../engine.ts';
-import { historyKey, positionOfHistory } from '../layout/row-keys.ts';
-import { decodeEvent, type Position, type StoredEvent } from '../layout/row-values.ts';
-import type { KeyValue } from '../types.ts';
+import type { EngineReader } from '../engine/engine.ts';
+import { historyKey, positionOfHistory } from '../engine/layout/row-keys.ts';
+import { decodeEvent, type Position, type StoredEvent } from '../engine/layout/row-values.ts';
+import type { KeyValue } from '../keys/types.ts';
 
 /** Limited because decoding a slice blocks the event loop. */
 const SLICE_ROWS = 1000;

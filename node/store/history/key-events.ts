@@ -2,7 +2,7 @@
  * Finds the events of a few keys since a revision. It takes only a few reads by key, however many other keys were
  * written. All deletes are indexed, and each event points to the previous version of its key (indexed-events.ts).
  */
-import type { EngineReader, Row } from '../engine.ts';
+import type { EngineReader, Row } from '../engine/engine.ts';
 import {
   currentKey,
   currentRange,
@@ -11,9 +11,15 @@ import {
   indexRangeOfKeyAfter,
   keyOfCurrent,
   revisionOfIndex,
-} from '../layout/row-keys.ts';
-import { decodeCurrent, decodeEvent, decodeIndex, type Position, type StoredEvent } from '../layout/row-values.ts';
-import type { Keys } from '../types.ts';
+} from '../engine/layout/row-keys.ts';
+import {
+  decodeCurrent,
+  decodeEvent,
+  decodeIndex,
+  type Position,
+  type StoredEvent,
+} from '../engine/layout/row-values.ts';
+import type { Keys } from '../keys/types.ts';
 
 /** Limits each of two scans: of the keys' newest versions, and of their index entries (row-keys.ts). */
 const MAX_ROWS = 200;

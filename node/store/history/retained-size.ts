@@ -6,11 +6,11 @@
  *
  * The size is not stored. A member counts its history once, in the background, and then tracks the changes.
  */
-import type { AppliedBatch } from '../applied-batch.ts';
-import { ReplacedSizes } from '../caches/replaced-sizes.ts';
-import type { EngineReader } from '../engine.ts';
-import { historyKey, positionOfHistory } from '../layout/row-keys.ts';
-import { decodeEvent, type Position, type StoredEvent } from '../layout/row-values.ts';
+import type { AppliedBatch } from '../engine/applied-batch.ts';
+import type { EngineReader } from '../engine/engine.ts';
+import { historyKey, positionOfHistory } from '../engine/layout/row-keys.ts';
+import { decodeEvent, type Position, type StoredEvent } from '../engine/layout/row-values.ts';
+import { ReplacedSizes } from '../memory/replaced-sizes.ts';
 import { HistoryPages } from './history-pages.ts';
 
 /** The nominal size of an empty store's metadata. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { historyKey } from '../layout/row-keys.ts';
+import { historyKey } from '../engine/layout/row-keys.ts';
 import { del, put, StoreUnderTest } from '../testing/store-under-test.ts';
 
 test('events of a revision that the store has not reached are not hashed', async () => {

@@ -8,11 +8,11 @@
  */
 import { hash } from 'node:crypto';
 import { ByteWriter } from '../codec/byte-writer.ts';
-import type { EngineReader } from '../engine.ts';
-import { invariant } from '../errors.ts';
-import type { Position, Version } from '../layout/row-values.ts';
-import { CurrentSource, loadValues } from '../sources/row-source.ts';
-import type { Keys, KeyValue } from '../types.ts';
+import { invariant } from '../commands/errors.ts';
+import type { EngineReader } from '../engine/engine.ts';
+import type { Position, Version } from '../engine/layout/row-values.ts';
+import { CurrentSource, loadValues } from '../engine/sources/row-source.ts';
+import type { Keys, KeyValue } from '../keys/types.ts';
 import { historySlices, versionsAt } from './history.ts';
 
 const ALL_KEYS: Keys = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };

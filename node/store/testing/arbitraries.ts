@@ -1,11 +1,11 @@
 /** Random commands over a small set of keys, so that they interact. */
 
 import fc from '../../../test/fast-check.ts';
-import { ANONYMOUS, BY_MEMBER } from '../auth/proposer.ts';
-import { type AuthChange, NO_AUTH } from '../auth/state.ts';
-import { isMemberCommand } from '../commands.ts';
-import { deletionOf } from '../key-event.ts';
-import { THRESHOLDS, type Thresholds } from '../thresholds.ts';
+import { ANONYMOUS, BY_MEMBER } from '../cluster/auth/proposer.ts';
+import { type AuthChange, NO_AUTH } from '../commands/auth-state.ts';
+import { isMemberCommand } from '../commands/commands.ts';
+import { THRESHOLDS, type Thresholds } from '../engine/thresholds.ts';
+import { deletionOf } from '../keys/key-event.ts';
 import type {
   Command,
   Compare,

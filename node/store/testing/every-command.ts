@@ -1,6 +1,6 @@
 /** One command of each kind, with every change that it can carry. The compiler requires new kinds to be added here. */
-import { type AuthChange, NO_AUTH } from '../auth/state.ts';
-import { deletionOf } from '../key-event.ts';
+import { type AuthChange, NO_AUTH } from '../commands/auth-state.ts';
+import { deletionOf } from '../keys/key-event.ts';
 import type { Command, CommandOf, MembershipChange } from '../types.ts';
 import { replayOf } from './replays.ts';
 

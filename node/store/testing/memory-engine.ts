@@ -2,8 +2,16 @@
  * An in-memory engine for store tests: a sorted list of rows (key-value pairs), whose snapshots are copies of the list.
  * A snapshot passes its list to the engine's read methods, so a test that replaces one of them sees every read.
  */
-import type { Engine, EngineOperation, EngineSnapshot, KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
-import { partitionPoint } from '../partition-point.ts';
+import type {
+  Engine,
+  EngineOperation,
+  EngineSnapshot,
+  KeyRange,
+  PageOptions,
+  Row,
+  ScanOptions,
+} from '../engine/engine.ts';
+import { partitionPoint } from '../keys/partition-point.ts';
 import { pagesByScans } from './pages-by-scans.ts';
 
 export class MemoryEngine implements Engine {

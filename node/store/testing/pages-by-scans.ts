@@ -1,6 +1,6 @@
 /** Implements `EngineReader.pages` for test engines. */
-import type { KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
-import { keyAfter } from '../key-range.ts';
+import type { KeyRange, PageOptions, Row, ScanOptions } from '../engine/engine.ts';
+import { keyAfter } from '../keys/key-range.ts';
 
 /** @param scan a function like `EngineReader.scan`, over a point-in-time view */
 export async function* pagesByScans(

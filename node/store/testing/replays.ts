@@ -1,6 +1,6 @@
 /** Converts a store's history to the `Replay` commands that reproduce it on a standby. */
-import { positionOfHistory } from '../layout/row-keys.ts';
-import { decodeEvent, type StoredEvent } from '../layout/row-values.ts';
+import { positionOfHistory } from '../engine/layout/row-keys.ts';
+import { decodeEvent, type StoredEvent } from '../engine/layout/row-values.ts';
 import type { Store } from '../store.ts';
 import type { LeaseId, Replay } from '../types.ts';
 import type { MemoryEngine } from './memory-engine.ts';

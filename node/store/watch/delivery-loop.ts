@@ -4,7 +4,7 @@
  * only one response, one lookup of previous values and one large revision.
  */
 import type { WatchAccount } from '../../admission/watch-account.ts';
-import type { Watch, WatchBatch } from '../types.ts';
+import type { Watch, WatchBatch } from '../commands/types.ts';
 
 const TURN_MS = 1;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import type { AppliedEvent } from '../applied-batch.ts';
+import type { AppliedEvent } from '../engine/applied-batch.ts';
 import { EventsByKey } from './events-by-key.ts';
 import { isWithin } from './watch-index.ts';
 

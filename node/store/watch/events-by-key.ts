@@ -3,8 +3,8 @@
  * that reconnect together would each repeat that scan, so the list is sorted by key once the scans have cost about as
  * much as a sort.
  */
-import type { AppliedEvent } from '../applied-batch.ts';
-import { partitionPoint } from '../partition-point.ts';
+import type { AppliedEvent } from '../engine/applied-batch.ts';
+import { partitionPoint } from '../keys/partition-point.ts';
 import { type Bounds, isWithin } from './watch-index.ts';
 
 /** Sorting a few thousand events takes about as many comparisons as this many scans. */

@@ -7,8 +7,8 @@
  * watcher.ts for the guarantees of every watch.
  */
 import type { Client } from '../../admission/client.ts';
+import type { ReadView, StoreView } from '../engine/store-view.ts';
 import { historySlices } from '../history/history.ts';
-import type { ReadView, StoreView } from '../store-view.ts';
 import { isBefore, startOf } from './position.ts';
 import { WatchGroup } from './watch-group.ts';
 import type { Watcher } from './watcher.ts';

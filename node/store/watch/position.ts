@@ -2,7 +2,7 @@
  * Compares positions in history. A watch can be in the middle of a revision, because a large revision takes several
  * batches.
  */
-import type { Position, StoredEvent } from '../layout/row-values.ts';
+import type { Position, StoredEvent } from '../engine/layout/row-values.ts';
 
 export function startOf(revision: number): Position {
   return { revision, sub: 0 };

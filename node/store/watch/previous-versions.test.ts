@@ -1,8 +1,8 @@
 /** Tests a lookup of previous versions that fails because the engine is closed under it. */
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
+import { WriteBuffer } from '../engine/write-buffer.ts';
 import { put, StoreUnderTest, span } from '../testing/store-under-test.ts';
-import { WriteBuffer } from '../write-buffer.ts';
 import { nextBatch } from './next-batch.ts';
 
 async function failLookup(t: TestContext, meanwhile: (subject: StoreUnderTest) => unknown) {

@@ -1,7 +1,9 @@
 /** Looks up the previous versions for a batch of events. The versions can be large even if the events are small. */
+
+import type { WatchBatch } from '../commands/types.ts';
+import type { ReadView } from '../engine/store-view.ts';
 import { versionsAt } from '../history/history.ts';
-import type { ReadView } from '../store-view.ts';
-import type { KeyValue, WatchBatch } from '../types.ts';
+import type { KeyValue } from '../keys/types.ts';
 import { dataBytesOf, QueuedBatch, type QueuedEvent } from './queued-batch.ts';
 
 /** The sizes of versions are not known in advance, so reads start with one version and grow up to these numbers. */

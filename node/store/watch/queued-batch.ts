@@ -1,9 +1,11 @@
 /**
  * Batches queued for the consumer of a watch. An event that many watches need is built once and shared by their queues.
  */
-import type { AppliedEvent } from '../applied-batch.ts';
-import { type Position, toKeyValue } from '../layout/row-values.ts';
-import type { KeyValue, WatchBatch, WatchedEvent } from '../types.ts';
+
+import type { WatchBatch, WatchedEvent } from '../commands/types.ts';
+import type { AppliedEvent } from '../engine/applied-batch.ts';
+import { type Position, toKeyValue } from '../engine/layout/row-values.ts';
+import type { KeyValue } from '../keys/types.ts';
 import { positionOf, startOf } from './position.ts';
 
 /** The size of an event in a response, in addition to its key and values. */

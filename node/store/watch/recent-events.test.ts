@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { AppliedEvent } from '../applied-batch.ts';
+import type { AppliedEvent } from '../engine/applied-batch.ts';
 import { RecentEvents } from './recent-events.ts';
 
 /** Events of one revision, one for each value. */

@@ -2,9 +2,9 @@
  * Keeps the most recently published events, from which a slightly lagging watch catches up. Under continuous writes,
  * a watch that read only from the engine would never catch up, because new events arrive during each read.
  */
-import type { AppliedEvent } from '../applied-batch.ts';
-import type { Position } from '../layout/row-values.ts';
-import { partitionPoint } from '../partition-point.ts';
+import type { AppliedEvent } from '../engine/applied-batch.ts';
+import type { Position } from '../engine/layout/row-values.ts';
+import { partitionPoint } from '../keys/partition-point.ts';
 import { EventsByKey } from './events-by-key.ts';
 import type { Bounds } from './watch-index.ts';
 

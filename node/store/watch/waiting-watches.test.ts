@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { RangeTombstones } from '../large-deletes/range-tombstones.ts';
+import { RangeTombstones } from '../history/range-tombstones.ts';
 import type { Store } from '../store.ts';
 import { del, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import { batchesOf } from '../testing/watch-batches.ts';

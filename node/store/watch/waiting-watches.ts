@@ -1,12 +1,12 @@
 /**
- * The watches that need events of a large delete which history does not have yet (large-deletes/range-tombstones.ts).
+ * The watches that need events of a large delete which history does not have yet (history/range-tombstones.ts).
  * They wait here, so that they do not block a reader that serves other watches. Narrow watches take turns to have their
  * events created early. The others wait for the whole delete.
  */
 
 import { RoundRobin } from '../../admission/round-robin.ts';
-import type { AppliedEvent } from '../applied-batch.ts';
-import type { RangeTombstones } from '../large-deletes/range-tombstones.ts';
+import type { AppliedEvent } from '../engine/applied-batch.ts';
+import type { RangeTombstones } from '../history/range-tombstones.ts';
 import { startOf } from './position.ts';
 import { WatchGroup } from './watch-group.ts';
 import type { Watcher } from './watcher.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
-import type { StoredEvent } from '../layout/row-values.ts';
+import type { StoredEvent } from '../engine/layout/row-values.ts';
+import { THRESHOLDS } from '../engine/thresholds.ts';
 import { span } from '../testing/store-under-test.ts';
-import { THRESHOLDS } from '../thresholds.ts';
 import { startOf } from './position.ts';
 import { WatchGroup } from './watch-group.ts';
 import { type WatchedStore, Watcher } from './watcher.ts';

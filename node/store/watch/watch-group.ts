@@ -3,8 +3,8 @@
  * scan. Each watch collects its matching events of a revision and delivers them together.
  */
 import type { Client } from '../../admission/client.ts';
-import type { AppliedEvent } from '../applied-batch.ts';
-import type { Position, StoredEvent } from '../layout/row-values.ts';
+import type { AppliedEvent } from '../engine/applied-batch.ts';
+import type { Position, StoredEvent } from '../engine/layout/row-values.ts';
 import { isBefore, positionOf, startOf } from './position.ts';
 import { SharedBatch } from './queued-batch.ts';
 import { WatchIndex } from './watch-index.ts';

@@ -12,13 +12,13 @@
  * 6. Far reader: a second such scan serves the remaining watches, so that they do not delay those of the first.
  */
 
-import type { AppliedBatch, AppliedEvent } from '../applied-batch.ts';
-import { StoreError } from '../errors.ts';
-import type { KeyRanges } from '../key-ranges.ts';
-import type { RangeTombstones } from '../large-deletes/range-tombstones.ts';
-import type { Version } from '../layout/row-values.ts';
-import type { ReadView } from '../store-view.ts';
-import type { LaggingWatch, Watch, WatchOptions } from '../types.ts';
+import { StoreError } from '../commands/errors.ts';
+import type { LaggingWatch, Watch, WatchOptions } from '../commands/types.ts';
+import type { AppliedBatch, AppliedEvent } from '../engine/applied-batch.ts';
+import type { Version } from '../engine/layout/row-values.ts';
+import type { ReadView } from '../engine/store-view.ts';
+import type { RangeTombstones } from '../history/range-tombstones.ts';
+import type { KeyRanges } from '../keys/key-ranges.ts';
 import { HistoryReader, type ReadStore } from './history-reader.ts';
 import { KeyLookups } from './key-lookups.ts';
 import { startOf } from './position.ts';

@@ -1,6 +1,6 @@
 /** Finds the watches that match a key, without visiting the others. */
-import { isOpenEnded } from '../key-range.ts';
-import type { Keys } from '../types.ts';
+import { isOpenEnded } from '../keys/key-range.ts';
+import type { Keys } from '../keys/types.ts';
 import { IntervalTree } from './interval-tree.ts';
 
 /** Sorts after every latin1 string. */

@@ -7,9 +7,10 @@
 import { Client, Host } from '../../admission/client.ts';
 import { releaseStack } from '../../admission/release-stack.ts';
 import type { AccountedWatch, WatchAccount } from '../../admission/watch-account.ts';
-import type { Position, StoredEvent } from '../layout/row-values.ts';
-import type { Thresholds } from '../thresholds.ts';
-import type { Keys, Watch, WatchBatch, WatchOptions } from '../types.ts';
+import type { Watch, WatchBatch, WatchOptions } from '../commands/types.ts';
+import type { Position, StoredEvent } from '../engine/layout/row-values.ts';
+import type { Thresholds } from '../engine/thresholds.ts';
+import type { Keys } from '../keys/types.ts';
 import { isBefore, positionOf, startOf } from './position.ts';
 import { needsLookup, type VersionSource, withPreviousVersions } from './previous-versions.ts';
 import { QueuedBatch, type SharedBatch } from './queued-batch.ts';

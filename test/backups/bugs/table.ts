@@ -13,7 +13,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'identify a history by its index alone',
-    file: 'node/store/lineage.ts',
+    file: 'node/store/cluster/lineage.ts',
     find: 'mark.writer === writer && ',
     replace: '',
     finds: /not the live one/,
@@ -85,7 +85,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'start every restore of a snapshot at the same revision',
-    file: 'node/store/initial-state.ts',
+    file: 'node/store/engine/initial-state.ts',
     find: 'restoredAtMs === undefined',
     replace: 'true',
     finds: /reuses the revisions/,

@@ -1,7 +1,7 @@
 /** Generates the densest, the deepest and the longest input within the default size limits. */
 import protobuf from 'protobufjs';
 import { encodeReplays } from '../../../node/store/codec/replays-codec.ts';
-import { deletionOf } from '../../../node/store/key-event.ts';
+import { deletionOf } from '../../../node/store/keys/key-event.ts';
 
 export type Inputs = Iterable<readonly [shape: string, body: string | Buffer]>;
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../../node/store/cluster/auth/proposer.ts';
 import type { MembershipChange } from '../../../node/store/types.ts';
 import { Cluster } from '../cluster.ts';
 import { quietPlan } from '../scenario.ts';

@@ -6,8 +6,8 @@
 
 import { EntryKind } from '../../../node/raft/types.ts';
 import { membershipAfter } from '../../../node/server/pending-membership.ts';
-import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
-import { configurationOf } from '../../../node/store/membership.ts';
+import { BY_MEMBER } from '../../../node/store/cluster/auth/proposer.ts';
+import { configurationOf } from '../../../node/store/cluster/membership.ts';
 import type { Membership, MembershipChange } from '../../../node/store/types.ts';
 import { isQuorum } from '../checkers/invariants.ts';
 import type { Cluster } from '../cluster.ts';

@@ -2,7 +2,7 @@
 
 import { SEGMENT_HEADER_BYTES } from '../../../node/data-directory/log/segment-header.ts';
 import type { Message } from '../../../node/raft/types.ts';
-import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../../node/store/cluster/auth/proposer.ts';
 import type { Cluster } from '../cluster.ts';
 import type { DiskOperation } from '../machine/disk.ts';
 import { CONGESTIONS } from '../machine/links.ts';

@@ -1,5 +1,5 @@
 /** Renews a lease on a random member and records the TTL guaranteed to its holder. */
-import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../../node/store/cluster/auth/proposer.ts';
 import type { LeaseId } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';

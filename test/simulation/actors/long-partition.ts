@@ -2,7 +2,7 @@
  * Cuts a follower off until it needs a snapshot, and then delays that snapshot under continued writes. The random faults
  * are too short to reach the bound of checkers/ready-members.ts.
  */
-import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
+import { BY_MEMBER } from '../../../node/store/cluster/auth/proposer.ts';
 import { maxStandstillMs } from '../checkers/ready-members.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';

@@ -3,7 +3,7 @@ import { replay } from '../../../backup/log/replay.ts';
 import { loadSnapshot } from '../../../backup/snapshots/scratch-store.ts';
 import { verifiedChunks } from '../../../node/data-directory/snapshot-format/verified-chunks.ts';
 import { decodeProposal } from '../../../node/store/codec/codec.ts';
-import { rangeOf } from '../../../node/store/reads/range-of.ts';
+import { rangeOf } from '../../../node/store/commands/range-of.ts';
 import { Store } from '../../../node/store/store.ts';
 import { MemoryEngine } from '../../../node/store/testing/memory-engine.ts';
 import type { Cluster } from '../cluster.ts';

@@ -2,7 +2,7 @@
  * A client that works on whole prefixes: it fills them, deletes them in one command, and reads pages and counts at
  * current and past revisions, also within transactions that write.
  */
-import { rangeOf } from '../../../node/store/reads/range-of.ts';
+import { rangeOf } from '../../../node/store/commands/range-of.ts';
 import type { Keys, Range, RangeResult, Txn } from '../../../node/store/types.ts';
 import type { Oracle } from '../checkers/oracle.ts';
 import type { Cluster } from '../cluster.ts';

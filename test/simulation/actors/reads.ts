@@ -1,6 +1,6 @@
 /** Reads whose responses are checked against the oracle. */
 import type { ReadOptions } from '../../../node/server/types.ts';
-import { ROOT } from '../../../node/store/auth/state.ts';
+import { ROOT } from '../../../node/store/commands/auth-state.ts';
 import type { Range, RangeResult } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';

@@ -6,7 +6,7 @@
 
 import { readLogChunks } from '../../../node/data-directory/log/chunk-codec.ts';
 import type { AuthorizedMember } from '../../../node/server/auth/authorized-member.ts';
-import { rangeOf } from '../../../node/store/reads/range-of.ts';
+import { rangeOf } from '../../../node/store/commands/range-of.ts';
 import type { Caller, Permissions } from '../checkers/permissions.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';

@@ -6,7 +6,7 @@ import { type Bytes, toBuffer } from '../../../node/admission/spliced-bytes.ts';
 import { GrpcError } from '../../../node/etcd/grpc/status.ts';
 import { NODELETE, NOPUT, type WatchRequest, type WatchResponse } from '../../../node/etcd/proto/watch-codec.ts';
 import { WatchStream } from '../../../node/etcd/services/watch/watch-stream.ts';
-import { ROOT } from '../../../node/store/auth/state.ts';
+import { ROOT } from '../../../node/store/commands/auth-state.ts';
 import { StreamChecker, type Subscription } from '../checkers/stream-checker.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Life } from '../machine/life.ts';

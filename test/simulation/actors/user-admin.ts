@@ -1,5 +1,5 @@
 /** An administrator who keeps changing users, roles and permissions, and turns authentication on and off. */
-import { type AuthChange, ROOT } from '../../../node/store/auth/state.ts';
+import { type AuthChange, ROOT } from '../../../node/store/commands/auth-state.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';
 import { sleep } from './calls.ts';

@@ -2,7 +2,7 @@
  * The clients. Each sends sequential requests to random members, remembers the responses, and checks each one against
  * the oracle.
  */
-import { rangeOf } from '../../../node/store/reads/range-of.ts';
+import { rangeOf } from '../../../node/store/commands/range-of.ts';
 import type { Keys, LeaseId, Txn } from '../../../node/store/types.ts';
 import type { Oracle } from '../checkers/oracle.ts';
 import type { Cluster } from '../cluster.ts';

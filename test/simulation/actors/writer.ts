@@ -3,7 +3,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { ROOT } from '../../../node/store/auth/state.ts';
+import { ROOT } from '../../../node/store/commands/auth-state.ts';
 import type { Command, DeleteRangeResult, Keys, LeaseId, Put, Result } from '../../../node/store/types.ts';
 import type { Oracle } from '../checkers/oracle.ts';
 import type { Caller } from '../checkers/permissions.ts';

@@ -197,7 +197,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'executes an idempotent request twice',
     finds: /the model at|applied twice/,
-    file: 'node/store/execute/execute.ts',
+    file: 'node/store/apply/execute.ts',
     find: '  if (known !== null) return known;\n',
     replace: '',
     seeds: 50,
@@ -270,7 +270,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'reuses revisions after a quorum recovery',
     finds: /the model at|begins with revision/,
-    file: 'node/store/initial-state.ts',
+    file: 'node/store/engine/initial-state.ts',
     find: 'putApplied(acceptsWrites(replication) ? raised(applied, cluster) : applied),',
     replace: 'putApplied(applied),',
     seeds: 250,
@@ -279,7 +279,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'starts a restored cluster at the revision of its backup',
     finds: /the model at/,
-    file: 'node/store/initial-state.ts',
+    file: 'node/store/engine/initial-state.ts',
     find: 'putApplied({ ...(keepsRevisions ? applied : bumped), index: 1, term: 1 }),',
     replace: 'putApplied({ ...applied, index: 1, term: 1 }),',
     seeds: 250,
@@ -297,7 +297,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'resumes a watch from a predecessor cluster',
     finds: /a watch continued from revision|a read was given revision/,
-    file: 'node/store/initial-state.ts',
+    file: 'node/store/engine/initial-state.ts',
     find: 'return { ...applied, revision, compactedRevision: revision };',
     replace: 'return { ...applied, revision };',
     seeds: 250,
@@ -342,7 +342,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'renews a lease that is expiring',
     finds: /its holder was promised|was reported as live/,
-    file: 'node/store/leases/lease-clock.ts',
+    file: 'node/store/cluster/leases/lease-clock.ts',
     find: 'if (lease === undefined || lease.isExpiring) return false;',
     replace: 'if (lease === undefined) return false;',
     seeds: 200,
@@ -369,7 +369,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'forgets the earlier keys of a small lease when its keys change',
     finds: /the model at|has a different (result|state)|a read at revision \d+ gave|a watch (skipped|reported)/,
-    file: 'node/store/leases/lease-changes.ts',
+    file: 'node/store/engine/leases/lease-changes.ts',
     find: 'known.filter((keyText) => !attachments.has(keyText))',
     replace: '[]',
     seeds: 200,
@@ -378,7 +378,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'counts keys at a different index than it reads them',
     finds: /a read at revision \d+ gave|an acknowledged deletion of|has a different result/,
-    file: 'node/store/write-buffer.ts',
+    file: 'node/store/engine/write-buffer.ts',
     find: '{ meta, counts, tombstones:',
     replace: '{ meta, tombstones:',
     seeds: 200,
@@ -387,7 +387,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'restarts the event numbering of a large delete after a crash',
     finds: /a watch (skipped|reported)/,
-    file: 'node/store/large-deletes/tombstone-rows.ts',
+    file: 'node/store/engine/large-deletes/tombstone-rows.ts',
     find: 'nextSub: numbered % HAS_AUTHOR,',
     replace: 'nextSub: 0,',
     seeds: 200,
@@ -396,7 +396,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'puts a key into a range that is still being deleted',
     finds: /a read at revision \d+ gave|a watch (skipped|reported)|the model at/,
-    file: 'node/store/execute/batch-end.ts',
+    file: 'node/store/apply/batch-end.ts',
     find: "(kind === 'Put' ? [key] : [])",
     replace: "(kind === 'Put' ? [] : [])",
     seeds: 50,
@@ -405,7 +405,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'numbers the events of a large delete in processing order instead of key order',
     finds: /a watch (skipped|reported)/,
-    file: 'node/store/large-deletes/tombstone-split.ts',
+    file: 'node/store/history/tombstone-split.ts',
     find: 'sub: blockSub + rowsInBlock + hole.sub',
     replace: 'sub: tombstone.nextSub + hole.sub',
     seeds: 200,
@@ -495,7 +495,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'reads the live engine while it applies an entry',
     finds: /has a different (result|state)|a read at revision \d+ gave|the model at/,
-    file: 'node/store/execute/batch-view.ts',
+    file: 'node/store/apply/batch/batch-view.ts',
     find: 'this.#view = this.#held.view;',
     replace: `const live = async () => (await this.#writeBuffer.holdViewForBatch()).view.reader;
       this.#view = this.#held.view.through(() => ({
@@ -547,7 +547,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'finds an older version of a key after evicting its leaf',
     finds: /after entry \d+, the model at|has a different state than the others/,
-    file: 'node/store/engine-cache.ts',
+    file: 'node/store/memory/engine-cache.ts',
     find: ' || this.#versions.has(keyText))',
     replace: ')',
     seeds: 200,
@@ -556,7 +556,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'keeps the keys of a large delete in its range cache',
     finds: /a read at revision \d+ gave|after entry \d+, the model at|has a different state than the others/,
-    file: 'node/store/engine-cache.ts',
+    file: 'node/store/memory/engine-cache.ts',
     find: 'this.ranges.drop(unlisted.ranges);',
     replace: '',
     seeds: 200,
@@ -565,7 +565,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'misses the writes that happen while it loads its range cache',
     finds: /a read at revision \d+ gave|after entry \d+, the model at|has a different state than the others/,
-    file: 'node/store/caches/range-cache.ts',
+    file: 'node/store/memory/ranges/range-cache.ts',
     find: 'of filling.changes)',
     replace: 'of filling.changes.slice(0, 0))',
     seeds: 400,

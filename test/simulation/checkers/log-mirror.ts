@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { DurableConfiguration, LogBatch, LogPosition, RestoredLog } from '../../../node/data-directory/types.ts';
 import type { Entry, HardState } from '../../../node/raft/types.ts';
-import { redactEntry } from '../../../node/store/backup-redaction.ts';
+import { redactEntry } from '../../../node/store/engine/backup-redaction.ts';
 import type { Membership } from '../../../node/store/types.ts';
 
 /** An entry's position and digest. `entry` is kept for entries that the oracle has yet to read. */

@@ -4,9 +4,9 @@
  */
 
 import { OLDEST_FORMAT } from '../../../node/formats/data-formats.ts';
-import { applyAuthChange } from '../../../node/store/auth/change.ts';
-import { type AuthState, NO_AUTH } from '../../../node/store/auth/state.ts';
-import { rangeOf } from '../../../node/store/reads/range-of.ts';
+import { applyAuthChange } from '../../../node/store/cluster/auth/change.ts';
+import { type AuthState, NO_AUTH } from '../../../node/store/commands/auth-state.ts';
+import { rangeOf } from '../../../node/store/commands/range-of.ts';
 import type {
   Command,
   Compare,

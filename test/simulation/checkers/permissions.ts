@@ -2,7 +2,7 @@
  * Checks each served request against the users and roles of the committed history. A lagging member may act on users
  * that have changed since, but never on users that are older than the data that it serves.
  */
-import { type AuthState, type Permission, ROOT } from '../../../node/store/auth/state.ts';
+import { type AuthState, type Permission, ROOT } from '../../../node/store/commands/auth-state.ts';
 import type { Keys } from '../../../node/store/types.ts';
 import type { World } from '../world.ts';
 import type { ModelStore } from './model-store.ts';

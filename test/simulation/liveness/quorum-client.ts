@@ -1,5 +1,5 @@
 /** A client that knows only the members of the healthy quorum, and fails over between them. */
-import { ROOT } from '../../../node/store/auth/state.ts';
+import { ROOT } from '../../../node/store/commands/auth-state.ts';
 import { range } from '../../../node/store/testing/store-under-test.ts';
 import type { Command } from '../../../node/store/types.ts';
 import { call, sleep } from '../actors/calls.ts';

@@ -7,7 +7,7 @@ import {
   writeRecordFile,
 } from '../../../node/data-directory/record-file.ts';
 import type { EngineFiles } from '../../../node/data-directory/types.ts';
-import type { Engine } from '../../../node/store/engine.ts';
+import type { Engine } from '../../../node/store/engine/engine.ts';
 import type { SimulatedDisk } from './disk.ts';
 import { snapshotOf } from './engine.ts';
 import type { Life } from './life.ts';

@@ -8,7 +8,7 @@ import type {
   KeyRange,
   Row,
   ScanOptions,
-} from '../../../node/store/engine.ts';
+} from '../../../node/store/engine/engine.ts';
 import { pagesByScans } from '../../../node/store/testing/pages-by-scans.ts';
 import type { Directory, SimulatedDisk } from './disk.ts';
 import type { Life } from './life.ts';

@@ -10,7 +10,7 @@ import type { DataDirectory } from '../../../node/data-directory/types.ts';
 import { LocalMember } from '../../../node/server/member.ts';
 import type { Observer } from '../../../node/server/observer.ts';
 import { describeState, initializeState } from '../../../node/server/stored-state.ts';
-import type { Engine } from '../../../node/store/engine.ts';
+import type { Engine } from '../../../node/store/engine/engine.ts';
 import type { Store } from '../../../node/store/store.ts';
 import { type InheritedLog, LogMirror, type MirroredEntry, type ReceivedState } from '../checkers/log-mirror.ts';
 import type { Plan } from '../plan.ts';

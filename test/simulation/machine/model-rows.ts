@@ -1,7 +1,7 @@
 /**
  * A model engine's rows on a simulated disk: an ordered map, the unflushed batches, and a hash for comparing members.
  */
-import type { EngineOperation } from '../../../node/store/engine.ts';
+import type { EngineOperation } from '../../../node/store/engine/engine.ts';
 import type { Random } from '../random.ts';
 
 export type Batch = readonly EngineOperation[];

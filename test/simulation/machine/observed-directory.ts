@@ -10,7 +10,7 @@ import type {
   RestoredLog,
 } from '../../../node/data-directory/types.ts';
 import type { Entry, HardState } from '../../../node/raft/types.ts';
-import type { Engine } from '../../../node/store/engine.ts';
+import type { Engine } from '../../../node/store/engine/engine.ts';
 import type { LogMirror, MirroredEntry, ReceivedState } from '../checkers/log-mirror.ts';
 
 export type DirectoryWatcher = {

@@ -2,7 +2,7 @@
  * Draws the store's thresholds. As in FoundationDB's simulation, most are far below their production values, so that a
  * few keys reach the paths for large data.
  */
-import { THRESHOLDS, type Thresholds } from '../../../node/store/thresholds.ts';
+import { THRESHOLDS, type Thresholds } from '../../../node/store/engine/thresholds.ts';
 import type { Random } from '../random.ts';
 
 /** The thresholds of one process. The replicated state must not depend on them. */

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import type { Message, RaftCore } from '../../../node/raft/types.ts';
-import { BY_MEMBER } from '../../../node/store/auth/proposer.ts';
-import { rangeOf } from '../../../node/store/reads/range-of.ts';
+import { BY_MEMBER } from '../../../node/store/cluster/auth/proposer.ts';
+import { rangeOf } from '../../../node/store/commands/range-of.ts';
 import type { MembershipChange } from '../../../node/store/types.ts';
 import { readChecked } from '../actors/reads.ts';
 import { putOf } from '../actors/writer.ts';

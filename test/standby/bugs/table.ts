@@ -50,7 +50,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'keeps reporting a complete copy while it copies compacted history',
-    file: 'node/store/execute/execute-follow.ts',
+    file: 'node/store/apply/operations/execute-follow.ts',
     find: 'if (session !== undefined) noteProgress(batch, replay);',
     replace: '',
     finds: /never had these keys/,
@@ -59,7 +59,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'fails over with an incomplete copy',
-    file: 'node/store/replication/state.ts',
+    file: 'node/store/commands/replication-state.ts',
     find: "role.state === 'Copying' ||",
     replace: '',
     finds: /incomplete copy, without consent/,
@@ -131,7 +131,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'lifts the fence of a later switchover',
-    file: 'node/store/replication/transitions.ts',
+    file: 'node/store/cluster/replication/transitions.ts',
     find: ' || role.attempt > attempt',
     replace: '',
     finds: /both clusters accept writes|in a switchover/,
@@ -140,7 +140,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'takes every fence for a replacement',
-    file: 'node/store/replication/replaced.ts',
+    file: 'node/store/cluster/replication/replaced.ts',
     find: 'isReplaced ? role.source : null',
     replace: 'role.source',
     finds: /its successor was not promoted/,
@@ -167,7 +167,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'forgets the staged deletes of a large revision',
-    file: 'node/store/execute/execute-follow.ts',
+    file: 'node/store/apply/operations/execute-follow.ts',
     find: 'if (session?.hasStagedDeletes) await deleteStaged(batch, replay);',
     replace: '',
     finds: /never had these keys/,

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { spinUntil } from '../../../../test/harness/spin-until.ts';
 import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
-import { certificatesNeedRoot } from '../../../store/auth/token-key.ts';
+import { certificatesNeedRoot } from '../../../store/cluster/auth/token-key.ts';
 import { issue, makeCa, makeTlsPaths } from '../../../transport/testing/certificates.ts';
 import { ReloadingTls } from '../../../transport/tls/tls.ts';
 import { etcdText } from '../../errors.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { changeAuth } from '../../../server/testing/test-users.ts';
-import { type AuthState, NO_AUTH, type User } from '../../../store/auth/state.ts';
+import { type AuthState, NO_AUTH, type User } from '../../../store/commands/auth-state.ts';
 import { enableAuth } from '../../testing/enable-auth.ts';
 import { decoyUserFor } from './decoy-user.ts';
 

@@ -2,7 +2,7 @@
 
 import { systemClock } from '../../../../platform/runtime/clock.ts';
 import { RequestError } from '../../../../platform/runtime/request-error.ts';
-import { rangeOf } from '../../../store/reads/range-of.ts';
+import { rangeOf } from '../../../store/commands/range-of.ts';
 import type { KeyValue, LeaseId, Txn, TxnResult } from '../../../store/types.ts';
 import { nextBatch } from '../../../store/watch/next-batch.ts';
 import type { EtcdContext } from '../../context.ts';

@@ -1,0 +1,119 @@
+/** Executes lease commands. They do not depend on time: the leader decides when leases expire (lease-clock.ts). */
+
+import { failed, invariant } from '../../commands/errors.ts';
+import type {
+  Failed,
+  LeaseCheckpoint,
+  LeaseExpire,
+  LeaseGrant,
+  LeaseResult,
+  LeaseRevoke,
+  LeasesResult,
+} from '../../commands/types.ts';
+import type { LeaseId } from '../../keys/types.ts';
+import type { WriteBatch } from '../batch/write-batch.ts';
+import { rangeAround, splitIntoRuns } from './contiguous-keys.ts';
+import { openKeyScanner } from './key-scanner.ts';
+import {
+  buffersOf,
+  deleteRuns,
+  exceedsHeldEvents,
+  KEYS_PER_CHUNK,
+  maxHeldKeys,
+  tombstoneRange,
+} from './large-delete.ts';
+
+export function executeLeaseGrant(
+  batch: WriteBatch,
+  { id, ttlSeconds }: LeaseGrant,
+  index: number,
+): LeaseResult | Failed {
+  if (batch.leases.get(id) !== null) return failed('lease_exists', `there is a lease ${id} already`);
+  batch.leases.set({ id, ttlSeconds, remainingSeconds: ttlSeconds, epoch: index });
+  return { kind: 'Lease', revision: batch.revision, id, ttlSeconds };
+}
+
+export async function executeLeaseRevoke(batch: WriteBatch, { id }: LeaseRevoke): Promise<LeasesResult | Failed> {
+  if (batch.leases.get(id) === null) return failed('lease_not_found', `there is no lease ${id}`);
+  return drop(batch, [id]);
+}
+
+export async function executeLeaseExpire(batch: WriteBatch, { leases }: LeaseExpire): Promise<LeasesResult> {
+  const due = leases.filter(({ id, epoch }) => batch.leases.get(id)?.epoch === epoch).map(({ id }) => id);
+  return drop(batch, [...new Set(due)]);
+}
+
+export function executeLeaseCheckpoint(batch: WriteBatch, { leases }: LeaseCheckpoint): LeasesResult {
+  const affected: LeaseId[] = [];
+  for (const { id, remainingSeconds } of leases) {
+    const lease = batch.leases.get(id);
+    if (lease === null) continue;
+    batch.leases.set({ ...lease, remainingSeconds: Math.min(remainingSeconds, lease.ttlSeconds) });
+    affected.push(id);
+  }
+  return { kind: 'Leases', revision: batch.revision, affected };
+}
+
+/** Removes leases and deletes all their keys, in one revision and in key order. */
+async function drop(batch: WriteBatch, ids: readonly LeaseId[]): Promise<LeasesResult> {
+  await deleteAttachedKeys(batch, ids);
+  for (const id of ids) batch.leases.remove(id);
+  return { kind: 'Leases', revision: batch.readRevision, affected: ids };
+}
+
+/** The existing keys of these leases as latin1 strings, in order and in groups. The caller may delete each group. */
+export async function* attachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): AsyncGenerator<string[]> {
+  const keysOfEach = ids.map((id) => batch.knownLeaseKeys(id));
+  const known = keysOfEach.flatMap((keyTexts) => keyTexts ?? []);
+  const others = ids.filter((_, n) => keysOfEach[n] === null);
+  if (others.length === 0) {
+    if (known.length > 0) yield known.sort();
+    return;
+  }
+  const { tombstones } = await batch.view();
+  const scanner = await openKeyScanner(batch);
+  // The scans continue after the keys that were prefetched, unless the batch has prewritten rows since.
+  const firstKeysOf = (id: LeaseId) =>
+    batch.unlisted.hasPrewritten ? [] : (batch.storedLeaseKeys.get(id)?.items ?? []);
+  const firstKeys = new Map(others.map((id) => [id, firstKeysOf(id)]));
+  for await (const group of batch.leases.keyGroupsOf(scanner, firstKeys, known, maxHeldKeys(batch), tombstones.keys)) {
+    if (group.length === 0) continue;
+    const deleted = [tombstones.keys, batch.unlisted.tombstonedKeys].filter((keys) =>
+      keys.overlaps(rangeAround(group)),
+    );
+    const keyTexts = group.filter((keyText) => !deleted.some((keys) => keys.includes(Buffer.from(keyText, 'latin1'))));
+    if (keyTexts.length > 0) yield keyTexts;
+  }
+}
+
+async function deleteAttachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): Promise<void> {
+  // The first and last key of contiguous groups, which share one range tombstone.
+  let ends: readonly [] | readonly [string, string] = [];
+  for await (const group of attachedKeys(batch, ids)) {
+    if (!batch.hasWritten && ends.length === 0 && !exceedsHeldEvents(batch, group.length)) {
+      await deleteFew(batch, group, new Set(ids));
+      continue;
+    }
+    const runs = await splitIntoRuns(batch, [...ends.slice(1), ...group]);
+    if (runs.length === 1 && runs[0]!.length > 1) {
+      ends = [ends.at(0) ?? group[0]!, group.at(-1)!];
+      continue;
+    }
+    if (ends.length > 0) await tombstoneRange(batch, rangeAround([...ends, ...runs.shift()!]));
+    ends = [];
+    await deleteRuns(batch, runs);
+  }
+  if (ends.length > 0) await tombstoneRange(batch, rangeAround(ends));
+}
+
+async function deleteFew(batch: WriteBatch, keyTexts: readonly string[], dropped: ReadonlySet<LeaseId>): Promise<void> {
+  for (let start = 0; start < keyTexts.length; start += KEYS_PER_CHUNK) {
+    const keys = buffersOf(keyTexts.slice(start, start + KEYS_PER_CHUNK));
+    await batch.load(keys);
+    for (const key of keys) {
+      const lease = batch.version(key)?.lease;
+      invariant(lease !== undefined && dropped.has(lease), 'a key is attached to a lease that it does not carry');
+      batch.delete(key);
+    }
+  }
+}

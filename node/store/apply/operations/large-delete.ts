@@ -1,0 +1,138 @@
+/**
+ * Deletes keys whose events would not fit in memory. A range gets a range tombstone (history/range-tombstones.ts). The keys
+ * of ended leases, or of a revision that a standby copies, can be scattered, so their events may have to be written
+ * ahead of the batch instead (prewritten-deletes.ts). See docs/internals/large-deletes.md.
+ */
+
+import { PrewrittenDeletes } from '../../engine/large-deletes/prewritten-deletes.ts';
+import { RemovalCounts } from '../../engine/large-deletes/removal-counts.ts';
+import { ScannedBlocks } from '../../engine/large-deletes/scanned-blocks.ts';
+import type { TombstonedRange } from '../../engine/large-deletes/unlisted-changes.ts';
+import type { Version } from '../../engine/layout/row-values.ts';
+import { within } from '../../engine/sources/row-source.ts';
+import { keyAfter } from '../../keys/key-range.ts';
+import { KeyRanges } from '../../keys/key-ranges.ts';
+import type { Keys } from '../../keys/types.ts';
+import { keyTextOf } from '../batch/read-set.ts';
+import type { WriteBatch } from '../batch/write-batch.ts';
+import { rangeAround } from './contiguous-keys.ts';
+
+/** A range delete gets a tombstone if the deleted keys exceed this total size, however few they are. */
+export const MAX_DELETED_KEY_BYTES: number = 4 << 20;
+/** Other work can run between two chunks of this size. */
+export const KEYS_PER_CHUNK = 1000;
+
+/** How many keys a large delete holds at once. A key takes much less memory than its event. */
+export function maxHeldKeys({ thresholds }: WriteBatch): number {
+  return 4 * thresholds.maxHeldEvents;
+}
+
+/** Whether the current command cannot hold the events of this many more deletes. */
+export function exceedsHeldEvents({ point, thresholds }: WriteBatch, count: number): boolean {
+  return point.nextEvent.sub + count > thresholds.maxHeldEvents;
+}
+
+/**
+ * Deletes a range with a range tombstone, and returns the number of keys. It reads each key at most once.
+ *
+ * @param first the first versions of the range, if the caller has read them
+ */
+export async function tombstoneRange(batch: WriteBatch, keys: Keys, first: readonly Version[] = []): Promise<number> {
+  const source = await batch.source(0, keys);
+  const { counts } = batch.bounds;
+  const read = first.length === 0 ? [] : [{ key: keys.key, rangeEnd: keyAfter(first.at(-1)!.key) }];
+  // The store counts keys per block. Only the partly covered blocks at the two ends of the range need a scan.
+  const { parts } = counts.within(keys);
+  let count = first.length;
+  for (const middle of new KeyRanges([...read, ...parts]).partsWithout(keys)) count += await source.count(middle);
+  const ends = new RemovalCounts(counts);
+  const scanned = parts.map((part) => new ScannedBlocks(part, batch.thresholds.blockSizes.full));
+  for (const blocks of scanned) {
+    const add = (versions: readonly Version[]): void => {
+      const keyTexts = versions.map(({ key }) => keyTextOf(key));
+      ends.add(keyTexts);
+      blocks.add(keyTexts);
+    };
+    add(within(first, blocks.keys));
+    for (const unread of new KeyRanges(read).partsWithout(blocks.keys)) {
+      for await (const page of source.pages(unread, { descending: false, pageRows: KEYS_PER_CHUNK })) {
+        add(page);
+        count += page.length;
+      }
+    }
+  }
+  // Write no tombstone for an empty range. A tombstone is stored under the position of its first event, so it would
+  // collide with the next range's tombstone.
+  if (count > 0) addTombstone(batch, { keys, ends, scanned }, count);
+  return count;
+}
+
+/** Like `tombstoneRange`, but reads nothing, because the caller knows all keys of the range. */
+function tombstoneRun(batch: WriteBatch, keyTexts: readonly string[]): void {
+  const keys = rangeAround(keyTexts);
+  const { counts } = batch.bounds;
+  const ends = new RemovalCounts(counts);
+  for (const part of counts.within(keys).parts) {
+    const [from, to] = [keyTextOf(part.key), keyTextOf(part.rangeEnd!)];
+    ends.add(keyTexts.filter((keyText) => from <= keyText && keyText < to));
+  }
+  addTombstone(batch, { keys, ends, scanned: [] }, keyTexts.length);
+}
+
+function addTombstone(batch: WriteBatch, range: Omit<TombstonedRange, 'first' | 'authorship'>, count: number): void {
+  batch.unlisted.tombstoned.push({ ...range, first: batch.point.nextEvent, authorship: batch.authorship });
+  batch.countDeletes(count);
+}
+
+/**
+ * Deletes existing keys, outside a transaction. A run is a sequence of keys with no other key between them, so one
+ * range tombstone can delete it. Each tombstone slows reads, so there is at most one per `minRunKeys` keys:
+ *
+ * - If the number of runs is within that limit, every run of two or more keys gets a tombstone.
+ * - Otherwise, only the runs of at least `minRunKeys` keys get one.
+ *
+ * The events of all other keys are prewritten, which delays later entries.
+ *
+ * @param runs from `splitIntoRuns`. Their keys must sort after all keys that the command has deleted so far.
+ */
+export async function deleteRuns(batch: WriteBatch, runs: readonly (readonly string[])[]): Promise<void> {
+  const { minRunKeys } = batch.thresholds;
+  const keyCount = runs.reduce((sum, { length }) => sum + length, 0);
+  const areRunsFew = runs.length <= Math.ceil(keyCount / minRunKeys);
+  const scattered: string[] = [];
+  for (const run of runs) {
+    if (run.length > 1 && (areRunsFew || run.length >= minRunKeys)) {
+      await deleteScattered(batch, scattered.splice(0));
+      tombstoneRun(batch, run);
+    } else {
+      scattered.push(...run);
+    }
+  }
+  await deleteScattered(batch, scattered);
+}
+
+async function deleteScattered(batch: WriteBatch, keyTexts: readonly string[]): Promise<void> {
+  for (let start = 0; start < keyTexts.length; start += KEYS_PER_CHUNK) {
+    await prewriteDeletes(batch, buffersOf(keyTexts.slice(start, start + KEYS_PER_CHUNK)));
+  }
+}
+
+async function prewriteDeletes(batch: WriteBatch, keys: readonly Buffer[]): Promise<void> {
+  batch.unlisted.prewrittenDeletes ??= new PrewrittenDeletes(batch.bounds.counts, batch.authorship, maxHeldKeys(batch));
+  const deletes = batch.unlisted.prewrittenDeletes;
+  const stored = await deletes.find((await batch.view()).reader, keys);
+  for (const [n, key] of keys.entries()) {
+    const keyText = keyTextOf(key);
+    if (batch.isLoaded(keyText)) {
+      batch.delete(key);
+    } else {
+      deletes.add(stored[n]!, keyText, batch.point.nextEvent);
+      batch.countDeletes(1);
+    }
+  }
+  await batch.prewrite(deletes.takeRows());
+}
+
+export function buffersOf(keyTexts: readonly string[]): Buffer[] {
+  return keyTexts.map((keyText) => Buffer.from(keyText, 'latin1'));
+}

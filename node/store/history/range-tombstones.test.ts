@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { collectGarbage } from '../../../test/harness/collect-garbage.ts';
+import { ScannedBlocks } from '../engine/large-deletes/scanned-blocks.ts';
+import { del, put, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
+import { RangeTombstones } from './range-tombstones.ts';
+
+async function storeWithKeys(): Promise<StoreUnderTest> {
+  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 1 });
+  await subject.applyAll(['a', 'b', 'c'].map((key) => put(key, 'v')));
+  return subject;
+}
+
+test('the counts of a finished range tombstone, which can take megabytes, are released', async (t) => {
+  const subject = await storeWithKeys();
+  const kept = t.mock.method(ScannedBlocks.prototype, 'refine');
+  await subject.apply(del('a', 'z'));
+  const counts = new WeakRef(kept.mock.calls.at(-1)!.result!);
+  kept.mock.resetCalls();
+  await subject.store.settle();
+  for (let n = 0; n < 3; n += 1) {
+    await setImmediate();
+    collectGarbage();
+  }
+  assert.deepEqual([counts.deref(), subject.store.isSettled], [undefined, true]);
+});
+
+test('a put into a deleted range waits for one step, however many snapshots wait for the range', async (t) => {
+  const subject = await storeWithKeys();
+  const { engine, store } = subject;
+  await subject.apply(del('a', 'z'));
+  await store.writeBack();
+  const mayWrite = Promise.withResolvers<void>();
+  engine.beforeWrite = () => mayWrite.promise;
+  const step = t.mock.method(RangeTombstones.prototype, 'step');
+  const settled = Array.from({ length: 10 }, () => store.settle());
+  await setImmediate();
+  assert.equal(step.mock.callCount(), 1);
+  mayWrite.resolve();
+  await Promise.all([subject.apply(put('b', 'again')), ...settled]);
+  assert.equal(store.isSettled, true);
+});
+
+test('compaction waits for the events of a range tombstone, so that it erases the deleted versions', async () => {
+  const subject = await storeWithKeys();
+  const { engine, store } = subject;
+  await subject.applyAll([del('a', 'z'), put('z', 'v')]);
+  await subject.apply({ kind: 'Compact', revision: store.revision });
+  while (await store.background.compactStep(100));
+  assert.equal(store.isSettled, false);
+  await store.settle();
+  while (await store.background.compactStep(100));
+  assert.equal(engine.rows.filter(({ key }) => `${key}`.startsWith('h')).length, 1);
+});

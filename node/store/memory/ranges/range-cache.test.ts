@@ -1,0 +1,272 @@
+/** Entries read this cache, so a wrong version makes members diverge. */
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { inspect, isDeepStrictEqual } from 'node:util';
+import fc from '../../../../test/fast-check.ts';
+import type { Version } from '../../engine/layout/row-values.ts';
+import { KeyRanges } from '../../keys/key-ranges.ts';
+import { isInSpan, keysOf, type TextSpan } from '../../keys/text-span.ts';
+import type { HeldRange } from './held-range.ts';
+import { MAX_CACHED_VALUE_BYTES } from './leaf.ts';
+import { RangeCache } from './range-cache.ts';
+
+type Step =
+  | { readonly kind: 'Set'; readonly key: string; readonly valueBytes: number | null }
+  | { readonly kind: 'Find' | 'Hold'; readonly span: TextSpan; readonly firstKeys: number }
+  | { readonly kind: 'Drop' | 'BeginFill'; readonly span: TextSpan }
+  | { readonly kind: 'Release' | 'AdvanceFill' | 'Resize'; readonly number: number };
+
+const ALL: TextSpan = { from: '', to: null };
+const KEYS = ['\0', 'a', 'a\0', 'ab', 'b', 'ba', 'bb', 'c', `c${'x'.repeat(40_000)}`, 'd'.repeat(40_000), 'e', '\xff'];
+const VALUES = Buffer.from(Array.from({ length: 70_000 }, (_, n) => n % 251));
+
+const keys = fc.constantFrom(...KEYS);
+const spans = fc.record({ from: fc.constantFrom('', '', ...KEYS), to: fc.option(keys, { freq: 2 }) });
+const budgets = fc.constantFrom(0, 3000, 10_000, 200_000, 1 << 30, 1 << 30, 1 << 30);
+const valueSizes = fc.constantFrom(null, null, null, null, 0, 9, 300, 1024, 1025, 65_536, 65_537);
+const firstKeys = fc.constantFrom(1, 2, 5, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
+const steps: fc.Arbitrary<Step> = fc.oneof(
+  { weight: 10, arbitrary: fc.record({ kind: fc.constant('Set'), key: keys, valueBytes: valueSizes }) },
+  { weight: 4, arbitrary: fc.record({ kind: fc.constantFrom('Find', 'Hold'), span: spans, firstKeys }) },
+  { weight: 3, arbitrary: fc.record({ kind: fc.constantFrom('Drop', 'BeginFill', 'BeginFill'), span: spans }) },
+  {
+    weight: 5,
+    arbitrary: fc.record({ kind: fc.constantFrom('Release', 'AdvanceFill', 'AdvanceFill'), number: fc.nat(9) }),
+  },
+  fc.record({ kind: fc.constant('Resize'), number: budgets }),
+);
+
+function versionOf(key: string, valueBytes: number, revision: number): Version {
+  return {
+    key: Buffer.from(key, 'latin1'),
+    value: valueBytes > MAX_CACHED_VALUE_BYTES ? null : VALUES.subarray(revision % 251).subarray(0, valueBytes),
+    valueBytes,
+    createRevision: 2 ** 40 + revision,
+    modRevision: revision,
+    sub: revision % 7,
+    version: revision + 1,
+    lease: (1n << 63n) + BigInt(revision),
+  };
+}
+
+/** `assert.deepEqual` would take minutes to describe how two large values differ. */
+function assertSame(actual: unknown, expected: unknown): void {
+  if (!isDeepStrictEqual(actual, expected))
+    assert.fail(inspect({ actual, expected }, { depth: null, maxStringLength: 20 }));
+}
+
+function versionsIn(held: HeldRange, span: TextSpan): Version[] {
+  return held
+    .within(span)
+    .flatMap(({ leaf, start, end }) => Array.from({ length: end - start }, (_, n) => leaf.versionAt(start + n)));
+}
+
+/** A cache, and a plain map that gets the same changes. */
+class Pair {
+  readonly cache: RangeCache;
+  readonly #model = new Map<string, Version>();
+  readonly #changedAt = new Map<string, number>();
+  readonly #holds: { readonly held: HeldRange; readonly span: TextSpan; readonly expected: Version[] }[] = [];
+  /** Results that the cache has returned. Later changes must not overwrite them. */
+  readonly #results: [actual: unknown, expected: unknown][] = [];
+  /** `seen` is what the fill's view has, once it is taken. */
+  #fill: { readonly gap: TextSpan; seen: Version[] | null } | null = null;
+  #revision = 1;
+
+  constructor(maxBytes: number, leafKeys: number) {
+    this.cache = new RangeCache(maxBytes, leafKeys, { revision: 1, keyCount: 0 });
+  }
+
+  run(step: Step): void {
+    if (step.kind === 'Set') this.#set(step.key, step.valueBytes);
+    else if (step.kind === 'Find') this.#find(step.span, step.firstKeys);
+    else if (step.kind === 'Hold') this.#hold(step.span, step.firstKeys);
+    else if (step.kind === 'Drop') this.#drop(step.span);
+    else if (step.kind === 'BeginFill') this.#beginFill(step.span);
+    else if (step.kind === 'AdvanceFill') this.#advanceFill(step.number);
+    else if (step.kind === 'Release') this.#release(step.number);
+    else if (step.kind === 'Resize') this.cache.resize(step.number);
+    this.#checkKeys();
+  }
+
+  finish(): void {
+    while (this.#holds.length > 0) this.#release(0);
+    this.cache.resize(0);
+    assert.equal(this.cache.sizeBytes, 0);
+    for (const [actual, expected] of this.#results) assertSame(actual, expected);
+  }
+
+  #checkKeys(): void {
+    const { cache } = this;
+    let keyCount = 0;
+    for (const key of KEYS) {
+      const version = cache.get(key, Buffer.from(key, 'latin1'));
+      assert.equal(version === undefined, cache.firstGapIn({ from: key, to: `${key}\0` }) !== null);
+      if (version !== undefined) assertSame(version, this.#model.get(key) ?? null);
+      if (version != null) keyCount += 1;
+    }
+    assert.equal(cache.keyCount, keyCount);
+    if (keyCount > 0 || this.#holds.length === 0) assert.ok(cache.sizeBytes <= cache.maxBytes);
+  }
+
+  #expected(span: TextSpan): Version[] {
+    return KEYS.filter((key) => isInSpan(span, key)).flatMap((key) => this.#model.get(key) ?? []);
+  }
+
+  #set(key: string, valueBytes: number | null): void {
+    this.cache.advanceTo(++this.#revision);
+    const version = valueBytes === null ? null : versionOf(key, valueBytes, this.#revision);
+    if (version === null) this.#model.delete(key);
+    else this.#model.set(key, version);
+    this.#changedAt.set(key, this.#revision);
+    this.cache.set(key, version);
+  }
+
+  #drop(span: TextSpan): void {
+    this.cache.advanceTo(++this.#revision);
+    for (const key of KEYS)
+      if (isInSpan(span, key) && this.#model.delete(key)) this.#changedAt.set(key, this.#revision);
+    this.cache.drop(new KeyRanges([keysOf(span)]));
+  }
+
+  #find(span: TextSpan, firstKeys: number): void {
+    const { cache } = this;
+    const expected = this.#expected(span);
+    const isCached = cache.firstGapIn(span) === null;
+    const found = cache.find(span, { firstKeys });
+    if (isCached || found !== null) this.#results.push([found, expected.slice(0, firstKeys)]);
+    assert.equal(cache.count(span), isCached ? expected.length : null);
+    this.#results.push([cache.findDetached(span, 3), isCached && expected.length <= 3 ? expected : null]);
+  }
+
+  #hold(span: TextSpan, firstKeys: number): void {
+    const held = this.cache.hold(span, firstKeys);
+    if (held === null) return assert.notEqual(this.cache.firstGapIn(span), null);
+    const expected = this.#expected(span).slice(0, firstKeys);
+    this.#holds.push({ held, span, expected });
+    if (held.hasAllValues) assert.ok(expected.every(({ value }) => value !== null));
+    if (expected.length === firstKeys) return;
+    for (const [key, revision] of this.#changedAt) if (isInSpan(span, key)) assert.ok(revision <= held.changedAt);
+  }
+
+  #release(choice: number): void {
+    if (this.#holds.length === 0) return;
+    const { held, span, expected } = this.#holds.splice(choice % this.#holds.length, 1)[0]!;
+    assertSame(versionsIn(held, span), expected);
+    const part = { from: 'a\0', to: 'c' };
+    assertSame(
+      versionsIn(held, part),
+      expected.filter(({ key }) => isInSpan(part, key.toString('latin1'))),
+    );
+    held.release();
+  }
+
+  #beginFill(span: TextSpan): void {
+    const gap = this.#fill === null ? this.cache.firstGapIn(span) : null;
+    if (gap === null) return;
+    this.cache.beginFill(gap);
+    this.#fill = { gap, seen: null };
+  }
+
+  #advanceFill(maxKeys: number): void {
+    if (this.#fill === null) return;
+    const { gap, seen } = this.#fill;
+    if (seen === null) {
+      this.#fill.seen = this.#expected(gap);
+      return;
+    }
+    const isWhole = maxKeys === 0 || seen.length < maxKeys;
+    const versions = isWhole ? seen : seen.slice(0, maxKeys);
+    this.cache.endFill(versions, isWhole ? gap.to : `${versions.at(-1)!.key.toString('latin1')}\0`, maxKeys % 2 === 0);
+    this.#fill = null;
+  }
+}
+
+test('the cache matches a map through splits, joins, holds, evictions, resizes and fills that overlap writes', async () => {
+  const runs = fc.array(steps, { minLength: 40, maxLength: 100 });
+  await fc.assert(
+    fc.property(budgets, fc.constantFrom(1, 2, 4, 128), runs, (maxBytes, leafKeys, run) => {
+      const pair = new Pair(maxBytes, leafKeys);
+      for (const step of run) pair.run(step);
+      pair.finish();
+    }),
+    { numRuns: 200 },
+  );
+});
+
+function cacheWith(maxBytes: number, keyCount: number, valueBytes: (n: number) => number): RangeCache {
+  const cache = new RangeCache(maxBytes, 128, { revision: 1, keyCount: 0 });
+  overwrite(cache, keyCount, valueBytes);
+  return cache;
+}
+
+const nameOf = (n: number): string => `/registry/pods/default/pod-${1_000_000 + n}`;
+
+function overwrite(cache: RangeCache, keyCount: number, valueBytes: (n: number) => number): void {
+  for (let n = 0; n < keyCount; n += 1) cache.set(nameOf(n), versionOf(nameOf(n), valueBytes(n), 2));
+}
+
+test('100 MB of values of 1 to 4 KB fit in 128 MiB', () => {
+  const cache = cacheWith(128 << 20, 40_000, (n) => 1000 + ((n * 7919) % 3001));
+  assert.equal(cache.keyCount, 40_000);
+});
+
+test('a value pins no other memory', () => {
+  const cache = cacheWith(1 << 20, 2, (n) => (n === 0 ? 1025 : 10));
+  const [large, small] = cache.find(ALL)!;
+  assert.equal(large!.value!.buffer.byteLength, 1025);
+  assert.equal(cache.get(nameOf(0), large!.key)!.value, large!.value);
+  assert.notEqual(small!.value!.buffer, VALUES.buffer);
+  assert.notEqual(cache.get(nameOf(1), small!.key)!.value!.buffer, small!.value!.buffer);
+});
+
+test('the budget includes the values that only a reader holds, and counts shared values once', () => {
+  const cache = cacheWith(10 << 20, 1000, () => 4000);
+  const { sizeBytes } = cache;
+  const held = cache.hold(ALL)!;
+  overwrite(cache, 500, () => 4000);
+  assert.ok(Math.abs(cache.sizeBytes / sizeBytes - 1.5) < 0.02, `${cache.sizeBytes} after ${sizeBytes}`);
+  held.release();
+  assert.ok(Math.abs(cache.sizeBytes / sizeBytes - 1) < 0.02, `${cache.sizeBytes} after ${sizeBytes}`);
+});
+
+test('a put moves only a few records on average', (t) => {
+  const cache = cacheWith(10 << 20, 1000, () => 256);
+  const copies = t.mock.method(Buffer.prototype, 'copy');
+  overwrite(cache, 1000, () => 256);
+  assert.ok(copies.mock.callCount() < 6000, `${copies.mock.callCount()} copies`);
+});
+
+test('deleted keys free their memory', () => {
+  const cache = cacheWith(10 << 20, 2000, () => 256);
+  for (let n = 1; n < 2000; n += 1) cache.set(nameOf(n), null);
+  assert.ok(cache.sizeBytes < 2000, `${cache.sizeBytes} bytes`);
+});
+
+test('an overflow evicts all leaves that were never listed, and then the least recently listed', () => {
+  const cache = cacheWith(10 << 20, 1000, () => 4000);
+  const [older, newer] = [100, 900].map((n) => ({ from: nameOf(n), to: nameOf(n + 1) })) as [TextSpan, TextSpan];
+  cache.find(older);
+  cache.find(newer);
+  cache.resize(cache.sizeBytes - 1);
+  assert.ok(cache.keyCount <= 256);
+  assert.deepEqual([cache.count(older), cache.count(newer)], [1, 1]);
+  cache.resize(cache.sizeBytes - 1);
+  assert.deepEqual([cache.count(older), cache.count(newer)], [null, 1]);
+});
+
+test('a fill is abandoned rather than keep many changes in memory', () => {
+  const cache = new RangeCache(1 << 30, 128, { revision: 1, keyCount: 1 });
+  cache.beginFill(ALL);
+  overwrite(cache, 200, () => 60_000);
+  assert.equal(cache.endFill([], null, false), false);
+  assert.deepEqual(cache.firstGapIn(ALL), ALL);
+});
+
+test('a range that is loaded empty may have had keys at earlier revisions', () => {
+  const cache = new RangeCache(1 << 20, 128, { revision: 9, keyCount: 1 });
+  const span = { from: 'a', to: 'b' };
+  cache.beginFill(span);
+  cache.endFill([], span.to, true);
+  assert.equal(cache.hold(span)?.changedAt, 9);
+});

@@ -1,0 +1,313 @@
+/**
+ * Holds the newest versions of key ranges in memory, as a sorted list of leaves (leaf.ts). A store that fits is held
+ * whole, so its reads and writes never wait for the engine. A larger store keeps the ranges that clients list
+ * (memory/ranges/range-loader.ts). The cache always matches the applied state, because the store updates it when each batch
+ * becomes visible to readers.
+ *
+ * Keys are latin1 strings, which sort in byte order. A reader that holds leaves has a snapshot, because a change
+ * replaces a held leaf with a copy. The budget includes such leaves until they are released.
+ */
+
+import { invariant } from '../../commands/errors.ts';
+import type { NewestVersion } from '../../engine/applied-batch.ts';
+import type { Version } from '../../engine/layout/row-values.ts';
+import type { KeyRanges } from '../../keys/key-ranges.ts';
+import { isInSpan, keysOf, type TextSpan } from '../../keys/text-span.ts';
+import { firstEndingAfter, HeldRange, partsOf } from './held-range.ts';
+import { cachedBytes, Leaf, type LeafPart, type Meter } from './leaf.ts';
+
+/** A leaf splits at these sizes. They bound the time to copy it, the memory that a view pins, and one eviction. */
+const MAX_LEAF_BYTES = { packed: 64 << 10, separate: 512 << 10 };
+/** The leaves that keep their decoded versions, which take up to 3 MB outside the budget. */
+const MAX_DECODED_LEAVES = 64;
+/** A synchronous read decodes or counts at most this many versions. */
+const MAX_FOUND_KEYS = 4096;
+/** Limits the keys that one synchronous read copies. */
+const DETACHED_KEYS = { maxBytes: 1 << 20, keysOnly: true };
+/** A fill is abandoned if the changes that it must replay exceed this size. */
+const MAX_REPLAYED_BYTES = 8 << 20;
+/** An eviction frees more than necessary, because it sorts all leaves. */
+const EVICTION_TARGET = 0.9;
+
+/** The budget that was exceeded, and the memory that was still in use afterward. */
+export type Eviction = { readonly maxBytes: number; readonly keptBytes: number };
+
+/** The gap that is being read from the engine, and its changes since that read began. */
+type Filling = { readonly gap: TextSpan; readonly changes: NewestVersion[]; bytes: number };
+
+/** The limits of a synchronous read. */
+export type FindLimits = {
+  /** Returns only this many keys from the start of the range. */
+  readonly firstKeys?: number;
+  /** Returns null if there are more keys, or if their items are larger. */
+  readonly maxKeys?: number;
+  readonly items?: { readonly maxBytes: number; readonly keysOnly: boolean } | undefined;
+};
+
+export class RangeCache {
+  readonly #leafKeys: number;
+  readonly #meter: Meter = { bytes: 0 };
+  /** Oldest first. */
+  readonly #decoded = new Set<Leaf>();
+  /** Sorted by key, without overlaps. */
+  #leaves: Leaf[] = [];
+  #maxBytes: number;
+  #revision: number;
+  #keyCount = 0;
+  #readCount = 0;
+  #filling: Filling | null = null;
+  #lastEviction: Eviction | null = null;
+
+  constructor(maxBytes: number, leafKeys: number, applied: { readonly revision: number; readonly keyCount: number }) {
+    this.#maxBytes = maxBytes;
+    this.#leafKeys = leafKeys;
+    this.#revision = applied.revision;
+    if (applied.keyCount > 0) return;
+    this.beginFill({ from: '', to: null });
+    this.endFill([], null, false);
+  }
+
+  get maxBytes(): number {
+    return this.#maxBytes;
+  }
+
+  get sizeBytes(): number {
+    return this.#meter.bytes;
+  }
+
+  get keyCount(): number {
+    return this.#keyCount;
+  }
+
+  get lastEviction(): Eviction | null {
+    return this.#lastEviction;
+  }
+
+  resize(maxBytes: number): void {
+    this.#maxBytes = maxBytes;
+    this.#evictIfFull();
+  }
+
+  /** The newest version of a key, null if it does not exist, or undefined if it is not cached. It pins no leaf. */
+  get(keyText: string, key: Buffer): Version | null | undefined {
+    const leaf = this.#leaves[this.#indexOf(keyText)];
+    if (leaf === undefined) return undefined;
+    const n = leaf.positionOf(keyText);
+    return leaf.hasAt(n, keyText) ? leaf.detachedAt(n, key) : null;
+  }
+
+  /** The versions of a range, or null unless they are cached and within the limits. They pin their leaves. */
+  find(span: TextSpan, limits: FindLimits = {}): Version[] | null {
+    const parts = this.#partsWithin(span, limits);
+    if (parts === null) return null;
+    const versions: Version[] = [];
+    for (const { leaf, start, end } of parts) {
+      this.#decoded.add(leaf);
+      for (let n = start; n < end; n += 1) versions.push(leaf.decodedAt(n));
+    }
+    for (const oldest of this.#decoded) {
+      if (this.#decoded.size <= MAX_DECODED_LEAVES) break;
+      this.#forgetDecoded(oldest);
+    }
+    return versions;
+  }
+
+  /** Like `find`, for versions that may be kept for long. */
+  findDetached(span: TextSpan, maxKeys: number): Version[] | null {
+    const parts = this.#partsWithin(span, { maxKeys, items: DETACHED_KEYS });
+    if (parts === null) return null;
+    const versions: Version[] = [];
+    for (const { leaf, start, end } of parts)
+      for (let n = start; n < end; n += 1) versions.push(leaf.detachedAt(n, Buffer.from(leaf.keyTextAt(n), 'latin1')));
+    return versions;
+  }
+
+  /** The number of keys in a range, or null unless they are cached and few. count-cache.ts serves larger ranges. */
+  count(span: TextSpan): number | null {
+    return this.#partsWithin(span, {})?.reduce((count, { start, end }) => count + end - start, 0) ?? null;
+  }
+
+  /** A snapshot of a range or of its first keys, or null unless they are cached. The caller must release it. */
+  hold(span: TextSpan, firstKeys?: number): HeldRange | null {
+    const parts = this.#read(span, firstKeys);
+    return parts && new HeldRange(parts);
+  }
+
+  /** The first part of a range that no leaf covers. */
+  firstGapIn({ from, to }: TextSpan): TextSpan | null {
+    let start: string | null = from;
+    for (let n = firstEndingAfter(this.#leaves, from); start !== null && (to === null || start < to); n += 1) {
+      const leaf = this.#leaves[n];
+      if (leaf === undefined || (to !== null && to <= leaf.from)) return { from: start, to };
+      if (start < leaf.from) return { from: start, to: leaf.from };
+      start = leaf.to;
+    }
+    return null;
+  }
+
+  /** Starts a batch. Call before `set` or `drop`. */
+  advanceTo(revision: number): void {
+    this.#revision = revision;
+  }
+
+  /** Records a key's newest version, or null for a delete. Returns whether a leaf covered the key. */
+  set(keyText: string, version: Version | null): boolean {
+    if (this.#change(keyText, version)) {
+      this.#evictIfFull();
+      return true;
+    }
+    const filling = this.#filling;
+    if (filling !== null && isInSpan(filling.gap, keyText)) {
+      filling.changes.push({ keyText, version });
+      filling.bytes += cachedBytes(keyText.length, 0) + (version?.valueBytes ?? 0);
+      if (filling.bytes > MAX_REPLAYED_BYTES) this.#filling = null;
+    }
+    return false;
+  }
+
+  /** Forgets ranges in which unknown keys have changed. */
+  drop(ranges: KeyRanges): void {
+    if (this.#filling !== null && ranges.overlaps(keysOf(this.#filling.gap))) this.#filling = null;
+    this.#leaves = this.#leaves.filter((leaf) => {
+      if (!ranges.overlaps(keysOf(leaf))) return true;
+      this.#retire(leaf);
+      return false;
+    });
+  }
+
+  /** Call with a result of `firstGapIn`, and then take the view from which to read it. Fills must not overlap. */
+  beginFill(gap: TextSpan): void {
+    this.#filling = { gap, changes: [], bytes: 0 };
+  }
+
+  /**
+   * Caches the gap from its start up to `to`. Returns false if too much has changed since `beginFill`.
+   *
+   * @param versions all versions of that span, with the values that a leaf keeps
+   * @param isListed whether a client has read the range
+   */
+  endFill(versions: readonly Version[], to: string | null, isListed: boolean): boolean {
+    const filling = this.#filling;
+    this.#filling = null;
+    if (filling === null) return false;
+    const leaf = new Leaf({ from: filling.gap.from, to }, this.#meter);
+    leaf.changedAt = this.#revision;
+    leaf.readAt = isListed ? ++this.#readCount : 0;
+    const at = firstEndingAfter(this.#leaves, leaf.from);
+    const next = this.#leaves[at];
+    invariant(next === undefined || (to !== null && to <= next.from), 'a fill overlaps a cached range');
+    this.#replace(at, 0, leaf);
+    for (const version of versions) this.#change(version.key.toString('latin1'), version);
+    // The view may already have some of these changes. Each key still ends with its last one.
+    for (const { keyText, version } of filling.changes) this.#change(keyText, version);
+    this.#joinNeighbors(at);
+    this.#evictIfFull();
+    return true;
+  }
+
+  #partsWithin(span: TextSpan, { firstKeys, maxKeys = MAX_FOUND_KEYS, items }: FindLimits): LeafPart[] | null {
+    let leftKeys = Math.min(maxKeys, MAX_FOUND_KEYS);
+    let leftBytes = items?.maxBytes ?? Number.POSITIVE_INFINITY;
+    const parts = this.#read(span, Math.min(firstKeys ?? Number.POSITIVE_INFINITY, leftKeys + 1));
+    for (const { leaf, start, end } of parts ?? []) {
+      leftKeys -= end - start;
+      for (let n = start; items !== undefined && n < end; n += 1)
+        leftBytes -= leaf.keyBytesAt(n) + (items.keysOnly ? 0 : leaf.valueBytesAt(n));
+      if (leftKeys < 0 || leftBytes < 0) return null;
+    }
+    return parts;
+  }
+
+  #read(span: TextSpan, firstKeys?: number): LeafPart[] | null {
+    const parts = partsOf(this.#leaves, span, firstKeys);
+    this.#readCount += 1;
+    for (const { leaf } of parts ?? []) leaf.readAt = this.#readCount;
+    return parts;
+  }
+
+  #change(keyText: string, version: Version | null): boolean {
+    const at = this.#indexOf(keyText);
+    if (at === -1) return false;
+    let leaf = this.#leaves[at]!;
+    if (leaf.isShared) {
+      leaf = new Leaf(leaf, this.#meter, [whole(leaf)]);
+      this.#replace(at, 1, leaf);
+    }
+    this.#keyCount -= leaf.count;
+    leaf.set(keyText, version);
+    leaf.changedAt = this.#revision;
+    this.#keyCount += leaf.count;
+    if (version === null) this.#joinNeighbors(at);
+    else if (leaf.count > 1 && this.#fullness(leaf) > 1) this.#split(at);
+    return true;
+  }
+
+  #split(at: number): void {
+    const leaf = this.#leaves[at]!;
+    const middle = leaf.count >>> 1;
+    const keyText = leaf.keyTextAt(middle);
+    const low = new Leaf({ from: leaf.from, to: keyText }, this.#meter, [{ leaf, start: 0, end: middle }]);
+    const high = new Leaf({ from: keyText, to: leaf.to }, this.#meter, [{ leaf, start: middle, end: leaf.count }]);
+    this.#replace(at, 1, low, high);
+  }
+
+  #joinNeighbors(at: number): void {
+    this.#joinIfSmall(at);
+    this.#joinIfSmall(at - 1);
+  }
+
+  #joinIfSmall(at: number): void {
+    const low = this.#leaves[at];
+    const high = this.#leaves[at + 1];
+    if (low === undefined || low.to !== high?.from) return;
+    if (this.#fullness(low) + this.#fullness(high) > 1 / 2) return;
+    this.#replace(at, 2, new Leaf({ from: low.from, to: high.to }, this.#meter, [whole(low), whole(high)]));
+  }
+
+  #fullness({ count, packedBytes, separateBytes }: Leaf): number {
+    return Math.max(
+      count / this.#leafKeys,
+      packedBytes / MAX_LEAF_BYTES.packed,
+      separateBytes / MAX_LEAF_BYTES.separate,
+    );
+  }
+
+  #replace(at: number, count: number, ...leaves: Leaf[]): void {
+    for (const leaf of leaves) this.#keyCount += leaf.count;
+    for (const leaf of this.#leaves.splice(at, count, ...leaves)) this.#retire(leaf);
+  }
+
+  #retire(leaf: Leaf): void {
+    this.#keyCount -= leaf.count;
+    this.#forgetDecoded(leaf);
+    leaf.release();
+  }
+
+  #forgetDecoded(leaf: Leaf): void {
+    this.#decoded.delete(leaf);
+    leaf.forgetDecoded();
+  }
+
+  /** Evicts all leaves that no range read has used, so that a large store pays nothing for them, and then the oldest. */
+  #evictIfFull(): void {
+    if (this.sizeBytes <= this.#maxBytes || this.#leaves.length === 0) return;
+    const evicted = new Set<Leaf>();
+    for (const leaf of this.#leaves.toSorted((a, b) => a.readAt - b.readAt)) {
+      if (leaf.readAt > 0 && this.sizeBytes <= EVICTION_TARGET * this.#maxBytes) break;
+      evicted.add(leaf);
+      this.#retire(leaf);
+    }
+    this.#leaves = this.#leaves.filter((leaf) => !evicted.has(leaf));
+    this.#lastEviction = { maxBytes: this.#maxBytes, keptBytes: this.sizeBytes };
+  }
+
+  /** The index of the leaf that covers the key, or -1. */
+  #indexOf(keyText: string): number {
+    const at = firstEndingAfter(this.#leaves, keyText);
+    return at < this.#leaves.length && this.#leaves[at]!.from <= keyText ? at : -1;
+  }
+}
+
+function whole(leaf: Leaf): LeafPart {
+  return { leaf, start: 0, end: leaf.count };
+}

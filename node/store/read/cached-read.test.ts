@@ -1,0 +1,416 @@
+// @test {"suite": "integration"}
+
+import assert from 'node:assert/strict';
+import test, { type TestContext } from 'node:test';
+import { WriteBuffer } from '../engine/write-buffer.ts';
+import { RangeCache } from '../memory/ranges/range-cache.ts';
+import { CACHED_OPTIONS, del, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
+import type { Command, KeyValue, Range, Txn } from '../types.ts';
+
+const txn = (...success: Txn['success']): Txn => ({ kind: 'Txn', compares: [], success, failure: [] });
+const under = (name: string, extra: Partial<Range> = {}): Range => range(`${name}/`, `${name}0`, extra);
+const ownerOf = (name: string): Range => under(name, { limit: 1, sort: { target: 'Create', descending: false } });
+const lock = (name: string): Command[] => [txn(put(`${name}/me`, ''), ownerOf(name)), del(`${name}/me`)];
+
+async function storeWith(keys: number, valueBytes: number, options = CACHED_OPTIONS): Promise<StoreUnderTest> {
+  const subject = await StoreUnderTest.create(options);
+  await subject.applyAll(Array.from({ length: keys }, (_, n) => put(`k/${n}`, 'v'.repeat(valueBytes))));
+  return subject;
+}
+
+/** A store that is larger than its cache, which is empty. */
+async function largeStoreWith(keys: number, valueBytes: number, rangeCacheBytes = 2 << 20): Promise<StoreUnderTest> {
+  const subject = await storeWith(keys, valueBytes, { ...CACHED_OPTIONS, rangeCacheBytes });
+  await subject.applyAll(Array.from({ length: 50 }, (_, n) => put(`z/${n}`, 'v'.repeat(60_000))));
+  await subject.loadCache();
+  assert.equal(subject.store.cacheStats().keyCount, 0);
+  return subject;
+}
+
+/** Every iterator and lookup needs a snapshot. */
+function countEngineCalls(t: TestContext, { engine }: StoreUnderTest): () => number {
+  const methods = (['snapshot', 'scan', 'pages', 'write'] as const).map((name) => t.mock.method(engine, name));
+  return () => methods.reduce((calls, { mock }) => calls + mock.callCount(), 0);
+}
+
+type Load = [name: string, keys: number, valueBytes: number, run: (subject: StoreUnderTest) => Promise<unknown>];
+
+const LOADS: Load[] = [
+  ['a free lock', 0, 0, (subject) => subject.applyAll(lock('k'))],
+  ['a lock with 200 waiters', 200, 0, (subject) => subject.applyAll(lock('k'))],
+  [
+    "a waiter's predecessor",
+    200,
+    0,
+    (subject) =>
+      subject.values(under('k', { limit: 1, sort: { target: 'Create', descending: true }, maxCreateRevision: 99 })),
+  ],
+  [
+    'the last key',
+    200,
+    0,
+    (subject) => subject.values(under('k', { limit: 1, sort: { target: 'Key', descending: true } })),
+  ],
+  ['a count in a write', 200, 0, (subject) => subject.apply(txn(put('k/0', ''), under('k', { countOnly: true })))],
+  [
+    'a queue of 1,000',
+    1000,
+    600,
+    async (subject) => {
+      const { items } = await subject.store.reads.range(
+        under('k', { limit: 1, sort: { target: 'Mod', descending: false } }),
+      );
+      await subject.applyAll([del(String(items[0]!.key)), put(`k/new${subject.store.revision}`, 'job')]);
+    },
+  ],
+  [
+    'a small prefix delete with previous values',
+    0,
+    0,
+    (subject) => subject.applyAll([txn(put('k/a', ''), ownerOf('k')), { ...del('k/', 'k0'), returnPrevious: true }]),
+  ],
+  ['a get of 32 KiB', 1, 32 << 10, (subject) => subject.values(range('k/0'))],
+  ['a get of 4 KB in a transaction', 1, 4000, ({ store }) => store.reads.txn(txn(range('k/0')))],
+  [
+    'a get after a put of 4 KB',
+    0,
+    0,
+    async (subject) => {
+      await subject.apply(put('k', 'w'.repeat(4000)));
+      await subject.values(range('k'));
+    },
+  ],
+  [
+    'a list of 2 KB values that grows',
+    50,
+    2000,
+    async (subject) => {
+      await subject.apply(put(`k/new${subject.store.revision}`, 'w'.repeat(2000)));
+      await subject.values(under('k'));
+    },
+  ],
+];
+
+for (const [name, keys, valueBytes, run] of LOADS) {
+  test(`${name} never needs the engine in a store that fits`, async (t) => {
+    const subject = await storeWith(keys, valueBytes);
+    await subject.store.writeBack();
+    const calls = countEngineCalls(t, subject);
+    for (let n = 0; n < 5; n += 1) await run(subject);
+    assert.equal(calls(), 0);
+  });
+
+  test(`${name} needs the engine at most twice in a large store`, async (t) => {
+    const subject = await largeStoreWith(keys, valueBytes);
+    await run(subject);
+    await run(subject);
+    await subject.loadCache();
+    const calls = countEngineCalls(t, subject);
+    for (let n = 0; n < 5; n += 1) {
+      await subject.apply(put('other', ''));
+      await run(subject);
+    }
+    assert.equal(calls(), 0);
+  });
+}
+
+test('locks with new names in a large store scan once each, and cause no fill', async (t) => {
+  const subject = await largeStoreWith(0, 0);
+  const scans = t.mock.method(subject.engine, 'scan');
+  for (let n = 0; n < 50; n += 1) await subject.applyAll(lock(`name${n}`));
+  await subject.loadCache();
+  assert.equal(scans.mock.callCount(), 50);
+});
+
+test('a range that does not fit is not loaded, but its first page is', async (t) => {
+  const subject = await largeStoreWith(1000, 3000);
+  const fills = t.mock.method(RangeCache.prototype, 'beginFill');
+  for (let n = 0; n < 3; n += 1) await subject.values(ownerOf('k'));
+  await subject.loadCache();
+  assert.equal(fills.mock.callCount(), 0);
+  const firstPage = under('k', { limit: 200 });
+  await subject.store.reads.range(firstPage);
+  const expected = await subject.store.reads.range(firstPage);
+  await subject.loadCache();
+  const calls = countEngineCalls(t, subject);
+  assert.deepEqual([await subject.store.reads.range(firstPage), calls()], [expected, 0]);
+});
+
+test('ranges that evict each other are rarely loaded, and one that stays in use is loaded in the end', async (t) => {
+  const subject = await largeStoreWith(1000, 100, 120_000);
+  const halves = [range('k/0', 'k/5'), range('k/6', 'k0')];
+  const fills = t.mock.method(RangeCache.prototype, 'beginFill');
+  const read = async (list: Range): Promise<void> => {
+    await subject.values(list);
+    await subject.loadCache();
+  };
+  for (let n = 0; n < 200; n += 1) await read(halves[n % 2]!);
+  assert.ok(fills.mock.callCount() < 30, `${fills.mock.callCount()} fills`);
+  const other = range('k/5', 'k/6');
+  for (let n = 0; n < 100; n += 1) await read(other);
+  const calls = countEngineCalls(t, subject);
+  await subject.values(other);
+  assert.equal(calls(), 0);
+});
+
+test('a store that fits is loaded again after a restart, a large delete and a resize', async () => {
+  const options = { ...CACHED_OPTIONS, leafKeys: 8, maxHeldEvents: 50 };
+  const subject = await storeWith(300, 2000, options);
+  const assertLoads = async (): Promise<void> => {
+    assert.ok(subject.store.cacheStats().keyCount < subject.store.keyCount);
+    await subject.loadCache(70);
+    assert.equal(subject.store.cacheStats().keyCount, subject.store.keyCount);
+  };
+  await subject.reopen(options);
+  await assertLoads();
+  await subject.apply(del('k/1', 'k/2'));
+  assert.ok(subject.store.cacheStats().keyCount > 150, 'other leaves were dropped');
+  await assertLoads();
+  subject.store.resizeCache(100_000);
+  await subject.loadCache();
+  assert.ok(subject.store.cacheStats().bytes <= 100_000);
+  subject.store.resizeCache(1 << 20);
+  await assertLoads();
+});
+
+const SMALL_CACHE = { ...CACHED_OPTIONS, rangeCacheBytes: 1 << 20 };
+const largeValues = (count: number, value = 'v'.repeat(60_000)): Command[] =>
+  Array.from({ length: count }, (_, n) => put(`a/${n}`, value));
+
+async function assertLoadsWhole(subject: StoreUnderTest): Promise<void> {
+  await subject.loadCache(10);
+  assert.equal(subject.store.cacheStats().keyCount, subject.store.keyCount);
+}
+
+const SHRINKS: [name: string, commands: Command[], maxHeldEvents: number][] = [
+  ['deleted', [del('a/', 'a0')], 100],
+  ['removed by a large delete', [del('a/', 'a0')], 10],
+  ['overwritten', largeValues(30, ''), 100],
+];
+
+for (const [name, commands, maxHeldEvents] of SHRINKS) {
+  test(`a store is loaded again once the values that overflowed the cache are ${name}`, async () => {
+    const subject = await StoreUnderTest.create({ ...SMALL_CACHE, maxHeldEvents });
+    await subject.applyAll(largeValues(30));
+    await subject.applyAll(Array.from({ length: 300 }, (_, n) => put(`k/${n}`, 'small')));
+    await subject.loadCache();
+    assert.equal(subject.store.cacheStats().keyCount, 0);
+    await subject.applyAll(commands);
+    await assertLoadsWhole(subject);
+  });
+}
+
+test('after a restart, a store that fits is loaded although its first values are the largest', async () => {
+  const subject = await storeWith(300, 10);
+  await subject.applyAll(largeValues(10));
+  await subject.reopen(SMALL_CACHE);
+  await assertLoadsWhole(subject);
+});
+
+test('a store is loaded although its large values are deleted while they are measured', async (t) => {
+  const subject = await storeWith(300, 10);
+  await subject.applyAll(largeValues(30));
+  await subject.reopen(SMALL_CACHE);
+  const { holdView } = WriteBuffer.prototype;
+  const opening = t.mock.method(WriteBuffer.prototype, 'holdView');
+  opening.mock.mockImplementationOnce(async function (this: WriteBuffer) {
+    const view = await holdView.call(this);
+    await subject.apply(del('a/', 'a0'));
+    return view;
+  });
+  await subject.loadCache();
+  await assertLoadsWhole(subject);
+});
+
+test('after a restart, a store that is far too large is measured only in part, and not loaded', async (t) => {
+  const subject = await storeWith(3000, 2000);
+  await subject.reopen(SMALL_CACHE);
+  const steps = t.mock.method(subject.store.background, 'loadCacheStep');
+  const fills = t.mock.method(RangeCache.prototype, 'beginFill');
+  await subject.loadCache(100);
+  assert.deepEqual([steps.mock.callCount(), fills.mock.callCount()], [6, 0]);
+});
+
+test('a store that overflows the cache only with the overhead of its leaves is loaded once', async (t) => {
+  const subject = await storeWith(300, 10);
+  await subject.reopen({ ...CACHED_OPTIONS, leafKeys: 2, rangeCacheBytes: 50_000 });
+  const fills = t.mock.method(RangeCache.prototype, 'beginFill');
+  for (let n = 0; n < 20; n += 1) await subject.store.background.loadCacheStep(1000);
+  assert.equal(fills.mock.callCount(), 1);
+  subject.store.resizeCache(1 << 20);
+  await assertLoadsWhole(subject);
+});
+
+test('a store that has overflowed the cache during a long list is loaded again afterward', async (t) => {
+  const subject = await storeWith(2000, 300, SMALL_CACHE);
+  const { store } = subject;
+  const pace = t.mock.fn(async () => {
+    if (pace.mock.callCount() !== 1) return;
+    await subject.applyAll(Array.from({ length: 2000 }, (_, n) => put(`k/${n}`, 'w'.repeat(300))));
+    await subject.loadCache();
+  });
+  const request = { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd: () => () => {} };
+  await assertLoadsWhole(subject);
+  await store.reads.range(under('k'), { request });
+  assert.ok(store.cacheStats().keyCount < store.keyCount);
+  await assertLoadsWhole(subject);
+});
+
+test('a budget of 0 turns the cache off', async (t) => {
+  const subject = await storeWith(3, 0, { ...CACHED_OPTIONS, rangeCacheBytes: 0 });
+  for (let n = 0; n < 3; n += 1) await subject.values(under('k'));
+  const calls = countEngineCalls(t, subject);
+  await subject.loadCache();
+  assert.deepEqual([subject.store.cacheStats().bytes, calls()], [0, 0]);
+});
+
+test('a key that leaves the range cache does not return to an older version', async () => {
+  const subject = await storeWith(1, 1);
+  await subject.reopen(CACHED_OPTIONS);
+  await subject.values(range('k/0'));
+  await subject.loadCache();
+  await subject.apply(put('k/0', 'new'));
+  subject.store.resizeCache(0);
+  assert.deepEqual(await subject.values(range('k/0')), ['k/0=new']);
+});
+
+test('a long list is read from memory in slices, as of its start', async (t) => {
+  const subject = await storeWith(2000, 1000);
+  const { store } = subject;
+  const expected = await subject.values(under('k'));
+  await store.writeBack();
+  const calls = countEngineCalls(t, subject);
+  const pace = t.mock.fn(async () => {
+    if (pace.mock.callCount() === 1) await subject.applyAll([del('k/999'), put('k/998', 'new')]);
+  });
+  const request = { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd: () => () => {} };
+  const { items } = await store.reads.range(under('k'), { request });
+  assert.deepEqual([items.map(({ key, value }) => `${key}=${value}`), calls()], [expected, 0]);
+  assert.ok(pace.mock.callCount() > 1);
+});
+
+test('a list whose large value is compacted before its view opens starts again at the new revision', async (t) => {
+  const subject = await storeWith(1, 70_000);
+  const { store } = subject;
+  const { holdView } = WriteBuffer.prototype;
+  const opening = t.mock.method(WriteBuffer.prototype, 'holdView');
+  opening.mock.mockImplementationOnce(async function (this: WriteBuffer) {
+    await subject.applyAll([put('k/0', 'new'), { kind: 'Compact', revision: store.revision + 1 }]);
+    await subject.compactFully();
+    return holdView.call(this);
+  });
+  const { revision, items } = await store.reads.range(under('k'));
+  assert.deepEqual([revision, `${items[0]!.value}`], [store.revision, 'new']);
+});
+
+test('a transaction that keeps many cached values does not copy them all into one write', async (t) => {
+  const subject = await storeWith(400, 60_000);
+  await subject.store.writeBack();
+  const writes = t.mock.method(subject.engine, 'write');
+  const keeps = Array.from({ length: 400 }, (_, n) => put(`k/${n}`, '', { value: 'Keep' }));
+  const nested = [0, 100, 200, 300].map((start) => txn(...keeps.slice(start, start + 100)));
+  // The last put that is written ahead replaces a version of its own batch.
+  await subject.applyAll([put('k/399', 'w'.repeat(60_000)), txn(...nested)]);
+  await subject.store.writeBack();
+  for (const call of writes.mock.calls) {
+    const bytes = call.arguments[0].reduce((sum, one) => sum + (one.kind === 'Put' ? one.value.length : 0), 0);
+    assert.ok(bytes < 17 << 20, `${bytes} bytes`);
+  }
+  await subject.loadCache();
+  const { items } = await subject.store.reads.range(range('k/398', 'k/4'));
+  assert.deepEqual(
+    items.map(({ value, version }) => [value.toString('latin1', 0, 1), value.length, version]),
+    [
+      ['v', 60_000, 2],
+      ['w', 60_000, 3],
+    ],
+  );
+});
+
+test('a later page reads only the changed keys from the engine', async (t) => {
+  const subject = await storeWith(500, 2000);
+  const page = under('k', { revision: subject.store.revision, limit: 400 });
+  const expected = await subject.values(page);
+  await subject.applyAll([put('k/1', 'new'), del('k/2'), put('k/new', '')]);
+  const scans = t.mock.method(subject.engine, 'scan');
+  const lookups = t.mock.method(subject.engine, 'getMany');
+  assert.deepEqual(await subject.values(page), expected);
+  assert.equal(scans.mock.callCount(), 0);
+  assert.ok(lookups.mock.calls.flatMap((call) => call.arguments[0]).length < 10);
+});
+
+test('a long sort of cached keys waits for its turn, also in a write', async (t) => {
+  const subject = await storeWith(1000, 0);
+  const { store } = subject;
+  await subject.values(under('k'));
+  const pace = t.mock.fn(() => undefined);
+  const context = {
+    request: { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd: () => () => {} },
+  };
+  const calls = countEngineCalls(t, subject);
+  await store.reads.range(ownerOf('k'), context);
+  assert.equal(pace.mock.callCount(), 0);
+  const firstTen = { ...ownerOf('k'), limit: 10 };
+  await store.reads.range(firstTen, context);
+  await store.reads.txn(txn(firstTen), context);
+  assert.deepEqual([pace.mock.callCount(), calls()], [2, 0]);
+  await subject.apply(txn(put('other', ''), firstTen));
+  assert.notEqual(calls(), 0);
+});
+
+test('a read after a large delete in its transaction does not see the cached keys', async () => {
+  const subject = await storeWith(3, 0, { ...CACHED_OPTIONS, maxHeldEvents: 1 });
+  await subject.values(under('k'));
+  const result = await subject.apply(txn(del('k/', 'k0'), ownerOf('k')));
+  assert.ok(result.kind === 'Txn' && result.results[1]?.kind === 'Range');
+  assert.equal(result.results[1].count, 0);
+});
+
+test('a large value is not returned for a later version of its key', async () => {
+  const subject = await largeStoreWith(1, 2000);
+  await subject.values(range('k/0'));
+  const tooLargeToCache = 'w'.repeat(40_000);
+  await subject.apply(put('k/0', tooLargeToCache));
+  assert.deepEqual(await subject.values(range('k/0')), [`k/0=${tooLargeToCache}`]);
+});
+
+test('a repeated list is encoded again only if its items or its encoding differ', async (t) => {
+  const subject = await StoreUnderTest.create(CACHED_OPTIONS);
+  await subject.apply(txn(...Array.from({ length: 120 }, (_, n) => put(`k/${1_000_000 + n}`, `${n}`))));
+  const toText = (items: readonly KeyValue[]): string => items.map(({ key, value }) => `${key}=${value}`).join();
+  const encode = t.mock.fn((items: readonly KeyValue[]) => Buffer.from(toText(items)));
+  const assertEncodings = async (list: Range, count: number): Promise<void> => {
+    const expected = (await subject.values(list)).join();
+    encode.mock.resetCalls();
+    const { encoded } = await subject.store.reads.range(list, { encode });
+    assert.deepEqual([encoded?.[0]?.bytes, encode.mock.callCount()], [Buffer.from(expected), count]);
+  };
+  const assertCachedOnRepetition = async (): Promise<void> => {
+    for (const count of [1, 1, 0]) await assertEncodings(under('k'), count);
+  };
+  await assertCachedOnRepetition();
+  await subject.apply(put('other', ''));
+  await assertEncodings(under('k'), 0);
+  for (const other of [{ keysOnly: true }, { sort: { target: 'Key', descending: true } }] as const) {
+    await assertEncodings(under('k', other), 1);
+    await assertCachedOnRepetition();
+  }
+  for (const change of [put('k/1000000', 'new'), del('k/1000119')]) {
+    await subject.apply(change);
+    await assertCachedOnRepetition();
+  }
+  const { encoded } = await subject.store.reads.range(under('k'), { encode: () => Buffer.from('other') });
+  assert.deepEqual(encoded?.[0]?.bytes, Buffer.from('other'));
+});
+
+test('a long list of cached large values is encoded in pages, also in a transaction', async (t) => {
+  const subject = await storeWith(40, 30_000);
+  const { reads } = subject.store;
+  const scans = t.mock.method(subject.engine, 'scan');
+  const context = { encode: (items: readonly KeyValue[]) => Buffer.concat(items.map(({ value }) => value)) };
+  assert.equal((await reads.range(under('k'), context)).encoded?.length, 5);
+  const result = await reads.txn(txn(under('k')), context);
+  assert.ok(result.kind === 'Txn' && result.results[0]?.kind === 'Range');
+  assert.equal(result.results[0].encoded?.length, 5);
+  assert.equal(scans.mock.callCount(), 0);
+});

@@ -1,0 +1,184 @@
+/** Reads a range from any `RowSource`, in the same order of steps as etcd: count, filter, sort, limit. */
+
+import { StoreError } from '../commands/errors.ts';
+import type { EncodedPage, Range, RangeResult } from '../commands/types.ts';
+import type { EngineReader } from '../engine/engine.ts';
+import type { Applied } from '../engine/layout/meta.ts';
+import { toKeyValue, type Version } from '../engine/layout/row-values.ts';
+import type { RowSource } from '../engine/sources/row-source.ts';
+import type { StoreView } from '../engine/store-view.ts';
+import { coversAllKeys, keyAfter, rangeAfter, rangeBefore } from '../keys/key-range.ts';
+import type { CountCache } from '../memory/counts/count-cache.ts';
+import type { RangeCache } from '../memory/ranges/range-cache.ts';
+import { type RangeLoader, sampleOf } from '../memory/ranges/range-loader.ts';
+import type { EncodeItems } from './encoded-pages.ts';
+import { PageBudget } from './page-budget.ts';
+import { preferResident } from './resident-source.ts';
+import { ResultItems } from './result-items.ts';
+import { isWithinBounds, selectInOrder } from './selection.ts';
+import { selectAndCount } from './sorted-selection.ts';
+
+const PAGE_ROWS = 1000;
+
+/** The caches that reads populate, so that later reads can skip the engine. */
+export type ReadCaches = {
+  readonly counts: CountCache;
+  readonly ranges: RangeCache;
+  readonly loader: RangeLoader;
+  /** Receives a single key's version, as of applied index `index`. */
+  readonly found: (key: Buffer, version: Version | null, index: number) => void;
+  readonly encode?: EncodeItems | undefined;
+  /** Present if the result is too large to hold (deferred-pages.ts). */
+  readonly deferred?: {
+    defer(reader: EngineReader, range: Range, versions: readonly Version[], page: EncodedPage): EncodedPage;
+  };
+};
+
+export function resultItemsOf(reader: EngineReader, range: Range, caches: ReadCaches): ResultItems {
+  const { encode, deferred } = caches;
+  const defer = deferred?.defer.bind(deferred, reader, range);
+  return new ResultItems(reader, range.keysOnly, encode, defer);
+}
+
+/** @throws StoreError with `compacted` or `future_revision` */
+export function readInView(view: StoreView, range: Range, caches: ReadCaches): Promise<RangeResult> {
+  assertReadable(range.revision, view.meta.applied);
+  return readRange(rangeSourceOf(view, range), range, view.revision, caches);
+}
+
+/** Like `readFrom`, but prefers the range cache to a source that reads a view. */
+export function readRange(source: RowSource, range: Range, revision: number, caches: ReadCaches): Promise<RangeResult> {
+  return preferResident(caches.ranges, source, range, range.revision || revision, (preferred) =>
+    readFrom(preferred, range, revision, caches),
+  );
+}
+
+/** @param revision the store's revision, reported in the result */
+export async function readFrom(
+  source: RowSource,
+  range: Range,
+  revision: number,
+  caches: ReadCaches,
+): Promise<RangeResult> {
+  if (range.countOnly) {
+    const count = await source.count(range);
+    if (range.rangeEnd !== null && isNewest(range, revision)) caches.counts.setNewest(range, revision, count);
+    return { kind: 'Range', revision, items: [], count, more: false };
+  }
+  const items = resultItemsOf(source.reader, range, caches);
+  // A sort keeps the small values of its result. Without a byte limit, it selects the same versions without them.
+  const omitsValues = caches.deferred !== undefined && range.maxBytes === undefined;
+  let read = sampleOf([]);
+  const emit: Emit = (versions) => {
+    read = sampleOf(versions, read);
+    return items.add(versions);
+  };
+  const { count, more, nextKey }: Totals = await (isStreamable(range)
+    ? selectInKeyOrder(source, range, revision, caches, emit)
+    : selectAndCount(source, omitsValues ? { ...range, keysOnly: true } : range, emit));
+  // The head of a long queue is worth caching by itself.
+  if (isNewest(range, revision) && !caches.loader.missed(range, count, read) && nextKey !== undefined)
+    caches.loader.missed({ key: range.key, rangeEnd: keyAfter(nextKey) }, read.keyCount, read);
+  return { kind: 'Range', revision, ...items.fields, count, more };
+}
+
+/** The result of a single-key read at the newest revision. The value must already be loaded. */
+export function pointResult(range: Range, version: Version | null, revision: number): RangeResult {
+  const count = version === null ? 0 : 1;
+  const isWanted = version !== null && !range.countOnly && isWithinBounds(range, version);
+  const items = isWanted ? [toKeyValue(version, range.keysOnly ? null : version.value)] : [];
+  return { kind: 'Range', revision, items, count, more: false };
+}
+
+/** @throws StoreError with `compacted` or `future_revision` */
+export function assertReadable(revision: number, applied: Pick<Applied, 'revision' | 'compactedRevision'>): void {
+  const refusal = unreadable(revision, applied);
+  if (refusal !== null) throw refusal;
+}
+
+/** Returns the reason why a revision cannot be read, or null if it can. The compacted revision itself is readable. */
+export function unreadable(
+  revision: number,
+  applied: Pick<Applied, 'revision' | 'compactedRevision'>,
+): StoreError | null {
+  if (revision === 0) return null;
+  if (revision > applied.revision) {
+    return new StoreError(
+      'future_revision',
+      `revision ${revision} is not reached yet: the newest is ${applied.revision}`,
+    );
+  }
+  if (revision < applied.compactedRevision) {
+    const message = `revision ${revision} is compacted: the oldest that can be read is ${applied.compactedRevision}`;
+    return new StoreError('compacted', message, applied.compactedRevision);
+  }
+  return null;
+}
+
+/** Receives the selected versions in result order, some at a time. */
+type Emit = (versions: readonly Version[]) => Promise<void> | void;
+/** `nextKey` is the first key beyond the limit of a read in ascending order. */
+type Totals = Pick<RangeResult, 'count' | 'more'> & { readonly nextKey?: Buffer | undefined };
+
+/** Stops reading at the limit. The remaining keys are only counted. */
+async function selectInKeyOrder(
+  source: RowSource,
+  range: Range,
+  revision: number,
+  caches: ReadCaches,
+  emit: Emit,
+): Promise<Totals> {
+  const descending = range.sort?.descending ?? false;
+  const pageRows = range.limit === null ? PAGE_ROWS : Math.min(range.limit + 1, PAGE_ROWS);
+  const budget = new PageBudget(range);
+  let selectedCount = 0;
+  let lastKey = range.key;
+  let next: Version | undefined;
+  for await (const page of source.pages(range, { descending, pageRows })) {
+    const selection = selectInOrder(page, range, budget);
+    next = selection.next;
+    selectedCount += selection.selected.length;
+    lastKey = selection.selected.at(-1)?.key ?? lastKey;
+    await emit(selection.selected);
+    if (next !== undefined) break;
+  }
+  if (next === undefined) return { count: selectedCount, more: false };
+  const rest = descending ? rangeBefore(range, lastKey) : rangeAfter(range, lastKey);
+  const readRevision = range.revision === 0 ? revision : range.revision;
+  // The store's total key count is known without a scan.
+  const count =
+    caches.counts.get(range, readRevision) ??
+    (coversAllKeys(range) ? await source.count(range) : selectedCount + (await source.count(rest)));
+  caches.counts.set(rest, readRevision, count - selectedCount);
+  if (isNewest(range, revision)) caches.counts.setNewest(range, revision, count);
+  return { count, more: true, nextKey: descending ? undefined : next.key };
+}
+
+export function rangeSourceOf(view: StoreView, range: Range): RowSource {
+  return isNewest(range, view.revision) ? view.current() : view.at(range.revision);
+}
+
+function isNewest(range: Range, revision: number): boolean {
+  return range.revision === 0 || range.revision === revision;
+}
+
+/** Whether the range cache can serve a read only if it has all keys of the range, and not just the first ones. */
+export function needsWholeRange(range: Range): boolean {
+  return !isStreamable(range) || range.sort?.descending === true;
+}
+
+/**
+ * Whether a read can process versions one at a time in key order. Revision filters and other sort orders need all
+ * versions of the range first.
+ */
+export function isStreamable(range: Range): boolean {
+  const hasBounds =
+    range.minModRevision !== 0 ||
+    range.maxModRevision !== null ||
+    range.minCreateRevision !== 0 ||
+    range.maxCreateRevision !== null;
+  const isSorted = range.sort !== null && (range.sort.target !== 'Key' || range.sort.descending);
+  // Only the newest state can be read in reverse. See `RevisionSource`.
+  const isReversible = range.revision === 0 && range.sort?.target === 'Key';
+  return !hasBounds && (!isSorted || isReversible);
+}

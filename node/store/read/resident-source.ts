@@ -1,0 +1,82 @@
+/** Reads the versions that the range cache holds. */
+
+import type { EngineReader } from '../engine/engine.ts';
+import type { Version } from '../engine/layout/row-values.ts';
+import type { RowSource } from '../engine/sources/row-source.ts';
+import { textSpan } from '../keys/text-span.ts';
+import type { Keys } from '../keys/types.ts';
+import type { HeldRange } from '../memory/ranges/held-range.ts';
+import type { RangeCache } from '../memory/ranges/range-cache.ts';
+
+const PAGE_BYTES = 512 << 10;
+
+/** Serves any range within the one that it holds. */
+export class ResidentSource implements RowSource {
+  readonly reader: EngineReader;
+  readonly #held: HeldRange;
+  readonly #laterKeys: number;
+
+  /**
+   * @param reader supplies the values that are too large to cache
+   * @param laterKeys if only the first keys of a range are held, the number of the others. Each count includes them.
+   */
+  constructor(reader: EngineReader, held: HeldRange, laterKeys = 0) {
+    this.reader = reader;
+    this.#held = held;
+    this.#laterKeys = laterKeys;
+  }
+
+  async *pages(keys: Keys, order: { descending: boolean; pageRows: number }): AsyncGenerator<Version[]> {
+    const { descending, pageRows } = order;
+    const parts = this.#held.within(textSpan(keys));
+    let page: Version[] = [];
+    let bytes = 0;
+    for (const { leaf, start, end } of descending ? parts.reverse() : parts) {
+      for (let n = start; n < end; n += 1) {
+        const version = leaf.versionAt(descending ? start + end - 1 - n : n);
+        page.push(version);
+        bytes += version.key.length + version.valueBytes;
+        if (page.length < pageRows && bytes < PAGE_BYTES) continue;
+        const rows = page.length;
+        yield page;
+        page = [];
+        bytes = 0;
+        await this.reader.yieldTurn(rows);
+      }
+    }
+    if (page.length > 0) yield page;
+  }
+
+  async count(keys: Keys): Promise<number> {
+    return this.#held.within(textSpan(keys)).reduce((count, { start, end }) => count + end - start, this.#laterKeys);
+  }
+}
+
+/**
+ * Reads a range from the cache instead of `source`, if none of its keys has changed since.
+ *
+ * @param revision the revision that `source` shows
+ */
+export async function preferResident<T>(
+  ranges: RangeCache,
+  source: RowSource,
+  keys: Keys,
+  revision: number,
+  read: (source: RowSource) => Promise<T>,
+): Promise<T> {
+  const held = keys.rangeEnd === null ? null : ranges.hold(textSpan(keys));
+  if (held === null) return read(source);
+  try {
+    return await read(held.changedAt <= revision ? new ResidentSource(source.reader, held) : source);
+  } finally {
+    held.release();
+  }
+}
+
+/** A reader for a source that has all its values. */
+export function withoutEngine(yieldTurn: EngineReader['yieldTurn']): EngineReader {
+  const fail = (): never => {
+    throw new Error('a read from memory has reached the engine');
+  };
+  return { get: fail, getMany: fail, scan: fail, pages: fail, yieldTurn };
+}
