@@ -3,7 +3,7 @@
  * and leases.
  */
 
-import { KeysDigest } from '../node/store/history/state-hash.ts';
+import { KeysDigest } from '../node/store/history/index.ts';
 import type { KeyValue } from '../node/store/types.ts';
 import type { Standby } from './cluster.ts';
 import { FollowError, HistoriesDiffer, SourceCompacted } from './error.ts';

@@ -5,8 +5,8 @@
  * the revision, and the term and index of a restored cluster eventually pass their old values.
  */
 import type { ApiFollowed } from '../client/api/replication.ts';
-import { type Continuity, continuity } from '../node/store/cluster/lineage.ts';
-import { keyAfter } from '../node/store/keys/key-range.ts';
+import { type Continuity, continuity } from '../node/store/cluster/index.ts';
+import { keyAfter } from '../node/store/keys/index.ts';
 import { replicationOf } from './cluster.ts';
 import { HistoriesDiffer } from './error.ts';
 import { type KeyPair, quoted } from './key-pairs.ts';

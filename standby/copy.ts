@@ -1,7 +1,7 @@
 /**
  * Brings a standby cluster up to date: downloads a snapshot of its source, and replays the history in that snapshot.
  */
-import { deletionOf } from '../node/store/keys/key-event.ts';
+import { deletionOf } from '../node/store/keys/index.ts';
 import type { LeaseId } from '../node/store/types.ts';
 import { NewestWrite } from './continuity.ts';
 import { ConsentRequired } from './error.ts';

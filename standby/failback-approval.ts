@@ -7,7 +7,7 @@
  * marks the cluster as replaced.
  */
 import type { ApiFollowed } from '../client/api/replication.ts';
-import { failbackNote } from '../node/store/cluster/replication/replaced.ts';
+import { failbackNote } from '../node/store/cluster/index.ts';
 import { type ClusterAdmin, replicationOf } from './cluster.ts';
 import type { SourceConnection } from './source.ts';
 

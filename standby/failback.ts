@@ -4,7 +4,7 @@
  */
 import type { ApiFollowed } from '../client/api/replication.ts';
 import { REVISION_GAP } from '../node/formats/revision-clock.ts';
-import { NO_AUTH } from '../node/store/commands/auth-state.ts';
+import { NO_AUTH } from '../node/store/commands/index.ts';
 import { replicationOf } from './cluster.ts';
 import { compareKeys } from './compare.ts';
 import { NewestWrite } from './continuity.ts';

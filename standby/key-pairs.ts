@@ -1,6 +1,6 @@
 /** Reads the keys of the standby and of the source side by side, one page at a time. */
 import type { KeyValue as StandbyKey } from '../client/keys/key-value.ts';
-import { keyAfter } from '../node/store/keys/key-range.ts';
+import { keyAfter } from '../node/store/keys/index.ts';
 import type { KeyValue } from '../node/store/types.ts';
 import type { Standby } from './cluster.ts';
 import type { SourceConnection } from './source.ts';

@@ -1,6 +1,6 @@
 /** Marks a fenced source as replaced, so that it stops serving its data as current. See node/store/cluster/replication/replaced.ts. */
 
-import { replacementNote } from '../node/store/cluster/replication/replaced.ts';
+import { replacementNote } from '../node/store/cluster/index.ts';
 import { type Clock, pause } from '../platform/runtime/clock.ts';
 import { type ClusterAdmin, clusterIdOf, replicationOf } from './cluster.ts';
 import { FollowError, isSessionOver, isTransient } from './error.ts';

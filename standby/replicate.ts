@@ -5,7 +5,7 @@
  */
 
 import type { ApiFollowed } from '../client/api/replication.ts';
-import type { Continuity } from '../node/store/cluster/lineage.ts';
+import type { Continuity } from '../node/store/cluster/index.ts';
 import { type Clock, pause } from '../platform/runtime/clock.ts';
 import { clusterIdOf, replicationOf, type Standby } from './cluster.ts';
 import { processOf, sourceContinuity } from './continuity.ts';

@@ -5,7 +5,7 @@ import { readCompacted } from '../node/migration/snapshot-file/etcd-header.ts';
 import { decodeEtcdLease } from '../node/migration/snapshot-file/etcd-leases.ts';
 import { withEtcdSnapshot } from '../node/migration/snapshot-file/etcd-snapshot.ts';
 import { readUsers } from '../node/migration/snapshot-file/etcd-users.ts';
-import { randomTokenKey } from '../node/store/cluster/auth/token-key.ts';
+import { randomTokenKey } from '../node/store/cluster/index.ts';
 import type { SourceSnapshot } from './source.ts';
 
 export function withSnapshotFile<T>(path: string, use: (snapshot: SourceSnapshot) => Promise<T>): Promise<T> {

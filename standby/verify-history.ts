@@ -3,7 +3,7 @@
  * cluster ID when it is restored from a snapshot, and so does any cluster whose volumes are rolled back.
  */
 
-import type { Continuity } from '../node/store/cluster/lineage.ts';
+import type { Continuity } from '../node/store/cluster/index.ts';
 import type { KeyValue } from '../node/store/types.ts';
 import { pause } from '../platform/runtime/clock.ts';
 import { replicationOf } from './cluster.ts';

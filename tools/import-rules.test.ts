@@ -47,6 +47,20 @@ test('storage may import the types of the Raft core, but not its code', () => {
   assert.equal(forbiddenImports('node/data-directory/log.ts', `import { Raft } from '../raft/raft.ts';`).length, 1);
 });
 
+test('other modules import only the entry points of the store', () => {
+  const problemsOf = (target: string) => forbiddenImports('node/server/member.ts', `import '../store/${target}';`);
+  for (const entry of ['store.ts', 'types.ts', 'keys/index.ts']) assert.deepEqual(problemsOf(entry), []);
+  assert.match(problemsOf('keys/key-range.ts')[0]!, /which is internal; use one of store\.ts, /);
+});
+
+test('the imports within the store point down, at the file that defines a name', () => {
+  const problemsOf = (target: string) => forbiddenImports('node/store/read/a.ts', `import '../${target}';`);
+  for (const target of ['read/b.ts', 'engine/layout/meta.ts']) assert.deepEqual(problemsOf(target), []);
+  for (const target of ['apply/execute.ts', 'store.ts']) assert.match(problemsOf(target)[0]!, /in a higher layer/);
+  assert.match(problemsOf('keys/index.ts')[0]!, /is for other modules/);
+  assert.deepEqual(forbiddenImports('node/store/store.ts', `import './apply/execute.ts';`), []);
+});
+
 test('a test may import anything', () => {
   assert.deepEqual(forbiddenImports('node/raft/raft.test.ts', `import { y } from '../store/types.ts';`), []);
 });

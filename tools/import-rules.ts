@@ -15,6 +15,18 @@ type ModuleRules = {
 
 const pureNode = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:crypto', 'node:util', 'node:zlib'];
 
+/** The store's directories. Each imports only those after it. The files beside them may import all. */
+const STORE_LAYERS = 'apply watch read history memory engine codec cluster commands keys'.split(' ');
+
+/** The only files of the store that other modules may import. */
+const STORE_ENTRY_POINTS = [
+  'store.ts',
+  'types.ts',
+  ...STORE_LAYERS.map((layer) => `${layer}/index.ts`),
+  // The settings need one limit, and the operator and the plugin load them.
+  'commands/txn-size.ts',
+];
+
 export const modules: Readonly<Record<string, ModuleRules>> = {
   'client/': { allowed: [], packages: ['eventsource-parser', 'undici', '#client', '#client/node', '#client/tls'] },
   // The rest of the client also runs in browsers, so it may not import this module.
@@ -114,8 +126,8 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
   },
   'node/etcd/proto/': {
     allowed: [
+      'node/store/commands/',
       'node/store/types.ts',
-      'node/store/commands/auth-state.ts',
       'node/admission/chunk.ts',
       'node/admission/spliced-bytes.ts',
     ],
@@ -128,14 +140,13 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
     allowed: [
       'platform/runtime/',
       'node/admission/',
-      'node/store/engine/engine.ts',
-      'node/store/commands/replication-state.ts',
-      'node/store/cluster/etcd-ids.ts',
+      'node/store/cluster/',
+      'node/store/commands/',
+      'node/store/engine/',
       'node/store/types.ts',
       'node/server/',
       'node/etcd/grpc/method.ts',
       'node/etcd/grpc/status.ts',
-      'node/store/cluster/prefix-quotas.ts',
       'node/transport/types.ts',
       'node/raft/types.ts',
       'client/api/',
@@ -360,6 +371,11 @@ export function forbiddenImports(file: string, source: string): string[] {
         problems.push(`${file}:${line}: may not import ${target}, which is not product code`);
         continue;
       }
+      const misuse = misuseOfStore(file, target);
+      if (misuse !== null) {
+        problems.push(`${file}:${line}: may not import ${target}, ${misuse}`);
+        continue;
+      }
       if (moduleOf(target) === ownModule || allowed.some((prefix) => target.startsWith(prefix))) continue;
       problems.push(
         `${file}:${line}: ${ownModule} may not import ${target} (allowed: ${allowed.join(', ') || 'only itself'})`,
@@ -373,6 +389,17 @@ export function forbiddenImports(file: string, source: string): string[] {
     }
   }
   return problems;
+}
+
+/** Why the store's layout forbids an import, or null if it does not. */
+function misuseOfStore(file: string, target: string): string | null {
+  const [from, to] = [file, target].map((each) => /^node\/store\/(.*)/.exec(each)?.[1]);
+  if (to === undefined) return null;
+  if (from === undefined)
+    return STORE_ENTRY_POINTS.includes(to) ? null : `which is internal; use one of ${STORE_ENTRY_POINTS.join(', ')}`;
+  if (to.endsWith('/index.ts')) return 'which is for other modules; import the file that defines the name';
+  const layerOf = (inStore: string): number => STORE_LAYERS.findIndex((layer) => inStore.startsWith(`${layer}/`));
+  return layerOf(to) < layerOf(from) ? `which is in a higher layer (from the top: ${STORE_LAYERS.join(', ')})` : null;
 }
 
 /** Returns one message for each pair of sibling directories that import each other, at any depth. */

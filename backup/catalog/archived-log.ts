@@ -7,10 +7,10 @@
 
 import { encodeLogChunk, readLogChunks } from '../../node/data-directory/log/chunk-codec.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
-import { writerOf } from '../../node/store/cluster/lineage.ts';
-import { originOf } from '../../node/store/codec/codec.ts';
-import { DamagedRecord, UnknownEntry } from '../../node/store/commands/errors.ts';
-import { redactEntry } from '../../node/store/engine/backup-redaction.ts';
+import { writerOf } from '../../node/store/cluster/index.ts';
+import { originOf } from '../../node/store/codec/index.ts';
+import { DamagedRecord, UnknownEntry } from '../../node/store/commands/index.ts';
+import { redactEntry } from '../../node/store/engine/index.ts';
 import { pack, unpack } from '../archive/archive.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
 import { type Destination, ObjectExists, StoreUnavailable } from '../destination/types.ts';

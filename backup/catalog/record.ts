@@ -1,8 +1,8 @@
 /** The metadata of a verified backup. It is stored as JSON next to the snapshot, and printed unchanged. */
 
 import * as z from 'zod';
-import { type Lineage, unknownLineage } from '../../node/store/cluster/lineage.ts';
-import { decodeLineage } from '../../node/store/codec/lineage-codec.ts';
+import { type Lineage, unknownLineage } from '../../node/store/cluster/index.ts';
+import { decodeLineage } from '../../node/store/codec/index.ts';
 import { BackupError } from '../error.ts';
 
 /** The newest record format. This build reads it and all earlier ones. */

@@ -1,6 +1,6 @@
 /** A session archives one member's log to the timeline that the member continues, until the stream ends. */
 import type { Entry } from '../../node/raft/types.ts';
-import { lastWriter } from '../../node/store/cluster/lineage.ts';
+import { lastWriter } from '../../node/store/cluster/index.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
 import { ArchivedLog, writerAfter } from '../catalog/archived-log.ts';
 import { Catalog } from '../catalog/catalog.ts';

@@ -1,10 +1,8 @@
 /** Loads the base backups of one restore. The state of a damaged backup is rebuilt from an older one and the archived log. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { continuity, type Lineage, lastWriter } from '../../node/store/cluster/lineage.ts';
-import type { Engine } from '../../node/store/engine/engine.ts';
-import { LINEAGE_ROW, lineageInRow } from '../../node/store/engine/layout/lineage-row.ts';
-import { readMeta } from '../../node/store/engine/layout/meta.ts';
+import { continuity, type Lineage, lastWriter } from '../../node/store/cluster/index.ts';
+import { type Engine, LINEAGE_ROW, lineageInRow, readMeta } from '../../node/store/engine/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { type BackupRecord, lineageOf } from '../catalog/record.ts';
 import { BackupError } from '../error.ts';

@@ -5,11 +5,15 @@
 import { join } from 'node:path';
 import type { KeyChange } from '../../client/keys/history.ts';
 import { KeyValue } from '../../client/keys/key-value.ts';
-import type { Engine } from '../../node/store/engine/engine.ts';
-import { readMeta } from '../../node/store/engine/layout/meta.ts';
-import { historyKey, positionOfHistory } from '../../node/store/engine/layout/row-keys.ts';
-import { decodeAuthorship, decodeEvent } from '../../node/store/engine/layout/row-values.ts';
-import { changeOf, type KeyChange as StoredChange } from '../../node/store/history/key-history.ts';
+import {
+  decodeAuthorship,
+  decodeEvent,
+  type Engine,
+  historyKey,
+  positionOfHistory,
+  readMeta,
+} from '../../node/store/engine/index.ts';
+import { changeOf, type KeyChange as StoredChange } from '../../node/store/history/index.ts';
 import { ArchivedLog } from '../catalog/archived-log.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { newestOf, takenBefore } from '../catalog/choose.ts';

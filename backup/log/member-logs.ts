@@ -4,8 +4,8 @@ import type { LogStream } from '../../client/cluster/streams.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { readLogChunks } from '../../node/data-directory/log/chunk-codec.ts';
 import type { Entry } from '../../node/raft/types.ts';
-import { unknownLineage } from '../../node/store/cluster/lineage.ts';
-import { decodeLineage } from '../../node/store/codec/lineage-codec.ts';
+import { unknownLineage } from '../../node/store/cluster/index.ts';
+import { decodeLineage } from '../../node/store/codec/index.ts';
 import type { ClusterState } from '../timelines/assign.ts';
 
 /**

@@ -6,9 +6,9 @@
 import { NewerFormat } from '../../node/data-directory/errors.ts';
 import { NEWEST_FORMAT } from '../../node/formats/data-formats.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
-import { type Lineage, lastWriter } from '../../node/store/cluster/lineage.ts';
-import { decodeProposal } from '../../node/store/codec/codec.ts';
-import type { Engine } from '../../node/store/engine/engine.ts';
+import { type Lineage, lastWriter } from '../../node/store/cluster/index.ts';
+import { decodeProposal } from '../../node/store/codec/index.ts';
+import type { Engine } from '../../node/store/engine/index.ts';
 import { OFFLINE_OPTIONS, Store } from '../../node/store/store.ts';
 import type { CommittedEntry } from '../../node/store/types.ts';
 import type { ArchivedLog } from '../catalog/archived-log.ts';

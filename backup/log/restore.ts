@@ -3,12 +3,15 @@
  * fails and names the closest one.
  */
 import { EngineSnapshotSource } from '../../node/data-directory/snapshot-source.ts';
-import type { Lineage } from '../../node/store/cluster/lineage.ts';
-import { isIncomplete } from '../../node/store/commands/replication-state.ts';
-import type { Engine } from '../../node/store/engine/engine.ts';
-import { raisedRevision } from '../../node/store/engine/initial-state.ts';
-import { readMeta } from '../../node/store/engine/layout/meta.ts';
-import { newestRecordedTime, recordedTimes } from '../../node/store/engine/layout/revision-times.ts';
+import type { Lineage } from '../../node/store/cluster/index.ts';
+import { isIncomplete } from '../../node/store/commands/index.ts';
+import {
+  type Engine,
+  newestRecordedTime,
+  raisedRevision,
+  readMeta,
+  recordedTimes,
+} from '../../node/store/engine/index.ts';
 import type { CommittedEntry } from '../../node/store/types.ts';
 import { ArchivedLog } from '../catalog/archived-log.ts';
 import { CLOCK_SKEW_MS, datedBefore, newestOf, takenBefore } from '../catalog/choose.ts';

@@ -1,7 +1,7 @@
 /** Reads a range of keys from a restored state, without writing a snapshot file. */
 
-import { rangeOf } from '../../node/store/commands/range-of.ts';
-import { keysWithPrefix, rangeAfter } from '../../node/store/keys/key-range.ts';
+import { rangeOf } from '../../node/store/commands/index.ts';
+import { keysWithPrefix, rangeAfter } from '../../node/store/keys/index.ts';
 import { OFFLINE_OPTIONS, Store } from '../../node/store/store.ts';
 import type { Keys } from '../../node/store/types.ts';
 import { type Restored, readRestoredState, type StateOptions } from './restore.ts';

@@ -3,7 +3,7 @@
  * keys.
  */
 import type { VerifiedChunk } from '../../node/data-directory/snapshot-format/verified-chunks.ts';
-import type { Engine } from '../../node/store/engine/engine.ts';
+import type { Engine } from '../../node/store/engine/index.ts';
 import { OFFLINE_OPTIONS, Store } from '../../node/store/store.ts';
 import { BackupError } from '../error.ts';
 import type { StoredSnapshot } from './read-snapshot.ts';

@@ -2,7 +2,7 @@
 import { rm } from 'node:fs/promises';
 import { openRocksDbEngine } from '../../node/data-directory/rocksdb-engine.ts';
 import type { VerifiedChunk } from '../../node/data-directory/snapshot-format/verified-chunks.ts';
-import type { Engine } from '../../node/store/engine/engine.ts';
+import type { Engine } from '../../node/store/engine/index.ts';
 import { ifDiskIsFull } from '../full-disk.ts';
 import type { StoredSnapshot } from './read-snapshot.ts';
 

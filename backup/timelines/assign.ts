@@ -1,7 +1,7 @@
 /** Assigns a cluster's state to the timeline that it belongs to. Backups and the log archiver both use this. */
 import type { Entry } from '../../node/raft/types.ts';
-import { type Continuity, continuity, type Lineage, lastWriter } from '../../node/store/cluster/lineage.ts';
-import { decodeLineage } from '../../node/store/codec/lineage-codec.ts';
+import { type Continuity, continuity, type Lineage, lastWriter } from '../../node/store/cluster/index.ts';
+import { decodeLineage } from '../../node/store/codec/index.ts';
 import { type ArchivedEntry, ArchivedLog, isSameEntry } from '../catalog/archived-log.ts';
 import { lineageOf, RecordOffline } from '../catalog/record.ts';
 import { readTimelines, renewStart, startTimeline, type Timeline } from './timelines.ts';

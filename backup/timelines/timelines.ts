@@ -9,8 +9,8 @@
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import * as z from 'zod';
-import type { Lineage } from '../../node/store/cluster/lineage.ts';
-import { encodeLineage } from '../../node/store/codec/lineage-codec.ts';
+import type { Lineage } from '../../node/store/cluster/index.ts';
+import { encodeLineage } from '../../node/store/codec/index.ts';
 import { ArchivedLog } from '../catalog/archived-log.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { type BackupRecord, lineageSchema, RecordUnreadable } from '../catalog/record.ts';

@@ -8,9 +8,8 @@ import { RequestError } from '../../platform/runtime/request-error.ts';
 import type { Config } from '../config/config.ts';
 import { hashPassword } from '../etcd/services/auth/password.ts';
 import type { LocalMember } from '../server/member.ts';
-import { ANONYMOUS } from '../store/cluster/auth/proposer.ts';
-import { randomTokenKey } from '../store/cluster/auth/token-key.ts';
-import { type AuthChange, ROOT } from '../store/commands/auth-state.ts';
+import { ANONYMOUS, randomTokenKey } from '../store/cluster/index.ts';
+import { type AuthChange, ROOT } from '../store/commands/index.ts';
 
 const RETRY_MS = 100;
 

@@ -1,6 +1,5 @@
 /** Reads all rows (RocksDB key-value pairs) of an applied state, for a snapshot or a new state. */
-import type { EngineReader, Row } from '../store/engine/engine.ts';
-import { SMALL_ROWS_FROM } from '../store/engine/layout/row-keys.ts';
+import { type EngineReader, type Row, SMALL_ROWS_FROM } from '../store/engine/index.ts';
 
 const FIRST = Buffer.alloc(0);
 /** Sorts after all rows, because no row key starts with this byte. */

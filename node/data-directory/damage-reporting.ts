@@ -1,5 +1,5 @@
 /** Reports the damage that any operation on an engine finds, regardless of how its caller handles the error. */
-import type { Engine, EngineReader, Row } from '../store/engine/engine.ts';
+import type { Engine, EngineReader, Row } from '../store/engine/index.ts';
 import { DataDamaged } from './errors.ts';
 
 export function reportingDamage(engine: Engine, report: (damage: DataDamaged) => void): Engine {

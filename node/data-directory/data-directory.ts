@@ -15,8 +15,8 @@
 import { dirname, join } from 'node:path';
 import { Mutex } from '../../platform/runtime/mutex.ts';
 import type { Entry, HardState } from '../raft/types.ts';
-import { DamagedRecord } from '../store/commands/errors.ts';
-import type { Engine, EngineReader, EngineSnapshot } from '../store/engine/engine.ts';
+import { DamagedRecord } from '../store/commands/index.ts';
+import type { Engine, EngineReader, EngineSnapshot } from '../store/engine/index.ts';
 import { allRows } from './all-rows.ts';
 import { checkApplied, planStart } from './crash-recovery.ts';
 import { reportingDamage } from './damage-reporting.ts';

@@ -4,7 +4,7 @@
  * followed by the file name.
  */
 import { join } from 'node:path';
-import type { Row } from '../store/engine/engine.ts';
+import type { Row } from '../store/engine/index.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { SnapshotDamaged } from './errors.ts';
 import type { StateFile } from './types.ts';

@@ -3,7 +3,7 @@
  * chunks consist of rows (key-value pairs).
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { EngineReader, Row } from '../store/engine/engine.ts';
+import type { EngineReader, Row } from '../store/engine/index.ts';
 import type { Membership } from '../store/types.ts';
 import { SnapshotDamaged } from './errors.ts';
 import {

@@ -6,7 +6,7 @@
  * One request can queue hundreds of reads (store/engine/concurrent-scans.ts). Requests therefore take turns. An ended
  * request has no turn or reservation that would limit its reads, so they leave the queue at once.
  */
-import type { EngineReader, RequestLifetime, Row } from '../store/engine/engine.ts';
+import type { EngineReader, RequestLifetime, Row } from '../store/engine/index.ts';
 
 const LIBUV_THREADS = { default: 4, max: 1024 };
 /** Each part of a lookup costs a round trip through the binding. */

@@ -8,8 +8,8 @@
  * only if it is expected to fit.
  */
 import type RocksDB from 'rocksdb-native';
-import { CompactionsStopped } from '../store/commands/errors.ts';
-import type { EngineReader, ReclaimOptions } from '../store/engine/engine.ts';
+import { CompactionsStopped } from '../store/commands/index.ts';
+import type { EngineReader, ReclaimOptions } from '../store/engine/index.ts';
 
 /** Approximate input size of one compaction. */
 const CHUNK_BYTES = 128 * 1024 * 1024;

@@ -7,7 +7,7 @@
 
 import { join } from 'node:path';
 import RocksDB from 'rocksdb-native';
-import { CompactionsStopped } from '../store/commands/errors.ts';
+import { CompactionsStopped } from '../store/commands/index.ts';
 import type {
   Engine,
   EngineBacklog,
@@ -20,8 +20,8 @@ import type {
   RequestLifetime,
   Row,
   ScanOptions,
-} from '../store/engine/engine.ts';
-import { keyAfter } from '../store/keys/key-range.ts';
+} from '../store/engine/index.ts';
+import { keyAfter } from '../store/keys/index.ts';
 import { DataDamaged } from './errors.ts';
 import { parsePoolSize, ReadThreads } from './read-threads.ts';
 import { reclaimSpace } from './reclaim-space.ts';

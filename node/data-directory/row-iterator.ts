@@ -3,7 +3,7 @@
  * is nearly empty, so it never holds more than one fetch.
  */
 import type RocksDB from 'rocksdb-native';
-import type { Row } from '../store/engine/engine.ts';
+import type { Row } from '../store/engine/index.ts';
 
 const EMPTY = Buffer.alloc(0);
 

@@ -3,7 +3,7 @@
  * pairs). Both sides use temporary state directories. The directory record (directory-record.ts) does not refer to
  * them, so the next startup removes any that a crash leaves.
  */
-import type { EngineReader } from '../store/engine/engine.ts';
+import type { EngineReader } from '../store/engine/index.ts';
 import type { Disk } from './disk.ts';
 import { ChunkWriter, chunksOf } from './file-chunks.ts';
 import type { ArrivingState } from './incoming-snapshot.ts';

@@ -1,6 +1,6 @@
 /** Deterministically splits rows (RocksDB key-value pairs) into snapshot chunks. */
-import type { EngineReader, EngineSnapshot, Row } from '../store/engine/engine.ts';
-import { keyAfter } from '../store/keys/key-range.ts';
+import type { EngineReader, EngineSnapshot, Row } from '../store/engine/index.ts';
+import { keyAfter } from '../store/keys/index.ts';
 import { allRows } from './all-rows.ts';
 import {
   afterChunk,

@@ -1,6 +1,6 @@
 /** Manages the `state-N` directories: the current applied state, and others that are being built or removed. */
 import { join } from 'node:path';
-import type { Engine } from '../store/engine/engine.ts';
+import type { Engine } from '../store/engine/index.ts';
 import type { Disk } from './disk.ts';
 
 export type StagedState = {

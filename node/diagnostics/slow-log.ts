@@ -5,7 +5,7 @@ import type { Log } from '../../platform/runtime/log.ts';
 import { RateLimitedLog } from '../../platform/runtime/rate-limited-log.ts';
 import type { Admission } from '../admission/admission.ts';
 import type { Observer } from '../server/observer.ts';
-import { mainRangeOf } from '../store/commands/main-range.ts';
+import { mainRangeOf } from '../store/commands/index.ts';
 import { describeRequest, isOpenEnded } from './describe-request.ts';
 import { displayRange, displayUser } from './display-text.ts';
 import { costOf } from './load-table.ts';

@@ -1,8 +1,7 @@
 /** Applies the rule of store/cluster/replication/availability.ts to the operations that do not pass through the log. */
 
-import { type Dependency, refuseUnavailable } from '../store/cluster/replication/availability.ts';
-import type { ReplicatedState } from '../store/cluster/replication/replaced.ts';
-import { acceptsWrites } from '../store/commands/replication-state.ts';
+import { type Dependency, type ReplicatedState, refuseUnavailable } from '../store/cluster/index.ts';
+import { acceptsWrites } from '../store/commands/index.ts';
 import { refusalOf } from './store-errors.ts';
 
 /** @throws RequestError */

@@ -3,10 +3,9 @@
 import { allRows } from '../data-directory/all-rows.ts';
 import { RowChunks } from '../data-directory/snapshot-source.ts';
 import type { SnapshotSource } from '../data-directory/types.ts';
-import type { Dependency } from '../store/cluster/replication/availability.ts';
-import type { AuthState } from '../store/commands/auth-state.ts';
-import { redactRows } from '../store/engine/backup-redaction.ts';
-import { readReplication } from '../store/engine/layout/replication-rows.ts';
+import type { Dependency } from '../store/cluster/index.ts';
+import type { AuthState } from '../store/commands/index.ts';
+import { readReplication, redactRows } from '../store/engine/index.ts';
 import { assertAvailable } from './assert-available.ts';
 
 /**

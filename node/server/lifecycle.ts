@@ -22,7 +22,7 @@ import type {
 } from '../data-directory/types.ts';
 import { EntriesLost, HistoryDiverged } from '../raft/invariant.ts';
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
-import { UnknownEntry } from '../store/commands/errors.ts';
+import { UnknownEntry } from '../store/commands/index.ts';
 import type { Network } from '../transport/types.ts';
 import { ancestryOf } from './forks/ancestry.ts';
 import { Superseded } from './forks/fork-guard.ts';

@@ -2,8 +2,8 @@
 import type { ParkedReason } from '../../client/api/status.ts';
 import type { BootstrapRecord } from '../data-directory/types.ts';
 import type { PeerProgress, Role } from '../raft/types.ts';
-import { isVoter } from '../store/cluster/membership.ts';
-import type { Replication } from '../store/commands/replication-state.ts';
+import { isVoter } from '../store/cluster/index.ts';
+import type { Replication } from '../store/commands/index.ts';
 import type { MemberRecord, Membership } from '../store/types.ts';
 
 /** The status that a member reports, in any state. */

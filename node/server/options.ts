@@ -1,7 +1,7 @@
 /** The options of a member, which `node/config` derives from the user's settings. */
 
 import type { AdmissionLimits } from '../admission/admission-limits.ts';
-import type { Thresholds } from '../store/engine/thresholds.ts';
+import type { Thresholds } from '../store/engine/index.ts';
 import type { CompactionPolicy } from './leader/auto-compaction.ts';
 import type { SeenClientUrls } from './peers/seen-client-urls.ts';
 

@@ -3,8 +3,8 @@
  * voters before the entry is applied.
  */
 import type { Entry } from '../raft/types.ts';
-import { applyMembershipChange, leaveJoint } from '../store/cluster/membership.ts';
-import { decodeProposal } from '../store/codec/codec.ts';
+import { applyMembershipChange, leaveJoint } from '../store/cluster/index.ts';
+import { decodeProposal } from '../store/codec/index.ts';
 import type { Membership } from '../store/types.ts';
 
 /**

@@ -15,8 +15,8 @@ import type {
   RaftEvent,
   SnapshotMetadata,
 } from '../raft/types.ts';
-import type { WaitingClients } from '../store/apply/responses.ts';
-import { configurationOf, isVoter } from '../store/cluster/membership.ts';
+import type { WaitingClients } from '../store/apply/index.ts';
+import { configurationOf, isVoter } from '../store/cluster/index.ts';
 import type { Store } from '../store/store.ts';
 import type { CommittedEntry, Membership, Result } from '../store/types.ts';
 import type { PeerFrame } from '../transport/types.ts';

@@ -2,8 +2,7 @@
 import type { Identity } from '../data-directory/types.ts';
 import { NEWEST_FORMAT } from '../formats/data-formats.ts';
 import type { RaftStatus } from '../raft/types.ts';
-import { isVoter } from '../store/cluster/membership.ts';
-import { successorOf } from '../store/cluster/replication/replaced.ts';
+import { isVoter, successorOf } from '../store/cluster/index.ts';
 import type { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';
 import { isQuorumCritical } from './leader/membership-guard.ts';

@@ -2,7 +2,7 @@
 
 import { RequestError } from '../../platform/runtime/request-error.ts';
 import { DataDamaged } from '../data-directory/errors.ts';
-import { StoreError } from '../store/commands/errors.ts';
+import { StoreError } from '../store/commands/index.ts';
 import type { Failed } from '../store/types.ts';
 
 export async function asRequestErrors<T>(action: () => Promise<T>): Promise<T> {

@@ -1,7 +1,7 @@
 /** The order of a graceful stop. Every wait is bounded, so that a member also stops without a quorum. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalMember } from '../server/member.ts';
-import { BY_MEMBER } from '../store/cluster/auth/proposer.ts';
+import { BY_MEMBER } from '../store/cluster/index.ts';
 import type { ClientPort } from './client-port.ts';
 
 /** With a quorum, the transfer takes milliseconds. Without one, it cannot succeed. */

@@ -10,7 +10,7 @@
  */
 import { createHash } from 'node:crypto';
 import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
-import type { Row } from '../../store/engine/engine.ts';
+import type { Row } from '../../store/engine/index.ts';
 import { NewerFormat, SnapshotDamaged } from '../errors.ts';
 import type { SnapshotHeader } from '../types.ts';
 

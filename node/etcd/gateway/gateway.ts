@@ -15,7 +15,7 @@ import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
 import { isCrossOrigin } from '../../http2/same-origin.ts';
 import { isUpgradable } from '../../http2/websocket-handshake.ts';
-import { totalBytes } from '../../store/read/encoded-pages.ts';
+import { totalBytes } from '../../store/read/index.ts';
 import type { EtcdContext } from '../context.ts';
 import { errorOf, etcdError } from '../errors.ts';
 import { Call, type Metadata } from '../grpc/call.ts';

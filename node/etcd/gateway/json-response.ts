@@ -7,7 +7,7 @@ import protobuf from 'protobufjs';
 import type { Pacer } from '../../admission/pacer.ts';
 import { type Bytes, toBuffer } from '../../admission/spliced-bytes.ts';
 import { LARGE_RESPONSE_BYTES } from '../../admission/transfer.ts';
-import { totalBytes } from '../../store/read/encoded-pages.ts';
+import { totalBytes } from '../../store/read/index.ts';
 import { protoRoot } from '../proto/reflected.ts';
 
 /** The protobuf bytes that one slice converts. A single value is never split. */

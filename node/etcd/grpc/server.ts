@@ -15,7 +15,7 @@ import { encodeHeaders } from '../../http2/hpack/encode.ts';
 import type { RequestHead } from '../../http2/request-head.ts';
 import type { Http2Service } from '../../http2/server.ts';
 import type { Receiver, Stream } from '../../http2/stream.ts';
-import { totalBytes } from '../../store/read/encoded-pages.ts';
+import { totalBytes } from '../../store/read/index.ts';
 import { Call } from './call.ts';
 import { MessageReader } from './message-reader.ts';
 import type { Method, Methods } from './method.ts';

@@ -1,5 +1,5 @@
 /** `authpb.Permission`: a role's access to a key range, as used in calls and snapshots. */
-import type { Permission, PermissionType } from '../../store/commands/auth-state.ts';
+import type { Permission, PermissionType } from '../../store/commands/index.ts';
 
 export type PermissionMessage = { readonly permType: number; readonly key: Buffer; readonly range_end: Buffer };
 

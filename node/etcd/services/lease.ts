@@ -2,7 +2,7 @@
 
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { encodeLeases } from '../../server/reads/paced-encoding.ts';
-import { MAX_LEASE_TTL_SECONDS } from '../../store/apply/validate.ts';
+import { MAX_LEASE_TTL_SECONDS } from '../../store/apply/index.ts';
 import type { EtcdContext } from '../context.ts';
 import { etcdError } from '../errors.ts';
 import type { Call } from '../grpc/call.ts';

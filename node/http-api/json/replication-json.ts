@@ -1,10 +1,8 @@
 /** Pure functions that convert between the store's replication types and their JSON in the HTTP API. */
 
 import type { ApiFollowed, ApiReplication, ApiReplicationChange } from '../../../client/api/replication.ts';
-import { hashAuth } from '../../store/cluster/auth/auth-hash.ts';
-import { successorOf } from '../../store/cluster/replication/replaced.ts';
-import { NO_AUTH } from '../../store/commands/auth-state.ts';
-import { isIncomplete, type Replication, sourceOf } from '../../store/commands/replication-state.ts';
+import { hashAuth, successorOf } from '../../store/cluster/index.ts';
+import { isIncomplete, NO_AUTH, type Replication, sourceOf } from '../../store/commands/index.ts';
 import type { Store } from '../../store/store.ts';
 import type { Replicate } from '../../store/types.ts';
 

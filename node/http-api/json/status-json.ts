@@ -9,7 +9,7 @@ import type {
   ShownMember,
   ShownMembership,
 } from '../../server/member-status.ts';
-import { sourceOf } from '../../store/commands/replication-state.ts';
+import { sourceOf } from '../../store/commands/index.ts';
 import { anonymousReplicationField } from './replication-json.ts';
 
 export function statusToJson(status: MemberStatus): ApiStatus {

@@ -16,7 +16,7 @@ import type {
   ApiTransfer,
   ApiTransferResponse,
 } from '../../../client/api/membership.ts';
-import { etcdClusterId } from '../../store/cluster/etcd-ids.ts';
+import { etcdClusterId } from '../../store/cluster/index.ts';
 import type { MembershipChange } from '../../store/types.ts';
 import { withFewIssues } from '../json/list-schema.ts';
 import { bootstrapToJson, membershipToJson, statusToJson } from '../json/status-json.ts';

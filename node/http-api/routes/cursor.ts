@@ -2,7 +2,7 @@
  * The position of the next page of a range, opaque to clients. It pins the revision of the first page, so that all
  * pages form a consistent snapshot, and holds everything that the next request needs.
  */
-import type { PlainRange } from '../../store/commands/range-of.ts';
+import type { PlainRange } from '../../store/commands/index.ts';
 import type { Keys } from '../../store/types.ts';
 import { invalid } from '../server/errors.ts';
 import { isOpenEnd } from './requested-keys.ts';

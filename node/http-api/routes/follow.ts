@@ -13,9 +13,9 @@ import type {
 } from '../../../client/api/replication.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { refusalOf } from '../../server/store-errors.ts';
-import { etcdClusterId } from '../../store/cluster/etcd-ids.ts';
-import { decodeReplays } from '../../store/codec/replays-codec.ts';
-import { DamagedRecord, UnknownEntry } from '../../store/commands/errors.ts';
+import { etcdClusterId } from '../../store/cluster/index.ts';
+import { decodeReplays } from '../../store/codec/index.ts';
+import { DamagedRecord, UnknownEntry } from '../../store/commands/index.ts';
 import type { Follow } from '../../store/types.ts';
 import { withFewIssues } from '../json/list-schema.ts';
 import { followedToJson, replicateCommand } from '../json/replication-json.ts';

@@ -1,8 +1,8 @@
 /** The header that tells a client whether the revisions that it remembers are valid in this cluster. */
 import { apiHeaders } from '../../../client/api/headers.ts';
 import type { Member } from '../../server/types.ts';
-import { etcdClusterId } from '../../store/cluster/etcd-ids.ts';
-import { sourceOf } from '../../store/commands/replication-state.ts';
+import { etcdClusterId } from '../../store/cluster/index.ts';
+import { sourceOf } from '../../store/commands/index.ts';
 
 /** Returns the header's name and value. See `apiHeaders.history`. */
 export function historyHeader(member: Pick<Member, 'position' | 'replication'>): string[] {

@@ -1,7 +1,7 @@
 /** `GET /v1/history`: the changes to a key or a prefix, with user and time. */
 import type { ApiHistory, ApiKeyChange } from '../../../client/api/keys.ts';
-import type { Position } from '../../store/engine/layout/row-values.ts';
-import type { KeyChange } from '../../store/history/key-history.ts';
+import type { Position } from '../../store/engine/index.ts';
+import type { KeyChange } from '../../store/history/index.ts';
 import { keyValueToJson } from '../json/json.ts';
 import { ClientGone, invalid } from '../server/errors.ts';
 import type { Exchange } from '../server/exchange.ts';

@@ -4,7 +4,7 @@
  */
 import { apiHeaders } from '../../../client/api/headers.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import { rangeOf } from '../../store/commands/range-of.ts';
+import { rangeOf } from '../../store/commands/index.ts';
 import type { DeleteRange, DeleteRangeResult, Keys, Put, PutResult } from '../../store/types.ts';
 import { deleteToJson, parseLeaseId, putToJson } from '../json/json.ts';
 import { readBody } from '../server/body.ts';

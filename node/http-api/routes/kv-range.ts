@@ -1,8 +1,8 @@
 /** `/v1/kv`: paginated key ranges, and single keys that are given in the query instead of the path. */
 import { encodeWriteResult } from '../../server/reads/paced-encoding.ts';
-import { rangeOf } from '../../store/commands/range-of.ts';
-import { rangeAfter } from '../../store/keys/key-range.ts';
-import { extentOf } from '../../store/read/encoded-pages.ts';
+import { rangeOf } from '../../store/commands/index.ts';
+import { rangeAfter } from '../../store/keys/index.ts';
+import { extentOf } from '../../store/read/index.ts';
 import type { Keys } from '../../store/types.ts';
 import { deleteToJson, itemsToJson, rangeToJson } from '../json/json.ts';
 import { ClientGone, invalid } from '../server/errors.ts';

@@ -3,7 +3,7 @@
 import { apiHeaders } from '../../../client/api/headers.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { isRefusal } from '../../server/auth/authorized-member.ts';
-import { encodeLineage } from '../../store/codec/lineage-codec.ts';
+import { encodeLineage } from '../../store/codec/index.ts';
 import { sendBytes } from '../server/byte-stream.ts';
 import { ClientGone, invalid } from '../server/errors.ts';
 import type { Exchange } from '../server/exchange.ts';

@@ -4,7 +4,7 @@
  * reports, even if that is 0.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import { rangeOf } from '../../store/commands/range-of.ts';
+import { rangeOf } from '../../store/commands/index.ts';
 import type {
   Compare,
   DeleteRange,

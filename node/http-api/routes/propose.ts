@@ -3,8 +3,8 @@
 import { RETRY_AGE_HEADER } from '../../../client/api/headers.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { refusalOf } from '../../server/store-errors.ts';
-import { wasStandbySince } from '../../store/commands/replication-state.ts';
-import type { EncodeItems } from '../../store/read/encoded-pages.ts';
+import { wasStandbySince } from '../../store/commands/index.ts';
+import type { EncodeItems } from '../../store/read/index.ts';
 import type { Command, Failed, Result } from '../../store/types.ts';
 import { invalid } from '../server/errors.ts';
 import type { Exchange } from '../server/exchange.ts';

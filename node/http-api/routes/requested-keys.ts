@@ -1,5 +1,5 @@
 /** Converts a request's key, prefix or range to the store's half-open range. */
-import { keysWithPrefix } from '../../store/keys/key-range.ts';
+import { keysWithPrefix } from '../../store/keys/index.ts';
 import type { Keys } from '../../store/types.ts';
 import { invalid } from '../server/errors.ts';
 import type { Query } from '../server/query.ts';

@@ -12,9 +12,8 @@ import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { documentText } from '../../../platform/text/utf8.ts';
 import { certificateOf, explainRefusal, type ValidCertificate } from '../../http2/client-certificate.ts';
 import type { AdminCredentials } from '../../server/auth/authorized-member.ts';
-import { isRoot } from '../../store/cluster/auth/authorization.ts';
-import type { AuthState } from '../../store/commands/auth-state.ts';
-import { REFUSAL_PHRASES } from '../../store/commands/refusal-phrases.ts';
+import { isRoot } from '../../store/cluster/index.ts';
+import { type AuthState, REFUSAL_PHRASES } from '../../store/commands/index.ts';
 
 export type AdminAuth = {
   /**

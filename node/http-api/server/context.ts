@@ -8,7 +8,7 @@ import type { ClientMover } from '../../http2/client-mover.ts';
 import type { AuthorizedMember, Credentials } from '../../server/auth/authorized-member.ts';
 import type { Tokens } from '../../server/auth/user-tokens.ts';
 import type { Member, MemberInfo } from '../../server/types.ts';
-import type { EngineReader } from '../../store/engine/engine.ts';
+import type { EngineReader } from '../../store/engine/index.ts';
 import type { AdminAuth } from './admin-auth.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { Drain } from './drain.ts';

@@ -18,7 +18,7 @@ import { Http1Output } from '../../http2/http1-output.ts';
 import { clientConnectionOf, requestOverheadBytes } from '../../http2/port-sharing.ts';
 import { assertSameOrigin } from '../../http2/same-origin.ts';
 import type { AuthorizedMember } from '../../server/auth/authorized-member.ts';
-import { totalBytes } from '../../store/read/encoded-pages.ts';
+import { totalBytes } from '../../store/read/index.ts';
 import { bearerToken, hasAdminToken } from './admin-auth.ts';
 import type { ApiContext } from './context.ts';
 import { ClientGone, errorBody, httpStatusOf, isTransientError } from './errors.ts';

@@ -1,6 +1,6 @@
 /** Copies a member's current state into etcd's metrics on each scrape. */
 import { dbSizeOf, type RunningStatus } from '../../server/member-status.ts';
-import { etcdMemberId } from '../../store/cluster/etcd-ids.ts';
+import { etcdMemberId } from '../../store/cluster/index.ts';
 import type { PeerState } from '../../transport/types.ts';
 import { setTotals } from '../collect.ts';
 import type { TimingSeries } from '../fast-histogram.ts';

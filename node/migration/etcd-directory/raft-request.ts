@@ -9,9 +9,9 @@ import {
 } from '../../etcd/proto/kv-requests.ts';
 import { permissionTypes, permittedKeys } from '../../etcd/proto/permission.ts';
 import { toCompact, toDeleteRange, toPut, toTxn } from '../../etcd/services/kv-commands.ts';
-import { MAX_LEASE_TTL_SECONDS } from '../../store/apply/validate.ts';
-import { randomTokenKey } from '../../store/cluster/auth/token-key.ts';
-import type { AuthChange } from '../../store/commands/auth-state.ts';
+import { MAX_LEASE_TTL_SECONDS } from '../../store/apply/index.ts';
+import { randomTokenKey } from '../../store/cluster/index.ts';
+import type { AuthChange } from '../../store/commands/index.ts';
 import { MAX_TXN_OPERATIONS } from '../../store/commands/txn-size.ts';
 import type { CommandOf } from '../../store/types.ts';
 import type { Alarm } from './backend.ts';

@@ -7,10 +7,9 @@
 import { GrpcError } from '../../etcd/grpc/status.ts';
 import { MalformedMessage } from '../../etcd/proto/reader.ts';
 import { LARGE_TXN_FORMAT } from '../../formats/data-formats.ts';
-import { clientIn } from '../../store/cluster/auth/proposer.ts';
+import { clientIn } from '../../store/cluster/index.ts';
 import { DEFAULT_TXN_OPERATIONS, txnSize } from '../../store/commands/txn-size.ts';
-import type { Engine } from '../../store/engine/engine.ts';
-import { putAuth } from '../../store/engine/layout/auth-row.ts';
+import { type Engine, putAuth } from '../../store/engine/index.ts';
 import { OFFLINE_OPTIONS, Store } from '../../store/store.ts';
 import type { Command, StoreErrorCode, TxnOperation } from '../../store/types.ts';
 import { type Alarm, AlarmType, type Backend } from './backend.ts';

@@ -2,9 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { randomTokenKey } from '../../store/cluster/auth/token-key.ts';
-import type { Engine } from '../../store/engine/engine.ts';
-import { putAuth, readAuth } from '../../store/engine/layout/auth-row.ts';
+import { randomTokenKey } from '../../store/cluster/index.ts';
+import { type Engine, putAuth, readAuth } from '../../store/engine/index.ts';
 import { type Backend, withBuckets } from '../etcd-directory/backend.ts';
 import { type Replayed, replay } from '../etcd-directory/replay.ts';
 import { readEntries, type Wal } from '../etcd-directory/wal.ts';

@@ -7,7 +7,7 @@
  *
  *   record  key size i32 · value size i32, or -1 for a delete · value capacity i32 · key · value
  */
-import type { EngineOperation } from '../../store/engine/engine.ts';
+import type { EngineOperation } from '../../store/engine/index.ts';
 
 type RowChange = Exclude<EngineOperation, { kind: 'DeleteRange' }> & { readonly key: Buffer };
 

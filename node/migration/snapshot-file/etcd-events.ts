@@ -5,7 +5,7 @@
 import { writeKeyValue } from '../../etcd/proto/key-value-codec.ts';
 import { MalformedMessage, ProtoReader } from '../../etcd/proto/reader.ts';
 import type { ProtoWriter } from '../../etcd/proto/writer.ts';
-import type { StoredEvent } from '../../store/engine/layout/row-values.ts';
+import type { StoredEvent } from '../../store/engine/index.ts';
 import type { Entry } from './bolt-pages.ts';
 import { decodeNumber, validNumber } from './etcd-number.ts';
 

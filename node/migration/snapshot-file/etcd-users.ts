@@ -9,9 +9,8 @@ import {
 import { MalformedMessage } from '../../etcd/proto/reader.ts';
 import { type ReflectedCodec, reflected } from '../../etcd/proto/reflected.ts';
 import { ProtoWriter } from '../../etcd/proto/writer.ts';
-import { hashForEtcd } from '../../store/cluster/auth/password-hash.ts';
-import { tokenKeyFrom } from '../../store/cluster/auth/token-key.ts';
-import { type AuthState, byName, type Role, type User } from '../../store/commands/auth-state.ts';
+import { hashForEtcd, tokenKeyFrom } from '../../store/cluster/index.ts';
+import { type AuthState, byName, type Role, type User } from '../../store/commands/index.ts';
 import type { Entry } from './bolt-pages.ts';
 import { decodeNumber, encodeNumber } from './etcd-number.ts';
 import type { EtcdSnapshot } from './etcd-snapshot.ts';

@@ -1,12 +1,15 @@
 /** Writes the keys, history, leases, users and roles of an etcd database into an empty engine, in a single pass. */
 import type { SnapshotHeader } from '../../data-directory/types.ts';
-import type { Engine } from '../../store/engine/engine.ts';
-import { keepRevisionsRow } from '../../store/engine/initial-state.ts';
-import { putAuth } from '../../store/engine/layout/auth-row.ts';
-import { SPARSE_INDEX_FORMAT } from '../../store/engine/layout/indexed-events.ts';
-import { putApplied, putCluster } from '../../store/engine/layout/meta.ts';
-import { leaseKey } from '../../store/engine/layout/row-keys.ts';
-import { encodeLease } from '../../store/engine/layout/row-values.ts';
+import {
+  type Engine,
+  encodeLease,
+  keepRevisionsRow,
+  leaseKey,
+  putApplied,
+  putAuth,
+  putCluster,
+  SPARSE_INDEX_FORMAT,
+} from '../../store/engine/index.ts';
 import type { Entry } from './bolt-pages.ts';
 import type { BoltReader } from './bolt-reader.ts';
 import { decodeEtcdEvent, type EtcdEvent } from './etcd-events.ts';

@@ -4,16 +4,17 @@
  */
 import { createHash } from 'node:crypto';
 import { ProtoWriter } from '../../etcd/proto/writer.ts';
-import type { EngineReader } from '../../store/engine/engine.ts';
-import { readMeta } from '../../store/engine/layout/meta.ts';
 import {
+  decodeEvent,
+  decodeLease,
+  type EngineReader,
   historyKey,
   leaseOfKey,
   leaseTable,
   positionOfHistory,
+  readMeta,
   SMALL_ROWS_FROM,
-} from '../../store/engine/layout/row-keys.ts';
-import { decodeEvent, decodeLease } from '../../store/engine/layout/row-values.ts';
+} from '../../store/engine/index.ts';
 import type { Entry } from './bolt-pages.ts';
 import { type Bucket, boltFile } from './bolt-writer.ts';
 import { encodeEtcdEvent, encodePosition } from './etcd-events.ts';

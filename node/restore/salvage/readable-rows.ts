@@ -1,7 +1,7 @@
 /** Reads the rows (RocksDB key-value pairs) of a damaged engine, and skips the blocks that fail their checksums. */
 import { DataDamaged } from '../../data-directory/errors.ts';
-import type { EngineReader, KeyRange, Row } from '../../store/engine/engine.ts';
-import { keyAfter } from '../../store/keys/key-range.ts';
+import type { EngineReader, KeyRange, Row } from '../../store/engine/index.ts';
+import { keyAfter } from '../../store/keys/index.ts';
 
 const PAGE_ROWS = 512;
 const PAGE_BYTES = 1 << 20;

@@ -2,31 +2,33 @@
  * Builds a consistent state, without history, from the readable rows of a damaged one. The newest version of a key has
  * a current row and a history row (store/engine/layout/row-keys.ts), so one damaged block often loses nothing.
  */
-import type { Engine, EngineOperation, EngineReader, KeyRange } from '../../store/engine/engine.ts';
-import { readRangeTombstones } from '../../store/engine/large-deletes/tombstone-rows.ts';
-import { putApplied, readMeta } from '../../store/engine/layout/meta.ts';
 import {
   attachmentKey,
   currentKey,
   currentTable,
+  decodeCurrent,
+  decodeEvent,
+  type Engine,
+  type EngineOperation,
+  type EngineReader,
+  encodeCurrent,
+  encodeEvent,
   historyKey,
+  type KeyRange,
   keyOfCurrent,
   leaseKey,
   leaseTable,
   metaKey,
   metaTable,
   positionOfHistory,
-  storedResultTable,
-} from '../../store/engine/layout/row-keys.ts';
-import {
-  decodeCurrent,
-  decodeEvent,
-  encodeCurrent,
-  encodeEvent,
+  putApplied,
   putEvent,
+  readMeta,
+  readRangeTombstones,
+  storedResultTable,
   toVersion,
   type Version,
-} from '../../store/engine/layout/row-values.ts';
+} from '../../store/engine/index.ts';
 import { readableRows, unlessDamaged } from './readable-rows.ts';
 
 export type Loss =

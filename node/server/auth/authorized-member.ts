@@ -8,16 +8,16 @@ import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
 import {
   ANY_USER,
+  BY_MEMBER,
+  clientIn,
   isReadOnly,
   isRoot,
   type Need,
   type Needs,
   permits,
   toAccess,
-} from '../../store/cluster/auth/authorization.ts';
-import { BY_MEMBER, clientIn } from '../../store/cluster/auth/proposer.ts';
-import type { AuthState, User } from '../../store/commands/auth-state.ts';
-import { acceptsWrites, sourceOf } from '../../store/commands/replication-state.ts';
+} from '../../store/cluster/index.ts';
+import { type AuthState, acceptsWrites, sourceOf, type User } from '../../store/commands/index.ts';
 import type { EncodeKeys, Keys, Lease, LeaseId, Proposer, Sized } from '../../store/types.ts';
 import type { Member, Operations, ProposalOptions, ReadOptions, RequestOptions, WatchOptions } from '../types.ts';
 import { HANDLER_NEEDS, OPERATIONS, type Rule } from './operations.ts';

@@ -4,7 +4,7 @@
  */
 import type { KeyObject } from 'node:crypto';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import type { AuthState, User } from '../../store/commands/auth-state.ts';
+import type { AuthState, User } from '../../store/commands/index.ts';
 import { type JwtMethodName, jwtMethods } from './jwt-method.ts';
 import { shortLivedClaims } from './short-lived-tokens.ts';
 import { type Claims, encodeJson, invalidToken, type Tokens } from './user-tokens.ts';

@@ -1,9 +1,8 @@
 /** The `permission_denied` errors, which name the user, the missing permission and the keys. */
 
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import type { Need } from '../../store/cluster/auth/authorization.ts';
-import { textOfPrefix } from '../../store/cluster/prefix-quotas.ts';
-import { coversAllKeys, isOpenEnded, prefixOf } from '../../store/keys/key-range.ts';
+import { type Need, textOfPrefix } from '../../store/cluster/index.ts';
+import { coversAllKeys, isOpenEnded, prefixOf } from '../../store/keys/index.ts';
 import type { Keys, LeaseId } from '../../store/types.ts';
 
 /** A key can be as large as a request, so errors show only its start. */

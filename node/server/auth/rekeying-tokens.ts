@@ -9,10 +9,14 @@
  */
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Log } from '../../../platform/runtime/log.ts';
-import { clientIn } from '../../store/cluster/auth/proposer.ts';
-import { hasPrivateKey, hasStandInKey, mayHaveDerivedKey, replacementKey } from '../../store/cluster/auth/token-key.ts';
-import type { AuthState, User } from '../../store/commands/auth-state.ts';
-import { sourceOf } from '../../store/commands/replication-state.ts';
+import {
+  clientIn,
+  hasPrivateKey,
+  hasStandInKey,
+  mayHaveDerivedKey,
+  replacementKey,
+} from '../../store/cluster/index.ts';
+import { type AuthState, sourceOf, type User } from '../../store/commands/index.ts';
 import type { Command, Result } from '../../store/types.ts';
 import { refusalOf } from '../store-errors.ts';
 import type { Member } from '../types.ts';

@@ -5,7 +5,7 @@
  */
 import { createHash, createSecretKey, type KeyObject } from 'node:crypto';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import type { AuthState, User } from '../../store/commands/auth-state.ts';
+import type { AuthState, User } from '../../store/commands/index.ts';
 import { IdleTokens } from './idle-tokens.ts';
 import { jwtMethods } from './jwt-method.ts';
 import { shortLivedClaims } from './short-lived-tokens.ts';

@@ -11,7 +11,7 @@ import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Scheduler } from '../../admission/scheduler.ts';
 import { allRows } from '../../data-directory/all-rows.ts';
 import type { DataDirectory, ScrubCheck, ScrubTimes } from '../../data-directory/types.ts';
-import type { Engine } from '../../store/engine/engine.ts';
+import type { Engine } from '../../store/engine/index.ts';
 import type { Observer } from '../observer.ts';
 
 export type ScrubberDependencies = {

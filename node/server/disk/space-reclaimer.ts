@@ -9,9 +9,8 @@
 
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import { CompactionsStopped } from '../../store/commands/errors.ts';
-import type { Engine, KeyRange } from '../../store/engine/engine.ts';
-import { attachmentTable, currentTable } from '../../store/engine/layout/row-keys.ts';
+import { CompactionsStopped } from '../../store/commands/index.ts';
+import { attachmentTable, currentTable, type Engine, type KeyRange } from '../../store/engine/index.ts';
 import type { Observer } from '../observer.ts';
 
 export type SpaceReclaimerDependencies = {

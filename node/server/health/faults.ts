@@ -1,6 +1,6 @@
 /** Collects the findings of a member's detectors. policy.ts says what each fault does. */
-import { successorOf } from '../../store/cluster/replication/replaced.ts';
-import { isIncomplete } from '../../store/commands/replication-state.ts';
+import { successorOf } from '../../store/cluster/index.ts';
+import { isIncomplete } from '../../store/commands/index.ts';
 import { DIRECTORY_DELETED } from '../disk/space-guard.ts';
 import type { Phase } from '../phase.ts';
 import type { Replica } from '../replica.ts';

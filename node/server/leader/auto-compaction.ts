@@ -2,7 +2,7 @@
  * Auto-compaction keeps either a period of history or a number of revisions. Every member keeps the schedule, so that a
  * new leader continues it.
  */
-import type { RecordedTime } from '../../store/engine/layout/revision-times.ts';
+import type { RecordedTime } from '../../store/engine/index.ts';
 
 type Sample = { readonly atMs: number; readonly revision: number };
 

@@ -1,6 +1,6 @@
 /** Determines which members have diverged, from their hashes at one revision or their revisions at one index. */
 import type { MemberId } from '../../raft/types.ts';
-import type { CompactionChecksum } from '../../store/history/compaction.ts';
+import type { CompactionChecksum } from '../../store/history/index.ts';
 import { agreedHash } from '../reads/quorum-hash.ts';
 
 /** Used when the hashes differ and no quorum shows which members are wrong, as in etcd's alarm. */

@@ -11,7 +11,7 @@ import {
   LeaseClock,
   MAX_CHECKPOINTS_PER_ENTRY,
   MAX_KEYS_PER_EXPIRY,
-} from '../../store/cluster/leases/lease-clock.ts';
+} from '../../store/cluster/index.ts';
 import type { Command, Lease, LeaseId, Result } from '../../store/types.ts';
 
 /** Counts the keys of these leases, which are in ID order. A lease's count may stop at `maxKeys`. */

@@ -3,7 +3,7 @@
  * acknowledged them, so the keep-alive must wait for them. It need not wait for any other entry.
  */
 import type { RaftCore } from '../../raft/types.ts';
-import { decodeUnlessKeyOperation } from '../../store/codec/codec.ts';
+import { decodeUnlessKeyOperation } from '../../store/codec/index.ts';
 import type { Command, LeaseId } from '../../store/types.ts';
 
 const PAGE_BYTES = 1 << 20;

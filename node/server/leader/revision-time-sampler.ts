@@ -1,7 +1,7 @@
 /**
  * Decides when the leader records its wall-clock time: once at the start, and then periodically while there are writes.
  */
-import { SAMPLING_INTERVAL_MS } from '../../store/engine/layout/revision-times.ts';
+import { SAMPLING_INTERVAL_MS } from '../../store/engine/index.ts';
 
 export class RevisionTimeSampler {
   #notedAtMs = Number.NEGATIVE_INFINITY;

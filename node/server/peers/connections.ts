@@ -4,7 +4,7 @@ import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { ClusterId } from '../../data-directory/types.ts';
 import { NEWEST_FORMAT, OLDEST_FORMAT } from '../../formats/data-formats.ts';
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
-import { etcdMemberId } from '../../store/cluster/etcd-ids.ts';
+import { etcdMemberId } from '../../store/cluster/index.ts';
 import type { Membership } from '../../store/types.ts';
 import { addressRemedy, isSameAddress } from '../../transport/address.ts';
 import type { Network, NetworkEvents, RefusedHandshake } from '../../transport/types.ts';

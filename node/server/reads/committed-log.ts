@@ -8,7 +8,7 @@ import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { encodeLogChunk } from '../../data-directory/log/chunk-codec.ts';
 import type { RaftLog } from '../../data-directory/types.ts';
 import { type Entry, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
-import { redactEntry } from '../../store/engine/backup-redaction.ts';
+import { redactEntry } from '../../store/engine/index.ts';
 
 /** The target size of a batch. A single large entry can exceed it. */
 const CHUNK_BYTES = 256 * 1024;

@@ -3,9 +3,9 @@
 import type { ClientRequest } from '../../admission/client-request.ts';
 import { LimitError } from '../../admission/limit-error.ts';
 import type { Pacer } from '../../admission/pacer.ts';
-import { itemBytes, responseBytes, resultBytes } from '../../store/commands/result-bytes.ts';
-import { type EncodeItems, encodePage, pagesOf } from '../../store/read/encoded-pages.ts';
-import { MAX_UNPACED_BYTES } from '../../store/store-reads.ts';
+import { itemBytes, responseBytes, resultBytes } from '../../store/commands/index.ts';
+import { type EncodeItems, encodePage, pagesOf } from '../../store/read/index.ts';
+import { MAX_UNPACED_BYTES } from '../../store/store.ts';
 import type { HeldPage, ItemList, KeyValue, Lease, TxnOperation, TxnResult } from '../../store/types.ts';
 
 type OperationResult = TxnResult['results'][number];

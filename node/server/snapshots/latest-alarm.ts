@@ -5,7 +5,7 @@
 
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { MemberId, RaftCore } from '../../raft/types.ts';
-import { decodeUnlessKeyOperation } from '../../store/codec/codec.ts';
+import { decodeUnlessKeyOperation } from '../../store/codec/index.ts';
 import type { AppliedState } from '../state/applied-state.ts';
 
 const PAGE_BYTES = 1 << 20;

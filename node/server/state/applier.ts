@@ -6,8 +6,8 @@
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import { invariant } from '../../raft/invariant.ts';
 import { type Entry, EntryKind, type Position } from '../../raft/types.ts';
-import type { WaitingClients } from '../../store/apply/responses.ts';
-import { decodeProposal } from '../../store/codec/codec.ts';
+import type { WaitingClients } from '../../store/apply/index.ts';
+import { decodeProposal } from '../../store/codec/index.ts';
 import type { Store } from '../../store/store.ts';
 import type { CommittedEntry, Membership, Result } from '../../store/types.ts';
 import { assertFormatEnabled } from '../format-guard.ts';

@@ -3,8 +3,7 @@
  * The write's purpose does not matter, because the engine performs one at a time.
  */
 
-import type { EngineOperation } from '../../store/engine/engine.ts';
-import { operationBytes } from '../../store/engine/write-buffer.ts';
+import { type EngineOperation, operationBytes } from '../../store/engine/index.ts';
 import type { Store } from '../../store/store.ts';
 import type { Observer } from '../observer.ts';
 

@@ -5,7 +5,7 @@
 
 import type { RestoredLog } from '../../data-directory/types.ts';
 import { NO_MEMBER, type RestoredState } from '../../raft/types.ts';
-import { configurationOf } from '../../store/cluster/membership.ts';
+import { configurationOf } from '../../store/cluster/index.ts';
 import type { Membership } from '../../store/types.ts';
 
 export type StateAtStart = {

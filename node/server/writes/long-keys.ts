@@ -5,7 +5,7 @@
  */
 
 import { overloaded } from '../../admission/limit-error.ts';
-import type { Engine } from '../../store/engine/engine.ts';
+import type { Engine } from '../../store/engine/index.ts';
 import type { Command } from '../../store/types.ts';
 
 const LONG_KEY_BYTES = 512;

@@ -12,7 +12,7 @@
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { TurnoverMap } from '../../../platform/runtime/turnover-map.ts';
 import { LimitError } from '../../admission/limit-error.ts';
-import type { UnreadResponse, WaitingClients } from '../../store/apply/responses.ts';
+import type { UnreadResponse, WaitingClients } from '../../store/apply/index.ts';
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
 import type { WriteOptions } from '../types.ts';
 

@@ -7,12 +7,10 @@
  */
 
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import { textOfPrefix } from '../../store/cluster/prefix-quotas.ts';
-import { namesKeys } from '../../store/commands/commands.ts';
-import { flattenTxn } from '../../store/commands/flatten-txn.ts';
-import type { Version } from '../../store/engine/layout/row-values.ts';
-import type { CountedPrefix, Usage } from '../../store/memory/counts/counted-prefix.ts';
-import type { PrefixUsage } from '../../store/memory/counts/prefix-usage.ts';
+import { textOfPrefix } from '../../store/cluster/index.ts';
+import { flattenTxn, namesKeys } from '../../store/commands/index.ts';
+import type { Version } from '../../store/engine/index.ts';
+import type { CountedPrefix, PrefixUsage, Usage } from '../../store/memory/index.ts';
 import type { Command, PrefixQuota, Put } from '../../store/types.ts';
 
 export type GuardedStore = {

@@ -1,8 +1,8 @@
 /** Brings the cluster to the data format that a command requires, before the command enters the log. */
 
 import { FORMAT } from '../../formats/data-formats.ts';
-import { BY_MEMBER } from '../../store/cluster/auth/proposer.ts';
-import { requiredFormatOf } from '../../store/commands/commands.ts';
+import { BY_MEMBER } from '../../store/cluster/index.ts';
+import { requiredFormatOf } from '../../store/commands/index.ts';
 import type { Command, Failed } from '../../store/types.ts';
 import type { CallBody } from '../peers/member-calls.ts';
 import type { Replica } from '../replica.ts';

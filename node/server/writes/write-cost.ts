@@ -4,10 +4,8 @@
  */
 
 import type { FairQueue } from '../../admission/fair-queue.ts';
-import { rangeComparesOf } from '../../store/apply/operations/range-comparisons.ts';
-import { namesRange } from '../../store/apply/prescan.ts';
-import { payloadBytes } from '../../store/commands/commands.ts';
-import { writesOf } from '../../store/commands/write-set.ts';
+import { namesRange, rangeComparesOf } from '../../store/apply/index.ts';
+import { payloadBytes, writesOf } from '../../store/commands/index.ts';
 import type { Store } from '../../store/store.ts';
 import type { Command, Keys, Result } from '../../store/types.ts';
 import type { ProposalOptions } from '../types.ts';

@@ -4,7 +4,7 @@
  * takes the time of some real user, its decoy.
  */
 import { createHmac } from 'node:crypto';
-import type { AuthState } from '../../../store/commands/auth-state.ts';
+import type { AuthState } from '../../../store/commands/index.ts';
 
 /**
  * Returns the hash to verify for an unknown name. It is a real user's hash, or null if no user has a password. The

@@ -1,6 +1,6 @@
 /** `etcdserverpb.Maintenance`. */
 
-import { etcdMemberId, hasEtcdIds } from '../../../store/cluster/etcd-ids.ts';
+import { etcdMemberId, hasEtcdIds } from '../../../store/cluster/index.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError } from '../../errors.ts';
 import { type Call, untilAborted } from '../../grpc/call.ts';

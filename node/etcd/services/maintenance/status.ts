@@ -1,6 +1,6 @@
 /** `Maintenance.Status`: this member's local view, available even when it serves no other calls. */
 import { dbSizeOf, type MemberStatus } from '../../../server/member-status.ts';
-import { etcdClusterId, etcdMemberId, etcdTerm } from '../../../store/cluster/etcd-ids.ts';
+import { etcdClusterId, etcdMemberId, etcdTerm } from '../../../store/cluster/index.ts';
 import type { Membership } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';
 import type { Call } from '../../grpc/call.ts';

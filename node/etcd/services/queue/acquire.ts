@@ -2,9 +2,9 @@
 
 import { systemClock } from '../../../../platform/runtime/clock.ts';
 import { RequestError } from '../../../../platform/runtime/request-error.ts';
-import { rangeOf } from '../../../store/commands/range-of.ts';
+import { rangeOf } from '../../../store/commands/index.ts';
 import type { KeyValue, LeaseId, Txn, TxnResult } from '../../../store/types.ts';
-import { nextBatch } from '../../../store/watch/next-batch.ts';
+import { nextBatch } from '../../../store/watch/index.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError } from '../../errors.ts';
 import { type Call, untilAborted } from '../../grpc/call.ts';

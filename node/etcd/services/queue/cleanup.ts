@@ -9,7 +9,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RequestError } from '../../../../platform/runtime/request-error.ts';
-import { rangeOf } from '../../../store/commands/range-of.ts';
+import { rangeOf } from '../../../store/commands/index.ts';
 import type { Range } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';
 import type { Call } from '../../grpc/call.ts';

@@ -5,7 +5,7 @@
 import { RequestError } from '../../../../platform/runtime/request-error.ts';
 import type { WatchAccount } from '../../../admission/watch-account.ts';
 import type { KeyValue, LeaseId, Txn, TxnResult, Watch } from '../../../store/types.ts';
-import { DeliveryLoop } from '../../../store/watch/delivery-loop.ts';
+import { DeliveryLoop } from '../../../store/watch/index.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError } from '../../errors.ts';
 import type { Call } from '../../grpc/call.ts';

@@ -3,7 +3,7 @@
  * the client's lease. The oldest key is the head.
  */
 
-import { rangeOf } from '../../../store/commands/range-of.ts';
+import { rangeOf } from '../../../store/commands/index.ts';
 import type { Keys, LeaseId, Range, RangeResult, Txn, TxnResult } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';
 import type { Call } from '../../grpc/call.ts';

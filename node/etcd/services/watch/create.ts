@@ -1,6 +1,6 @@
 /** Converts a watch create request to the store's watch options, or returns why it is invalid. */
 import type { WatchAccount } from '../../../admission/watch-account.ts';
-import { isEmpty } from '../../../store/keys/key-range.ts';
+import { isEmpty } from '../../../store/keys/index.ts';
 import type { WatchOptions } from '../../../store/types.ts';
 import { NODELETE, NOPUT, type WatchCreateRequest } from '../../proto/watch-codec.ts';
 

@@ -7,7 +7,7 @@ import { LimitError } from '../../../admission/limit-error.ts';
 import type { WatchAccount } from '../../../admission/watch-account.ts';
 import { type AuthorizedMember, isRefusal } from '../../../server/auth/authorized-member.ts';
 import type { Watch, WatchBatch, WatchOptions } from '../../../store/types.ts';
-import { DeliveryLoop } from '../../../store/watch/delivery-loop.ts';
+import { DeliveryLoop } from '../../../store/watch/index.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError, etcdText, requestErrorOf } from '../../errors.ts';
 import type { Call } from '../../grpc/call.ts';

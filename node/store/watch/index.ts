@@ -1,0 +1,4 @@
+/** Delivers events to watches. */
+
+export { DeliveryLoop } from './delivery-loop.ts';
+export { nextBatch } from './next-batch.ts';
