@@ -1,10 +1,10 @@
 /** The reference page on member causes, with its table generated from operator/decide/view/causes.ts. */
-import { type CausePolicy, causes, startTimeouts } from '../operator/decide/view/causes.ts';
+import { type CausePolicy, causes } from '../operator/decide/view/causes.ts';
 import { replaceRows } from './generated-table.ts';
 
 export const CAUSES_PAGE = 'docs/reference/operator-rules.md';
 
-const HEADER = '| Cause | Replacement | Recovery | Trial | Repair |\n|---|---|---|--:|--:|\n';
+const HEADER = '| Cause | Replacement | Recovery |\n|---|---|---|\n';
 
 const replacements: Readonly<Record<CausePolicy['replacement'], string>> = {
   Never: 'Never',
@@ -30,17 +30,13 @@ export function causesPage(): string {
   const permitting = Object.values(causes).filter(
     ({ replacement, recovery }) => replacement !== 'Never' || recovery !== 'Never',
   );
-  return replaceRows(CAUSES_PAGE, HEADER, permitting.map(formatRow));
+  const rows = Map.groupBy(permitting, formatPolicy)
+    .entries()
+    .map(([policy, group]) => `| ${group.map(({ description }) => description).join(' <br>')} | ${policy} |`);
+  return replaceRows(CAUSES_PAGE, HEADER, rows.toArray());
 }
 
-function formatRow({ description, replacement, exemption, recovery, start }: CausePolicy): string {
-  const timeouts = start === null ? undefined : startTimeouts[start];
-  const timers = [timeouts?.trialMs, timeouts?.repairMs].map(formatTimeout);
+function formatPolicy({ replacement, exemption, recovery }: CausePolicy): string {
   const when = replacements[replacement] + (exemption === undefined ? '' : exemptions[exemption]);
-  return `| ${[description, when, recoveries[recovery], ...timers].join(' | ')} |`;
-}
-
-function formatTimeout(ms: number | undefined): string {
-  if (ms === undefined) return 'Never';
-  return ms < 60_000 ? `${ms / 1000} s` : `${ms / 60_000} min`;
+  return `${when} | ${recoveries[recovery]}`;
 }
