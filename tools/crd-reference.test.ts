@@ -7,30 +7,29 @@ const address = { type: 'object', properties: { host: { type: 'string' }, port: 
 const spec = {
   type: 'object',
   required: ['name', 'size'],
-  'x-kubernetes-validations': [{ rule: 'true', message: 'size must be odd' }],
   properties: {
     name: { type: 'string', description: 'Either a|b or <name>, as in 0 * * or `*`.' },
     size: { type: 'integer', minimum: 0, maximum: 9, default: 3, description: 'Size. Defaults to 3.' },
     storage: {
       type: 'object',
       default: { mode: 'Retain' },
-      properties: { mode: { type: 'string', enum: ['Retain', 'Delete'], default: 'Retain' } },
+      properties: { mode: { type: 'string', enum: ['Retain', 'Delete'], default: 'Retain' }, source: address },
     },
-    limits: { type: 'object', default: { cpu: 1 }, additionalProperties: { 'x-kubernetes-int-or-string': true } },
-    source: address,
-    target: { ...address, description: 'Target.' },
+    probe: { description: 'Probe, as in a Pod.', properties: { path: { type: 'string' } } },
+    target: address,
     windows: {
       type: 'array',
       items: {
         type: 'object',
         required: ['start'],
-        'x-kubernetes-validations': [{ rule: 'true', message: 'start must be a cron expression' }],
         properties: { start: { type: 'string' } },
       },
     },
   },
 };
-const status = { type: 'object', properties: { leader: { type: 'string', description: 'Leader.' } } };
+const status = {
+  properties: { leader: { description: 'Leader.', properties: { address, role: { enum: ['A', 'B'] } } } },
+};
 const crd = {
   spec: {
     group: 'example.dev',
@@ -39,25 +38,21 @@ const crd = {
   },
 };
 
-test('the reference lists nested fields with their types and defaults, and all validation rules', () => {
+test('the reference names every field, and lists a shared structure under its least nested field', () => {
   const lines = crdReferencePage([stringify(crd)]).split('\n');
   assert.deepEqual(
-    lines.filter((line) => /^(?:\| `|- )/.test(line)),
+    lines.filter((line) => line.startsWith('| `')),
     [
-      '| `spec.name` | string | Required | Either a\\|b or \\<name>, as in 0 \\* \\* or `*`. |',
-      '| `spec.size` | integer, 0 to 9 | `3` | Size. |',
-      '| `spec.storage` | object |  |  |',
-      '| `spec.storage.mode` | `Retain`, `Delete` | `Retain` |  |',
-      '| `spec.limits` | map of integer or string | `{ "cpu": 1 }` |  |',
-      '| `spec.source` | object |  |  |',
-      '| `spec.source.host` | string |  |  |',
-      '| `spec.source.port` | integer |  |  |',
-      '| `spec.target` | object |  | Target. Has the fields of `spec.source`. |',
-      '| `spec.windows` | list of object |  |  |',
-      '| `spec.windows[].start` | string | Required |  |',
-      '- size must be odd',
-      '- start must be a cron expression',
-      '| `status.leader` | string | Leader. |',
+      '| `spec.name` | Either a\\|b or \\<name>, as in 0 \\* \\* or `*`. Required. |',
+      '| `spec.size` | Size. Range: 0–9. Default: `3`. |',
+      '| `spec.storage.mode` | One of `Retain`, `Delete`. Default: `Retain`. |',
+      '| `spec.storage.source` | Has the fields of `spec.target`. |',
+      '| `spec.probe` | Probe, as in a Pod. Fields: `path`. |',
+      '| `spec.target.host` |  |',
+      '| `spec.target.port` |  |',
+      '| `spec.windows[]` |  |',
+      '| `spec.windows[].start` | Required. |',
+      '| `status.leader` | Leader. Fields: `address`, `address.host`, `address.port`, `role` (A, B). |',
     ],
   );
 });

@@ -1,8 +1,11 @@
-/** Generates the CRD reference page from the CRDs themselves, so that it matches `kubectl explain`. */
+/**
+ * Generates the CRD reference from the CRDs themselves. It describes each spec field and each top-level status field once,
+ * and only names the other fields, which `kubectl explain` describes.
+ */
 import { parse } from 'yaml';
+import { code, codeList, prose, sentences, table } from './markdown.ts';
 
 type Schema = {
-  readonly type?: string;
   readonly description?: string;
   readonly default?: unknown;
   readonly enum?: readonly string[];
@@ -11,9 +14,7 @@ type Schema = {
   readonly required?: readonly string[];
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly items?: Schema;
-  readonly additionalProperties?: Schema;
-  readonly 'x-kubernetes-int-or-string'?: boolean;
-  readonly 'x-kubernetes-validations'?: readonly { readonly message?: string }[];
+  readonly 'x-kubernetes-preserve-unknown-fields'?: boolean;
 };
 
 type Crd = {
@@ -24,13 +25,7 @@ type Crd = {
   };
 };
 
-type Field = {
-  readonly path: string;
-  readonly schema: Schema;
-  readonly isRequired: boolean;
-  /** The path of an earlier field that has the same children. */
-  readonly sameAs: string | undefined;
-};
+type Field = { readonly path: string; readonly schema: Schema; readonly isRequired: boolean };
 
 /** The status objects from which the operator resumes its work. Users have no need for their fields. */
 const OPERATOR_STATE = [
@@ -46,6 +41,12 @@ const OPERATOR_STATE = [
   'status.target',
 ];
 
+/** The number of characters below which a description is short. */
+const SHORT = 50;
+
+/** Matches the description of a field whose structure Kubernetes documents. */
+const KUBERNETES_TYPE = /\bas in an? [A-Z]/;
+
 /** @param manifests the YAML text of each CRD */
 export function crdReferencePage(manifests: readonly string[]): string {
   const crds = manifests.map((text) => parse(text) as Crd);
@@ -54,9 +55,11 @@ export function crdReferencePage(manifests: readonly string[]): string {
 
 # CRD reference
 
-This page lists the fields of the operator's custom resources: ${links.join(', ')}.
-\`kubectl explain\` shows the same descriptions, and also the fields inside the operator's own records, such as \`status.replacing\`.
-A required field is required only if its parent is present. Times in a status follow RFC 3339.
+The operator has these custom resources: ${links.join(', ')}.
+\`kubectl explain\` gives the type and the description of every field, including those that this page only names. If you violate a validation rule, the API server quotes it.
+
+In a path, \`[]\` marks a list. A required field is required only if its parent is present.
+Times follow RFC 3339.
 
 ${crds.map(section).join('\n')}`;
 }
@@ -64,97 +67,110 @@ ${crds.map(section).join('\n')}`;
 function section({ spec: { group, names, versions } }: Crd): string {
   const [{ name: version, schema }] = versions;
   const root = schema.openAPIV3Schema;
-  const fields = fieldsOf(root, '', new Map());
-  const under = (parent: string): Field[] => fields.filter(({ path }) => path.startsWith(`${parent}.`));
-  const shortNames = (names.shortNames ?? []).map((name) => ` Short name: \`${name}\`.`).join('');
-  const rules = [root, ...fields.map((field) => field.schema)].flatMap(rulesOf);
+  const shortNames = (names.shortNames ?? []).map((name) => ` Short name: ${code(name)}.`).join('');
   const parts = [
     `## ${names.kind}`,
-    escapeMarkdown(root.description ?? ''),
-    `API version: \`${group}/${version}\`.${shortNames}`,
+    `${prose(root.description ?? '')} API version: ${code(`${group}/${version}`)}.${shortNames}`,
     `### ${names.kind} spec`,
-    table(['Field', 'Type', 'Default', 'Description'], under('spec').map(specRow)),
-    ...(rules.length === 0
-      ? []
-      : [
-          `### ${names.kind} validation`,
-          'The API server enforces these rules, and quotes them in its errors:',
-          [...new Set(rules)].map((rule) => `- ${escapeMarkdown(rule)}`).join('\n'),
-        ]),
+    table(['Field', 'Description'], specRows(root.properties!['spec']!)),
     `### ${names.kind} status`,
-    table(['Field', 'Type', 'Description'], under('status').map(statusRow)),
+    table(['Field', 'Description'], childrenOf(root.properties!['status']!, 'status').map(statusRow)),
   ];
   return `${parts.join('\n\n')}\n`;
 }
 
-/**
- * Lists the fields below a schema, depth first. A structure that several fields share is listed under the first.
- * @param listed the path of each structure that is already listed
- */
-function fieldsOf(parent: Schema, prefix: string, listed: Map<string, string>): Field[] {
-  return Object.entries(parent.properties ?? {}).flatMap(([name, schema]) => {
-    const path = `${prefix}${name}`;
-    const element = schema.items ?? schema;
-    const structure = JSON.stringify([element.properties, element.required]);
-    const field = { path, schema, isRequired: parent.required?.includes(name) ?? false, sameAs: listed.get(structure) };
-    if (field.sameAs !== undefined || OPERATOR_STATE.includes(path)) return [field];
-    // One field is easier to read than a reference to it.
-    if (Object.keys(element.properties ?? {}).length > 1) listed.set(structure, path);
-    return [field, ...fieldsOf(element, schema.items === undefined ? `${path}.` : `${path}[].`, listed)];
+function childrenOf(schema: Schema, path: string): Field[] {
+  const { properties = {}, required = [] } = schema.items ?? schema;
+  return Object.entries(properties).map(([name, child]) => ({
+    path: `${path}.${name}${child.items === undefined ? '' : '[]'}`,
+    schema: child,
+    isRequired: required.includes(name),
+  }));
+}
+
+/** The fields below a field, depth first, without the children of those for which `stopsAt` is true. */
+function fieldsBelow(parent: Schema, path: string, stopsAt: (field: Field) => boolean): Field[] {
+  return childrenOf(parent, path).flatMap((field) => [
+    field,
+    ...(stopsAt(field) ? [] : fieldsBelow(field.schema, field.path, stopsAt)),
+  ]);
+}
+
+function specRows(spec: Schema): string[][] {
+  // A structure or a description that repeats is stated at its least nested field.
+  const depthOf = ({ path }: Field): number => path.split('.').length;
+  const all = fieldsBelow(spec, 'spec', () => false).sort((a, b) => depthOf(a) - depthOf(b));
+  const originOf = (field: Field, keyOf: (schema: Schema) => string | undefined): string | null => {
+    const key = keyOf(field.schema);
+    const { path } = key === undefined ? field : all.find(({ schema }) => keyOf(schema) === key)!;
+    return path === field.path ? null : path;
+  };
+  const isKubernetesType = ({ schema }: Field): boolean => KUBERNETES_TYPE.test(schema.description ?? '');
+  const hasNoRowsBelow = (field: Field): boolean => originOf(field, structureOf) !== null || isKubernetesType(field);
+  // A short description of an object adds nothing to the rows of its fields.
+  const isMereGroup = (field: Field): boolean => {
+    const { properties, description = '' } = field.schema;
+    return properties !== undefined && description.length < SHORT && !field.isRequired && !hasNoRowsBelow(field);
+  };
+  const listed = fieldsBelow(spec, 'spec', hasNoRowsBelow).filter((field) => !isMereGroup(field));
+  return listed.map((field) => {
+    const [sameText, sameFields] = [originOf(field, longDescriptionOf), originOf(field, structureOf)];
+    const description = sentences(
+      sameText === null ? descriptionOf(field.schema) : `See ${code(sameText)}.`,
+      sameFields === null || sameFields === sameText ? '' : `Has the fields of ${code(sameFields)}.`,
+      sameFields === null && isKubernetesType(field) ? namesBelow(field) : '',
+      choicesOf(field.schema),
+      rangeOf(field.schema),
+      defaultOf(field),
+    );
+    return [code(field.path), description];
   });
 }
 
-function rulesOf(schema: Schema): string[] {
-  const own = (schema['x-kubernetes-validations'] ?? []).flatMap(({ message }) => message ?? []);
-  return schema.items === undefined ? own : [...own, ...rulesOf(schema.items)];
+function structureOf(schema: Schema): string | undefined {
+  const { properties = {}, required } = schema.items ?? schema;
+  // One field is easier to read than a reference to it.
+  return Object.keys(properties).length > 1 ? JSON.stringify([properties, required]) : undefined;
 }
 
-function specRow(field: Field): string[] {
-  const { path, schema, isRequired } = field;
-  const fallback = defaultOf(schema) ?? (isRequired ? 'Required' : '');
-  // The description repeats the default for `kubectl explain`, which has no column for it.
-  const description = descriptionOf(field).replace(` Defaults to ${fallback.replaceAll('`', '')}.`, '');
-  return [`\`${path}\``, typeOf(schema) + rangeOf(schema), fallback, description];
+/** A description that is worth a reference to another row. */
+function longDescriptionOf({ description = '' }: Schema): string | undefined {
+  return description.length >= SHORT ? description : undefined;
 }
 
 function statusRow(field: Field): string[] {
-  return [`\`${field.path}\``, typeOf(field.schema), descriptionOf(field).replace(' (RFC 3339)', '')];
+  return [code(field.path), sentences(descriptionOf(field.schema), namesBelow(field), choicesOf(field.schema))];
 }
 
-function typeOf(schema: Schema): string {
-  const { type, items, additionalProperties } = schema;
-  if (schema.enum !== undefined) return schema.enum.map((value) => `\`${value}\``).join(', ');
-  if (schema['x-kubernetes-int-or-string'] === true) return 'integer or string';
-  if (items !== undefined) return `list of ${typeOf(items)}`;
-  if (additionalProperties !== undefined) return `map of ${typeOf(additionalProperties)}`;
-  return type ?? 'any';
+function namesBelow({ path, schema }: Field): string {
+  if (OPERATOR_STATE.includes(path)) return '';
+  const hasFurtherFields = (schema.items ?? schema)['x-kubernetes-preserve-unknown-fields'] === true;
+  const names = fieldsBelow(schema, path, (field) => OPERATOR_STATE.includes(field.path)).map((field) => {
+    const values = field.schema.enum === undefined ? '' : ` (${field.schema.enum.join(', ')})`;
+    return code(field.path.slice(path.length + 1)) + values;
+  });
+  return names.length === 0 ? '' : `${hasFurtherFields ? 'Fields include' : 'Fields:'} ${names.join(', ')}.`;
+}
+
+function descriptionOf({ description = '', default: fallback }: Schema): string {
+  const text = prose(description).replace(' (RFC 3339)', '');
+  // The description repeats the default for `kubectl explain`.
+  return fallback === undefined ? text : text.replace(/ Defaults to \S+\.(?= |$)/, '');
+}
+
+/** The allowed values, unless the description already lists them. */
+function choicesOf({ enum: values = [], description = '' }: Schema): string {
+  return values.every((value) => description.includes(value)) ? '' : `One of ${codeList(values)}.`;
 }
 
 function rangeOf({ minimum, maximum }: Schema): string {
   if (minimum === undefined) return '';
-  return maximum === undefined ? `, at least ${minimum}` : `, ${minimum} to ${maximum}`;
+  return maximum === undefined ? `Minimum: ${minimum}.` : `Range: ${minimum}–${maximum}.`;
 }
 
-function defaultOf({ default: value, properties }: Schema): string | null {
-  if (value === undefined) return null;
-  if (typeof value === 'string') return `\`${value}\``;
-  if (typeof value !== 'object' || value === null) return `\`${JSON.stringify(value)}\``;
-  // An object's default usually just repeats the defaults of its fields, which have their own rows.
-  const isRedundant = Object.keys(value).every((name) => properties?.[name]?.default !== undefined);
-  return isRedundant ? '' : `\`${JSON.stringify(value, null, 1).replaceAll(/\n */g, ' ')}\``;
-}
-
-function descriptionOf({ schema: { description = '' }, sameAs }: Field): string {
-  return escapeMarkdown(description) + (sameAs === undefined ? '' : ` Has the fields of \`${sameAs}\`.`);
-}
-
-function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
-  const line = (cells: readonly string[]): string =>
-    `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
-  return [line(header), `|${'---|'.repeat(header.length)}`, ...rows.map(line)].join('\n');
-}
-
-/** Descriptions are plain text, in which Markdown would misread a cron expression or a `<placeholder>`. */
-function escapeMarkdown(text: string): string {
-  return text.replaceAll('\n', ' ').replaceAll(/`[^`]*`|[*<]/g, (found) => (found.length > 1 ? found : `\\${found}`));
+function defaultOf({ schema: { default: value }, isRequired }: Field): string {
+  if (value === undefined) return isRequired ? 'Required.' : '';
+  // An object's default is stated in its description, or in the rows of its fields.
+  if (typeof value === 'object') return '';
+  return `Default: ${code(typeof value === 'string' ? value : JSON.stringify(value))}.`;
 }

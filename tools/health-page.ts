@@ -8,6 +8,7 @@ import {
   type Traffic,
 } from '../node/server/health/policy.ts';
 import { replaceRows } from './generated-table.ts';
+import { codeList } from './markdown.ts';
 
 export const HEALTH_PAGE = 'docs/reference/health-checks.md';
 
@@ -27,19 +28,20 @@ const TRAFFIC: Record<Traffic, string> = {
 };
 const WAITING_CALLS = { Continue: 'Continue', Fail: 'Fail when moved, and stay queued' };
 
+const HEALTH_ENDPOINTS: Readonly<Record<HealthEndpoint, string>> = {
+  health: '`/health`',
+  serializableHealth: '`/health?serializable=true`',
+  grpcHealth: 'gRPC',
+};
+
 const TABLES: readonly Columns[] = [
   {
     Check: ({ check }) => (check === null ? '' : `\`${check}\``),
     Meaning: ({ description }) => description,
   },
   {
-    '`/readyz`': ({ fails }) => (fails.includes('ready') ? 'Fails' : ''),
-    'Health port': ({ fails }) => (fails.includes('healthPort') ? 'Fails' : ''),
-    '`/health`': (policy) => formatHealth(policy, 'health'),
-    '`/health?serializable=true`': (policy) => formatHealth(policy, 'serializableHealth'),
-    '`exclude=`': ({ alarm }) => alarm ?? '',
-    'gRPC health': (policy) => formatHealth(policy, 'grpcHealth'),
-    "etcd's `/readyz`": ({ fails }) => fails.flatMap((probe) => ETCD_CHECKS[probe] ?? []).join(', '),
+    'Fails these probes': formatProbes,
+    "Fails etcd's checks": ({ fails }) => fails.flatMap((probe) => ETCD_CHECKS[probe] ?? []).join(', '),
   },
   {
     Refuses: ({ refuses }) => refuses.map((traffic) => TRAFFIC[traffic]).join(', '),
@@ -53,21 +55,30 @@ export function healthPage(): string {
   return TABLES.reduce(fillTable, readFileSync(HEALTH_PAGE, 'utf8'));
 }
 
-/** Omits the faults whose cells are all empty. */
+/** Faults with the same cells share a row, and those whose cells are all empty have none. */
 function fillTable(page: string, columns: Columns): string {
   const headings = ['Fault', ...Object.keys(columns)];
   const header = `| ${headings.join(' | ')} |\n|${'---|'.repeat(headings.length)}\n`;
-  const rows = Object.entries(FAULT_POLICIES).flatMap(([kind, policy]) => {
-    const cells = Object.values(columns).map((format) => format(policy));
-    return cells.every((cell) => cell === '') ? [] : `| \`${kind}\` | ${cells.join(' | ')} |`;
-  });
+  const cellsOf = (policy: FaultPolicy): string[] => Object.values(columns).map((format) => format(policy));
+  const faults = Object.entries(FAULT_POLICIES).filter(([, policy]) => cellsOf(policy).some((cell) => cell !== ''));
+  const rows = [...Map.groupBy(faults, ([, policy]) => cellsOf(policy).join(' | '))].map(
+    ([cells, alike]) => `| ${codeList(alike.map(([kind]) => kind))} | ${cells} |`,
+  );
   return replaceRows(HEALTH_PAGE, header, rows, page);
 }
 
-function formatHealth({ fails }: FaultPolicy, endpoint: HealthEndpoint): string {
-  const modes = (['node', 'etcd'] as const).filter((mode) => fails.includes(`${mode}.${endpoint}`));
-  if (modes.length === 0) return '';
-  return modes.length === 1 ? `Fails (${modes[0]})` : 'Fails';
+function formatProbes({ fails, alarm }: FaultPolicy): string {
+  const endpoints = Object.entries(HEALTH_ENDPOINTS).flatMap(([endpoint, name]) => {
+    const modes = ['node', 'etcd'].filter((mode) => fails.some((probe) => probe === `${mode}.${endpoint}`));
+    if (modes.length === 0) return [];
+    return modes.length === 1 ? `${name} (${modes[0]})` : name;
+  });
+  const probes = [
+    ...(fails.includes('ready') ? ['`/readyz`'] : []),
+    ...(fails.includes('healthPort') ? ['health port'] : []),
+    ...endpoints,
+  ];
+  return probes.join(', ') + (alarm ? `. Alarm: ${alarm}` : '');
 }
 
 function formatWaitingCalls({ refuses, move }: FaultPolicy): string {

@@ -5,12 +5,13 @@ import { replaceRows } from './generated-table.ts';
 
 export const LIMITS_PAGE = 'docs/reference/limits.md';
 
-const HEADER = '| Limit | Capacity | At the limit | Remedy |\n|---|---|---|---|\n';
+const HEADER = '| Limit and capacity | At the limit | Remedy |\n|---|---|---|\n';
 
 export function limitsPage(): string {
-  const rows = Object.entries(LIMITS).map(
-    ([name, { capacity, effect, remedy }]) =>
-      `| \`${name}\` | ${capacity.toLocaleString('en-US')} | ${effect} | ${remedy} |`,
-  );
+  const alike = Map.groupBy(Object.entries(LIMITS), ([, { effect, remedy }]) => `${effect} | ${remedy}`);
+  const rows = [...alike].map(([consequences, limits]) => {
+    const capacities = limits.map(([name, { capacity }]) => `\`${name}\`: ${capacity.toLocaleString('en-US')}`);
+    return `| ${capacities.join('; ')} | ${consequences} |`;
+  });
   return replaceRows(LIMITS_PAGE, HEADER, rows);
 }

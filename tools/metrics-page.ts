@@ -7,6 +7,7 @@ import { declareEtcdMetrics } from '../node/metrics/etcd/metrics.ts';
 import { createMetrics } from '../node/metrics/metrics.ts';
 import { createOperatorMetrics } from '../operator/telemetry/metrics.ts';
 import { absentSeries } from './absent-etcd-series.ts';
+import { code, codeList, sentence, sentences, table } from './markdown.ts';
 
 export async function metricsPage(): Promise<string> {
   const etcdRegistry = new Registry();
@@ -18,7 +19,8 @@ export async function metricsPage(): Promise<string> {
 [Monitoring](../guides/monitoring.md) explains how to scrape members, and which metrics to check first. Members and the operator also
 export the standard Node.js metrics, \`process_…\` and \`nodejs_…\`.
 
-Each alert links to its runbook, which explains its meaning and its impact.
+Labels follow a metric's name in parentheses. A metric is a counter if its name ends in \`_total\`, and otherwise a gauge, unless another type is given.
+Each alert links to its runbook.
 
 ## Member alerts
 
@@ -34,10 +36,10 @@ ${await metricTable(createMetrics(false).registry)}
 
 ## etcd metrics
 
-Members also serve these metrics if [etcd's metrics are enabled](../guides/monitoring.md#use-etcds-alerts-and-dashboard). Member IDs in labels
-are hexadecimal. Calls over the JSON gateway count as gRPC calls.
+If [etcd's metrics are enabled](../guides/monitoring.md#use-etcds-alerts-and-dashboard), members also serve the following, with etcd's types and labels.
+Their help texts in \`/metrics\` say what Quorate measures. Member IDs in labels are hexadecimal, and calls over the JSON gateway count as gRPC calls.
 
-${await metricTable(etcdRegistry)}
+${nameList(etcdRegistry)}
 
 Other etcd metrics and the \`go_…\` metrics are not served. etcdDatabaseHighFragmentationRatio never fires, because there is nothing to
 defragment. These missing series also keep alerts silent:
@@ -59,23 +61,26 @@ function alertTable(alerts: readonly Alert[]): string {
 
 async function metricTable(registry: Registry): Promise<string> {
   const rows = (await registry.getMetricsAsJSON())
-    .filter(({ name }) => /^(?:quorate|etcd|grpc)_/.test(name))
+    .filter(({ name }) => name.startsWith('quorate_'))
     .map(({ name, type, help }) => {
       const { labelNames } = registry.getSingleMetric(name) as unknown as { labelNames: readonly string[] };
-      const labels = labelNames.map((label) => `\`${label}\``).join(', ');
-      return `| \`${name}\` | ${type} | ${labels} | ${inCell(help)} |`;
+      const isImplied = String(type) === (name.endsWith('_total') ? 'counter' : 'gauge');
+      return [
+        sentences(code(name), labelNames.length === 0 ? '' : `(${labelNames.join(', ')})`),
+        sentences(isImplied ? '' : sentence(String(type)), help),
+      ];
     });
-  return ['| Metric | Type | Labels | Description |', '|---|---|---|---|', ...rows].join('\n');
+  return table(['Metric', 'Description'], rows);
+}
+
+/** One line for each subsystem, such as `etcd_server`. */
+function nameList(registry: Registry): string {
+  const names = registry.getMetricsAsArray().map(({ name }) => name);
+  const subsystems = Map.groupBy(names, (name) => name.split('_', 2).join('_'));
+  return [...subsystems.values()].map((some) => `- ${codeList(some)}`).join('\n');
 }
 
 function absentTable(): string {
-  const rows = absentSeries.map(
-    ({ names, reason, alerts }) =>
-      `| ${names.map((name) => `\`${name}\``).join(', ')} | ${reason} | ${alerts.join(', ')} |`,
-  );
-  return ['| Metric | Reason | Silent alerts |', '|---|---|---|', ...rows].join('\n');
-}
-
-function inCell(text: string): string {
-  return text.replaceAll('|', '\\|');
+  const rows = absentSeries.map(({ names, reason, alerts }) => [codeList(names), reason, alerts.join(', ')]);
+  return table(['Metric', 'Reason', 'Silent alerts'], rows);
 }

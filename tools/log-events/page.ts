@@ -1,5 +1,6 @@
 /** Generates the list of log events from the calls that write them. */
 import { globSync, readFileSync } from 'node:fs';
+import { code, codeList, sentence, table } from '../markdown.ts';
 import { findEvents, LEVELS, type LogEvent } from './find-events.ts';
 import { memberMeanings, operatorMeanings } from './meanings.ts';
 
@@ -9,15 +10,15 @@ export function logEventsPage(): string {
 # Log events
 
 Members and the operator write one JSON object per line. Each line has \`time\`, \`level\` and \`event\`, and a member adds its name as \`member\`.
-The tables list the main fields of each event. Frequent warnings are rate-limited, and \`suppressed\` counts the omitted lines.
+Frequent warnings are rate-limited, and \`suppressed\` counts the omitted lines. An event with several levels is listed under the highest.
 
 ## Members
 
-${table(eventsIn('{node,platform,cli}'), memberMeanings)}
+${tables(eventsIn('{node,platform,cli}'), memberMeanings)}
 
 ## Operator
 
-${table(eventsIn('operator', 'platform/process/heap-size.ts'), operatorMeanings)}
+${tables(eventsIn('operator', 'platform/process/heap-size.ts'), operatorMeanings)}
 
 ## Other programs
 
@@ -37,25 +38,30 @@ function eventsIn(directories: string, ...sharedFiles: readonly string[]): LogEv
 function otherPrograms(events: readonly LogEvent[]): string {
   const plain =
     'The other commands, including `quorate backup`, `quorate follow` and `kubectl quorate`, print plain text';
-  return events.length === 0 ? `${plain}.` : `${plain}, except for these events.\n\n${table(events, {})}`;
+  return events.length === 0 ? `${plain}.` : `${plain}, except for these events.\n\n${tables(events, {})}`;
 }
 
-function table(events: readonly LogEvent[], meanings: Readonly<Record<string, string>>): string {
+/** One table for each level, starting with the errors. */
+function tables(events: readonly LogEvent[], meanings: Readonly<Record<string, string>>): string {
   const byName = Map.groupBy(events, ({ name }) => name);
-  const rows = [...byName.keys()].sort().map((name) => {
-    const calls = byName.get(name)!;
-    const levels = LEVELS.filter((level) => calls.some((call) => call.levels.includes(level)));
-    const fields = [...new Set(calls.flatMap((call) => call.fields))].map((field) => `\`${field}\``);
-    const message = calls.find((call) => call.message !== null)?.message;
-    const meaning = meanings[name] ?? sentence(message ?? name.replaceAll('_', ' '));
-    return `| \`${name}\` | ${levels.join(', ')} | ${meaning.replaceAll('|', '\\|')} | ${fields.join(', ')} |`;
-  });
-  return ['| Event | Level | Meaning | Fields |', '|---|---|---|---|', ...rows].join('\n');
-}
-
-function sentence(text: string): string {
-  return text
-    .replace(/^[a-z](?!tcd)/, (first) => first.toUpperCase())
-    .replace(/\s+/g, ' ')
-    .replace(/(?<!…)\.?$/, '.');
+  const levelOf = (name: string) =>
+    LEVELS.findLast((level) => byName.get(name)!.some((call) => call.levels.includes(level)));
+  const meaningOf = (name: string): string | null => {
+    const message = byName.get(name)!.find((call) => call.message !== null)?.message;
+    return meanings[name] ?? (message ? sentence(message) : null);
+  };
+  const byLevel = Map.groupBy([...byName.keys()].sort(), levelOf);
+  return LEVELS.toReversed()
+    .filter((level) => byLevel.has(level))
+    .flatMap((level) => {
+      const names = byLevel.get(level)!;
+      const rows = names.filter((name) => meaningOf(name) !== null).map((name) => [code(name), meaningOf(name)!]);
+      const others = names.filter((name) => meaningOf(name) === null);
+      return [
+        `### Level ${level}`,
+        ...(rows.length === 0 ? [] : [table(['Event', 'Meaning'], rows)]),
+        ...(others.length === 0 ? [] : [`Self-explanatory: ${codeList(others)}.`]),
+      ];
+    })
+    .join('\n\n');
 }
