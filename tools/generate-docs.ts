@@ -7,7 +7,6 @@ import { HEALTH_PAGE, healthPage } from './health-page.ts';
 import { LIMITS_PAGE, limitsPage } from './limits-page.ts';
 import { logEventsPage } from './log-events/page.ts';
 import { metricsPage } from './metrics-page.ts';
-import { runbookPages } from './runbook-pages.ts';
 import { settingsPage } from './settings-page.ts';
 
 writeGeneratedFile(
@@ -26,4 +25,3 @@ writeGeneratedFile(
 );
 writeGeneratedFile('docs/reference/cli.md', await cliPage(), 'does not match the commands in cli/ and kubectl/');
 writeGeneratedFile('docs/reference/log-events.md', logEventsPage(), 'does not match the log calls in the code');
-for (const { file, text } of runbookPages()) writeGeneratedFile(file, text, 'does not match tools/runbook-steps/');

@@ -1,8 +1,9 @@
 /** Generates the metrics and alerts reference from their declarations. */
+import path from 'node:path';
 import { Registry } from 'prom-client';
 import { memberAlerts } from '../monitoring/alerts/member-alerts.ts';
 import { operatorAlerts } from '../monitoring/alerts/operator-alerts.ts';
-import type { Alert } from '../monitoring/alerts/types.ts';
+import { type Alert, runbookPath } from '../monitoring/alerts/types.ts';
 import { declareEtcdMetrics } from '../node/metrics/etcd/metrics.ts';
 import { createMetrics } from '../node/metrics/metrics.ts';
 import { createOperatorMetrics } from '../operator/telemetry/metrics.ts';
@@ -54,7 +55,8 @@ ${await metricTable(createOperatorMetrics().registry)}
 
 function alertTable(alerts: readonly Alert[]): string {
   const rows = alerts.map(
-    ({ name, severity, for: time }) => `| [${name}](../runbooks/${name}.md) | ${severity} | ${time} |`,
+    (alert) =>
+      `| [${alert.name}](${path.posix.relative('docs/reference', runbookPath(alert))}) | ${alert.severity} | ${alert.for} |`,
   );
   return ['| Alert | Severity | Fires after |', '|---|---|---|', ...rows].join('\n');
 }

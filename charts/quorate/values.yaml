@@ -88,7 +88,7 @@ prometheusRule:
   # Also include the member alerts, for all clusters that this Prometheus scrapes. To avoid duplicate alerts, a
   # RaftCluster then gets its own PrometheusRule only if its spec.monitoring.prometheusRule is Enabled.
   members: false
-  # Base URL of this repository's docs/runbooks, with a trailing slash. If set, alerts have a runbook_url annotation,
+  # Base URL of this release's docs/runbooks, with a trailing slash. If set, alerts have a runbook_url annotation,
   # and the dashboards' panels link to their runbooks.
   runbooks: ''
 

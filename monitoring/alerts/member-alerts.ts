@@ -20,6 +20,7 @@ export const memberAlerts: readonly Alert[] = [
    */
   {
     name: 'QuorateNoLeader',
+    runbook: 'availability',
     severity: 'critical',
     for: '1m',
     expr: (labels) => `max by (${CLUSTER_LABELS}) (${series('quorate_leader_known', labels)}) == 0
@@ -35,6 +36,7 @@ export const memberAlerts: readonly Alert[] = [
    */
   {
     name: 'QuorateQuorumAtRisk',
+    runbook: 'availability',
     severity: 'warning',
     for: '5m',
     expr: (labels) =>
@@ -48,6 +50,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateMemberDown',
+    runbook: 'availability',
     severity: 'warning',
     for: '5m',
     expr: (labels) => `${processSeries('up', labels)} == 0`,
@@ -58,6 +61,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateCorrupt',
+    runbook: 'data-integrity',
     severity: 'critical',
     for: '0m',
     expr: (labels) => `max by (${CLUSTER_LABELS}) (${series('quorate_corrupt_members', labels)}) > 0`,
@@ -71,6 +75,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateMemberDamaged',
+    runbook: 'data-integrity',
     severity: 'critical',
     for: '1m',
     expr: (labels) => `max by (${MEMBER_LABELS}) (${series('quorate_parked', labels, 'reason="Damaged"')}) == 1`,
@@ -83,6 +88,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateMemberParked',
+    runbook: 'data-integrity',
     severity: 'warning',
     for: '10m',
     expr: (labels) =>
@@ -94,6 +100,7 @@ export const memberAlerts: readonly Alert[] = [
   /** A volume is nearly full, so writes that would grow the store are rejected. */
   {
     name: 'QuorateNoSpace',
+    runbook: 'disk-space',
     severity: 'critical',
     for: '1m',
     expr: (labels) => `max by (${MEMBER_LABELS}) (${series('quorate_no_space', labels)}) == 1`,
@@ -106,6 +113,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateVolumeFillingUp',
+    runbook: 'disk-space',
     severity: 'warning',
     for: '15m',
     expr: (labels) =>
@@ -119,6 +127,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateRequestsFailing',
+    runbook: 'requests',
     severity: 'critical',
     for: '10m',
     expr: (labels) =>
@@ -133,6 +142,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateWritesRefused',
+    runbook: 'requests',
     severity: 'warning',
     for: '10m',
     expr: (labels) =>
@@ -142,6 +152,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateLimitNear',
+    runbook: 'requests',
     severity: 'warning',
     for: '10m',
     expr: (labels) =>
@@ -154,6 +165,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateCommitSlow',
+    runbook: 'latency',
     severity: 'warning',
     for: '10m',
     expr: (labels) => `${quantile(0.99, 'quorate_quorum_seconds', labels, CLUSTER_LABELS)} > 0.25`,
@@ -165,6 +177,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateLogSyncSlow',
+    runbook: 'latency',
     severity: 'warning',
     for: '10m',
     expr: (labels) => `${quantile(0.99, 'quorate_log_append_seconds', labels, MEMBER_LABELS)} > 0.1`,
@@ -177,6 +190,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateLeaderChurn',
+    runbook: 'latency',
     severity: 'warning',
     for: '0m',
     expr: (labels) =>
@@ -188,6 +202,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateFollowerLagging',
+    runbook: 'latency',
     severity: 'warning',
     for: '10m',
     expr: (labels) => `max by (${CLUSTER_LABELS}, peer) (${series('quorate_peer_entries_behind', labels)}) > 5000`,
@@ -199,6 +214,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateStandbyBehind',
+    runbook: 'backups',
     severity: 'warning',
     for: '5m',
     expr: (labels) => `max by (${CLUSTER_LABELS}) (${series('quorate_follow_behind_seconds', labels)}) > 60`,
@@ -209,6 +225,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateApplyLagging',
+    runbook: 'latency',
     severity: 'warning',
     for: '10m',
     expr: (labels) =>
@@ -221,6 +238,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuoratePeerUnreachable',
+    runbook: 'availability',
     severity: 'warning',
     for: '5m',
     expr: (labels) => `min by (${MEMBER_LABELS}, peer) (${series('quorate_peer_connected', labels)}) == 0`,
@@ -231,6 +249,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateSnapshotLoop',
+    runbook: 'latency',
     severity: 'warning',
     for: '0m',
     expr: (labels) =>
@@ -243,6 +262,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateSnapshotsFailing',
+    runbook: 'latency',
     severity: 'warning',
     for: '5m',
     expr: (labels) =>
@@ -252,6 +272,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateSlowWatchers',
+    runbook: 'requests',
     severity: 'info',
     for: '30m',
     expr: (labels) => `max by (${MEMBER_LABELS}) (${series('quorate_slow_watchers', labels)}) > 0`,
@@ -262,6 +283,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateGrpcRequestsFailing',
+    runbook: 'requests',
     severity: 'critical',
     for: '10m',
     expr: (
@@ -277,6 +299,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateGrpcRequestsSlow',
+    runbook: 'latency',
     severity: 'warning',
     for: '10m',
     expr: (labels) => `${quantile(0.99, 'quorate_grpc_request_seconds', labels, MEMBER_LABELS, FAST_CALLS)} > 0.5`,
@@ -288,6 +311,7 @@ export const memberAlerts: readonly Alert[] = [
   /** Requests fail or wait because clients hold the whole memory budget. */
   {
     name: 'QuorateMemoryBudgetSpent',
+    runbook: 'requests',
     severity: 'warning',
     for: '10m',
     expr: (
@@ -301,6 +325,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateEventLoopLagging',
+    runbook: 'latency',
     severity: 'warning',
     for: '10m',
     expr: (labels) =>
@@ -312,6 +337,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateConnectionsNearLimit',
+    runbook: 'requests',
     severity: 'warning',
     for: '10m',
     expr: (
@@ -326,6 +352,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateRocksDbBacklog',
+    runbook: 'latency',
     severity: 'warning',
     for: '10m',
     expr: (labels) =>
@@ -339,6 +366,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateClockSkew',
+    runbook: 'certificates',
     severity: 'warning',
     for: '10m',
     expr: (labels) => `max by (${CLUSTER_LABELS}) (abs(${series('quorate_peer_clock_skew_seconds', labels)})) > 1`,
@@ -349,6 +377,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateCertificateExpiring',
+    runbook: 'certificates',
     severity: 'warning',
     for: '1h',
     expr: (labels) =>
@@ -361,6 +390,7 @@ export const memberAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateCertificateExpired',
+    runbook: 'certificates',
     severity: 'critical',
     for: '0m',
     expr: (labels) =>

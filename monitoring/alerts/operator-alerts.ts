@@ -7,6 +7,7 @@ import type { Alert } from './types.ts';
 export const operatorAlerts: readonly Alert[] = [
   {
     name: 'QuorateOperatorDown',
+    runbook: 'operator',
     severity: 'warning',
     for: '10m',
     expr: (labels) => `absent(${series('quorate_operator_leader', labels)})`,
@@ -17,6 +18,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateOperatorNoLeader',
+    runbook: 'operator',
     severity: 'warning',
     for: '5m',
     expr: (labels) => `sum by (namespace) (${series('quorate_operator_leader', labels)}) == 0`,
@@ -27,6 +29,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateReconcileFailing',
+    runbook: 'operator',
     severity: 'warning',
     for: '15m',
     expr: (labels) =>
@@ -36,6 +39,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateOperatorQueueStuck',
+    runbook: 'operator',
     severity: 'warning',
     for: '10m',
     expr: (labels) => `max(${series('quorate_operator_queue_oldest_seconds', labels)}) > 300`,
@@ -45,6 +49,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateClusterUnavailable',
+    runbook: 'availability',
     severity: 'critical',
     for: '2m',
     expr: (labels) => `${condition('Available', 'False', labels, ['Hibernating'])} == 1`,
@@ -55,6 +60,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateClusterIdConflict',
+    runbook: 'data-integrity',
     severity: 'critical',
     for: '1m',
     expr: (labels) => `${condition('ClusterIDConsistent', 'False', labels)} == 1`,
@@ -65,6 +71,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateDataDiffers',
+    runbook: 'data-integrity',
     severity: 'critical',
     for: '1m',
     expr: (labels) => `${condition('DataConsistent', 'False', labels)} == 1`,
@@ -77,6 +84,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateClusterDegraded',
+    runbook: 'availability',
     severity: 'warning',
     for: '30m',
     expr: (labels) => `${condition('Degraded', 'True', labels)} == 1`,
@@ -87,6 +95,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateProgressStalled',
+    runbook: 'operator',
     severity: 'warning',
     for: '1m',
     expr: (labels) => `${condition('Progressing', 'False', labels)} == 1`,
@@ -96,6 +105,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateRolloutStuck',
+    runbook: 'operator',
     severity: 'warning',
     for: '1h',
     expr: (labels) => `${condition('MembersUpToDate', 'False', labels, ['WaitsForTurn', 'WaitsForWindow'])} == 1`,
@@ -106,6 +116,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateDrainBlocked',
+    runbook: 'availability',
     severity: 'warning',
     for: '30m',
     expr: (labels) => `${condition('DrainBlocked', 'True', labels)} == 1`,
@@ -116,6 +127,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateDisruptionBudgetMissing',
+    runbook: 'operator',
     severity: 'warning',
     for: '15m',
     expr: (labels) => `${condition('DisruptionBudget', 'False', labels, ['Hibernating', 'TooFewVoters'])} == 1`,
@@ -125,6 +137,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateVotersShareNode',
+    runbook: 'operator',
     severity: 'warning',
     // Outlasts a drain, and the rebalancing that follows it.
     for: '1h',
@@ -137,6 +150,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateStorageNotReady',
+    runbook: 'disk-space',
     severity: 'warning',
     for: '15m',
     expr: (labels) => `${condition('StorageReady', 'False', labels)} == 1`,
@@ -145,6 +159,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateBackupOverdue',
+    runbook: 'backups',
     severity: 'warning',
     for: '5m',
     // Ignore BackupFailed, because the next scheduled backup may succeed. Ignore LogNotArchived, which has its own alert.
@@ -157,6 +172,7 @@ export const operatorAlerts: readonly Alert[] = [
   /** Archiving of the Raft log has stopped. Members truncate their logs, so a long outage leaves a gap in the archive. */
   {
     name: 'QuorateLogNotArchived',
+    runbook: 'backups',
     severity: 'warning',
     for: '10m',
     expr: (labels) => `max by (namespace, name) (${series('quorate_operator_log_archived', labels)}) == 0`,
@@ -168,6 +184,7 @@ export const operatorAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorateClusterPaused',
+    runbook: 'operator',
     severity: 'info',
     for: '1d',
     expr: (labels) => `${condition('Paused', 'True', labels)} == 1`,

@@ -8,9 +8,14 @@
  */
 export type Severity = 'critical' | 'warning' | 'info';
 
+/** A page of docs/runbooks, which groups the alerts of one symptom. */
+type RunbookPage =
+  'availability' | 'data-integrity' | 'disk-space' | 'latency' | 'requests' | 'backups' | 'certificates' | 'operator';
+
 export type Alert = {
-  /** The alert's name, which also names its runbook: docs/runbooks/NAME.md. */
   readonly name: string;
+  /** The page whose section with the alert's name has the steps to take. */
+  readonly runbook: RunbookPage;
   readonly severity: Severity;
   /** How long the condition must hold, as a Prometheus duration. */
   readonly for: string;
@@ -37,6 +42,11 @@ export type RuleGroup = {
   }[];
 };
 
+/** Returns the alert's section, relative to the repository root. GitHub lowercases the anchors of headings. */
+export function runbookPath({ name, runbook }: Alert): string {
+  return `docs/runbooks/${runbook}.md#${name.toLowerCase()}`;
+}
+
 /**
  * Builds a Prometheus rule group that contains only this alert.
  * @param labels the label matchers to add to every selector; see `Alert.expr`
@@ -54,7 +64,7 @@ export function ruleGroup(alert: Alert, labels = ''): RuleGroup {
           summary: alert.summary,
           description: alert.description,
           // The chart turns this path into a runbook_url if a base URL is configured.
-          runbook: `docs/runbooks/${alert.name}.md`,
+          runbook: runbookPath(alert),
         },
       },
     ],

@@ -5,6 +5,9 @@ import { DataqueryBuilder, PromQueryFormat } from '@grafana/grafana-foundation-s
 import { PanelBuilder as StatBuilder } from '@grafana/grafana-foundation-sdk/stat';
 import { PanelBuilder as TableBuilder } from '@grafana/grafana-foundation-sdk/table';
 import { PanelBuilder as TimeseriesBuilder } from '@grafana/grafana-foundation-sdk/timeseries';
+import { memberAlerts } from '../alerts/member-alerts.ts';
+import { operatorAlerts } from '../alerts/operator-alerts.ts';
+import { runbookPath } from '../alerts/types.ts';
 import type { Column, Graph, Panel, State, Table, Tile } from './types.ts';
 
 export const DATASOURCE = { type: 'prometheus', uid: '$datasource' };
@@ -14,13 +17,19 @@ const TEXT_MODES = { legend: common.BigValueTextMode.Name, legendAndValue: commo
 const FONT_PIXELS = { value: 24, name: 12, legend: 15 };
 
 export function buildPanel(panel: Panel): sdk.Panel {
-  // The chart turns these paths into links if a base URL is configured, as it does for alerts.
-  const runbooks = (panel.alerts ?? []).map((alert) => `Runbook: docs/runbooks/${alert}.md`);
+  const runbooks = (panel.alerts ?? []).map(runbookLine);
   return createBuilder(panel)
     .title(panel.title)
     .description([panel.description, ...runbooks].join('\n\n'))
     .datasource(DATASOURCE)
     .build();
+}
+
+/** The chart turns this line into a link if a base URL is configured, as it does for alerts. */
+function runbookLine(name: string): string {
+  const alert = [...memberAlerts, ...operatorAlerts].find((one) => one.name === name);
+  if (alert === undefined) throw new Error(`a panel names the alert ${name}, which is not in monitoring/alerts/`);
+  return `Runbook: ${name} (${runbookPath(alert)})`;
 }
 
 function createBuilder(panel: Panel): TimeseriesBuilder | StatBuilder | TableBuilder {

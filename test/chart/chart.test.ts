@@ -135,8 +135,8 @@ describe('the chart', () => {
 
   test("links the dashboards' panels to their runbooks if the base URL is set", () => {
     const text = JSON.stringify(render('dashboards.enabled=true', 'prometheusRule.runbooks=https://example.com/r/'));
-    assert.ok(text.includes('Runbook: [QuorateNoLeader](https://example.com/r/QuorateNoLeader.md)'));
-    assert.ok(!text.includes('Runbook: docs/'));
+    assert.ok(text.includes('Runbook: [QuorateNoLeader](https://example.com/r/availability.md#quoratenoleader)'));
+    assert.ok(!text.includes('docs/runbooks/'));
   });
 
   test('renders when any optional value is removed', () => {
@@ -161,7 +161,10 @@ describe('the chart', () => {
     assert.equal(knowsOf('prometheusRule.enabled=true'), false);
     assert.equal(knowsOf('prometheusRule.members=true'), false);
     for (const { alert, annotations } of all) {
-      assert.equal(annotations['runbook_url'], `https://docs.example/runbooks/${alert}.md`);
+      assert.match(
+        annotations['runbook_url']!,
+        new RegExp(`^https://docs.example/runbooks/[a-z-]+\\.md#${alert.toLowerCase()}$`),
+      );
     }
   });
 

@@ -13,6 +13,7 @@ import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { run, start } from './testing/program.ts';
 
 const RUNBOOKS = path.join(import.meta.dirname, '../../docs/runbooks');
+const CHANGES_CLUSTER = /^(?:alarm disarm|compact|limit set|member remove|transfer-leader) /;
 
 test("the runbooks' commands work when client certificates are required", (t) => checkCommands(t, { hasTls: true }));
 
@@ -81,8 +82,10 @@ async function checkCommands(t: TestContext, { hasTls }: { readonly hasTls: bool
 async function readDiagnosticCommands(): Promise<ReadonlySet<string>> {
   const commands = new Set<string>();
   for await (const page of glob('*.md', { cwd: RUNBOOKS })) {
-    const text = readFileSync(path.join(RUNBOOKS, page), 'utf8').split('## Mitigation')[0]!;
-    for (const [, command] of text.matchAll(/exec POD -- quorate (.+)$/gm)) commands.add(command!);
+    const text = readFileSync(path.join(RUNBOOKS, page), 'utf8');
+    for (const [, command] of text.matchAll(/exec POD -- quorate (.+)$/gm)) {
+      if (!CHANGES_CLUSTER.test(command!)) commands.add(command!);
+    }
   }
   return commands;
 }

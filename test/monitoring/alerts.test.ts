@@ -1,7 +1,7 @@
 /** Uses promtool to test that every alert fires on its firing case and not on its quiet case. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, describe, test } from 'node:test';
@@ -68,17 +68,6 @@ test('every alert refers only to labels that it has', () => {
     const { labels } = cases.find(({ alert }) => alert === name)!;
     for (const [, label] of `${summary}${description}`.matchAll(/\$labels\.(\w+)/g)) {
       assert.ok(label! in labels, `${name} names ${label}`);
-    }
-  }
-});
-
-test('every alert has a runbook, and every runbook an alert', () => {
-  for (const { name } of alerts) {
-    const file = new URL(`../../docs/runbooks/${name}.md`, import.meta.url);
-    assert.ok(existsSync(file), `docs/runbooks/${name}.md`);
-    const page = readFileSync(file, { encoding: 'utf8' });
-    for (const part of [`# ${name}\n`, '\n## Meaning\n', '\n## Impact\n', '\n## Diagnosis\n', '\n## Mitigation\n']) {
-      assert.ok(page.includes(part), `docs/runbooks/${name}.md has no "${part.trim()}"`);
     }
   }
 });

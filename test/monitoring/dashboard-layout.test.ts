@@ -104,7 +104,7 @@ for (const [name, variables, alerts] of [
     });
 
     test('refers to the runbook of each alert', () => {
-      const runbooks = [...text.matchAll(/docs\/runbooks\/(\w+)\.md/g)].map(([, alert]) => alert);
+      const runbooks = [...text.matchAll(/Runbook: (\w+) \(docs\/runbooks\//g)].map(([, alert]) => alert);
       const expected = alerts.map((alert) => alert.name).filter((alert) => !ALERTS_WITHOUT_A_PANEL.includes(alert));
       assert.deepEqual(new Set(runbooks), new Set(expected));
     });

@@ -6,9 +6,13 @@ import { test } from 'node:test';
 import { resolveWords } from '../../cli/command-line.ts';
 import { quorateProgram } from '../../cli/program.ts';
 import { pluginProgram } from '../../kubectl/program.ts';
+import { memberAlerts } from '../../monitoring/alerts/member-alerts.ts';
+import { operatorAlerts } from '../../monitoring/alerts/operator-alerts.ts';
+import { ruleGroup } from '../../monitoring/alerts/types.ts';
 import { raftClusterSpec } from '../../operator/api/spec.ts';
-import { linesOf, root } from '../docs/console-lines.ts';
+import { root } from '../docs/console-lines.ts';
 
+const alerts = [...memberAlerts, ...operatorAlerts];
 const runbooks = globSync('docs/runbooks/*.md', { cwd: root });
 
 function readPage(page: string): string {
@@ -22,21 +26,23 @@ function findAll(pattern: RegExp): readonly string[] {
   return [...new Set(found)];
 }
 
-test('every runbook has its own diagnostic commands', () => {
-  assert.ok(runbooks.length > 40);
-  for (const page of runbooks) {
-    assert.notDeepEqual(linesOf(page, 'Diagnosis'), [], page);
-    assert.ok(
-      !readPage(page).includes('troubleshooting.md#first-steps'),
-      `${page} links to commands that it should show`,
-    );
-  }
+test("every alert's link leads to its section, and every section has an alert", () => {
+  const sections = runbooks.flatMap((page) =>
+    [...readPage(page).matchAll(/^## (Quorate\w+)$/gm)].map(([, name]) => `${page}#${name!.toLowerCase()}`),
+  );
+  const links = alerts.map((alert) => ruleGroup(alert).rules[0]!.annotations['runbook']!);
+  assert.deepEqual(sections.toSorted(), links.toSorted());
+});
+
+test('the index lists every alert beside its page', () => {
+  const index = readPage('docs/runbooks/README.md');
+  for (const { name, runbook } of alerts) assert.match(index, new RegExp(`\\(${runbook}\\.md\\).* ${name}\\b`));
 });
 
 test('the CLI and the plugin have every command and flag', async () => {
   const programs = [
-    { program: await quorateProgram(() => true), lines: findAll(/(?:\$|--) quorate (.+)/g) },
-    { program: pluginProgram(), lines: findAll(/\$ kubectl quorate (.+)/g) },
+    { program: await quorateProgram(() => true), lines: findAll(/(?:\$ |-- |`)quorate ([^`\n]+)/g) },
+    { program: pluginProgram(), lines: findAll(/kubectl quorate ([^`\n]+)/g) },
   ];
   for (const { program, lines } of programs) {
     for (const line of lines) {

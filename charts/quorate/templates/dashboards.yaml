@@ -2,7 +2,7 @@
 {{- range $path, $_ := .Files.Glob "files/dashboards/*.json" }}
 {{- $json := $.Files.Get $path }}
 {{- with $.Values.prometheusRule.runbooks }}
-{{- $json = regexReplaceAll `docs/runbooks/(\w+)\.md` $json (printf "[${1}](%s${1}.md)" .) }}
+{{- $json = regexReplaceAll `(\w+) \(docs/runbooks/([^)]+)\)` $json (printf "[${1}](%s${2})" .) }}
 {{- end }}
 ---
 apiVersion: v1

@@ -13,4 +13,4 @@ groups:
             entries left to apply"
           description: The member applies committed entries more slowly than they arrive,
             which delays responses to its clients.
-          runbook: docs/runbooks/QuorateApplyLagging.md
+          runbook: docs/runbooks/latency.md#quorateapplylagging

@@ -13,4 +13,4 @@ groups:
           description: New connections that use this certificate are rejected. Existing
             connections work until they close; after that, peers or clients
             cannot reach the member.
-          runbook: docs/runbooks/QuorateCertificateExpired.md
+          runbook: docs/runbooks/certificates.md#quoratecertificateexpired

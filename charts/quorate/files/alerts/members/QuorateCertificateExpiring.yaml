@@ -13,4 +13,4 @@ groups:
             $value | humanizeDuration }}
           description: The certificate should already have been renewed. After it expires,
             connections with this member are rejected.
-          runbook: docs/runbooks/QuorateCertificateExpiring.md
+          runbook: docs/runbooks/certificates.md#quoratecertificateexpiring

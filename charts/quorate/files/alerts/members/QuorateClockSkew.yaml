@@ -12,4 +12,4 @@ groups:
             differ by {{ $value | humanizeDuration }}
           description: Skew affects token expiry and point-in-time recovery. Check time
             synchronization on the nodes.
-          runbook: docs/runbooks/QuorateClockSkew.md
+          runbook: docs/runbooks/certificates.md#quorateclockskew

@@ -13,4 +13,4 @@ groups:
           description: Commit latency runs from the append on the leader until a quorum
             has the entry on disk. The usual cause is the slowest disk in the
             fastest quorum, or the network between the members.
-          runbook: docs/runbooks/QuorateCommitSlow.md
+          runbook: docs/runbooks/latency.md#quoratecommitslow

@@ -15,4 +15,4 @@ groups:
             }} of its connections or file descriptors"
           description: At the limit, new clients cannot open watches or keep-alive
             streams. A client may be leaking connections.
-          runbook: docs/runbooks/QuorateConnectionsNearLimit.md
+          runbook: docs/runbooks/requests.md#quorateconnectionsnearlimit

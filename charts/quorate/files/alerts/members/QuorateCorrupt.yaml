@@ -13,4 +13,4 @@ groups:
             alarm). Changes to keys and leases are rejected to contain the
             corruption. Reads still succeed, but reads from the member named in
             the alarm cannot be trusted.
-          runbook: docs/runbooks/QuorateCorrupt.md
+          runbook: docs/runbooks/data-integrity.md#quoratecorrupt

@@ -13,4 +13,4 @@ groups:
             humanizeDuration }}
           description: Each stall delays all requests and heartbeats. Check for CPU
             throttling, and run quorate top.
-          runbook: docs/runbooks/QuorateEventLoopLagging.md
+          runbook: docs/runbooks/latency.md#quorateeventlooplagging

@@ -14,4 +14,4 @@ groups:
           description: The member cannot contribute to a quorum until it catches up, so
             the cluster tolerates fewer failures. Reads on this member are
             delayed.
-          runbook: docs/runbooks/QuorateFollowerLagging.md
+          runbook: docs/runbooks/latency.md#quoratefollowerlagging

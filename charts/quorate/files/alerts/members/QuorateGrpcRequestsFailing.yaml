@@ -14,4 +14,4 @@ groups:
             failing"
           description: Reads, writes or lease calls fail or time out. The member may be
             overloaded, out of space or without a leader.
-          runbook: docs/runbooks/QuorateGrpcRequestsFailing.md
+          runbook: docs/runbooks/requests.md#quorategrpcrequestsfailing

@@ -14,4 +14,4 @@ groups:
             (p99)
           description: The slow_request lines in the log of the member name the clients
             and keys.
-          runbook: docs/runbooks/QuorateGrpcRequestsSlow.md
+          runbook: docs/runbooks/latency.md#quorategrpcrequestsslow

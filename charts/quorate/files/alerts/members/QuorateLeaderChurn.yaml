@@ -12,4 +12,4 @@ groups:
             $value | humanize }} leader changes in 15 minutes"
           description: Each leader change briefly pauses writes. A rolling update or a
             drain normally causes one or two.
-          runbook: docs/runbooks/QuorateLeaderChurn.md
+          runbook: docs/runbooks/latency.md#quorateleaderchurn

@@ -14,4 +14,4 @@ groups:
             }} of its quota
           description: When the quota is reached, writes that add data under this prefix
             are rejected. Other prefixes are not affected.
-          runbook: docs/runbooks/QuorateLimitNear.md
+          runbook: docs/runbooks/requests.md#quoratelimitnear

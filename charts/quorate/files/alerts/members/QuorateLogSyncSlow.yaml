@@ -13,4 +13,4 @@ groups:
             to sync the log (p99)
           description: Every write waits for a log sync on a quorum of members. A leader
             whose syncs exceed the election timeout loses leadership.
-          runbook: docs/runbooks/QuorateLogSyncSlow.md
+          runbook: docs/runbooks/latency.md#quoratelogsyncslow

@@ -14,4 +14,4 @@ groups:
             has stopped participating. The operator replaces it if the other
             members have quorum. The volume or the memory of the node may be
             faulty, which can affect other members on it.
-          runbook: docs/runbooks/QuorateMemberDamaged.md
+          runbook: docs/runbooks/data-integrity.md#quoratememberdamaged

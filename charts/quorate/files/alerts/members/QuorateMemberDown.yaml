@@ -12,4 +12,4 @@ groups:
           description: "Prometheus cannot scrape this member: it is not running, cannot
             start, or its node is unreachable. The cluster stays available while
             the other members have quorum."
-          runbook: docs/runbooks/QuorateMemberDown.md
+          runbook: docs/runbooks/availability.md#quoratememberdown

@@ -12,4 +12,4 @@ groups:
             $labels.quorate_dev_cluster }} is parked: {{ $labels.reason }}"
           description: The member is running but has stopped participating in the cluster.
             The reason label shows why.
-          runbook: docs/runbooks/QuorateMemberParked.md
+          runbook: docs/runbooks/data-integrity.md#quoratememberparked

@@ -14,4 +14,4 @@ groups:
             $labels.namespace }}/{{ $labels.quorate_dev_cluster }}
           description: Requests of the largest consumers wait or fail. Run quorate top to
             find these clients.
-          runbook: docs/runbooks/QuorateMemoryBudgetSpent.md
+          runbook: docs/runbooks/requests.md#quoratememorybudgetspent

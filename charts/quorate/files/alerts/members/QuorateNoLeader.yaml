@@ -14,4 +14,4 @@ groups:
           description: "No member reports a leader. Unless only Prometheus is cut off,
             writes and linearizable reads time out: either a quorum of voters is
             not running, or the voters cannot reach each other."
-          runbook: docs/runbooks/QuorateNoLeader.md
+          runbook: docs/runbooks/availability.md#quoratenoleader

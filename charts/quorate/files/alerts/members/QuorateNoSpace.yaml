@@ -13,4 +13,4 @@ groups:
           description: Free space on the volume is below the configured minimum. Writes
             that grow the store fail with HTTP 507 on every member. Deletes,
             compaction and membership changes still work.
-          runbook: docs/runbooks/QuorateNoSpace.md
+          runbook: docs/runbooks/disk-space.md#quoratenospace

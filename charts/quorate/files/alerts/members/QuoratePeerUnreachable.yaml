@@ -13,4 +13,4 @@ groups:
             $labels.peer }}"
           description: If Prometheus can scrape that member, check the network between the
             two members and their peer certificates.
-          runbook: docs/runbooks/QuoratePeerUnreachable.md
+          runbook: docs/runbooks/availability.md#quoratepeerunreachable

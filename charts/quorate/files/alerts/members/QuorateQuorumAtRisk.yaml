@@ -15,4 +15,4 @@ groups:
           description: Writes stop if one more voter fails. In a cluster of three voters,
             this means that one is down. A normal restart finishes before this
             alert fires.
-          runbook: docs/runbooks/QuorateQuorumAtRisk.md
+          runbook: docs/runbooks/availability.md#quoratequorumatrisk

@@ -14,4 +14,4 @@ groups:
           description: Members are returning server errors (5xx). The client library
             retries on other members, so applications see only the requests that
             fail on every attempt.
-          runbook: docs/runbooks/QuorateRequestsFailing.md
+          runbook: docs/runbooks/requests.md#quoraterequestsfailing

@@ -13,4 +13,4 @@ groups:
             humanizePercentage }} of the time
           description: Flushes or compactions have fallen behind, so the member applies
             entries slowly. Check the throughput of the volume.
-          runbook: docs/runbooks/QuorateRocksDbBacklog.md
+          runbook: docs/runbooks/latency.md#quoraterocksdbbacklog

@@ -12,4 +12,4 @@ groups:
             behind"
           description: These watchers receive events late. A watch is canceled when its
             next revision is compacted.
-          runbook: docs/runbooks/QuorateSlowWatchers.md
+          runbook: docs/runbooks/requests.md#quorateslowwatchers

@@ -12,4 +12,4 @@ groups:
             $value | humanize }} snapshots in 30 minutes"
           description: A member repeatedly installs a snapshot and then falls behind the
             retained log again. Each snapshot transfers the whole store.
-          runbook: docs/runbooks/QuorateSnapshotLoop.md
+          runbook: docs/runbooks/latency.md#quoratesnapshotloop

@@ -12,4 +12,4 @@ groups:
             $labels.quorate_dev_cluster }} are failing
           description: A member that has fallen behind the retained log cannot catch up
             without a snapshot.
-          runbook: docs/runbooks/QuorateSnapshotsFailing.md
+          runbook: docs/runbooks/latency.md#quoratesnapshotsfailing

@@ -12,4 +12,4 @@ groups:
             $value | humanizeDuration }} behind its source cluster
           description: If the source cluster were lost now, the writes that have not been
             replicated would be lost.
-          runbook: docs/runbooks/QuorateStandbyBehind.md
+          runbook: docs/runbooks/backups.md#quoratestandbybehind

@@ -13,4 +13,4 @@ groups:
             humanizePercentage }} free space
           description: Writes are rejected when free space falls below the configured
             minimum (QuorateNoSpace). Expand the volumes before then.
-          runbook: docs/runbooks/QuorateVolumeFillingUp.md
+          runbook: docs/runbooks/disk-space.md#quoratevolumefillingup

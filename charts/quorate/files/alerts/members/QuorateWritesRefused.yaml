@@ -11,4 +11,4 @@ groups:
           summary: "{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} is rejecting
             writes: {{ $labels.reason }}"
           description: More than one write per second is rejected before it is proposed.
-          runbook: docs/runbooks/QuorateWritesRefused.md
+          runbook: docs/runbooks/requests.md#quoratewritesrefused

@@ -14,4 +14,4 @@ groups:
           description: If the cluster were lost now, you could restore only the last
             verified backup. The BackedUp condition shows its time and the
             cause.
-          runbook: docs/runbooks/QuorateBackupOverdue.md
+          runbook: docs/runbooks/backups.md#quoratebackupoverdue

@@ -14,4 +14,4 @@ groups:
           description: The cluster has a problem, such as a failed member, that the
             operator has not repaired in that time. The Degraded condition shows
             the cause.
-          runbook: docs/runbooks/QuorateClusterDegraded.md
+          runbook: docs/runbooks/availability.md#quorateclusterdegraded

@@ -14,4 +14,4 @@ groups:
           description: Members or volumes hold data of more than one cluster ID. The
             operator has stopped changing the cluster, because any action could
             destroy data.
-          runbook: docs/runbooks/QuorateClusterIdConflict.md
+          runbook: docs/runbooks/data-integrity.md#quorateclusteridconflict

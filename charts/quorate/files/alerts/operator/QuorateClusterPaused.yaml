@@ -11,4 +11,4 @@ groups:
           summary: "{{ $labels.namespace }}/{{ $labels.name }} has been paused for a day"
           description: While spec.paused is true, the operator does not replace, scale or
             update members, and does not renew certificates, which can expire.
-          runbook: docs/runbooks/QuorateClusterPaused.md
+          runbook: docs/runbooks/operator.md#quorateclusterpaused

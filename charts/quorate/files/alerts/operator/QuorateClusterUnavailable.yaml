@@ -13,4 +13,4 @@ groups:
           description: The operator cannot find a quorum of voters, so writes and
             linearizable reads fail. The Available condition lists the missing
             members.
-          runbook: docs/runbooks/QuorateClusterUnavailable.md
+          runbook: docs/runbooks/availability.md#quorateclusterunavailable

@@ -15,4 +15,4 @@ groups:
             writes are rejected. The operator keeps the corruption from
             spreading and deletes nothing. The DataConsistent condition shows
             which members differ and what to do.
-          runbook: docs/runbooks/QuorateDataDiffers.md
+          runbook: docs/runbooks/data-integrity.md#quoratedatadiffers

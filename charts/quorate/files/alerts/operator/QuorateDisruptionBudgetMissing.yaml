@@ -12,4 +12,4 @@ groups:
           summary: "{{ $labels.namespace }}/{{ $labels.name }} has no PodDisruptionBudget"
           description: Draining several nodes at once can break quorum. The
             DisruptionBudget condition shows why there is no budget.
-          runbook: docs/runbooks/QuorateDisruptionBudgetMissing.md
+          runbook: docs/runbooks/operator.md#quoratedisruptionbudgetmissing

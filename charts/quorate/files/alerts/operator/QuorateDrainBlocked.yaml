@@ -13,4 +13,4 @@ groups:
             for 30 minutes"
           description: Evicting the pod would break quorum. The DrainBlocked condition
             shows the pod, the node, and the members that are not ready.
-          runbook: docs/runbooks/QuorateDrainBlocked.md
+          runbook: docs/runbooks/availability.md#quoratedrainblocked

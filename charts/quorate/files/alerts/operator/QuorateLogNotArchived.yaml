@@ -13,4 +13,4 @@ groups:
             writes since archiving stopped. Archiving resumes without a gap if
             the members still retain that part of the log. The BackedUp
             condition shows the cause.
-          runbook: docs/runbooks/QuorateLogNotArchived.md
+          runbook: docs/runbooks/backups.md#quoratelognotarchived

@@ -10,4 +10,4 @@ groups:
           summary: No Quorate operator is running
           description: Clusters keep serving, but no members are replaced, scaled or
             updated, and no certificates are renewed, until an operator runs.
-          runbook: docs/runbooks/QuorateOperatorDown.md
+          runbook: docs/runbooks/operator.md#quorateoperatordown

@@ -10,4 +10,4 @@ groups:
           summary: No Quorate operator replica is the leader
           description: No replica holds the leader election Lease, so no members are
             replaced, scaled or updated, and no certificates are renewed.
-          runbook: docs/runbooks/QuorateOperatorNoLeader.md
+          runbook: docs/runbooks/operator.md#quorateoperatornoleader

@@ -10,4 +10,4 @@ groups:
           summary: A cluster has waited {{ $value | humanizeDuration }} to be reconciled
           description: The operator cannot keep up with its work queue. It lacks
             resources, or the API server is throttling it.
-          runbook: docs/runbooks/QuorateOperatorQueueStuck.md
+          runbook: docs/runbooks/operator.md#quorateoperatorqueuestuck

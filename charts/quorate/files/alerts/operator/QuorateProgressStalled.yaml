@@ -12,4 +12,4 @@ groups:
           summary: "{{ $labels.namespace }}/{{ $labels.name }} is making no progress"
           description: A change has exceeded spec.progressDeadlineSeconds. status.plan
             shows the next action and its blockers.
-          runbook: docs/runbooks/QuorateProgressStalled.md
+          runbook: docs/runbooks/operator.md#quorateprogressstalled

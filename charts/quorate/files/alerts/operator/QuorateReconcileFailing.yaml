@@ -12,4 +12,4 @@ groups:
             $labels.error }}"
           description: The operator retries with backoff. Its log shows the cluster, the
             object and the error.
-          runbook: docs/runbooks/QuorateReconcileFailing.md
+          runbook: docs/runbooks/operator.md#quoratereconcilefailing

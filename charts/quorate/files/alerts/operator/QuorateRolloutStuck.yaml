@@ -14,4 +14,4 @@ groups:
           description: A new image or setting has not reached all members. If one member
             fails to start with it, the rollout stops and the other members keep
             serving.
-          runbook: docs/runbooks/QuorateRolloutStuck.md
+          runbook: docs/runbooks/operator.md#quoraterolloutstuck

@@ -12,4 +12,4 @@ groups:
           summary: Volumes of {{ $labels.namespace }}/{{ $labels.name }} are not ready
           description: A volume is not bound, cannot be expanded, or is full. The
             StorageReady condition shows which one.
-          runbook: docs/runbooks/QuorateStorageNotReady.md
+          runbook: docs/runbooks/disk-space.md#quoratestoragenotready

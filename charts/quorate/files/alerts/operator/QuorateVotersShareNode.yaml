@@ -14,4 +14,4 @@ groups:
           description: Too many voters run on one node, although there are enough nodes to
             separate them. The SurvivesNodeLoss condition shows the node and the
             voters.
-          runbook: docs/runbooks/QuorateVotersShareNode.md
+          runbook: docs/runbooks/operator.md#quoratevoterssharenode
