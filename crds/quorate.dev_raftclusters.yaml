@@ -1940,6 +1940,11 @@ spec:
                       snapshotSeenAt:
                         description: Time when the unready member was last seen receiving a snapshot (RFC 3339). Rollout timeouts count from this time.
                         type: string
+                originalClaims:
+                  description: UIDs of the claims that are not restored copies, by claim name. They identify a claim that loses its annotations.
+                  type: object
+                  additionalProperties:
+                    type: string
                 founding:
                   description: "The bootstrap record: the initial configuration of the cluster."
                   required:

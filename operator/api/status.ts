@@ -249,6 +249,12 @@ export const raftClusterStatus = z.object({
     .optional()
     .describe('Status of the members, with one entry for each ordinal that has a pod, a volume or a member.')
     .meta(listMap('name')),
+  originalClaims: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe(
+      'UIDs of the claims that are not restored copies, by claim name. They identify a claim that loses its annotations.',
+    ),
   founding: z
     .object({
       cluster_id: z.string().describe('ID of the new cluster.'),

@@ -95,7 +95,7 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
         ownerUid: action.isBorrowed ? null : cluster.uid,
         hasArgoCdProtection: true,
         isOriginal: action.isCopy !== true,
-        isCopy: action.isCopy,
+        isCopy: action.isCopy === true,
         ...(action.minRevision !== undefined && { minRevision: action.minRevision }),
       };
       return { kind: 'VolumesChanged', names: [action.volume.name], fields: marks };

@@ -454,8 +454,8 @@ export type VolumeView = {
   readonly isBlank?: true;
   /** Whether the operator annotated this very claim, not one that it was copied from. Absent before it is annotated. */
   readonly isOriginal?: boolean;
-  /** Set if the annotations say that the claim is a copy, whose data may be older than what clients have seen. */
-  readonly isCopy?: true | undefined;
+  /** Whether the claim is a copy, whose data may be older than what clients have seen. Absent without evidence. */
+  readonly isCopy?: boolean | undefined;
   /** The revision that the cluster must reach, because this volume was restored from a copy. */
   readonly minRevision?: number;
   /** Absent if the claim names no StorageClass. */

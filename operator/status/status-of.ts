@@ -14,6 +14,7 @@ import {
 } from '../api/types.ts';
 import type { Decision } from '../decide/types.ts';
 import type { ClusterView } from '../decide/view/cluster-view.ts';
+import { listOriginalClaims } from '../decide/view/restored-volumes.ts';
 import { dataFormatOf } from '../decide/view/upgrade-path.ts';
 import type { VolumeView } from '../observe/types.ts';
 import { accessRestricted } from './conditions/access.ts';
@@ -74,7 +75,8 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
   const volumeSize = smallestVolume(facts);
   const requestedSize = revertibleSize(facts);
   const { failedTemplate, storedRollout: rollout } = facts;
-  const { leader: _, failedTemplate: __, rollout: ___, ...kept } = previous;
+  const originalClaims = listOriginalClaims(view);
+  const { leader: _, failedTemplate: __, rollout: ___, originalClaims: ____, ...kept } = previous;
   return {
     ...kept,
     observedGeneration: generation,
@@ -92,6 +94,7 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
     ...(volumeSize === null ? {} : { volumeSize: bytesText(volumeSize) }),
     ...(requestedSize === null ? {} : { requestedSize: bytesText(requestedSize) }),
     members: [...members],
+    ...(Object.keys(originalClaims).length > 0 && { originalClaims }),
     plan: {
       ...decision.plan,
       blockers: [...decision.plan.blockers],

@@ -2,8 +2,8 @@
  * Recognizes volumes that were restored from copies. Their cluster may have lost writes, and would reuse the revisions
  * of those writes.
  *
- * The evidence is always on the claim, so it survives an operator crash and the loss of the status. The write that makes
- * a copy an original also records the revision to skip to, and that annotation stays.
+ * A claim with data is a copy unless its annotation or the status has its UID, so either record may be lost. The write
+ * that makes a copy an original also records the revision to skip to, and that annotation stays.
  */
 import type { ApiStatus } from '../../../client/api/status.ts';
 import { RAISE_REVISION_FORMAT } from '../../../node/formats/data-formats.ts';
@@ -18,7 +18,22 @@ export function holdsCopy(view: ClusterView, { volume, status, isMember }: Insta
   // The cluster does not use the data of a removed member.
   if (view.configuration !== null && !isMember) return false;
   // The operator annotates its own claims before their members receive any data.
-  return volume.incarnation === null ? !isImported(view, volume) : volume.isCopy === true;
+  return volume.isCopy ?? (volume.incarnation === null && !isImported(view, volume));
+}
+
+/**
+ * The next `status.originalClaims`. The entry of an absent claim stays, because the caches also miss a claim that has
+ * lost its labels.
+ */
+export function listOriginalClaims({ status, instances }: ClusterView): Readonly<Record<string, string>> {
+  const claims = new Map(Object.entries(status.originalClaims ?? {}));
+  const revision = Math.max(0, ...instances.map(({ reported }) => reported?.revision ?? 0));
+  for (const { name, uid, isCopy, minRevision = 0 } of instances.flatMap(({ volume }) => volume ?? [])) {
+    if (isCopy !== false) claims.delete(name);
+    // Until the revision is raised, a former copy that loses its annotations must count as a copy again.
+    else if (minRevision <= revision) claims.set(name, uid);
+  }
+  return Object.fromEntries(claims);
 }
 
 /** An import continues etcd's revisions. Its claims precede the RaftCluster, or at least the end of its bootstrap. */

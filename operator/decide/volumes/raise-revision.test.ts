@@ -14,7 +14,7 @@ import { viewOf } from '../view/cluster-view.ts';
 const RAISED = restoredRevision(7, startMs);
 const bare = { incarnation: null, clusterId: null, memberId: null, createdMs: startMs };
 const copied = { isOriginal: false, isCopy: true } as const;
-const marked = { isOriginal: true, minRevision: RAISED };
+const marked = { isOriginal: true, isCopy: false, minRevision: RAISED };
 
 type Scene = { readonly spec?: RaftClusterSpecInput; readonly report?: Partial<ApiStatus> } & Partial<Observed>;
 
@@ -29,8 +29,8 @@ function reconcile(volume: Partial<VolumeView>, { spec = {}, report = {}, ...obs
   });
   const view = viewOf(settledOf(spec, {}, { slots, ...observed }));
   const decision = decide(view);
-  const ready = statusOf(view, decision, view.status).conditions!.find(({ type }) => type === 'Ready')!;
-  return { action: decision.action, ready };
+  const { conditions, originalClaims } = statusOf(view, decision, view.status);
+  return { action: decision.action, ready: conditions!.find(({ type }) => type === 'Ready')!, originalClaims };
 }
 
 function copyMarks(volume: Partial<VolumeView>, scene: Scene = {}) {
@@ -45,6 +45,12 @@ test('a cluster on a copied claim is not Ready until it has skipped to the revis
   for (const volume of [bare, copied, marked]) assert.equal(reconcile(volume).ready.reason, 'RaisingRevision');
   const done = reconcile(marked, { report: { revision: RAISED } });
   assert.deepEqual([done.action, done.ready.reason], [null, 'Healthy']);
+});
+
+test('the status records a former copy only after the revision is raised', () => {
+  const { name, uid } = volumeOf(1);
+  for (const volume of [bare, copied, marked]) assert.equal(reconcile(volume).originalClaims?.[name], undefined);
+  assert.equal(reconcile(marked, { report: { revision: RAISED } }).originalClaims?.[name], uid);
 });
 
 test('a claim stays a copy until a quorum serves', () => {

@@ -34,10 +34,7 @@ export function volumeView(
   );
   const phase = status?.phase === 'Bound' || status?.phase === 'Lost' ? status.phase : 'Pending';
   const isMarked = known[annotations.incarnation] !== undefined;
-  const claimUid = known[annotations.claimUid];
-  // Early operators recorded only the RaftCluster's UID, which a restore changes too.
-  const isCopy =
-    claimUid === undefined ? known[annotations.ownerUid] !== cluster.metadata.uid : claimUid !== metadata.uid;
+  const isCopy = judgeCopy(claim, cluster);
   const minRevision = Number(known[annotations.minRevision]);
   const hasSource = Boolean(spec?.volumeName || spec?.selector || spec?.dataSource || spec?.dataSourceRef);
   const className = spec?.storageClassName;
@@ -50,8 +47,8 @@ export function volumeView(
     isLabelled,
     ...(isOfOther ? { otherApplication: application } : {}),
     ...(phase === 'Pending' && !isMarked && !hasSource ? { isBlank: true } : {}),
-    ...(isMarked ? { isOriginal: claimUid === metadata.uid } : {}),
-    ...(isMarked && isCopy ? { isCopy } : {}),
+    ...(isMarked ? { isOriginal: known[annotations.claimUid] === metadata.uid } : {}),
+    ...(isCopy !== null && { isCopy }),
     ...(Number.isSafeInteger(minRevision) ? { minRevision } : {}),
     ...(className ? { storageClass: { name: className, isMissing: storageClass === 'Absent' } } : {}),
     requestedBytes: quantityValue(spec?.resources?.requests?.['storage'] ?? '0') ?? 0,
@@ -75,6 +72,17 @@ export function volumeView(
     // Operators before 0.3.0 annotated every claim with a matching name as their own.
     ownerUid: isOfOther ? null : (known[annotations.ownerUid] ?? null),
   };
+}
+
+/** Whether the annotations or the status show that the claim is a copy; null if neither knows the claim. */
+function judgeCopy({ metadata }: Stored<PersistentVolumeClaim>, cluster: RaftCluster): boolean | null {
+  const known = metadata.annotations ?? {};
+  const claimUid = known[annotations.claimUid];
+  if (claimUid === 'copy') return true;
+  if (claimUid === metadata.uid || cluster.status.originalClaims?.[metadata.name] === metadata.uid) return false;
+  if (known[annotations.incarnation] === undefined) return null;
+  // Early operators recorded only the RaftCluster's UID, which a restore changes too.
+  return claimUid !== undefined || known[annotations.ownerUid] !== cluster.metadata.uid;
 }
 
 export function setView(set: Stored<StatefulSet>): SetView {
