@@ -11,13 +11,7 @@ import { BackupError } from '../error.ts';
 import type { Retrier } from '../retrier.ts';
 import { assertMayWrite, findBackupThatNeedsKey } from '../snapshots/encrypted-backups.ts';
 import { assignTimeline, knownStates } from '../timelines/assign.ts';
-import {
-  isStartMissing,
-  readTimelines,
-  startTimeline,
-  type Timeline,
-  timelineNumbers,
-} from '../timelines/timelines.ts';
+import { readTimelines, startTimeline, type Timeline, timelineNumbers } from '../timelines/timelines.ts';
 import { archiveEntries } from './archive-entries.ts';
 import type { Wanted } from './base-backup.ts';
 import { type ArchivedCluster, type MemberLog, memberLogs } from './member-logs.ts';
@@ -196,8 +190,8 @@ export class ArchiveSessions {
     if ((await findBackupThatNeedsKey(catalog.destination, catalog.keys)) !== null) return true;
     const known = new Set(timelines.map((one) => one.catalog.timeline));
     if ((await timelineNumbers(catalog)).some((number) => !known.has(number))) return true;
-    // The log is useless once its last base backup has expired. The next session replaces what is missing.
-    return (this.#wanted === null && (await catalog.ids()).length === 0) || isStartMissing(catalog);
+    // The log is useless once its last base backup has expired. The next session takes a new one.
+    return this.#wanted === null && (await catalog.ids()).length === 0;
   }
 }
 

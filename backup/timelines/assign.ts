@@ -4,7 +4,7 @@ import { type Continuity, continuity, type Lineage, lastWriter } from '../../nod
 import { decodeLineage } from '../../node/store/codec/index.ts';
 import { type ArchivedEntry, ArchivedLog, isSameEntry } from '../catalog/archived-log.ts';
 import { lineageOf, RecordOffline } from '../catalog/record.ts';
-import { readTimelines, renewStart, startTimeline, type Timeline } from './timelines.ts';
+import { readTimelines, startTimeline, type Timeline } from './timelines.ts';
 
 export type ClusterState = {
   readonly lineage: Lineage;
@@ -20,10 +20,7 @@ export async function assignTimeline(timelines: readonly Timeline[], state: Clus
     const verdict = await compareWithTimeline(timeline, state);
     // Leaving the live timeline requires evidence, and so does returning to an abandoned one.
     const isLive = timeline === timelines.at(-1);
-    if (isLive ? verdict !== 'Forked' : verdict === 'Continues') {
-      await renewStart(timeline, state.lineage);
-      return timeline;
-    }
+    if (isLive ? verdict !== 'Forked' : verdict === 'Continues') return timeline;
   }
   await startTimeline(timelines, state.lineage);
   // Compare again, because another process may have started the timeline with a different state.

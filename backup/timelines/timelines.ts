@@ -59,24 +59,11 @@ export async function timelineNumbers({ destination, clusterId }: Catalog): Prom
   return [...new Set([1, ...numbers])].sort((a, b) => a - b);
 }
 
-export async function isStartMissing({ destination, clusterId, timeline }: Catalog): Promise<boolean> {
-  return timeline > 1 && !(await destination.list(`${clusterId}/timelines`)).includes(`${timeline}.json`);
-}
-
 /** Starts a timeline at this state, unless another process has started one since `timelines` were read. */
 export async function startTimeline(timelines: readonly Timeline[], lineage: Lineage): Promise<void> {
   const catalog = timelines[0]!.catalog.onTimeline(Math.max(...timelines.map((one) => one.catalog.timeline)) + 1);
-  await createStart(catalog, new Date().toISOString(), nextSequence(timelines), lineage);
-}
-
-/** Replaces an expired start record, without which release 0.3.0 does not see the timeline. */
-export async function renewStart({ catalog, start, records: [oldest] }: Timeline, lineage: Lineage): Promise<void> {
-  if (start !== null || catalog.timeline === 1) return;
-  await createStart(catalog, oldest?.taken_at ?? new Date().toISOString(), oldest?.sequence ?? 0, lineage);
-}
-
-async function createStart(catalog: Catalog, started_at: string, sequence: number, lineage: Lineage): Promise<void> {
-  const start: Start = { started_at, sequence, lineage: encodeLineage(lineage) };
+  const started_at = new Date().toISOString();
+  const start: Start = { started_at, sequence: nextSequence(timelines), lineage: encodeLineage(lineage) };
   try {
     await catalog.destination.create(startName(catalog), Readable.from([Buffer.from(`${JSON.stringify(start)}\n`)]));
   } catch (error) {

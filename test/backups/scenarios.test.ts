@@ -142,24 +142,26 @@ async function expiredFork(archive: Archive) {
   return { cluster, expire: () => archive.destination.expire(old) };
 }
 
-test('a timeline outlives its start record, and the next backup replaces that record', async () => {
+test('a timeline outlives its start record', async () => {
   using archive = new Archive();
   const { cluster, expire } = await expiredFork(archive);
   expire();
   await archive.checkLatest(cluster);
   assert.equal((await archive.backUp(cluster)).timeline, 2);
-  assert.deepEqual(await archive.destination.list('c1/timelines'), ['2.json', '2/']);
+  assert.deepEqual(await archive.destination.list('c1/timelines'), ['2/']);
 });
 
-test('a running archiver replaces an expired start record', async () => {
+test('a running archiver stays on its timeline when the start record expires', async () => {
   using archive = new Archive();
   const { cluster, expire } = await expiredFork(archive);
   cluster.whileStreaming = async () => {
     archive.clock.advance(60_000);
     expire();
+    await cluster.write(2);
   };
   await archive.follow(cluster);
-  assert.deepEqual(await archive.destination.list('c1/timelines'), ['2.json', '2/']);
+  await archive.checkLatest(cluster);
+  assert.deepEqual(await archive.destination.list('c1/timelines'), ['2/']);
 });
 
 test('a running archiver without a key stops once the backups are encrypted', async () => {
