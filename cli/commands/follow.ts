@@ -8,7 +8,6 @@ import { UserError } from '../../platform/text/user-error.ts';
 import type { Source } from '../../standby/source.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { isConsentTyped } from '../consent.ts';
-import { flagAlias } from '../flag-alias.ts';
 import { describeFormerSource } from '../follow/former-source.ts';
 import {
   addSourceOptions,
@@ -66,10 +65,7 @@ export function define(command: Command): void {
       '--allow-recopy',
       "resume replication that stopped because a cluster may have been restored; overwrites the standby's keys",
     )
-    .option('--yes', 'do not ask for confirmation')
-    .addOption(flagAlias('--switch', '--switchover'))
-    .addOption(flagAlias('--frozen', '--writers-stopped'))
-    .addOption(flagAlias('--without-source', '--failover'));
+    .option('--yes', 'do not ask for confirmation');
   addSourceOptions(command);
   addConnectionOptions(command, '60s').addHelpText(
     'after',

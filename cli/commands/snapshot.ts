@@ -11,7 +11,6 @@ import { explainFileError, formatFailure } from '../../platform/runtime/source-f
 import { UserError } from '../../platform/text/user-error.ts';
 import { parseOutputPath } from '../arguments/destination.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { flagAlias } from '../flag-alias.ts';
 import { createSnapshotFile, saveToFile, saveToOutput, writeChunk } from '../snapshot/save.ts';
 import { dataRevisionOf, verifyNativeSnapshot } from '../snapshot/verify.ts';
 import { Progress, printJson, printLines } from '../terminal/output.ts';
@@ -83,7 +82,8 @@ status, fetch and restore also accept snapshots from etcdctl snapshot save, and 
       ),
     )
     .option('--preserve-revisions', PRESERVE_REVISIONS)
-    .addOption(flagAlias('--go-on', '--preserve-revisions'))
+    // The pods of the 0.12.0 operator pass this name.
+    .addOption(new Option('--go-on').hideHelp().implies({ preserveRevisions: true }))
     // The operator sets it, because it erases the URL once the cluster has formed.
     .addOption(new Option('--source <NAME>').env('QUORATE_SNAPSHOT_SOURCE').hideHelp())
     .action(async (url: string, file: string, options: FetchOptions) =>
@@ -102,7 +102,6 @@ status, fetch and restore also accept snapshots from etcdctl snapshot save, and 
     .option('--port <PORT>', 'for quorate up: client port of the first member (default 2379)', parsePositive)
     .option('--initial-cluster <NAME=HOST:PORT,...>', 'for quorate node: names and peer addresses of the members')
     .option('--preserve-revisions', PRESERVE_REVISIONS)
-    .addOption(flagAlias('--go-on', '--preserve-revisions'))
     .option('--json', 'print JSON')
     .action(restore);
   command

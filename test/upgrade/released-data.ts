@@ -80,7 +80,7 @@ export function copyStandbys(release: Release, target: string): Promise<KeptData
       cluster.restart(member, program);
       await cluster.leader();
     }
-    await succeed(program, [...follow, '--switch']);
+    await succeed(program, [...follow, release.newestFormat < 8 ? '--switch' : '--switchover']);
     await killAndCopy(source.cluster, join(directory, 'fenced'));
     await killAndCopy(standby.cluster, join(directory, 'promoted'));
     return kept;
