@@ -58,7 +58,3 @@ test('changes without exact times are listed, unless they have no effect', async
   assert.equal(await resolve([['a/noisy/1']]), 9);
   await assert.rejects(resolve(Array.from({ length: 25 }, () => ['a/1'] as const)), /and 5 earlier changes/);
 });
-
-test('a member that does not name the latest candidate is not trusted', async () => {
-  await assert.rejects(resolve([], { latest_revision: undefined }), /specify a revision/);
-});

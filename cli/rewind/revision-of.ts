@@ -25,8 +25,6 @@ export async function revisionOf(
       `${why}; it occurred first at revision ${first} and last at ${revision}: specify a revision instead`,
     );
   }
-  if (latest === undefined)
-    throw new UserError('the member is too old to resolve a time exactly: upgrade it, or specify a revision');
   if (latest === revision) return revision;
   const changes = client.history(scope.key, { prefix: scope.isPrefix, minRevision: revision + 1, maxRevision: latest });
   return (await lastChangeBefore(time, mark(changes))) ?? revision;

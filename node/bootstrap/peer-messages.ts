@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { InitialMember } from '../data-directory/types.ts';
 
-/** Release 0.11.0 takes a status inquiry without `format`, the caller's newest data format, for an outdated caller's. */
+/** Release 0.12.0 rejects a status inquiry without `format`, the caller's newest data format. */
 export type Question = { readonly kind: 'Status'; readonly format: number } | JoinQuestion;
 
 /** Asks for the current membership. */

@@ -1,7 +1,7 @@
 /** Which releases can run beside this one. Stored data has no such limit. */
 
 /** The oldest release that can be a member beside this one. Raise it only when a change requires that. */
-export const OLDEST_PEER_RELEASE = '0.11.0';
+export const OLDEST_PEER_RELEASE = '0.12.0';
 
 /** A version that is not a release number, such as that of a custom build, is never too old. */
 export function isReleaseTooOld(version: string): boolean {

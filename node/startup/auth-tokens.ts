@@ -98,9 +98,7 @@ export function withRekeying(
   if (!(tokens instanceof SimpleTokens)) return tokens;
   const rekeying = new RekeyingTokens(tokens, {
     member,
-    isRestored: () => member.isRestored,
     isLeader: () => member.replica?.leader.isSelf ?? false,
-    peerReleases: () => peerReleasesOf(member),
     randomBytes,
     clock: member.admission.clock,
     log,
@@ -108,9 +106,4 @@ export function withRekeying(
   });
   rekeying.replaceWhenDue(signal);
   return rekeying;
-}
-
-function peerReleasesOf({ replica }: LocalMember): readonly string[] | null {
-  if (replica?.state.membership == null) return null;
-  return replica.peers.hellos(replica.state.membership)?.map(({ version }) => version) ?? null;
 }

@@ -153,13 +153,13 @@ test('a certificate is issued only for a supported version, and is renewed for a
   await world.settle();
   assert.equal(world.readiness('orders')?.reason, 'CertificateNotTaken');
   assert.deepEqual(world.secret('orders-quorate'), {});
-  world.patch('RaftCluster', NAME, { status: { currentVersion: '0.11.0' } });
+  world.patch('RaftCluster', NAME, { status: { currentVersion: '0.12.0' } });
   await world.settle();
   assert.equal(world.readiness('orders')?.reason, 'Ready');
   const first = new X509Certificate(world.secret('orders-quorate')['tls.crt']!);
   assert.ok(first.verify(new X509Certificate(world.ca.certificatePem).publicKey));
   assert.ok(world.admitsCertificate(first));
-  world.patch('RaftCluster', NAME, { status: { currentVersion: '0.10.0' } });
+  world.patch('RaftCluster', NAME, { status: { currentVersion: '0.11.0' } });
   world.nowMs = 59 * DAY_MS;
   await world.settle();
   assert.equal(world.secret('orders-quorate')['tls.crt'], first.toString());

@@ -29,7 +29,7 @@ async function loadOperator(release: Release) {
 }
 
 const lastOperator = await loadOperator(lastRelease);
-/** The last one that runs members of 0.10.0, and that creates no default NetworkPolicy. */
+/** The last one that creates no default NetworkPolicy. */
 const oldOperator = await loadOperator(releases.find(({ version }) => version === '0.11.0')!);
 // The simulated API server throws this tree's errors.
 Object.setPrototypeOf(KubeError.prototype, lastOperator.KubeError.prototype);
@@ -243,16 +243,16 @@ test('an upgrade from 0.11.0 adds the default policy, and a rollback deletes it'
 
 const podsOf = ({ store }: AdminStage) => memberPods(store).map((pod) => [pod.metadata.uid, podImage(pod)]);
 
-/** 0.11.0 bootstraps a cluster whose members run 0.10.0, and applies `lastEdit` before it is upgraded. */
+/** The last release bootstraps a cluster whose members run 0.11.0, and applies `lastEdit` before it is upgraded. */
 async function upgradeBesideOldMembers(lastEdit: Fields = {}): Promise<AdminStage> {
-  const { stage, seen } = await startCluster({ image: OLD_RELEASE }, () => false, oldOperator);
+  const { stage, seen } = await startCluster({ image: OLD_RELEASE }, () => false);
   stage.editSpec(lastEdit);
   await stage.settle();
   seen.isUpgraded = true;
   return stage;
 }
 
-test('members of 0.10.0 keep their pods whatever the spec asks for, and the cluster can be deleted', async () => {
+test('members of 0.11.0 keep their pods whatever the spec asks for, and the cluster can be deleted', async () => {
   const stage = await upgradeBesideOldMembers();
   const before = podsOf(stage);
   for (const edit of [{}, { image: 'b' }, { replicas: 5 }, { replicas: 1 }]) {
@@ -261,7 +261,7 @@ test('members of 0.10.0 keep their pods whatever the spec asks for, and the clus
     assert.deepEqual([readyReason(stage), podsOf(stage)], ['UnsupportedVersion', before]);
   }
   const stalled = stage.cluster.status().conditions!.find(({ type }) => type === 'Stalled')!;
-  assert.match(stalled.message, /run version 0\.10\.0, but .* operator 0\.11\.0 first, or set spec\.replicas to 0/);
+  assert.match(stalled.message, /run version 0\.11\.0, but .* operator 0\.12\.0 first, or set spec\.replicas to 0/);
 
   const [{ metadata }] = memberPods(stage.store) as [Live];
   stage.store.delete('Pod', NAMESPACE, metadata.name);
@@ -281,13 +281,13 @@ for (const [what, edit, image] of [
   ["the operator's image", { image: null }, undefined],
 ] as const) {
   for (const hibernatesFirst of [true, false]) {
-    test(`members of 0.10.0 that hibernate ${hibernatesFirst ? 'before' : 'after'} the upgrade wake with ${what}`, async () => {
+    test(`members of 0.11.0 that hibernate ${hibernatesFirst ? 'before' : 'after'} the upgrade wake with ${what}`, async () => {
       const stage = await upgradeBesideOldMembers(hibernatesFirst ? { replicas: 0 } : {});
       if (!hibernatesFirst) {
         stage.editSpec({ replicas: 0 });
         await stage.settle();
       }
-      assert.deepEqual([podsOf(stage), stage.cluster.status().currentVersion], [[], '0.10.0']);
+      assert.deepEqual([podsOf(stage), stage.cluster.status().currentVersion], [[], '0.11.0']);
       stage.editSpec({ ...edit, replicas: 3 });
       await stage.settle();
       const status = stage.cluster.status();
@@ -300,7 +300,7 @@ for (const [what, edit, image] of [
 }
 
 for (const replicas of [1, 3]) {
-  test(`a cluster of ${replicas} that gets the image of 0.10.0 by mistake returns to its former one`, async () => {
+  test(`a cluster of ${replicas} that gets the image of 0.11.0 by mistake returns to its former one`, async () => {
     const { stage, seen } = await startCluster({ replicas }, () => false);
     seen.isUpgraded = true;
     stage.editSpec({ image: OLD_RELEASE });
@@ -316,7 +316,7 @@ for (const replicas of [1, 3]) {
   });
 }
 
-test('a new cluster with the image of 0.10.0 is bootstrapped once it has a newer one', async () => {
+test('a new cluster with the image of 0.11.0 is bootstrapped once it has a newer one', async () => {
   const stage = createStage((parts) => new Reconciler(parts));
   stage.editSpec({ image: OLD_RELEASE });
   await stage.settle();
@@ -331,7 +331,7 @@ for (const [what, spec] of [
   ['manual updates', { updateStrategy: { type: 'Manual' } }],
   ['a read replica', { readReplicas: 1 }],
 ] as const) {
-  test(`members of 0.10.0 with ${what} wake with a newer image`, async () => {
+  test(`members of 0.11.0 with ${what} wake with a newer image`, async () => {
     const stage = await upgradeBesideOldMembers(spec);
     for (const edit of [{ replicas: 0 }, { image: 'b', replicas: 3 }]) {
       stage.editSpec(edit);
@@ -342,7 +342,7 @@ for (const [what, spec] of [
 }
 
 for (const image of [BROKEN, CRASHING]) {
-  test(`members of 0.10.0 that wake with the image ${image} start once it is corrected`, async () => {
+  test(`members of 0.11.0 that wake with the image ${image} start once it is corrected`, async () => {
     const stage = await upgradeBesideOldMembers();
     for (const edit of [{ replicas: 0 }, { image, replicas: 3 }, { image: 'b' }]) {
       stage.editSpec(edit);
@@ -352,7 +352,7 @@ for (const image of [BROKEN, CRASHING]) {
   });
 }
 
-test('members of 0.10.0 that wake with their old image are refused again, and keep their way out', async () => {
+test('members of 0.11.0 that wake with their old image are refused again, and keep their way out', async () => {
   const stage = await upgradeBesideOldMembers();
   const reasons = [];
   for (const edit of [{ replicas: 0 }, { replicas: 3 }, { image: 'b' }, { replicas: 0 }, { replicas: 3 }]) {
@@ -363,7 +363,7 @@ test('members of 0.10.0 that wake with their old image are refused again, and ke
   assert.deepEqual(reasons, ['Hibernating', 'UnsupportedVersion', 'UnsupportedVersion', 'Hibernating', 'Healthy']);
 });
 
-test('members of 0.10.0 get no newer peer when all their pods are deleted at once', async () => {
+test('members of 0.11.0 get no newer peer when all their pods are deleted at once', async () => {
   const stage = await upgradeBesideOldMembers();
   stage.editSpec({ image: 'b' });
   await stage.settle();

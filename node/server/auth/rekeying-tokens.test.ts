@@ -17,16 +17,14 @@ import { SimpleTokens } from './user-tokens.ts';
 
 const secret = Buffer.alloc(32, 7);
 const UNMARKED = tokenKeyFrom(Buffer.alloc(48, 7));
-const MIXED = ['0.12.0', '0.11.0'];
-const UPGRADED = ['0.12.0', '1.0.0'];
 
-async function startWithKey(t: TestContext, tokenKey: string, passwordHash = 'scrypt$x') {
+async function startWithKey(t: TestContext, tokenKey: string) {
   const machine = (await startTestCluster(t, 1)).machines[0]!;
   machine.stopClock();
   const { member } = machine;
   await changeAuth(
     member,
-    { kind: 'AddUser', name: 'root', passwordHash },
+    { kind: 'AddUser', name: 'root', passwordHash: 'scrypt$x' },
     { kind: 'GrantRole', name: 'root', role: 'root' },
     { kind: 'Enable', tokenKey },
   );
@@ -41,9 +39,7 @@ async function startWithKey(t: TestContext, tokenKey: string, passwordHash = 'sc
   const tokensWith = (more: Partial<RekeyingDependencies>): RekeyingTokens =>
     new RekeyingTokens(new SimpleTokens(), {
       member,
-      isRestored: () => false,
       isLeader: () => true,
-      peerReleases: () => UPGRADED,
       randomBytes,
       clock: member.admission.clock,
       log: () => {},
@@ -53,65 +49,58 @@ async function startWithKey(t: TestContext, tokenKey: string, passwordHash = 'sc
   return { member, before, oldToken, tokensWith };
 }
 
-for (const [cluster, tokenKey, passwordHash, isRestored, isReplaced] of [
-  ["has one of etcd's password hashes", tokenKeyFrom(secret), '$2a$10$x', false, true],
-  ['was restored, and has new passwords', secret.toString('base64'), 'scrypt$x', true, true],
-  ['has a stand-in', standInFor(UNMARKED), 'scrypt$x', false, true],
-  ['has a stand-in without the prefix', standInFor(secret.toString('base64')), 'scrypt$x', false, true],
-  ['was never imported', tokenKeyFrom(secret), 'scrypt$x', false, false],
-  ['has a random key', UNMARKED, '$2a$10$x', false, false],
-  ["was restored with its source's key", UNMARKED, 'scrypt$x', true, true],
+for (const [what, tokenKey] of [
+  ["a key that is derived from etcd's data", tokenKeyFrom(secret)],
+  ['a key without the prefix', secret.toString('base64')],
+  ['an unmarked random key', UNMARKED],
+  ['a stand-in', standInFor(UNMARKED)],
+  ['a stand-in without the prefix', standInFor(secret.toString('base64'))],
 ] as const) {
-  test(`during an upgrade, a cluster that ${cluster} ${isReplaced ? 'replaces its key once' : 'keeps its tokens'}`, async (t) => {
-    const { member, before, oldToken, tokensWith } = await startWithKey(t, tokenKey, passwordHash);
-    const root = before.users[0]!;
-    const [first, second] = [0, 1].map(() => tokensWith({ isRestored: () => isRestored, peerReleases: () => MIXED }));
-    const useOldToken = () => first!.userOf(member.auth(), oldToken, 0, true);
+  test(`${what} verifies no token, and two members replace it once`, async (t) => {
+    const { member, before, oldToken, tokensWith } = await startWithKey(t, tokenKey);
+    const [first, second] = [tokensWith({}), tokensWith({})];
     for (let round = 0; round < 2; round += 1) {
-      if (isReplaced) assert.throws(useOldToken, { code: 'unauthenticated' });
-      else assert.equal(useOldToken(), root);
-      await Promise.all([first!.prepare(), second!.prepare()]);
+      assert.throws(() => first.userOf(member.auth(), oldToken, 0, true), { code: 'unauthenticated' });
+      await Promise.all([first.prepare(), second.prepare()]);
     }
     const after = member.auth();
-    assert.equal(after.revision, before.revision + Number(isReplaced));
+    assert.equal(after.revision, before.revision + 1);
     assert.equal(certificatesNeedRoot(after), certificatesNeedRoot(before));
-    assert.equal(second!.userOf(after, first!.issue(after, root, 0)!, 0, true).name, 'root');
+    const token = first.issue(after, before.users[0]!, 0)!;
+    assert.equal(second.userOf(after, token, 0, true).name, 'root');
+    assert.throws(() => new SimpleTokens().userOf(before, token, 0), { code: 'unauthenticated' });
   });
 }
 
-test('the leader replaces an unmarked key once all members are known to be upgraded', async (t) => {
-  const { member, before, oldToken, tokensWith } = await startWithKey(t, UNMARKED);
+test('a member that becomes the leader replaces the key without waiting for a login', async (t) => {
+  const { member, before, tokensWith } = await startWithKey(t, UNMARKED);
   const { mock } = t.mock.method(member, 'propose');
-  let releases: readonly string[] | null = null;
+  let isLeader = false;
   let check = (): void => {};
   const after = (_delayMs: number, callback: () => void) => {
     check = callback;
     return { cancel() {} };
   };
-  const tokens = tokensWith({ peerReleases: () => releases, clock: { after } });
+  const tokens = tokensWith({ isLeader: () => isLeader, clock: { after } });
   tokens.replaceWhenDue(t.signal);
-  releases = ['0.12.0', '0.9.0'];
-  check();
   assert.equal(mock.callCount(), 0);
-  assert.equal(tokens.userOf(member.auth(), oldToken, 0, true).name, 'root');
-  releases = UPGRADED;
+  isLeader = true;
   check();
   assert.equal(mock.callCount(), 1);
   await tokens.prepare();
   check();
   assert.equal(mock.callCount(), 1);
   assert.deepEqual([hasPrivateKey(member.auth()), member.auth().users], [true, before.users]);
-  assert.throws(() => tokens.userOf(member.auth(), oldToken, 0, true), { code: 'unauthenticated' });
 });
 
-test("a restored cluster rejects its source's tokens, and replaces its key, while a member is down", async (t) => {
+test('a rejected token makes a follower replace the key', async (t) => {
   const { member, before, oldToken, tokensWith } = await startWithKey(t, UNMARKED);
-  const tokens = tokensWith({ isRestored: () => true, peerReleases: () => null });
+  const { mock } = t.mock.method(member, 'propose');
+  const tokens = tokensWith({ isLeader: () => false });
   assert.throws(() => tokens.userOf(before, oldToken, 0, true), { code: 'unauthenticated' });
+  assert.equal(mock.callCount(), 1);
   await tokens.prepare();
-  const token = tokens.issue(member.auth(), before.users[0]!, 0)!;
-  assert.equal(tokens.userOf(member.auth(), token, 0, true).name, 'root');
-  assert.throws(() => new SimpleTokens().userOf(before, token, 0), { code: 'unauthenticated' });
+  assert.ok(hasPrivateKey(member.auth()));
 });
 
 test('a private key is never replaced, nor is any key while authentication is disabled', async (t) => {

@@ -1,21 +1,11 @@
 /**
- * Simple tokens that replace a signing key which is known outside the cluster (store/cluster/auth/token-key.ts).
- *
- * - The initial members of a restored or imported cluster must start with the same key: a stand-in, a key derived
- *   from etcd's data, or the source's own, unmarked key. Any reader of the snapshot knows it, so it never signs or
- *   verifies a token.
- * - In any other cluster, an unmarked key is in the backups of earlier releases. Their members would also put the next
- *   key into backups, so the key stays in use until the last of them is upgraded.
+ * Simple tokens that only a private key signs or verifies (store/cluster/auth/token-key.ts). Any other key may be known
+ * outside the cluster: it came from a snapshot or from etcd's data, or the backups of an earlier release contain it. The
+ * members replace it as soon as they can.
  */
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Log } from '../../../platform/runtime/log.ts';
-import {
-  clientIn,
-  hasPrivateKey,
-  hasStandInKey,
-  mayHaveDerivedKey,
-  replacementKey,
-} from '../../store/cluster/index.ts';
+import { clientIn, hasPrivateKey, replacementKey } from '../../store/cluster/index.ts';
 import { type AuthState, sourceOf, type User } from '../../store/commands/index.ts';
 import type { Command, Result } from '../../store/types.ts';
 import { refusalOf } from '../store-errors.ts';
@@ -24,11 +14,7 @@ import { invalidToken, type Tokens } from './user-tokens.ts';
 
 export type RekeyingDependencies = {
   readonly member: Pick<Member, 'auth' | 'replication' | 'propose'>;
-  /** Whether this member bootstrapped its cluster from a snapshot. */
-  readonly isRestored: () => boolean;
   readonly isLeader: () => boolean;
-  /** The releases of the other members, or null until all have reported theirs. */
-  readonly peerReleases: () => readonly string[] | null;
   readonly randomBytes: (count: number) => Buffer;
   readonly clock: Pick<Clock, 'after'>;
   readonly log: Log;
@@ -41,8 +27,6 @@ export class RekeyingTokens implements Tokens {
   readonly canIssue = true;
   readonly #inner: Tokens;
   readonly #dependencies: RekeyingDependencies;
-  /** The latest state whose key was found to be usable. Tokens are checked on every call. */
-  #usableState: AuthState | null = null;
   #replacing: Promise<void> | null = null;
 
   constructor(inner: Tokens, dependencies: RekeyingDependencies) {
@@ -60,7 +44,7 @@ export class RekeyingTokens implements Tokens {
 
   async prepare(): Promise<void> {
     const { member } = this.#dependencies;
-    while (this.#isReplacementDue(member.auth())) {
+    while (isReplacementDue(member.auth())) {
       this.#replacing ??= this.#replaceKey(member.auth()).finally(() => {
         this.#replacing = null;
       });
@@ -73,8 +57,8 @@ export class RekeyingTokens implements Tokens {
   }
 
   userOf(state: AuthState, token: string, nowMs: number, concernsKeys: boolean): User {
-    if (this.#isUsable(state)) return this.#inner.userOf(state, token, nowMs, concernsKeys);
-    // The client may log in again on a member of an earlier release.
+    if (hasPrivateKey(state)) return this.#inner.userOf(state, token, nowMs, concernsKeys);
+    // The client may log in again on a member of release 0.12.0, which keeps an unmarked key while a member is down.
     this.#prepareInBackground();
     throw invalidToken();
   }
@@ -84,24 +68,11 @@ export class RekeyingTokens implements Tokens {
     if (this.#replacing === null) this.prepare().catch(() => undefined);
   }
 
-  #isUsable(state: AuthState): boolean {
-    if (state === this.#usableState) return true;
-    const isInherited = this.#dependencies.isRestored() && !hasPrivateKey(state);
-    if (isInherited || hasStandInKey(state) || mayHaveDerivedKey(state)) return false;
-    this.#usableState = state;
-    return true;
-  }
-
-  #isReplacementDue(state: AuthState): boolean {
-    if (!state.isEnabled || hasPrivateKey(state)) return false;
-    return !this.#isUsable(state) || (this.#dependencies.peerReleases()?.every(redactsBackups) ?? false);
-  }
-
   async #replaceKey(state: AuthState): Promise<void> {
     const { member, randomBytes, log } = this.#dependencies;
     const tokenKey = replacementKey(state, randomBytes);
     const source = sourceOf(member.replication());
-    // Every release applies both commands. A standby refuses `Enable`, and must keep the auth revision of its source.
+    // A standby refuses `Enable`, and must keep the auth revision of its source.
     const result = await this.#proposeAfter(
       state,
       source === null
@@ -127,7 +98,6 @@ export class RekeyingTokens implements Tokens {
   }
 }
 
-function redactsBackups(release: string): boolean {
-  const [major = 0, minor = 0] = release.split('.').map(Number);
-  return major > 0 || minor >= 12;
+function isReplacementDue(state: AuthState): boolean {
+  return state.isEnabled && !hasPrivateKey(state);
 }

@@ -10,10 +10,7 @@ import type { ProposalOptions, RequestOptions } from '../types.ts';
 
 export type AskLeaderToRaise = (body: CallBody<'raiseFormat'>, options: RequestOptions) => Promise<unknown>;
 
-/**
- * Moves the cluster to `FORMAT`, which every peer supports. A new leader may not have done so yet, and a leader of
- * release 0.11.0 only appends the forwarded entry.
- */
+/** Moves the cluster to `FORMAT`, which every peer supports. A new leader may not have done so yet. */
 export async function adoptFormat({ state, writes }: Replica, options: RequestOptions): Promise<void> {
   if (state.clusterFormat >= FORMAT) return;
   const { timeoutMs, maxWaitMs = timeoutMs, isWanted = () => true, mayForward = true } = options;

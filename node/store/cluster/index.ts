@@ -17,8 +17,6 @@ export { hashForEtcd } from './auth/password-hash.ts';
 export { ANONYMOUS, authRevisionOf, BY_MEMBER, clientIn, refuseIfOutdated } from './auth/proposer.ts';
 export {
   hasPrivateKey,
-  hasStandInKey,
-  mayHaveDerivedKey,
   randomTokenKey,
   replacementKey,
   tokenKeyFrom,

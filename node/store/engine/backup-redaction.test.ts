@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { mayHaveDerivedKey, randomTokenKey, standInFor, withoutRootRequirement } from '../cluster/auth/token-key.ts';
+import { randomTokenKey, standInFor, withoutRootRequirement } from '../cluster/auth/token-key.ts';
 import { encodeProposal } from '../codec/codec.ts';
 import { NO_AUTH } from '../commands/auth-state.ts';
 import { everyCommand } from '../testing/every-command.ts';
@@ -14,13 +14,11 @@ function entryOf(command: Command): Buffer {
   return encodeProposal({ origin: 1, sequence: 2, timeMs: 3, idempotency: null, proposer, user: 'root', command });
 }
 
-test('a stand-in depends on its key, keeps the prefix, and looks like a random key to earlier releases', () => {
+test('a stand-in depends on its key, and keeps the prefix', () => {
   const standIn = standInFor(keyOf(1));
   assert.match(standIn, /^CertsUseRBACStandIn1[\w+/]{56}$/);
   assert.notEqual(standIn, standInFor(keyOf(2)));
   assert.equal(standInFor(withoutRootRequirement(keyOf(1))), withoutRootRequirement(standIn));
-  const imported = { name: 'root', passwordHash: '$2a$10$x', roles: [], changedAt: 1 };
-  assert.equal(mayHaveDerivedKey({ ...NO_AUTH, tokenKey: standIn, users: [imported] }), false);
 });
 
 test('an entry with a signing key gets its stand-in, also if it is redacted twice', () => {

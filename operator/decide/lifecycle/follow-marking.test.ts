@@ -13,24 +13,23 @@ const inSeconds = (seconds: number): string => new Date(settledOf({}, {}).nowMs 
 function decideFor(
   mode: SourceToFollow['mode'] | null,
   follow: NonNullable<RaftClusterStatus['follow']>,
-  { version = '0.12.0', isSourceMarked = false } = {},
+  { isSourceMarked = false } = {},
 ) {
   const spec = mode === null ? {} : { bootstrap: { follow: { endpoints: ['http://old:2379'], mode } } };
   const observed = settledOf(spec, { follow });
   const slots = observed.slots.map((slot, ordinal) => ({
     ...slot,
-    report: { kind: 'Answered' as const, status: reportedStatusOf(ordinal, { revision: 9, version }) },
+    report: { kind: 'Answered' as const, status: reportedStatusOf(ordinal, { revision: 9 }) },
   }));
   return decide(viewOf({ ...observed, slots, isSourceMarked }));
 }
 
 test('a switchover is recorded at once, with a deadline for marking the source', () => {
-  const recorded = (mode: SourceToFollow['mode'], version = '0.12.0') => {
-    const { action } = decideFor(mode, { ...takenOver, state: 'Following' }, { version });
+  const recorded = (mode: SourceToFollow['mode']) => {
+    const { action } = decideFor(mode, { ...takenOver, state: 'Following' });
     return action?.kind === 'Record' && action.status.follow;
   };
   assert.deepEqual(recorded('Switch'), { ...takenOver, markSourceBy: inSeconds(900) });
-  assert.deepEqual(recorded('Switch', '0.11.0'), takenOver, 'an image without the command');
   assert.deepEqual(recorded('Follow'), takenOver, 'a failover');
   assert.deepEqual(recorded('SwitchFrozen'), takenOver);
 });

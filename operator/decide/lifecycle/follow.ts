@@ -38,7 +38,7 @@ export const follow: Rule<ConfiguredView> = (view) => {
   if (known?.state === 'Following' && revision > 1) {
     const message = `The cluster has taken over from cluster ${known.clusterID}, and accepts writes`;
     // Only this mode always fences the source, and a failover may have lost it for good.
-    const marks = asked?.mode === 'Switch' && observed.isSourceMarked !== undefined && canMark(reported.version);
+    const marks = asked?.mode === 'Switch' && observed.isSourceMarked !== undefined;
     const marking = marks && { markSourceBy: new Date(observed.nowMs + MARK_WITHIN_MS).toISOString() };
     return record({ follow: { ...known, state: 'TakenOver', ...marking } }, 'Normal', 'TakenOver', message, name);
   }
@@ -55,11 +55,6 @@ export const follow: Rule<ConfiguredView> = (view) => {
   }
   return note(`the cluster does not follow ${asked.endpoints.join(', ')} yet${logOf(name)}`, LATER_MS);
 };
-
-/** The Job runs the members' image, and older ones lack `--finish-switchover`. */
-function canMark(version: string): boolean {
-  return version.localeCompare('0.12.0', 'en', { numeric: true }) >= 0;
-}
 
 /** Null unless the Job has succeeded or must be given up. No other rule waits for it. */
 function endMarking({ cluster, spec, status, observed }: ConfiguredView): Outcome | null {

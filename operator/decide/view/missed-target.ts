@@ -1,6 +1,6 @@
 /**
  * Detects a restored archive that ends before its target. Images before 0.12.0 serve the closest state and only report
- * the miss. Later ones fail in the restore pod.
+ * the miss, and the operator cannot refuse a custom build of them by its version. Later ones fail in the restore pod.
  */
 import { needsArchive } from '../../api/restore.ts';
 import type { ClusterView } from './cluster-view.ts';

@@ -6,9 +6,6 @@
  * that makes a copy an original also records the revision to skip to, and that annotation stays.
  */
 import type { ApiStatus } from '../../../client/api/status.ts';
-import { RAISE_REVISION_FORMAT } from '../../../node/formats/data-formats.ts';
-import { annotations } from '../../api/names.ts';
-import { listed } from '../../api/sentence.ts';
 import type { VolumeView } from '../../observe/types.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
 
@@ -58,16 +55,4 @@ export function pendingRevision({ instances }: ClusterView): number | null {
 
 export function mayReuseRevisions(view: ClusterView): boolean {
   return pendingRevision(view) !== null || view.instances.some((instance) => holdsCopy(view, instance));
-}
-
-/** What the user must do if members are too old to raise the revision; null if none is known to be. */
-export function oldMembersAdvice({ instances }: ClusterView): string | null {
-  const names = instances
-    .filter(({ isMember, status }) => isMember && status !== null && status.format < RAISE_REVISION_FORMAT)
-    .map(({ name }) => name);
-  if (names.length === 0) return null;
-  return (
-    `the version of ${listed(names)} cannot raise the revision: set spec.image to 0.12.0 or later, or, if no client ` +
-    `remembers a revision from before the restore, remove the annotation ${annotations.minRevision} from the claims`
-  );
 }

@@ -72,12 +72,9 @@ test('an import from etcd keeps its revision, but a later restore of its volumes
   assert.equal(copyMarks(copied, { spec, origin: { kind: 'Unmarked' } }), RAISED);
 });
 
-test('members that cannot raise the revision keep the cluster from becoming Ready, and can be upgraded', () => {
-  const report = { format: 7 };
-  const { action, ready } = reconcile(marked, { report });
-  assert.deepEqual([action, ready.reason], [null, 'RaisingRevision']);
-  assert.match(ready.message, /set spec.image to 0.12.0 or later/);
-  assert.notEqual(reconcile(marked, { report, spec: { image: 'quorate:1.0.1' } }).action, null);
+test('members that are too old to raise the revision are not asked to, and their cluster is not Ready', () => {
+  const { action, ready } = reconcile(marked, { report: { version: '0.11.0', format: 7 } });
+  assert.deepEqual([action, ready.status, ready.reason], [null, 'False', 'UnsupportedVersion']);
 });
 
 test('a claim without a recorded UID is a copy unless it was annotated for this RaftCluster', () => {

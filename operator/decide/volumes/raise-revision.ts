@@ -1,15 +1,13 @@
 /** Makes a cluster on restored volumes skip the revisions that its clients may have seen before the restore. */
 import { RAISE_REVISION_FORMAT } from '../../../node/formats/data-formats.ts';
 import { listed } from '../../api/sentence.ts';
-import { action, consequence, externalBlocker, type Rule, skip } from '../rule.ts';
+import { action, consequence, type Rule, skip } from '../rule.ts';
 import { type ConfiguredView, reportOfLeader } from '../view/cluster-view.ts';
-import { oldMembersAdvice, pendingRevision } from '../view/restored-volumes.ts';
+import { pendingRevision } from '../view/restored-volumes.ts';
 
 export const raiseRevision: Rule<ConfiguredView> = (view) => {
   const revision = pendingRevision(view);
   if (revision === null) return skip;
-  const advice = oldMembersAdvice(view);
-  if (advice !== null) return externalBlocker(advice);
   // The leader raises the data format only after every member has told it which formats it supports.
   const hasFormat = (reportOfLeader(view.leader)?.cluster_format ?? 0) >= RAISE_REVISION_FORMAT;
   const absent = view.instances

@@ -7,7 +7,7 @@ import { refusalWithAdvice } from '../../api/refused-write.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import { findPendingAuthentication } from '../../decide/lifecycle/authentication.ts';
 import { endangeredData } from '../../decide/view/last-copy.ts';
-import { mayReuseRevisions, oldMembersAdvice } from '../../decide/view/restored-volumes.ts';
+import { mayReuseRevisions } from '../../decide/view/restored-volumes.ts';
 import { isAttempting } from '../../decide/view/rollout-state.ts';
 import type { Facts } from '../facts.ts';
 import { available } from './available.ts';
@@ -84,10 +84,9 @@ function unavailable(facts: Facts): Finding | null {
 
 function revisionPending({ view }: Facts): Finding | null {
   if (!mayReuseRevisions(view)) return null;
-  const advice = oldMembersAdvice(view);
   const message =
     'The volumes were restored from copies, and the cluster reuses revisions until the operator has raised them.';
-  return no('RaisingRevision', advice === null ? message : `${message} ${wholeSentence(advice)}`);
+  return no('RaisingRevision', message);
 }
 
 function authenticationPending({ view }: Facts): Finding | null {

@@ -66,7 +66,8 @@ const missed = { ...reached, is_target: false };
 function afterFetch(target: object, reports: readonly (FetchedSnapshot | null)[], servedUrl = url) {
   const slots = reports.map((fetched, ordinal) => {
     const { name, incarnation, peer_address, client_url } = reportedStatusOf(ordinal);
-    const identity = { name, incarnation, peer_address, client_url, version: '0.11.0', format: 7, uptime_seconds: 1 };
+    // The operator refuses an old release by its number, but not a custom build of it.
+    const identity = { name, incarnation, peer_address, client_url, version: 'custom', format: 7, uptime_seconds: 1 };
     return slotOf(ordinal, {
       pod: podOf(ordinal, { isReady: false, snapshot: url, fetched }),
       volume: volumeOf(ordinal, { clusterId: null, memberId: null }),

@@ -19,7 +19,7 @@ const ROLES_PREFIX = 'CertsUseRBAC';
 const PRIVATE_MARK = 'PrivKey1';
 const STAND_IN_MARK = 'StandIn1';
 const MARK_BYTES = 6;
-/** The size of a random key, including its mark. A key that is derived from etcd's data has 32 bytes. */
+/** The size of a random key, including its mark. */
 const RANDOM_KEY_BYTES = 48;
 const SECRET_BYTES = RANDOM_KEY_BYTES - MARK_BYTES;
 
@@ -38,10 +38,7 @@ export function replacementKey(state: AuthState, randomBytes: (count: number) =>
   return certificatesNeedRoot(state) ? key : withoutRootRequirement(key);
 }
 
-/**
- * What a backup holds in place of a key. It is a one-way hash, so that all members produce the same stand-in, and so
- * that it is no public key on a member of release 0.11.0, which signs tokens with it.
- */
+/** What a backup holds in place of a key. It is a one-way hash, so that all members produce the same stand-in. */
 export function standInFor(tokenKey: string): string {
   const key = withoutRootRequirement(tokenKey);
   if (key === '' || key.startsWith(STAND_IN_MARK)) return tokenKey;
@@ -51,18 +48,6 @@ export function standInFor(tokenKey: string): string {
 
 export function hasPrivateKey({ tokenKey }: AuthState): boolean {
   return withoutRootRequirement(tokenKey).startsWith(PRIVATE_MARK);
-}
-
-export function hasStandInKey({ tokenKey }: AuthState): boolean {
-  return withoutRootRequirement(tokenKey).startsWith(STAND_IN_MARK);
-}
-
-/** Whether the key may have been derived from etcd's data. The key does not say, so this looks for traces of an import. */
-export function mayHaveDerivedKey({ enabledAt, tokenKey, users }: AuthState): boolean {
-  const keyBytes = Buffer.byteLength(withoutRootRequirement(tokenKey), 'base64');
-  if (enabledAt !== undefined || keyBytes === RANDOM_KEY_BYTES) return false;
-  // An imported user has a bare bcrypt hash. So does one with a `hashedPassword`, which costs at most a needless new key.
-  return users.some(({ passwordHash }) => passwordHash?.startsWith('$'));
 }
 
 /** Whether the key has the prefix. */
