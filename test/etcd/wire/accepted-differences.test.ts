@@ -7,10 +7,9 @@ import { acceptedDifferences } from './accepted-differences.ts';
 
 test('the manual lists exactly the accepted differences', async () => {
   const page = await readFile(new URL('../../../docs/reference/etcd-api.md', import.meta.url), 'utf8');
-  // The last subsection has the differences of test/etcd/unhealthy/.
-  const section = page.slice(page.indexOf('\n## Differences from etcd'), page.indexOf('\n### Unhealthy members'));
-  assert.deepEqual(section.match(/^\| .*/gm), [
-    '| Difference | Reason |',
-    ...acceptedDifferences.map(({ behavior, reason }) => `| ${behavior} | ${reason} |`),
-  ]);
+  const section = page.slice(page.indexOf('\n### Wire protocol'), page.indexOf('\n### Unhealthy members'));
+  assert.deepEqual(
+    section.match(/^- .*/gm),
+    acceptedDifferences.map(({ behavior }) => `- ${behavior}`),
+  );
 });

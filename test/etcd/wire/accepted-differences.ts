@@ -4,7 +4,7 @@
 export type Match = readonly [scenario: RegExp, difference: RegExp];
 
 export type AcceptedDifference = {
-  /** With `reason`, a row of the table "Wire protocol" in docs/reference/etcd-api.md. */
+  /** An item under "Wire protocol" in docs/reference/etcd-api.md, which links here for the reasons. */
   readonly behavior: string;
   readonly reason: string;
   /** Each must occur, so that a row cannot outlive its difference. */
