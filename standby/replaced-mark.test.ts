@@ -201,8 +201,9 @@ test('the log of a replaced cluster ends after its last write, and the archiver 
   const open = await client.log(2);
   await mark();
   const { applied } = await client.status();
+  // The leader may still append a sample of its clock.
   for (const { chunks } of [open, await client.log(2)])
-    assert.equal((await Array.fromAsync(readLogChunks(chunks))).flat().at(-1)?.index, applied);
+    assert.ok((await Array.fromAsync(readLogChunks(chunks))).flat().at(-1)!.index >= applied!);
   const problem = Promise.withResolvers<string | null>();
   const stop = new AbortController();
   const archiving = archiveLog({
