@@ -185,3 +185,10 @@ test("a rollout continues while a new member's claim is refused, but not while i
   assert.equal(kindWith(null), 'EvictPod');
   assert.equal(kindWith(volumeOf(3, { incarnation: null, clusterId: null, memberId: null })), undefined);
 });
+
+test('an action keeps its key when its object is updated, so that its backoff continues', () => {
+  const keyOf = (replicas: number, resourceVersion: string): string =>
+    actionKey({ kind: 'ScaleSet', set: 'Voters', replicas, start: 0, resourceVersion });
+  assert.equal(keyOf(3, '1'), keyOf(3, '2'));
+  assert.notEqual(keyOf(3, '1'), keyOf(4, '1'));
+});

@@ -82,6 +82,16 @@ test('no other member reads the snapshot while the first is unavailable', () => 
   assert.deepEqual(plan.blockers, ['db-0 is not responding']);
 });
 
+test('the next initial member reads the snapshot only if the first is known to have lost its data directory', () => {
+  const decideWith = (...first: readonly Slot[]) =>
+    decide(viewOf(forming([...first, emptySlot(1), emptySlot(2)], before)));
+  const unmarked = volumeOf(0, { incarnation: null, clusterId: null, memberId: null });
+  for (const unknown of [[], [{ ...emptySlot(0), ...unreachable, volume: unmarked }]])
+    assert.notEqual(decideWith(...unknown).action?.kind, 'Bootstrap');
+  const wiped = { ...emptySlot(0), ...unreachable, volume: { ...unmarked, incarnation: 'another' } };
+  assert.deepEqual(decideWith(wiped).action, { kind: 'Bootstrap', record: founding, slots: ['db-1', 'db-2'] });
+});
+
 test('late initial members must read the same snapshot, and keep their pods until they do', () => {
   const status = { hasFormed: true, clusterID: clusterId };
   const { action } = decide(viewOf(forming([acceptedSlot(0), acceptedSlot(1), emptySlot(2, 'before')], status)));

@@ -1,10 +1,12 @@
 /** Tests which members resume from hibernation: all that may have data, because the membership is not known yet. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { VolumeView } from '../../observe/types.ts';
-import { settledOf, slotOf, volumeOf, votersSet } from '../../status/testing/healthy.ts';
+import type { RaftClusterStatus } from '../../api/types.ts';
+import type { Observed, VolumeView } from '../../observe/types.ts';
+import { clusterId, settledOf, slotOf, volumeOf, votersSet } from '../../status/testing/healthy.ts';
 import { decide } from '../decide.ts';
 import { viewOf } from '../view/cluster-view.ts';
+import { hibernate } from './hibernate.ts';
 
 const unknown = { configuration: null, configurationError: 'nobody answers' };
 const asleep = (ordinal: number, change: Partial<VolumeView> = {}) =>
@@ -28,4 +30,14 @@ test('an initial member resumes even if its volume was never marked with the clu
   const sets = { Voters: null, Readers: null };
   const { action } = decide(viewOf(settledOf({}, status, { ...unknown, slots, sets })));
   assert.deepEqual(action?.kind === 'Record' && action.status.hibernation, { replicas: 3, readReplicas: 0 });
+});
+
+test('a bootstrapped cluster has resumed only once it has a quorum', () => {
+  const hibernation = { replicas: 3, readReplicas: 0 };
+  const kindOf = (status: RaftClusterStatus, change: Partial<Observed>) =>
+    hibernate(viewOf(settledOf({}, { hibernation, ...status }, change))).kind;
+  assert.equal(kindOf({}, unknown), 'Note');
+  assert.equal(kindOf({}, {}), 'Action');
+  const founding = { cluster_id: clusterId, founders: [] };
+  assert.equal(kindOf({ hasFormed: false, founding }, unknown), 'Action', 'the bootstrap must continue first');
 });
