@@ -203,7 +203,7 @@ test('the plan shows who can connect if that changes', () => {
       : slot,
   );
   const linesOf = (spec: RaftClusterSpecInput, hasDefault: boolean): string => {
-    const policies = { hasDefault, hasDeclared: false, others: { Voters: null, Readers: null } };
+    const policies = { hasDefault, hasDeclared: false, others: [] };
     const access = { raftUser: null, isExposed: false, policies };
     return forecastLines('db', of(spec, {}, { slots, access })).join('\n');
   };

@@ -150,6 +150,11 @@ export const leaderService = (cluster: string): string => `${cluster}-leader`;
 export const readService = (cluster: string): string => `${cluster}-read`;
 /** The NetworkPolicy that keeps anonymous access within the namespace. */
 export const defaultAccessPolicy = (cluster: string): string => `${cluster}-default-access`;
+/** A NetworkPolicy that admits the cluster's own traffic to the pods that a user's selector isolates. */
+export const ownTrafficPolicy = (cluster: string, selectorHash: string): string =>
+  `${cluster}-own-traffic-${selectorHash.slice(0, 8)}`;
+export const isOwnTrafficPolicy = (cluster: string, policy: string): boolean =>
+  policy === ownTrafficPolicy(cluster, policy.slice(-8));
 /** The Service that shows how a protected RaftCluster was deleted. See resources/deletion-protection.ts. */
 export const deletionMarker = (cluster: string): string => `${cluster}-deletion-marker`;
 /** The Deployment that turns a backup archive into the snapshot that the initial members start from. */

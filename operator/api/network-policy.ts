@@ -75,3 +75,27 @@ export const networkPolicySpec = z.object({
       'Peers that may connect to the client port, in addition to the operator, the members and the backup pods. [{podSelector: {}}] allows every pod in this namespace; [] allows no others.',
     ),
 });
+
+export type LabelSelector = {
+  readonly matchLabels?: Readonly<Record<string, string>> | undefined;
+  readonly matchExpressions?:
+    | readonly { readonly key: string; readonly operator: string; readonly values?: readonly string[] | undefined }[]
+    | undefined;
+};
+
+type Peer = {
+  readonly podSelector?: LabelSelector | undefined;
+  readonly namespaceSelector?: LabelSelector | undefined;
+  readonly ipBlock?: { readonly cidr: string; readonly except?: readonly string[] | undefined } | undefined;
+};
+
+/** Whether one of a rule's peers stands for all pods of all namespaces, or for all addresses. */
+export function includesEveryone(peers: readonly Peer[]): boolean {
+  const selectsAll = ({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): boolean =>
+    Object.keys(matchLabels).length === 0 && matchExpressions.length === 0;
+  return peers.some(({ podSelector, namespaceSelector, ipBlock }) =>
+    ipBlock === undefined
+      ? namespaceSelector !== undefined && selectsAll(namespaceSelector) && selectsAll(podSelector)
+      : ipBlock.cidr.endsWith('/0') && !ipBlock.except?.length,
+  );
+}

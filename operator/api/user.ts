@@ -144,6 +144,7 @@ export const userReasons = [
   'SecretTaken',
   'LimitNotSet',
   'AuthenticationPending',
+  'NamespaceBlocked',
   'Failed',
 ] as const;
 

@@ -140,7 +140,9 @@ export function onClusterChange(caches: OperatorCaches, changed: (key: string) =
     for (const { metadata } of caches.clusters.list(namespace)) changed(`${namespace}/${metadata.name}`);
   });
   caches.users?.onChange(({ before, after }) => {
-    if (after !== null && before?.metadata.uid !== after.metadata.uid) changed(clusterKeyOf(after));
+    // A RaftUser that gets its login may turn authentication on.
+    const reasonOf = (user: typeof after) => user?.status?.conditions?.[0]?.reason;
+    if (after !== null && reasonOf(before) !== reasonOf(after)) changed(clusterKeyOf(after));
   });
   caches.nodes?.onChange((change) => {
     if (!hasNewContent(change)) return;
@@ -173,7 +175,15 @@ export function onBackupChange(
 }
 
 /** Calls `changed` with the key of each RaftCluster whose RaftUsers a change affects, even if it does not exist. */
-export function onUserChange({ clusters, users, secrets }: OperatorCaches, changed: (key: string) => void): void {
+export function onUserChange(caches: OperatorCaches, changed: (key: string) => void): void {
+  const { clusters, users, secrets, networkPolicies, namespaces } = caches;
+  // Policies and the labels of a RaftUser's namespace determine whether its application can connect.
+  networkPolicies?.onChange(({ namespace }) => {
+    for (const { metadata } of clusters.list(namespace)) changed(`${namespace}/${metadata.name}`);
+  });
+  namespaces?.onChange(({ name }) => {
+    for (const user of users?.list(name) ?? []) changed(clusterKeyOf(user));
+  });
   clusters.onChange(({ namespace, name, before, after }) => {
     if (factsForUsers(before) !== factsForUsers(after)) changed(`${namespace}/${name}`);
   });
@@ -192,18 +202,18 @@ export function onUserChange({ clusters, users, secrets }: OperatorCaches, chang
  * step of a rollout.
  */
 function factsForUsers(cluster: Stored<RaftClusterObject> | null): string {
-  const { clusterID, conditions, plan, follow, members, currentVersion } = cluster?.status ?? {};
+  const { clusterID, conditions, follow, members, currentVersion } = cluster?.status ?? {};
   const isAvailable = conditions?.find(({ type }) => type === 'Available')?.status === 'True';
   const hasReadyVoter = members?.some(({ ready, role }) => ready && (role === 'Leader' || role === 'Follower'));
   const { uid, generation } = cluster?.metadata ?? {};
-  const isAuthChanged = plan?.action === 'SetAuthentication';
+  const isAuthEnabled = conditions?.find(({ type }) => type === 'AccessRestricted')?.reason === 'Authentication';
   return JSON.stringify([
     uid,
     generation,
     clusterID,
     isAvailable,
     hasReadyVoter,
-    isAuthChanged,
+    isAuthEnabled,
     follow?.state,
     currentVersion,
   ]);

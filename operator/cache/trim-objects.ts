@@ -77,16 +77,17 @@ export const trimPersistentVolume: Trim<PersistentVolume> = ({ apiVersion, kind,
   };
 };
 
-/** Of a user's policy, keeps only which pods it selects. */
+/** Of a user's policy, keeps only which pods it selects and whom it admits. */
 export const trimNetworkPolicy: Trim<NetworkPolicy> = (policy) => {
   const { apiVersion, kind, metadata, spec } = policy;
   if (metadata.labels?.[labels.cluster] !== undefined) return policy;
   const { namespace, name, uid, resourceVersion } = metadata;
+  const { podSelector = {}, policyTypes, ingress } = spec ?? {};
   return {
     apiVersion,
     kind,
     metadata: { name, uid, resourceVersion, ...definedOf({ namespace }) },
-    spec: { podSelector: spec?.podSelector ?? {}, ...definedOf({ policyTypes: spec?.policyTypes }) },
+    spec: { podSelector, ...definedOf({ policyTypes, ingress }) },
   };
 };
 

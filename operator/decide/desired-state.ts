@@ -6,7 +6,7 @@ import { isLeaving } from '../api/deletion.ts';
 import type { SetName } from '../api/names.ts';
 import { chooseNext } from './rollout/rolling-update.ts';
 import type { DesiredState } from './types.ts';
-import { chooseDefaultAccess, withholdsExternalService } from './view/access.ts';
+import { chooseDefaultAccess, listIsolatingSelectors, withholdsExternalService } from './view/access.ts';
 import {
   type ClusterView,
   endOfData,
@@ -37,6 +37,7 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
     minAvailable: minAvailable(view),
     roleLabels: roleLabels(view),
     defaultAccess: chooseDefaultAccess(view),
+    isolatingSelectors: listIsolatingSelectors(view),
     withholdsExternalService: withholdsExternalService(view),
     leaderPod: leader?.isHealthy === true ? leader.name : null,
     snapshotUrl: observed.restorer?.kind === 'Serving' ? observed.restorer.url : null,

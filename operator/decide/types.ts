@@ -1,8 +1,10 @@
 /**
  * The result of evaluating the rules: at most one action on members, pods or volumes, and the desired child objects.
  */
+
 import type { ApiBootstrap, ApiJoin } from '../../client/api/membership.ts';
 import type { SetName } from '../api/names.ts';
+import type { LabelSelector } from '../api/network-policy.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { DiskAffinity, ProvenTemplate } from '../observe/types.ts';
 
@@ -66,6 +68,8 @@ export type DesiredState = {
   readonly roleLabels: Readonly<Record<string, 'voter' | 'learner' | null>>;
   /** The StatefulSets whose pods the policy NAME-default-access selects; empty for no policy. */
   readonly defaultAccess: readonly SetName[];
+  /** The pod selectors of users' policies, beside each of which a policy admits the cluster's own traffic. */
+  readonly isolatingSelectors: readonly LabelSelector[];
   /** Whether the client Service is a ClusterIP for now, whatever the spec says. */
   readonly withholdsExternalService: boolean;
   /** The leader's pod name for the leader EndpointSlice; null if unknown. */

@@ -11,6 +11,7 @@ import type { ApiCluster } from '../../client/api/membership.ts';
 import type { ApiStatus } from '../../client/api/status.ts';
 import type { RaftBackupStatus } from '../api/backup.ts';
 import type { SetName } from '../api/names.ts';
+import type { LabelSelector } from '../api/network-policy.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { PersistentVolume } from '../kube/kinds.ts';
@@ -85,7 +86,7 @@ export type Observed = {
 
 /** The objects that determine who can connect. */
 export type AccessView = {
-  /** NAMESPACE/NAME of a RaftUser from an allowed namespace. Looked up only while `spec.authentication` is unset. */
+  /** NAMESPACE/NAME of an allowed RaftUser that has a login. Looked up only while `spec.authentication` is unset. */
   readonly raftUser: string | null;
   /** Null if NetworkPolicies cannot be listed. */
   readonly policies: PoliciesView | null;
@@ -98,9 +99,21 @@ export type PoliciesView = {
   readonly hasDefault: boolean;
   /** Whether the policy for `spec.networkPolicy` exists. */
   readonly hasDeclared: boolean;
-  /** For each StatefulSet, the name of another ingress policy that selects its pods. */
-  readonly others: Readonly<Record<SetName, string | null>>;
+  /** Sorted by name. */
+  readonly others: readonly OtherPolicy[];
 };
+
+/** A user's ingress policy that selects members, the restore pod or the log archiver. */
+export type OtherPolicy = {
+  readonly name: string;
+  readonly podSelector: LabelSelector;
+  /** How many pods of each StatefulSet it selects. */
+  readonly selects: Readonly<Record<SetName, 'None' | 'Some' | 'All'>>;
+  readonly admits: AdmittedClients;
+};
+
+/** The clients that a policy lets reach a member. `Outsiders`: some that may be outside the namespace. */
+export type AdmittedClients = 'None' | 'SameNamespace' | 'Outsiders' | 'Everyone';
 
 /** See successor.ts. */
 export type SuccessorNeed =

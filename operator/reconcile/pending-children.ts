@@ -7,6 +7,7 @@ import {
   annotations,
   defaultAccessPolicy,
   deletionMarker,
+  isOwnTrafficPolicy,
   labels,
   leaderService,
   type SetName,
@@ -165,8 +166,9 @@ function ownedChildren(cluster: RaftCluster, caches: OperatorCaches): readonly O
  * for example, must keep running although the new RaftCluster's status records no backup yet.
  */
 function isBlockingLeftover(cluster: string, kind: Kind<KubeObject>, metadata: ObjectMeta): boolean {
-  if (kind === networkPolicyKind) return metadata.name === defaultAccessPolicy(cluster);
-  if (kind !== podDisruptionBudgetKind || metadata.name !== cluster) return false;
+  const { name = '' } = metadata;
+  if (kind === networkPolicyKind) return name === defaultAccessPolicy(cluster) || isOwnTrafficPolicy(cluster, name);
+  if (kind !== podDisruptionBudgetKind || name !== cluster) return false;
   // A user's own budget may have the cluster's name and label.
   return controllerOf(metadata) === undefined && appliedHash({ metadata }) !== undefined;
 }

@@ -35,8 +35,12 @@ function clusterWith(spec: RaftClusterSpecInput): RaftCluster {
   return clusterOf({ readReplicas: 1, podTemplate, backup, ...spec }, { backup: { lastProved } });
 }
 
-function policiesOf(cluster: RaftCluster, defaultAccess: readonly SetName[] = []): readonly NetworkPolicy[] {
-  const children = childObjects(cluster, { ...desired, defaultAccess }, nothingLive);
+function policiesOf(
+  cluster: RaftCluster,
+  defaultAccess: readonly SetName[] = [],
+  isolatingSelectors: readonly object[] = [],
+): readonly NetworkPolicy[] {
+  const children = childObjects(cluster, { ...desired, defaultAccess, isolatingSelectors }, nothingLive);
   return children.filter(({ kind }) => kind.kind === 'NetworkPolicy').map(({ object }) => object as NetworkPolicy);
 }
 
@@ -183,4 +187,25 @@ test("the default policy shows other namespaces only the health port and the sid
     [member, reader].map((to) => passes(forVoters, '10.0.0.1', to, CLIENT)),
     [false, true],
   );
+});
+
+test("beside a user's policies, the cluster's own traffic is allowed, and nothing changes for other pods", () => {
+  const cluster = clusterWith({});
+  const ours = policiesOf(cluster, [], [{}, {}]);
+  assert.equal(ours.length, 1);
+  const policies = [...everythingClosed, ...ours];
+  const { member, archiver } = podsOf(cluster);
+  const archive = { destination: { volume: { claimName: 'backups' } } };
+  const restoring = podOf(restorer(clusterWith({ bootstrap: { restore: { archive } } }), desired)!.spec!.template);
+  assert.ok(passes(policies, member, restoring, PEER));
+  for (const [what, from, to, ports] of ownTraffic(cluster)) {
+    const isOwn = !what.startsWith('Prometheus');
+    for (const port of ports) assert.equal(passes(policies, from, to, port), isOwn, `${what}: ${port}`);
+  }
+  // A chart may give its application the cluster's instance label.
+  const web: Pod = { namespace: 'apps', labels: { 'app.kubernetes.io/instance': 'db' } };
+  for (const port of [CLIENT, PEER, HEALTH, ARCHIVER]) {
+    for (const to of [member, archiver]) assert.ok(!passes(policies, web, to, port));
+    assert.ok(!passes(policies, member, web, port));
+  }
 });

@@ -2,6 +2,7 @@
 import { isLeaving } from '../api/deletion.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { RaftUserStatus, UserReason } from '../api/user.ts';
+import { acceptsMethod } from '../api/user-login.ts';
 import { allowedPermissions, allowedPrefixes, type RaftUser } from './raft-user.ts';
 
 export type Readiness = { readonly reason: UserReason; readonly message: string };
@@ -53,18 +54,16 @@ export function namespaceBlocker(cluster: RaftCluster, { namespace }: RaftUser):
 /** Why the cluster would reject this RaftUser's authentication method, or null. */
 export function authenticationBlocker(cluster: RaftCluster, { spec }: RaftUser): Readiness | null {
   const { name } = cluster.metadata;
-  const { mode, clientCertificates } = cluster.spec.tls.client;
-  if (spec.authentication === 'Password' && clientCertificates === 'Required')
+  if (acceptsMethod(cluster, spec.authentication)) return null;
+  if (spec.authentication === 'Password')
     return {
       reason: 'CertificateRequired',
       message: `RaftCluster ${name} requires client certificates. Replace this RaftUser with one that has authentication Certificate.`,
     };
-  if (spec.authentication === 'Certificate' && (mode !== 'OperatorManaged' || clientCertificates === 'None'))
-    return {
-      reason: 'CertificateNotTaken',
-      message: `RaftCluster ${name} does not accept certificates from the operator. It needs spec.tls.client with mode OperatorManaged and clientCertificates Optional or Required.`,
-    };
-  return null;
+  return {
+    reason: 'CertificateNotTaken',
+    message: `RaftCluster ${name} does not accept certificates from the operator. It needs spec.tls.client with mode OperatorManaged and clientCertificates Optional or Required.`,
+  };
 }
 
 /** Names a requested permission that the RaftCluster does not allow, or returns null. */
@@ -76,6 +75,13 @@ export function deniedPermission(cluster: RaftCluster, user: RaftUser): Readines
   return {
     reason: 'PermissionNotAllowed',
     message: `The permission for ${keys} is not granted: it is outside the prefixes that spec.users.allowedNamespaces of RaftCluster ${cluster.metadata.name} allows for namespace ${user.namespace}.`,
+  };
+}
+
+export function namespaceBlocked({ metadata }: RaftCluster, { namespace }: RaftUser): Readiness {
+  return {
+    reason: 'NamespaceBlocked',
+    message: `The login exists, but NetworkPolicy ${metadata.namespace}/${metadata.name} admits no pod of namespace ${namespace}. Add the namespace to spec.networkPolicy.clientsFrom of RaftCluster ${metadata.name}, and keep the existing entries.`,
   };
 }
 

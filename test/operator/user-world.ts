@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { X509Certificate } from 'node:crypto';
 import type { RaftUserSpec, UserReason } from '../../operator/api/user.ts';
 import type { KeyPair } from '../../operator/certificates/issue.ts';
-import { type Secret, secretKind } from '../../operator/kube/kinds.ts';
+import { namespaceKind, networkPolicyKind, podKind, type Secret, secretKind } from '../../operator/kube/kinds.ts';
 import type { Work } from '../../operator/kube/work-queue.ts';
 import { ModelUsers } from '../../operator/members/testing/model-users.ts';
 import type { Members } from '../../operator/members/types.ts';
@@ -14,7 +14,7 @@ import { decodeSecretData, encodeSecretData } from '../../operator/users/control
 import { parseUserId } from '../../operator/users/names.ts';
 import { type Fields, type Live, ObjectStore } from './simulation/object-store.ts';
 import { type Fault, FaultInjector, SimApi } from './simulation/sim-api.ts';
-import { StaleCache } from './simulation/stale-cache.ts';
+import { PromptCache, StaleCache } from './simulation/stale-cache.ts';
 import { KEY, NAME, NAMESPACE } from './simulation/stored-cluster.ts';
 import { auditWrites } from './simulation/write-audit.ts';
 
@@ -177,7 +177,12 @@ export class UserWorld {
       operatorName: 'quorate-system/quorate-operator',
       namespace: null,
       api: auditWrites(api, this.#unsafeWrites),
-      caches: { clusters, users, secrets },
+      caches: {
+        ...{ clusters, users, secrets },
+        pods: new PromptCache(podKind, this.store, null),
+        networkPolicies: new PromptCache(networkPolicyKind, this.store, null),
+        namespaces: new PromptCache(namespaceKind, this.store, null),
+      },
       leadership: this.leadership,
       clock: {
         nowMs: () => this.nowMs,

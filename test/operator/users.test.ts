@@ -425,3 +425,20 @@ test('a fixed user name survives a lost Secret, and a password change during a p
   assert.equal(world.secret('orders-quorate')['QUORATE_USER'], 'raftuser/orders/1:second');
   assert.ok(world.admits('orders'));
 });
+
+test("a RaftUser is not Ready while the cluster's policy blocks its namespace", async () => {
+  const world = new UserWorld(null, { users: { allowedNamespaces: [{ name: 'shop' }] } });
+  const from = [{ podSelector: {} }, { namespaceSelector: { matchLabels: { team: 'a' } } }];
+  const metadata = { namespace: NAMESPACE, name: NAME, labels: { 'quorate.dev/cluster': NAME } };
+  const spec = { podSelector: {}, ingress: [{ from, ports: [{ port: 2379 }] }] };
+  world.store.create({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec });
+  world.store.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels: { team: 'b' } } });
+  for (const user of ['orders', 'orders@shop']) world.createUser(user);
+  await world.settle();
+  assert.equal(world.readiness('orders')!.reason, 'Ready');
+  assert.equal(world.readiness('orders@shop')!.reason, 'NamespaceBlocked');
+  assert.ok(world.admits('orders@shop'));
+  world.store.patch('Namespace', '', 'shop', { metadata: { labels: { team: 'a' } } });
+  await world.settle();
+  assert.equal(world.readiness('orders@shop')!.reason, 'Ready');
+});

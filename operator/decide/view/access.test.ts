@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../../client/api/status.ts';
 import type { RaftClusterSpecInput } from '../../api/spec.ts';
-import type { AccessView, PodView, PoliciesView } from '../../observe/types.ts';
+import type { AccessView, AdmittedClients, OtherPolicy, PodView, PoliciesView } from '../../observe/types.ts';
 import { accessRestricted } from '../../status/conditions/access.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { ledSlots, settledOf, votersSet } from '../../status/testing/healthy.ts';
@@ -30,9 +30,13 @@ const certified = { pods: { requiresCertificates: true }, set: { requiresCertifi
 const strict = { pods: { requiresAuth: true }, set: { requiresAuth: true } } as const;
 const declared = { networkPolicy: { clientsFrom: [] } };
 
+function other(admits: AdmittedClients, selects: Partial<OtherPolicy['selects']> = {}): OtherPolicy {
+  return { name: 'theirs', podSelector: {}, selects: { Voters: 'All', Readers: 'All', ...selects }, admits };
+}
+
 function viewIn({ spec = {}, reports = { auth_enabled: false }, hasFormed = true, ...access }: Scene): ClusterView {
   const { raftUser = null, isExposed = false, pods, set, ...given } = access;
-  const policies = { hasDefault: false, hasDeclared: false, others: { Voters: null, Readers: null }, ...given };
+  const policies = { hasDefault: false, hasDeclared: false, others: [], ...given };
   const slots = ledSlots().map(({ report, ...slot }) => ({
     ...slot,
     pod: { ...slot.pod!, ...pods },
@@ -111,9 +115,9 @@ test('the default policy exists while anonymous clients can read, and nothing el
       [{ spec: declared, hasDefault: true, hasDeclared: true }, []],
       [{ hasDeclared: true }, BOTH],
       // It never widens another policy.
-      [{ others: { Voters: 'deny', Readers: null }, hasDefault: true }, []],
-      [{ others: { Voters: 'deny', Readers: null }, spec: { readReplicas: 1 } }, ['Readers']],
-      [{ others: { Voters: null, Readers: 'deny' } }, ['Voters']],
+      [{ others: [other('None', { Readers: 'None' })], hasDefault: true }, []],
+      [{ others: [other('None', { Readers: 'None' })], spec: { readReplicas: 1 } }, ['Readers']],
+      [{ others: [other('None', { Voters: 'None' })] }, ['Voters']],
     ],
   );
 });
@@ -129,7 +133,24 @@ test('the status says who can connect', () => {
     [{ spec: { ...certificates, authentication: 'Disabled' } }, 'False Open'],
     [{ hasDefault: true }, 'True SameNamespace'],
     [{ hasDeclared: true }, 'True NetworkPolicy'],
-    [{ others: { Voters: 'deny', Readers: 'deny' } }, 'True OtherNetworkPolicy'],
+    [{ others: [other('None')] }, 'True OtherNetworkPolicy'],
+    [{ others: [other('None'), other('SameNamespace')] }, 'True OtherNetworkPolicy'],
+    [{ others: [other('Outsiders')] }, 'Unknown OtherNetworkPolicy'],
+    [{ others: [other('None', { Voters: 'Some' })] }, 'Unknown OtherNetworkPolicy'],
+    [{ others: [other('None', { Readers: 'None' })], spec: { readReplicas: 1 } }, 'False Open'],
+    [
+      { others: [other('None', { Readers: 'None' })], spec: { readReplicas: 1 }, hasDefault: true },
+      'True SameNamespace',
+    ],
+    [{ others: [other('None', { Voters: 'Some' })], hasDefault: true }, 'Unknown OtherNetworkPolicy'],
+    [{ others: [other('Everyone', { Voters: 'None' })], hasDefault: true }, 'True SameNamespace'],
+    [{ others: [other('Everyone')] }, 'False Open'],
+    [{ others: [other('Everyone')], reports: ON }, 'True Authentication'],
+    [{ others: [other('Everyone')], reports: null }, 'Unknown NoLeader'],
+    [{ others: [other('Everyone')], hasDeclared: true }, 'False Open'],
+    [{ others: [other('None')], hasDeclared: true }, 'True NetworkPolicy'],
+    [{ others: [other('SameNamespace')], hasDeclared: true }, 'True OtherNetworkPolicy'],
+    [{ spec: { networkPolicy: { clientsFrom: [{ namespaceSelector: {} }] } }, hasDeclared: true }, 'False Open'],
     [{ spec: declared }, 'False Open'],
     [{ reports: null }, 'Unknown NoLeader'],
   ]);

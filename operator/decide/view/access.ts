@@ -4,7 +4,7 @@
  */
 import type { ApiStatus } from '../../../client/api/status.ts';
 import type { SetName } from '../../api/names.ts';
-import type { PoliciesView } from '../../observe/types.ts';
+import type { LabelSelector } from '../../api/network-policy.ts';
 import { type ClusterView, reportOfLeader, setNames } from './cluster-view.ts';
 
 export type WantedAuthentication = { readonly isEnabled: boolean; readonly cause: string };
@@ -40,13 +40,23 @@ export function chooseDefaultAccess(view: ClusterView): readonly SetName[] {
   // An existing policy stays until its successor, authentication or the spec's own policy, is in effect.
   const isWanted = policies.hasDefault ? isOn !== true : isUnset && (isOn === false || (isOn === null && isNew(view)));
   // Policies add up, so this one would widen any other.
-  return isWanted && !isCoveredByOthers(view, policies) ? setNames.filter((set) => policies.others[set] === null) : [];
+  const isFree = (set: SetName): boolean => policies.others.every(({ selects }) => selects[set] === 'None');
+  return isWanted && listPopulatedSets(view).some(isFree) ? setNames.filter(isFree) : [];
 }
 
-/** Whether the policies of users select all members. */
-export function isCoveredByOthers({ spec, instances }: ClusterView, { others }: PoliciesView): boolean {
+/**
+ * The selectors of the users' policies that could cut off the cluster's own traffic. The policies for
+ * `spec.networkPolicy` already admit that traffic.
+ */
+export function listIsolatingSelectors({ spec, observed }: ClusterView): readonly LabelSelector[] {
+  if (spec.networkPolicy !== undefined) return [];
+  return observed.access.policies?.others.map(({ podSelector }) => podSelector) ?? [];
+}
+
+/** The StatefulSets that have pods, or will have some. */
+export function listPopulatedSets({ spec, instances }: ClusterView): readonly SetName[] {
   const hasReaders = spec.readReplicas > 0 || instances.some(({ set, pod }) => set === 'Readers' && pod !== null);
-  return others.Voters !== null && (others.Readers !== null || !hasReaders);
+  return hasReaders ? setNames : ['Voters'];
 }
 
 /** Null while no leader reports it. */

@@ -4,12 +4,10 @@ import type { RaftClusterSpecInput } from '../../api/spec.ts';
 import { clusterOf } from '../../resources/testing/specs.ts';
 import { observeAccess } from './access.ts';
 
-type Objects = { users?: readonly object[]; policies?: readonly object[]; pods?: readonly object[] };
-
-function observeWith(spec: RaftClusterSpecInput, { users = [], policies = [], pods = [] }: Objects) {
-  return observeAccess(clusterOf(spec), pods as never, {
+function observeWith(spec: RaftClusterSpecInput, users: readonly object[]) {
+  return observeAccess(clusterOf(spec), [], {
     raftUsers: async (namespace) => (users as never[]).filter(({ metadata }) => metadata['namespace'] === namespace),
-    networkPolicies: async () => policies as never,
+    networkPolicies: async () => [],
     service: async () => 'Absent',
   });
 }
@@ -24,36 +22,8 @@ test('only a RaftUser of this cluster from an allowed namespace counts', async (
     [{ namespace: 'apps' }, { clusterName: 'other' }, null],
     [{ namespace: 'apps', deletionTimestamp: 'now' }, { clusterName: 'db' }, null],
   ] as const) {
-    const user = { metadata: { name: 'orders', ...metadata }, spec };
-    assert.equal((await observeWith({ users }, { users: [user] })).raftUser, found, JSON.stringify(user));
+    const status = { conditions: [{ type: 'Ready', reason: 'AuthenticationPending' }] };
+    const user = { metadata: { name: 'orders', ...metadata }, spec, status };
+    assert.equal((await observeWith({ users }, [user])).raftUser, found, JSON.stringify(user));
   }
-});
-
-test("another policy counts if it restricts the members' ingress, also before their pods exist", async () => {
-  const pods = [{ metadata: { labels: { 'quorate.dev/set': 'voters', injected: 'yes' } } }];
-  const select = (matchLabels: object) => ({ podSelector: { matchLabels }, policyTypes: ['Ingress'] });
-  const notOurs = { key: 'app.kubernetes.io/name', operator: 'NotIn', values: ['quorate'] };
-  for (const [spec, Voters, Readers] of [
-    [select({}), 'theirs', 'theirs'],
-    [select({ team: 'a' }), 'theirs', 'theirs'],
-    [select({ 'quorate.dev/role': 'learner' }), null, 'theirs'],
-    [select({ injected: 'yes' }), 'theirs', null],
-    [select({ 'quorate.dev/cluster': 'other' }), null, null],
-    [{ podSelector: { matchLabels: { team: 'a' }, matchExpressions: [notOurs] } }, null, null],
-    [{ podSelector: {}, policyTypes: ['Egress'] }, null, null],
-  ] as const) {
-    const policies = [{ metadata: { name: 'theirs' }, spec }];
-    const access = await observeWith({ podTemplate: { labels: { team: 'a' } } }, { policies, pods });
-    assert.deepEqual(access.policies?.others, { Voters, Readers }, JSON.stringify(spec));
-  }
-});
-
-test("the operator's own policies are told from a user's by their label", async () => {
-  const viewOf = async (labels: object) => {
-    const policies = ['db', 'db-default-access'].map((name) => ({ metadata: { name, labels }, spec: {} }));
-    const { hasDefault, hasDeclared, others } = (await observeWith({}, { policies })).policies!;
-    return [hasDefault, hasDeclared, others.Voters];
-  };
-  assert.deepEqual(await viewOf({ 'quorate.dev/cluster': 'db' }), [true, true, null]);
-  assert.deepEqual(await viewOf({}), [false, false, 'db']);
 });

@@ -28,6 +28,7 @@ export const desired: DesiredState = {
   minAvailable: 2,
   roleLabels: {},
   defaultAccess: [],
+  isolatingSelectors: [],
   withholdsExternalService: false,
   leaderPod: null,
   snapshotUrl: null,

@@ -1,7 +1,7 @@
 /** Ready: the cluster serves and matches its spec. `kubectl get` shows the reason in the column Status. */
 import type { ApiMember } from '../../../client/api/membership.ts';
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
-import { clientService, defaultAccessPolicy, parsePodName } from '../../api/names.ts';
+import { clientService, defaultAccessPolicy, isOwnTrafficPolicy, parsePodName } from '../../api/names.ts';
 import { reasonOf } from '../../api/plan-text.ts';
 import { refusalWithAdvice } from '../../api/refused-write.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
@@ -100,7 +100,9 @@ function restrictionRefused({ cluster: { metadata, spec }, observed }: Facts): F
   const refused = observed.refused
     .filter(({ task }) => task === 'create' || task === 'change' || task === 'revert')
     .find(({ kind, name }) =>
-      kind === 'Service' ? hasSourceRanges && name === clientService(metadata.name) : kind === 'NetworkPolicy',
+      kind === 'Service'
+        ? hasSourceRanges && name === clientService(metadata.name)
+        : kind === 'NetworkPolicy' && !isOwnTrafficPolicy(metadata.name, name),
     );
   if (refused === undefined) return null;
   if (refused.name === defaultAccessPolicy(metadata.name)) {

@@ -159,7 +159,7 @@ export function observedOf(change: Partial<Observed> = {}): Observed {
     isNamespaceTerminating: false,
     access: {
       raftUser: null,
-      policies: { hasDefault: true, hasDeclared: false, others: { Voters: null, Readers: null } },
+      policies: { hasDefault: true, hasDeclared: false, others: [] },
       isExposed: false,
     },
     rollingElsewhere: null,
@@ -234,6 +234,7 @@ export function decisionOf(
       minAvailable: 2,
       roleLabels: {},
       defaultAccess: [],
+      isolatingSelectors: [],
       withholdsExternalService: false,
       leaderPod: 'db-0',
       snapshotUrl: null,

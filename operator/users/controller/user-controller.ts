@@ -14,10 +14,11 @@ import { wholeSentence } from '../../api/sentence.ts';
 import { stableMessage } from '../../api/stable-message.ts';
 import type { RaftCluster } from '../../api/types.ts';
 import { isKubeError, isStaleView } from '../../kube/errors.ts';
-import type { Secret } from '../../kube/kinds.ts';
+import type { Namespace, NetworkPolicy, Pod, Secret } from '../../kube/kinds.ts';
 import type { Cache, EventRecorder, KubeApi, Leadership } from '../../kube/types.ts';
 import type { Work } from '../../kube/work-queue.ts';
 import type { Members } from '../../members/types.ts';
+import { blocksNamespace } from '../../observe/cluster/policies.ts';
 import {
   clusterEventSubject,
   isOfAnother,
@@ -35,6 +36,7 @@ import {
   clusterBlocker,
   clusterMissing,
   isStandby,
+  namespaceBlocked,
   namespaceBlocker,
   newlineWarning,
   type Readiness,
@@ -52,6 +54,9 @@ export type UserControllerParts = {
     readonly secrets: Cache<Secret>;
     /** Null if the CRD is not installed or the operator may not read it. */
     readonly users: Cache<RaftUserObject> | null;
+    readonly pods: Cache<Pod>;
+    readonly networkPolicies: Cache<NetworkPolicy> | null;
+    readonly namespaces: Cache<Namespace> | null;
   };
   readonly leadership: Leadership;
   readonly clock: Clock;
@@ -270,12 +275,20 @@ export class UserController {
       // A revocation that is overdue has failed, and is retried like any other failure.
       const expiresInMs = expiresAt === undefined ? 0 : Date.parse(expiresAt) - context.clock.wallMs();
       if (expiresInMs > 0) run.repeatWithin(expiresInMs);
-      await this.#report(run, reconciler.user, result, false);
+      const isBlocked = result.reason === 'Ready' && this.#isBlocked(cluster, reconciler.user);
+      await this.#report(run, reconciler.user, isBlocked ? namespaceBlocked(cluster, reconciler.user) : result, false);
     }
     for (const user of users) {
       const denial = namespaceBlocker(cluster, user);
       if (denial !== null) await this.#report(run, user, denial, false);
     }
+  }
+
+  #isBlocked(cluster: RaftCluster, { namespace: name }: RaftUser): boolean {
+    const { networkPolicies, pods, namespaces } = this.#parts.caches;
+    const home = cluster.metadata.namespace;
+    const labels = namespaces?.get('', name)?.metadata.labels ?? null;
+    return blocksNamespace(cluster, networkPolicies?.list(home) ?? [], pods.list(home), { name, labels });
   }
 
   /** Removes the Quorate users of RaftUsers that were deleted or whose namespace is no longer allowed. */

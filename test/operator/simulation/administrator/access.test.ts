@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { raftClusterSpec } from '../../../../operator/api/spec.ts';
+import { apiVersion } from '../../../../operator/api/types.ts';
 import { USER_SECRET } from '../certificates.ts';
 import { type Fields, merge } from '../object-store.ts';
 import { provideCertificates } from '../progress/lasting-faults.ts';
@@ -51,4 +52,26 @@ test('a pending rollout does not hold back the Service of members that already r
   editSpec({ ...nodePort, restartedAt: '2030-01-01T00:00:00Z' });
   await settle();
   assert.deepEqual(readAccess(), certified);
+});
+
+test('a RaftUser turns authentication on only when it has a login', async () => {
+  const { store, settle, isEnabled } = await startCluster();
+  const isEnabledBy = async (name: string, authentication: string, reason: string | null): Promise<boolean> => {
+    const status = reason && { observedGeneration: 1, conditions: [{ type: 'Ready', status: 'False', reason }] };
+    const spec = { clusterName: NAME, authentication };
+    store.create({
+      apiVersion,
+      kind: 'RaftUser',
+      metadata: { namespace: NAMESPACE, name },
+      spec,
+      status: status ?? {},
+    });
+    await settle();
+    return isEnabled();
+  };
+  assert.equal(await isEnabledBy('new', 'Password', null), false);
+  assert.equal(await isEnabledBy('typo', 'Password', 'PasswordMissing'), false);
+  assert.equal(await isEnabledBy('rejected', 'Certificate', 'CertificateNotTaken'), false);
+  assert.equal(await isEnabledBy('outdated-status', 'Certificate', 'Ready'), false);
+  assert.equal(await isEnabledBy('orders', 'Password', 'AuthenticationPending'), true);
 });

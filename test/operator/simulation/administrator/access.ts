@@ -1,6 +1,10 @@
 /** Changes of who may connect, while `spec.authentication` is unset. */
 import assert from 'node:assert/strict';
+import { ownLabels, ports } from '../../../../operator/api/names.ts';
 import { apiVersion } from '../../../../operator/api/types.ts';
+import type { UserReason } from '../../../../operator/api/user.ts';
+import type { NetworkPolicy } from '../../../../operator/kube/kinds.ts';
+import { passes } from '../../../../operator/resources/testing/network.ts';
 import { NAME, NAMESPACE } from '../stored-cluster.ts';
 import { type AdminStage, createCluster, deleteNamespace } from './stage.ts';
 
@@ -20,21 +24,26 @@ export async function inviteClients(stage: AdminStage): Promise<void> {
       assert.ok(hasPolicy() || store.list('Pod').length === 0, 'other namespaces have anonymous access');
     }
   };
-  const createUser = (namespace: string) =>
+  // The simulation has no user controller, so a RaftUser gets the status that the controller would give it.
+  const createUser = (namespace: string, name: string, reason: UserReason) =>
     store.create({
       apiVersion,
       kind: 'RaftUser',
-      metadata: { namespace, name: 'orders' },
-      spec: { clusterName: NAME, clusterNamespace: NAMESPACE },
+      metadata: { namespace, name },
+      spec: { clusterName: NAME, clusterNamespace: NAMESPACE, authentication: 'Password' },
+      status: { observedGeneration: 1, conditions: [{ type: 'Ready', status: 'False', reason }] },
     });
   const invitation = pick(['RaftUser', 'NodePort'] as const);
   const invite = () =>
-    invitation === 'RaftUser' ? createUser(NAMESPACE) : editSpec({ services: { client: { type: 'NodePort' } } });
+    invitation === 'RaftUser'
+      ? createUser(NAMESPACE, 'orders', 'AuthenticationPending')
+      : editSpec({ services: { client: { type: 'NodePort' } } });
 
   const { authentication: _, networkPolicy: __, ...spec } = cluster.spec();
   await deleteNamespace(stage);
   createCluster(stage, spec);
-  createUser('not-allowed');
+  createUser('not-allowed', 'orders', 'AuthenticationPending');
+  createUser(NAMESPACE, 'no-login', 'PasswordMissing');
   if (pick([true, false])) {
     await proceedConfined(30);
     await settle();
@@ -54,5 +63,16 @@ export async function inviteClients(stage: AdminStage): Promise<void> {
   editSpec({ authentication: 'Disabled' });
   await settle();
   assert.ok(!isEnabled(), 'the cluster is not opened');
+
+  trace.push('administrator: isolates the namespace for a while');
+  const metadata = { namespace: NAMESPACE, name: 'deny-all' };
+  store.create({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec: { podSelector: {} } });
+  await settle();
+  const member = { namespace: NAMESPACE, labels: ownLabels(NAME) };
+  const ours = store.list('NetworkPolicy').filter((policy) => policy.metadata.name !== metadata.name);
+  assert.ok(ours.length > 0 && passes(ours as NetworkPolicy[], member, member, ports.peer), 'the peers are cut off');
+  store.delete('NetworkPolicy', NAMESPACE, metadata.name);
+  await settle();
+  assert.deepEqual(store.list('NetworkPolicy'), [], 'the clients stay cut off');
   checker.releaseGuards();
 }
