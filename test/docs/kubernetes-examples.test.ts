@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { parseAllDocuments } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
 import { raftClusterSpec } from '../../operator/api/spec.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import type { NetworkPolicy } from '../../operator/kube/kinds.ts';
@@ -67,4 +67,17 @@ test("the manual's clientv3 settings are those of the end-to-end tests", () => {
   const read = (file: string) => readFileSync(path.join(root, file), 'utf8');
   const quoted = /```go\n(.+?)```/s.exec(read('docs/kubernetes/connect-an-application.md'))![1]!;
   assert.ok(read('test/etcd/clientv3/application/config.go').includes(quoted));
+});
+
+test("the manual's way to admit another namespace keeps the cluster's own namespace connected", () => {
+  const page = readFileSync(path.join(root, 'docs/kubernetes/security.md'), 'utf8');
+  const { spec } = parse(/### Admit another namespace.+?```yaml\n(.+?)```/s.exec(page)![1]!);
+  const cluster = clusterOf(spec);
+  const policies = childObjects(cluster, desired, nothingLive)
+    .filter(({ kind }) => kind.kind === 'NetworkPolicy')
+    .map(({ object }) => object as NetworkPolicy);
+  const { name, namespace } = cluster.metadata;
+  const member: Pod = { namespace, labels: { 'quorate.dev/cluster': name } };
+  const admits = (from: string): boolean => passes(policies, { namespace: from, labels: {} }, member, 2379);
+  assert.deepEqual([namespace, 'shop', 'other'].map(admits), [true, true, false]);
 });
