@@ -50,7 +50,9 @@ function formerSet(view: ClusterView, set: SetName, live: SetView): Outcome {
   if (live.isTerminating) return wait(`${object} is being deleted`, [], { mayApply: false });
   if (live.ownerUid === uid) return skip;
   if (live.ownerUid === null) return takeOver(view, object, live);
-  const blocker = `${object} is owned by another object: delete it if it is not garbage collected soon`;
+  const blocker =
+    `${object} is owned by another object: delete it if it is not garbage collected soon; if it belongs to ` +
+    'another application, give the RaftCluster another name instead';
   return wait(`${object} does not belong to this RaftCluster`, [blocker], { mayApply: false });
 }
 

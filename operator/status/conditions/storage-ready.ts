@@ -40,7 +40,8 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
     const names = full.map(({ name }) => name);
     return no(
       'NoSpace',
-      `${listed(names)} ${verb(names, 'has', 'have')} too little free space: writes that grow the store are rejected.`,
+      `${listed(names)} ${verb(names, 'has', 'have')} too little free space, so writes that grow the store are ` +
+        'rejected: raise storage.size, or delete keys and compact (runbook QuorateNoSpace).',
     );
   }
   const stuck = volumesWhere(({ canExpand, requestedBytes }) => !canExpand && requestedBytes < wanted);
