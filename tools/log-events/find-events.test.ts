@@ -25,11 +25,13 @@ test('follows a wrapper to its callers in other files', () => {
   assert.deepEqual(found("logger.error({}, 'a'); audit('b'); console.error('c')", wrappers), ['error a', 'info b']);
 });
 
-test('reads the message of a collected warning', () => {
+test('reads the fields and the message of a collected warning', () => {
   const source =
     // biome-ignore lint/suspicious/noTemplateCurlyInString: the string is source code
     "const base = { flag }; warnings.push({ event: 'a', fields: { ...base, why: `${flag} has no effect` } })";
-  assert.deepEqual(eventsIn(source), [{ file: 'file0.ts', name: 'a', levels: ['warn'], message: '… has no effect' }]);
+  assert.deepEqual(eventsIn(source), [
+    { file: 'file0.ts', name: 'a', levels: ['warn'], fields: ['flag', 'why'], message: '… has no effect' },
+  ]);
 });
 
 test('refuses an event that it cannot read', () => {

@@ -5,6 +5,7 @@ export type LogEvent = {
   readonly file: string;
   readonly name: string;
   readonly levels: readonly string[];
+  readonly fields: readonly string[];
   /** The fixed text of the line, with an ellipsis for each value. */
   readonly message: string | null;
 };
@@ -96,7 +97,7 @@ function eventOf(source: Source, name: string, levels: readonly string[], fields
   const properties = propertiesOf(fields, source);
   const texts = MESSAGE_FIELDS.map((field) => textOf(resolved(properties.get(field), source)));
   const message = texts.find((text) => /[a-z]+ [a-z]+ [a-z]/.test(text)) ?? null;
-  return { file: source.file, name, levels, message };
+  return { file: source.file, name, levels, fields: [...properties.keys()], message };
 }
 
 /** Follows a name to its closest earlier definition in the file. */

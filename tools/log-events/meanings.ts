@@ -37,6 +37,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   etcd_variable_ignored: '`quorate node` does not read this `ETCD_*` variable.',
   etcd_variables_unrecognized: 'These `ETCD_*` variables match no flag.',
   fatal: 'The member exits because of a disk failure or an internal error.',
+  force_new_cluster_ignored: '`--force-new-cluster` has already taken effect: remove the flag.',
   forming_waits: 'The bootstrap of the cluster is waiting. The message gives the reason.',
   frame_too_large: 'A message to a peer exceeded the size limit, and was not sent.',
   hash_request_failed: 'A member did not return its hash or checksum for a comparison.',
@@ -45,9 +46,12 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   joining: 'Progress of joining an existing cluster.',
   leader_handover_started:
     'The leader is slow, distant, partly connected or marked corrupt, and is transferring leadership to another voter.',
-  limit_exceeded: 'A client reached one of the [resource limits](limits.md).',
+  limit_exceeded:
+    'A client reached one of the [resource limits](limits.md). Fields: limit, client, user, reason, remedy.',
   listener_without_tls: 'Certificate checks are configured, but these URLs do not use TLS.',
   log_lines_dropped: 'A log output works again, after it lost lines because it failed or was too slow.',
+  login_failed: 'A login was rejected. Fields: client, user, method, reason.',
+  member_removed: 'The member has been permanently removed from the cluster. The message says how to join again.',
   members_differ: "The leader found that these members' data differs from the others'.",
   memory_limit: 'The memory limit at startup, with its origin, the memory budget and the heap size.',
   moving_clients: 'The member asks its clients to reconnect to other members.',
@@ -57,6 +61,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   peer_address_differs: 'The membership lists another address for a peer than that peer advertises.',
   peer_certificate_invalid: "The member's peer certificate is unusable, or fails the member's own checks.",
   peer_handshake_failed: "A connection to the peer port did not complete Quorate's handshake.",
+  peer_is_etcd: 'An etcd member connected to the peer port.',
   peer_refused: 'This member or a peer refused the handshake. The code gives the reason.',
   quota_alarm_not_raised: 'The backend quota is exceeded, but the alarm could not be raised.',
   quota_exceeded: 'The backend quota is exceeded, and the member raised the `NOSPACE` alarm.',
@@ -68,8 +73,10 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   scrub_finished: "The leader finished the periodic comparison of the members' hashes.",
   serving: 'The member has opened its ports.',
   signing_key_replaced: 'The member replaced the [key that signs tokens](etcd-api.md#tokens), so clients log in again.',
-  slow_apply: 'A batch of entries was [slow to apply](../guides/diagnose-load.md).',
-  slow_request: 'A request was [slow](../guides/diagnose-load.md).',
+  slow_apply:
+    'A batch of entries was [slow to apply](../guides/diagnose-load.md). Fields: duration_ms, first_index, entries, command, user.',
+  slow_request:
+    'A request was [slow](../guides/diagnose-load.md). Fields: client, user, method, duration_ms, queued_ms, rows_scanned, request_bytes, response_bytes, outcome.',
   snapshot_withheld:
     'A member needs a snapshot, but the CORRUPT alarm names the leader or has ID 0. Resolve the alarm.',
   space_not_reclaimed: 'A RocksDB compaction could not free the space of deleted data.',
@@ -80,7 +87,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   systemd_not_notified: 'The member could not notify systemd. It tries again every second.',
   tls_files_not_reloaded:
     'The changed TLS files are unusable, or the new certificate fails a check. The member keeps the previous one.',
-  token_rejected: 'A request had an invalid or expired token.',
+  token_rejected: 'A request had an invalid or expired token. It has the fields of `login_failed`.',
   torn_batch_discarded: 'At startup, the member discarded an incomplete write at the end of the Raft log.',
   writes_throttled: 'The leader slows down writes, because a member is lagging.',
 };
