@@ -16,7 +16,7 @@ const FLAG_PAGES: Readonly<Record<string, string>> = {
 const ERRORS_SECTION = `### Errors in scripts
 
 The exit code is 2 for a usage error, and 1 for any other error. With \`--json\`, the last line on standard error repeats the error as
-\`{"error":{"code":"key_not_found","message":"…"}}\`. The code is one of the [HTTP API](http-api.md#errors) or the client, or one of these:
+\`{"error":{"code":"key_not_found","message":"…"}}\`. Besides these codes, it can have those of the [HTTP API](http-api.md#errors) or the client.
 
 | Code | Meaning |
 |---|---|

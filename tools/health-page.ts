@@ -78,7 +78,7 @@ function formatProbes({ fails, alarm }: FaultPolicy): string {
     ...(fails.includes('healthPort') ? ['health port'] : []),
     ...endpoints,
   ];
-  return probes.join(', ') + (alarm ? `. Alarm: ${alarm}` : '');
+  return probes.join(', ') + (alarm ? `. \`/health?exclude=${alarm}\` ignores it.` : '');
 }
 
 function formatWaitingCalls({ refuses, move }: FaultPolicy): string {
