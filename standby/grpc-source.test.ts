@@ -96,3 +96,19 @@ test('unusable credential files are an error at the start, and only an outage du
     await assert.rejects(source.connect(), SourceUnavailable);
   }
 });
+
+test('a connection tries each endpoint once, and the next one starts with the endpoint that responded', async (t) => {
+  const endpoints = ['a', 'b', 'c'];
+  let up = 'c';
+  const open = t.mock.method(GrpcConnection, 'open', async (endpoint: string) => {
+    if (endpoint !== up) throw new GrpcError(Code.Unavailable, 'connection refused');
+    return { call: async () => REPLY } as unknown as GrpcConnection;
+  });
+  const credentials = async () => ({ tls: {}, adminToken: null });
+  const source = grpcSource({ endpoints, credentials, user: null } as unknown as GrpcSourceOptions);
+  await source.connect();
+  await source.connect();
+  up = 'none';
+  await assert.rejects(source.connect(), SourceUnavailable);
+  assert.equal(open.mock.calls.map(({ arguments: [endpoint] }) => endpoint).join(''), ['abc', 'c', 'cab'].join(''));
+});

@@ -103,6 +103,47 @@ test('a standby refuses writes before it has reached its source, and records why
     await world.sleep(3000);
     const expected = { state: 'AwaitingSource', complete: false, problem: 'the connection to A broke' };
     assert.partialDeepStrictEqual(followedToJson(b.store).replication, expected);
+    assert.equal(world.trace.filter((line) => line.endsWith('; retrying')).length, 1);
+  }));
+
+test('a standby refuses the address of another cluster than its source', () =>
+  scenario('Etcd', async (scene) => {
+    const { a, b, unrelated, commands } = scene;
+    await scene.put(a, 'base');
+    await scene.sync(a, b);
+    const error = await scene.errorOf(commands.follow(unrelated, b, 'Follow'));
+    assert.equal(
+      error,
+      'the cluster follows cluster aaaaaaaa00000001, but the address belongs to cluster cccccccc00000003',
+    );
+  }));
+
+test('a replaced follower waits while its successor is active, and resumes once that has stopped', () =>
+  scenario('Etcd', async (scene) => {
+    const { a, b, commands, world } = scene;
+    const epoch = (): number => b.store.replication.follower.epoch;
+    await scene.put(a, 'base');
+    commands.follow(a, b, 'Follow');
+    await scene.until(() => b.state === 'Following');
+    const second = commands.follow(a, b, 'Follow');
+    await world.sleep(50_000);
+    assert.equal(epoch(), 2);
+    assert.equal(scene.output.match(/p1: another quorate follow is serving/g)?.length, 1);
+    commands.kill(second);
+    await world.sleep(10_000);
+    assert.equal(epoch(), 2);
+    await scene.until(() => epoch() === 3);
+  }));
+
+test('a switchover does not wait for a follower that has replaced its session', () =>
+  scenario('Etcd', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'base');
+    const switching = commands.follow(a, b, 'Switch');
+    await scene.until(() => b.store.replication.follower.epoch === 1);
+    commands.follow(a, b, 'Follow');
+    assert.equal(await scene.errorOf(switching), 'none');
+    assert.ok(b.store.replication.follower.epoch > 2);
   }));
 
 test('a standby of a restored etcd becomes Diverged and keeps its own history', () =>
@@ -559,6 +600,20 @@ for (const mode of ['Switch', 'Follow'] as const) {
       assert.ok(!a.isReplaced);
     }));
 }
+
+test('a switchover does not report success for a failover that was killed after its fence, and lost a write', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'shared');
+    await scene.sync(a, b);
+    await scene.put(a, 'lost');
+    const killed = commands.failOver(a, b, false);
+    await scene.until(() => !a.isWritable);
+    commands.kill(killed);
+    assert.ok(!a.isReplaced);
+    assert.match(await scene.errorOf(commands.follow(a, b, 'Switch')), /has been promoted/);
+    assert.ok(a.isReplaced);
+  }));
 
 test('a switchover that cannot mark its source says so, and a second run completes it', () =>
   scenario('Quorate', async (scene) => {
