@@ -25,6 +25,8 @@ const recordSchema = z.object({
   format: z.number().int().min(1),
   id: z.string(),
   cluster_id: z.string(),
+  /** NAMESPACE/NAME of the RaftCluster. Only the operator's pods write it. */
+  raft_cluster: z.string().exactOptional(),
   /** The revision and the log index of the backup's state. */
   revision: z.number().int().nonnegative(),
   index: z.number().int().nonnegative(),

@@ -32,6 +32,8 @@ export type TakeOptions = {
   readonly client: Pick<Client, 'snapshot' | 'keysHash'>;
   readonly destination: Destination;
   readonly keys: ArchiveKeys;
+  /** NAMESPACE/NAME of the RaftCluster, for the record. */
+  readonly raftCluster?: string | undefined;
   /** An empty local directory with space for the packed snapshot, and later for the unpacked store. */
   readonly scratchDirectory: string;
   readonly onStep: (step: string) => void;
@@ -50,7 +52,7 @@ type Received = {
 
 /** @throws BackupError, client errors and disk errors; in each case, no backup is recorded */
 export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
-  const { destination, keys, scratchDirectory, onStep } = options;
+  const { destination, keys, raftCluster, scratchDirectory, onStep } = options;
   await assertMayWrite(destination, keys);
   // When this function returns, cancel any snapshot or hash that is still running on a member.
   const end = new AbortController();
@@ -66,7 +68,8 @@ export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
     await rm(packedFile);
     try {
       onStep(`verifying revision ${header.revision}`);
-      const record = await verify(catalog, id, received, join(scratchDirectory, 'store'));
+      const verified = await verify(catalog, id, received, join(scratchDirectory, 'store'));
+      const record = raftCluster === undefined ? verified : { ...verified, raft_cluster: raftCluster };
       await catalog.add(record);
       return record;
     } catch (error) {

@@ -2,14 +2,18 @@
 
 import { Catalog, clustersAt } from '../../backup/catalog/catalog.ts';
 import { openDestination } from '../../backup/destination/open.ts';
+import type { RetryPolicy } from '../../backup/destination/types.ts';
 import { readTimelines, type Timeline, timelineNumbers } from '../../backup/timelines/timelines.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { readKeys, type StoredOptions } from './options.ts';
 import { retryForTenMinutes } from './retry-policies.ts';
 
-export async function catalogs(options: StoredOptions): Promise<readonly Catalog[]> {
+export async function catalogs(
+  options: StoredOptions,
+  retryPolicy: RetryPolicy = retryForTenMinutes,
+): Promise<readonly Catalog[]> {
   const { from, clusterId } = options;
-  const destination = await openDestination(from, { ...options, retryPolicy: retryForTenMinutes });
+  const destination = await openDestination(from, { ...options, retryPolicy });
   const keys = await readKeys(options);
   const ids = (await clustersAt(destination)).filter((id) => clusterId === undefined || id === clusterId);
   return ids.map((id) => new Catalog(destination, id, keys));

@@ -12,7 +12,7 @@ type DestinationOptions = Omit<StoreOptions, 'retryPolicy'>;
 type KeyOptions = { encryptionKeyFile?: string };
 
 /** Options of the commands that write backups. */
-export type BackupOptions = ConnectionOptions & DestinationOptions & KeyOptions & { to: string };
+export type BackupOptions = ConnectionOptions & DestinationOptions & KeyOptions & { to: string; raftCluster?: string };
 /** Options of the commands that read backups. */
 export type StoredOptions = DestinationOptions & KeyOptions & { from: string; clusterId?: string; json?: true };
 /** Options of the commands that read one timeline. */
@@ -35,8 +35,18 @@ export function addBackupOptions(command: Command): void {
   command
     .requiredOption('--to <DESTINATION>', ADDRESS, parseDestination)
     .option(...S3_ENDPOINT)
-    .option(...KEY_FILE);
+    .option(...KEY_FILE)
+    .addOption(raftClusterOption());
   addConnectionOptions(command);
+}
+
+/** The operator uses variables, because an image of any version accepts them. */
+export function fromOperator(flags: string, variable: string): Option {
+  return new Option(flags).env(variable).hideHelp();
+}
+
+export function raftClusterOption(): Option {
+  return fromOperator('--raft-cluster <NAMESPACE/NAME>', 'QUORATE_RAFT_CLUSTER');
 }
 
 export function addStoredOptions(command: Command): void {

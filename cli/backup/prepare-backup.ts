@@ -22,6 +22,8 @@ export async function prepareBackup(options: BackupOptions): Promise<PreparedBac
   const destination = await openDestination(options.to, { ...options, retryPolicy: retryForTenMinutes });
   const keys = await readKeys(options);
   const take: PreparedBackup['take'] = (onStep) =>
-    inScratchDirectory((scratchDirectory) => takeBackup({ client, destination, keys, scratchDirectory, onStep }));
+    inScratchDirectory((scratchDirectory) =>
+      takeBackup({ client, destination, keys, raftCluster: options.raftCluster, scratchDirectory, onStep }),
+    );
   return { client, destination, keys, take };
 }

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { type Restored, restore as restoreTo } from '../../backup/log/restore.ts';
 import { serveSnapshot } from '../../backup/snapshots/snapshot-server.ts';
 import { createAtomically } from '../../platform/process/atomic-files.ts';
@@ -20,6 +21,7 @@ export type RestoreOptions = TimelineOptions & {
   out: string;
   serve?: number;
   tokenFile?: string;
+  reportFile?: string;
 };
 
 export async function restore(options: RestoreOptions): Promise<void> {
@@ -29,22 +31,35 @@ export async function restore(options: RestoreOptions): Promise<void> {
 }
 
 export async function restoreAndServe(options: RestoreOptions, port: number): Promise<void> {
-  const { from, clusterId, timeline, to, out, tokenFile } = options;
+  const { out, tokenFile } = options;
   if (tokenFile === undefined)
     throw new UserError("--serve requires --token-file, because the snapshot contains all of the cluster's data", 2);
   const token = await readToken(tokenFile);
-  // After a restart, serve the same file again. A second restore could produce a later state, which would differ from
-  // the snapshot that some members have already fetched.
-  const { report } = await createOnce(out, [from, clusterId, timeline, to], async (file) => {
-    const restored = await restoreInto(file, options);
-    print(restored, options);
-    return { hash: (await verifyNativeSnapshot(file)).hash, report: reportOf(restored) };
-  });
+  const report = await restoreOnce(options);
   const server = await serveSnapshot(out, token, port, JSON.stringify(report));
   printLines([`serving ${out} on port ${port}`]);
   await once(interruption(), 'abort');
   server.close();
   server.closeAllConnections();
+}
+
+/** Restores the file that the same command with `--serve` then serves, and tells the operator what it contains. */
+export async function restoreAndReport(options: RestoreOptions, reportFile: string): Promise<void> {
+  await writeFile(reportFile, JSON.stringify(await restoreOnce(options)));
+}
+
+/**
+ * After a restart, reuses the file. A second restore could produce a later state, which would differ from the snapshot
+ * that some members have already fetched.
+ */
+async function restoreOnce(options: RestoreOptions): Promise<Report> {
+  const { from, clusterId, timeline, to, out } = options;
+  const { report } = await createOnce(out, [from, clusterId, timeline, to], async (file) => {
+    const restored = await restoreInto(file, options);
+    print(restored, options);
+    return { hash: (await verifyNativeSnapshot(file)).hash, report: reportOf(restored) };
+  });
+  return report;
 }
 
 type RestoredFile = Restored & { readonly liveTimeline: number };
@@ -79,6 +94,7 @@ function reportOf({ record, revision, writtenAt, warning }: Restored): Report {
   return {
     cluster_id: record.cluster_id,
     backup: record.id,
+    timeline: record.timeline,
     revision,
     as_of,
     ...(warning === null ? {} : { warning }),

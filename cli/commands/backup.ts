@@ -1,9 +1,17 @@
 /** `quorate backup` */
-import { type Command, Option } from 'commander';
+import type { Command, Option } from 'commander';
 import { parseOutputPath } from '../arguments/destination.ts';
 import type { ArchiveOptions } from '../backup/archive.ts';
 import type { BlameOptions } from '../backup/blame.ts';
-import { addBackupOptions, addStoredOptions, KEY_FILE, type StoredOptions, TIMELINE } from '../backup/options.ts';
+import {
+  addBackupOptions,
+  addStoredOptions,
+  fromOperator,
+  KEY_FILE,
+  raftClusterOption,
+  type StoredOptions,
+  TIMELINE,
+} from '../backup/options.ts';
 import type { RestoreOptions } from '../backup/restore.ts';
 import type { RunOptions } from '../backup/run.ts';
 import type { VerifyOptions } from '../backup/verify.ts';
@@ -60,7 +68,18 @@ Verification and restore unpack the backup in TMPDIR, which needs enough free sp
     command
       .command('list')
       .description('List the verified backups.')
-      .action(async (options: StoredOptions) => (await import('../backup/list.ts')).list(options)),
+      .addOption(raftClusterOption())
+      .addOption(reportFileOption())
+      .action(
+        async ({
+          raftCluster,
+          reportFile,
+          ...options
+        }: StoredOptions & { raftCluster?: string; reportFile?: string }) =>
+          raftCluster === undefined || reportFile === undefined
+            ? (await import('../backup/list.ts')).list(options)
+            : (await import('../backup/report-named.ts')).reportNamed(options, raftCluster, reportFile),
+      ),
   );
   addStoredOptions(
     command
@@ -104,6 +123,10 @@ Prints one line per change, oldest first, with tab-separated revision, time, use
         (await import('../backup/blame.ts')).blame(key, options),
       ),
   );
+  defineRestore(command);
+}
+
+function defineRestore(command: Command): void {
   addStoredOptions(
     command
       .command('restore')
@@ -123,17 +146,20 @@ Prints one line per change, oldest first, with tab-separated revision, time, use
         parsePositive,
       )
       .option('--token-file <FILE>', 'with --serve: file with a shared secret that encrypts the transfer')
+      .addOption(reportFileOption())
       .action(async (options: RestoreOptions) => {
-        const { restore, restoreAndServe } = await import('../backup/restore.ts');
-        await (options.serve === undefined ? restore(options) : restoreAndServe(options, options.serve));
+        const { restore, restoreAndReport, restoreAndServe } = await import('../backup/restore.ts');
+        if (options.serve !== undefined) await restoreAndServe(options, options.serve);
+        else if (options.reportFile !== undefined) await restoreAndReport(options, options.reportFile);
+        else await restore(options);
       }),
   );
 }
 
-/** The operator uses variables, because an image of any version accepts them. */
 function listFromOperator(flags: string, variable: string): Option {
-  return new Option(flags)
-    .env(variable)
-    .argParser((text) => text.split(',').filter((item) => item !== ''))
-    .hideHelp();
+  return fromOperator(flags, variable).argParser((text) => text.split(',').filter((item) => item !== ''));
+}
+
+function reportFileOption(): Option {
+  return fromOperator('--report-file <FILE>', 'QUORATE_REPORT_FILE');
 }

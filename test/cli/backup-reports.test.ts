@@ -1,0 +1,37 @@
+/** The reports of `quorate backup` that the operator reads before a bootstrap and a restore in place. */
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
+import { UpCluster } from './testing/cluster.ts';
+
+test('the check finds only the readable backups of its RaftCluster, and a restore reports its state', async () => {
+  await using cluster = await UpCluster.start(1);
+  await using directory = await temporaryDirectory();
+  const [backups, reportFile] = [join(directory.path, 'backups'), join(directory.path, 'report')];
+  const backup = async (...args: string[]) => {
+    const { code, stdout, stderr } = await cluster.run(['backup', ...args]);
+    assert.equal(code, 0, stderr);
+    return stdout;
+  };
+  const take = async (...args: string[]) => {
+    await cluster.client.put('a', 'b');
+    return JSON.parse(await backup('run', '--to', backups, '--json', ...args));
+  };
+  const reportOf = async (command: string, ...args: string[]) => {
+    await backup(command, '--from', backups, '--report-file', reportFile, ...args);
+    return JSON.parse(await readFile(reportFile, 'utf8'));
+  };
+  const check = (name: string) => reportOf('list', '--raft-cluster', name);
+
+  assert.deepEqual(await check('apps/db'), { clusters: [], overlap: false });
+  const { cluster_id, taken_at } = await take('--raft-cluster', 'apps/db');
+  const unnamed = await take();
+  await writeFile(join(backups, cluster_id, 'snapshots', '1-20200101T000000Z.json'), 'damaged');
+  assert.deepEqual((await check('apps/db')).clusters, [{ cluster_id, from: taken_at, until: taken_at }]);
+  assert.deepEqual((await check('staging/db')).clusters, []);
+
+  const { timeline, revision } = await reportOf('restore', '--out', join(directory.path, 'restored'));
+  assert.deepEqual([timeline, revision], [1, unnamed.revision]);
+});
