@@ -104,10 +104,10 @@ rules:
   - apiGroups: ['']
     resources: [serviceaccounts]
     verbs: [create, patch]
-  # Manage the members' StatefulSets. The operator never deletes them; garbage collection does.
+  # Manage the members' StatefulSets. The operator deletes them only for a requested restore.
   - apiGroups: [apps]
     resources: [statefulsets]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   # Run the restore, log archiver and follower pods.
   - apiGroups: [apps]
     resources: [deployments]

@@ -29,6 +29,10 @@ export function describeAction(action: Action, cluster: string): string {
       return `transfer leadership to ${action.toName}`;
     case 'SetAuthentication':
       return `${action.isEnabled ? 'enable' : 'disable'} authentication`;
+    case 'SetFence':
+      return `${action.change.kind === 'Fence' ? 'stop' : 'resume'} client writes`;
+    case 'DeleteSet':
+      return `delete StatefulSet ${setName(cluster, action.set)}`;
     case 'RaiseRevision':
       return 'raise the revision of the restored volumes, and compact the history';
     case 'RemoveMember':

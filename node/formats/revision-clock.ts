@@ -23,3 +23,11 @@ export function restoredRevision(snapshotRevision: number, restoredAtMs: number)
   // A clock was wrong, or a recovery or failover has jumped ahead. Adding whole gaps keeps repeated restores apart.
   return clock + (Math.ceil((snapshotRevision - clock) / REVISION_GAP) + 1) * REVISION_GAP;
 }
+
+/**
+ * The time to give a restore that replaces a cluster: `nowMs`, unless that cluster is ahead of the revision clock. The
+ * restore then starts above `lastRevision`, whichever snapshot it uses.
+ */
+export function restoreTimeAfter(lastRevision: number, nowMs: number): number {
+  return CLOCK_START_MS + restoredRevision(lastRevision, nowMs) / REVISIONS_PER_MS;
+}

@@ -20,6 +20,8 @@ const actions: { readonly [Kind in Action['kind']]: Extract<Action, { kind: Kind
   SetVoters: { kind: 'SetVoters', voters: [1, 2, 3], expectedConfigIndex: 1 },
   TransferLeader: { kind: 'TransferLeader', to: 2, toName: 'db-1' },
   SetAuthentication: { kind: 'SetAuthentication', isEnabled: true },
+  SetFence: { kind: 'SetFence', change: { kind: 'Fence', cluster: 'a', successor: 'b', attempt: 1 } },
+  DeleteSet: { kind: 'DeleteSet', set: 'Voters', uid: 'u', resourceVersion: '1' },
   RaiseRevision: { kind: 'RaiseRevision', revision: 9 },
   RemoveMember: { kind: 'RemoveMember', memberId: 4, name: 'db-1', incarnation: 'i', expectedConfigIndex: 1 },
   MarkVolume: {
@@ -97,6 +99,8 @@ test('each action is reported with its own reason, and as a warning if it puts d
     SetVoters: 'Normal VotersChanged',
     TransferLeader: 'Normal LeaderTransferred',
     SetAuthentication: 'Normal AuthenticationSet',
+    SetFence: 'Warning WritesStopped',
+    DeleteSet: 'Normal StatefulSetDeleted',
     RaiseRevision: 'Normal RevisionRaised',
     RemoveMember: 'Normal MemberRemoved',
     MarkVolume: 'Normal VolumeMarked',

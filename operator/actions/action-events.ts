@@ -79,6 +79,9 @@ function describe(action: Action, { subject, reason: why }: Why): Description {
         : 'Disabled authentication: any client that can reach the members now has full access';
       return { type: action.isEnabled ? 'Normal' : 'Warning', reason: 'AuthenticationSet', task, done };
     }
+    case 'SetFence':
+    case 'DeleteSet':
+      return describeRestoreAction(action, why);
     case 'RaiseRevision': {
       const task = `the revision to ${action.revision}`;
       return {
@@ -145,6 +148,24 @@ function describe(action: Action, { subject, reason: why }: Why): Description {
     }
     case 'RemoveFinalizer':
       return { reason: 'Finalized', task: 'finish the deletion', done: 'Finished the deletion' };
+  }
+}
+
+function describeRestoreAction(action: Extract<Action, { kind: 'SetFence' | 'DeleteSet' }>, why: string): Description {
+  switch (action.kind) {
+    case 'SetFence':
+      return action.change.kind === 'Fence'
+        ? {
+            type: 'Warning',
+            reason: 'WritesStopped',
+            task: 'stop client writes',
+            done: `Stopped client writes: ${why}`,
+          }
+        : { reason: 'WritesResumed', task: 'resume client writes', done: `Resumed client writes: ${why}` };
+    case 'DeleteSet': {
+      const task = `the ${action.set.toLowerCase()}' StatefulSet`;
+      return { reason: 'StatefulSetDeleted', task: `delete ${task}`, done: `Deleted ${task}: ${why}` };
+    }
   }
 }
 

@@ -91,6 +91,24 @@ const cases: { readonly [Kind in ExternalAction['kind']]: readonly Case<Extract<
     action: { kind: 'SetAuthentication', isEnabled },
     calls: [['setAuthentication', leaderFirst, isEnabled]],
   })),
+  SetFence: [
+    {
+      action: { kind: 'SetFence', change: { kind: 'Unfence', successor: 'b', attempt: 1 } },
+      calls: [['changeReplication', leaderFirst, { kind: 'Unfence', successor: 'b', attempt: 1 }]],
+    },
+  ],
+  DeleteSet: [
+    {
+      action: { kind: 'DeleteSet', set: 'Voters', uid: voters.uid, resourceVersion: voters.resourceVersion },
+      writes: [
+        {
+          verb: 'delete',
+          object: 'StatefulSet/db',
+          options: { uid: voters.uid, resourceVersion: voters.resourceVersion, notAfterMs },
+        },
+      ],
+    },
+  ],
   RaiseRevision: [{ action: { kind: 'RaiseRevision', revision: 9 }, calls: [['raiseRevision', leaderFirst, 9]] }],
   RemoveMember: [
     {

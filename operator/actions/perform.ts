@@ -97,6 +97,10 @@ async function attempt(
       deadline.check('set authentication');
       await members.users(reachableMembers(observed)).setAuthentication(action.isEnabled);
       return;
+    case 'SetFence':
+      deadline.check('stop or resume writes');
+      await members.changeReplication(reachableMembers(observed), action.change);
+      return;
     case 'RaiseRevision':
       deadline.check('raise the revision');
       await members.raiseRevision(reachableMembers(observed), action.revision);
@@ -117,18 +121,10 @@ async function attempt(
       return expandVolume(action, observed, context);
     case 'ShieldVolumes':
       return protectFromPruning(action, observed, context);
-    case 'ScaleSet': {
-      if (action.set === 'Voters' && action.replicas === 0) await letStop(running(observed), context);
-      const set = { namespace, name: setName(name, action.set) };
-      const preconditions = { resourceVersion: action.resourceVersion, ...uidOf(observed.sets[action.set]?.uid) };
-      await api.patch(
-        statefulSetKind,
-        set,
-        { spec: { replicas: action.replicas, ordinals: { start: action.start } } },
-        { ...preconditions, ...deadline.options },
-      );
-      return;
-    }
+    case 'ScaleSet':
+      return scaleSet(action, observed, context);
+    case 'DeleteSet':
+      return deleteSet(action, observed, context);
     case 'EvictPod': {
       // The only precondition is the UID. The API server deducts an eviction from the PodDisruptionBudget before it
       // checks preconditions. If a precondition fails, the budget recovers only minutes later, and drains are blocked
@@ -174,6 +170,30 @@ async function attempt(
     case 'RemoveFinalizer':
       return removeFinalizer(action, observed, context);
   }
+}
+
+async function scaleSet(
+  { set, replicas, start, resourceVersion }: Extract<ExternalAction, { kind: 'ScaleSet' }>,
+  observed: Observed,
+  context: ActionContext,
+): Promise<undefined> {
+  if (set === 'Voters' && replicas === 0) await letStop(running(observed), context);
+  const { namespace, name } = observed.cluster.metadata;
+  await context.api.patch(
+    statefulSetKind,
+    { namespace, name: setName(name, set) },
+    { spec: { replicas, ordinals: { start } } },
+    { resourceVersion, ...uidOf(observed.sets[set]?.uid), ...context.deadline.options },
+  );
+}
+
+async function deleteSet(
+  action: Extract<ExternalAction, { kind: 'DeleteSet' }>,
+  { cluster: { metadata } }: Observed,
+  { api, deadline }: ActionContext,
+): Promise<undefined> {
+  const set = { namespace: metadata.namespace, name: setName(metadata.name, action.set) };
+  await api.delete(statefulSetKind, set, { ...requireUnchanged(action), ...deadline.options });
 }
 
 async function removeFinalizer(

@@ -2,8 +2,10 @@
  * The backup API: `spec.backup` of a RaftCluster, and the RaftBackup resource. Each backup run is a RaftBackup, created
  * by the schedule or by a user.
  */
+import { hash } from 'node:crypto';
 import * as z from 'zod';
 import { backupLocation } from './backup-destination.ts';
+import { backupAccount } from './names.ts';
 import { listMap, rules } from './rules.ts';
 import { scheduleField, timeZoneField } from './schedule-fields.ts';
 
@@ -34,6 +36,12 @@ export const backupSpec = backupLocation
       .describe(
         'Continuously archive the Raft log for point-in-time recovery. The members then retain more log, so changing this restarts them. Defaults to false.',
       ),
+    ifBackupsExist: z
+      .enum(['Stop', 'Restore', 'Ignore'])
+      .optional()
+      .describe(
+        'What a new cluster does if the destination has backups of a RaftCluster with the same namespace and name. Stop: start no member, and report BackupsExist. Restore: restore the latest state. Ignore: bootstrap without checking. Defaults to Stop.',
+      ),
   })
   .meta(
     rules({
@@ -44,6 +52,11 @@ export const backupSpec = backupLocation
 
 export const backupPlural = 'raftbackups';
 export const backupKindName = 'RaftBackup';
+
+/** Without that CRD, the operator runs no Jobs. */
+export const BACKUP_KIND_MISSING: string =
+  'the RaftBackup CRD is not installed, or the operator lacks permission to use it: apply the CRDs and RBAC ' +
+  'roles of this version, then restart the operator';
 
 export const raftBackupSpec = z
   .object({
@@ -104,6 +117,16 @@ export const raftBackupStatus = z.object({
 
 export type BackupSpec = z.output<typeof backupSpec>;
 export type RaftBackupStatus = z.output<typeof raftBackupStatus>;
+
+/** The name of the ServiceAccount that accesses the backup destination. */
+export function backupAccountOf(cluster: string, { serviceAccountName }: BackupSpec): string {
+  return serviceAccountName ?? backupAccount(cluster);
+}
+
+/** Ties a check for existing backups to its destination, which the user may edit meanwhile. */
+export function locationDigest({ destination }: BackupSpec): string {
+  return hash('sha256', JSON.stringify(destination)).slice(0, 16);
+}
 
 /** What a backup Job is told about the backups that have a RaftBackup. */
 export type KnownBackups = {

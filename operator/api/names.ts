@@ -77,10 +77,12 @@ export const annotations = {
    * source adopts these volumes.
    */
   restoredFrom: 'quorate.dev/restored-from',
-  /** On the pods of the initial members: the snapshot to restore. On a restore pod: the backup archive to restore. */
+  /** On the pods of the initial members: the snapshot to restore. On a restore or check pod: the backups to read. */
   snapshot: 'quorate.dev/snapshot',
   /** On a RaftCluster that has data: its own NAMESPACE/NAME/UID. Unlike the status, it survives a restore. */
   bootstrapped: 'quorate.dev/bootstrapped',
+  /** On a RaftCluster: the request to restore it from its own backups. See restore-request.ts. */
+  restore: 'quorate.dev/restore',
   /** On pods: `true` if the member rejects clients while authentication is disabled. */
   requiresAuth: 'quorate.dev/requires-auth',
   /** On RaftBackups: their scheduled time. */
@@ -112,6 +114,9 @@ export const memberContainer = 'member';
 export const imageTestContainer = 'quorate-image-test';
 /** The name of the container in a non-member pod. */
 export const commandContainer = 'command';
+
+/** The init container that restores and verifies a cluster's own backups. */
+export const verifyContainer = 'verify';
 
 export const ports = { client: 2379, peer: 2380, health: 2381 } as const;
 
@@ -159,6 +164,18 @@ export const isOwnTrafficPolicy = (cluster: string, policy: string): boolean =>
 export const deletionMarker = (cluster: string): string => `${cluster}-deletion-marker`;
 /** The Deployment that turns a backup archive into the snapshot that the initial members start from. */
 export const restorer = (cluster: string): string => `${cluster}-restore`;
+/** Like `restorer`, for the cluster's own backups. Its pod has other labels, which a Deployment cannot change. */
+export const ownRestorer = (cluster: string): string => `${cluster}-restore-own`;
+/** The Job that looks for backups of the RaftCluster before its bootstrap. */
+export const backupCheck = (cluster: string): string => `${cluster}-backup-check`;
+/** The RaftBackups of the cluster that a restore replaces, and of the restored one. */
+export const lastBackup = (cluster: string, request: string): string => `${cluster}-last-${request.slice(0, 8)}`;
+export const firstBackup = (cluster: string, clusterId: string): string => `${cluster}-first-${clusterId.slice(0, 8)}`;
+/** On every pod that uses `spec.backup`. Users select these pods in NetworkPolicies. */
+export const backupPodLabels = (cluster: string): Readonly<Record<string, string>> => ({
+  [labels.name]: 'quorate-backup',
+  [labels.instance]: cluster,
+});
 /** The Job that tests the pod template of a rollout, and the labels of its pod. */
 export const templateTest = (cluster: string, revision: string): string => `${cluster}-test-${revision.slice(0, 8)}`;
 export const templateTestLabels = (cluster: string): Readonly<Record<string, string>> => ({

@@ -1,5 +1,9 @@
 /** Locates the bootstrap snapshot in the pods of the initial members. */
+
 import { hash } from 'node:crypto';
+import { backupAccountOf } from './backup.ts';
+import { ownRestorer, restorer } from './names.ts';
+import { isReplacingCluster, phaseOf } from './phase.ts';
 import type { RaftCluster } from './types.ts';
 
 export type Restore = NonNullable<NonNullable<RaftCluster['spec']['bootstrap']>['restore']>;
@@ -55,9 +59,48 @@ export function restoreUrlData({
   return url === undefined || status.hasFormed === true ? {} : { [urlDigest(url)]: url };
 }
 
-/** The backup archive to restore; null after bootstrap or if the spec names no archive. */
-export function archiveToRestore({ spec, status }: Pick<RaftCluster, 'spec' | 'status'>): ArchiveToRestore | null {
+/** The backup archive that the restore pod must serve; null if there is none. */
+export function archiveToRestore(cluster: RaftCluster): ArchiveToRestore | null {
+  const { spec, status } = cluster;
+  if (isReplacingCluster(status)) return ownArchive(cluster);
   return status.hasFormed === true ? null : (spec.bootstrap?.restore?.archive ?? null);
+}
+
+/** Whether the archive to restore is at the cluster's own destination, so that the restore pod is a backup pod. */
+export function restoresOwnBackups({ status }: RaftCluster): boolean {
+  return isReplacingCluster(status) || status.restore?.step === 'Bootstrapping';
+}
+
+/** The name of the restore pod's Deployment. */
+export function restorerName(cluster: RaftCluster): string {
+  return (restoresOwnBackups(cluster) ? ownRestorer : restorer)(cluster.metadata.name);
+}
+
+/**
+ * The RaftCluster as the rules must see it. While it bootstraps from its own backups, they take the place of
+ * `spec.bootstrap`, which describes only its first cluster. Authentication stays required if the former cluster had it.
+ */
+export function withRestoreApplied(cluster: RaftCluster): RaftCluster {
+  const { restore } = cluster.status;
+  if (restore?.step !== 'Bootstrapping') return cluster;
+  const { bootstrap: _, ...spec } = cluster.spec;
+  const archive = ownArchive(cluster);
+  return {
+    ...cluster,
+    spec: {
+      ...(restore.former?.hadAuthentication && { authentication: 'Enabled' }),
+      ...spec,
+      ...(archive && { bootstrap: { restore: { archive } } }),
+    },
+  };
+}
+
+function ownArchive({ metadata, spec: { backup }, status }: RaftCluster): ArchiveToRestore | null {
+  if (backup === undefined || status.restore?.source === undefined) return null;
+  const { destination, encryptionSecretName } = backup;
+  const { clusterID: clusterId, timeline, time, revision } = status.restore.source;
+  const serviceAccountName = backupAccountOf(metadata.name, backup);
+  return { destination, encryptionSecretName, serviceAccountName, clusterId, timeline, time, revision };
 }
 
 /**
@@ -72,6 +115,6 @@ export function archiveText(archive: ArchiveToRestore): string {
  * Whether bootstrap must wait for the archive restore. Once the initial members are recorded in the status, they
  * already have the snapshot.
  */
-export function needsArchive(cluster: Pick<RaftCluster, 'spec' | 'status'>): boolean {
-  return archiveToRestore(cluster) !== null && cluster.status.founding === undefined;
+export function needsArchive({ spec, status }: Pick<RaftCluster, 'spec' | 'status'>): boolean {
+  return phaseOf(status) === 'New' && spec.bootstrap?.restore?.archive !== undefined;
 }

@@ -1,6 +1,8 @@
 /** The `status` of a RaftCluster: information for users, and the intents that the operator records before it acts. */
+
 import * as z from 'zod';
 import { backupVerification } from './backup.ts';
+import { backupCheckStatus, restoreStatus } from './restore-status.ts';
 import { listMap } from './rules.ts';
 
 const time = z.string();
@@ -277,7 +279,11 @@ export const raftClusterStatus = z.object({
       asOf: time.optional().describe('Time of the last restored write (RFC 3339).'),
     })
     .optional()
-    .describe('The data that was restored through spec.bootstrap.'),
+    .describe('The data that the cluster was restored from.'),
+  restore: restoreStatus.optional().describe("The latest restore from the cluster's own backups."),
+  existingBackups: backupCheckStatus
+    .optional()
+    .describe('The backups of this namespace and name at the destination. Present only before the bootstrap.'),
   follow: z
     .object({
       clusterID: z.string().describe('ID of the source cluster.'),
@@ -298,7 +304,7 @@ export const raftClusterStatus = z.object({
     .boolean()
     .optional()
     .describe(
-      'True once the cluster is bootstrapped. The operator never bootstraps it again, even if all data is lost.',
+      'True once the cluster is bootstrapped. Only a requested restore bootstraps it again, even if all data is lost.',
     ),
   image: z.string().optional().describe('Desired image of the members.'),
   lastGoodImage: z

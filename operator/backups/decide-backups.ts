@@ -5,19 +5,22 @@
  *
  * Object names are deterministic, so repeating a step or basing it on a stale cache is harmless.
  */
+
 import type { KnownBackups, RaftBackupStatus } from '../api/backup.ts';
 import { isLeaving } from '../api/deletion.ts';
+import { restoresOwnBackups } from '../api/restore.ts';
 import { nextTime } from '../api/schedule.ts';
 import type { BackupStatus, RaftCluster } from '../api/types.ts';
 import type { ActionEvent } from '../decide/types.ts';
 import type { BackupRun } from '../observe/types.ts';
+import { awaitedLastBackup, missingRestoreRun, type NewRun } from './restore-backups.ts';
 import { isOnDemand, knownBackups, notingRemovals } from './retention.ts';
 import { type EvaluatedRun, isOver, nextStatus, oldestFirst } from './run-status.ts';
 import { summaryOf } from './summary.ts';
 
 export type BackupStep =
-  /** Creates a scheduled RaftBackup. */
-  | { readonly kind: 'Schedule'; readonly name: string; readonly dueMs: number }
+  /** Creates a RaftBackup. */
+  | ({ readonly kind: 'Schedule' } & NewRun)
   /** Creates the Job of a run. */
   | { readonly kind: 'Start'; readonly run: BackupRun; readonly known: KnownBackups }
   | BackupEvent
@@ -59,7 +62,10 @@ export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], 
   const current = updated.filter(({ isRestored }) => !isRestored);
   const open = updated.filter(({ next }) => !isOver(next)).sort((a, b) => a.createdMs - b.createdMs);
   const isBusy = open.some(({ job }) => job !== null);
-  const next = blocker === null && !isBusy ? open.find((run) => mayStart(run, nowMs)) : undefined;
+  // Any other backup could change the latest state, or prune the one that is being restored.
+  const lastBackup = awaitedLastBackup(cluster);
+  const startable = blocker === null ? open : open.filter(({ name }) => name === lastBackup);
+  const next = isBusy ? undefined : startable.find((run) => mayStart(run, nowMs));
   const dueMs =
     blocker === null
       ? dueTimeMs(
@@ -73,13 +79,15 @@ export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], 
     dueMs <= nowMs &&
     open.every((run) => run.dueMs === null) &&
     !runs.some(({ name }) => name === nameOf(cluster, dueMs));
+  const forRestore = blocker === null || lastBackup !== null ? missingRestoreRun(cluster, runs) : null;
+  const newRun = forRestore ?? (isDue ? { name: nameOf(cluster, dueMs), dueMs } : null);
   const steps: BackupStep[] = [
     ...updated.flatMap((run): BackupStep[] => [
       ...(run === next ? [] : statusSteps(run)),
       ...(isOver(run.next) && run.job?.isActive ? [{ kind: 'GiveUp' as const, run }] : []),
     ]),
     ...(next === undefined ? [] : [{ kind: 'Start' as const, run: next, known: knownBackups(updated, next) }]),
-    ...(isDue ? [{ kind: 'Schedule' as const, name: nameOf(cluster, dueMs), dueMs }] : []),
+    ...(newRun === null ? [] : [{ kind: 'Schedule' as const, ...newRun }]),
     ...expiredRuns(updated, cluster).map((run) => ({ kind: 'Forget' as const, run })),
   ];
   return {
@@ -137,6 +145,7 @@ function blockerOf(cluster: RaftCluster): string | null {
   if (isLeaving(cluster)) return `RaftCluster ${name} is being deleted`;
   if (spec.paused) return `RaftCluster ${name} is paused`;
   if (spec.replicas === 0) return `RaftCluster ${name} is hibernating: spec.replicas is 0`;
+  if (restoresOwnBackups(cluster)) return `RaftCluster ${name} is being restored`;
   if (status.hasFormed !== true) return `RaftCluster ${name} is not bootstrapped yet`;
   const reason = status.conditions?.find(({ type }) => type === 'Ready')?.reason;
   const isCopying = reason === 'AwaitingSource' || reason === 'CopyingSource';

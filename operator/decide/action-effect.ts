@@ -124,6 +124,8 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
       return { kind: 'PodStopped', name: action.pod.name };
     case 'LeaveServices':
       return { kind: 'LeftServices', name: action.slot };
+    case 'SetFence':
+    case 'DeleteSet':
     case 'RaiseRevision':
     case 'LetStop':
     case 'StopCascade':

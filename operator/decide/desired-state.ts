@@ -2,8 +2,10 @@
  * Computes the inputs to the child objects: the initial StatefulSet sizes, the disruption budget, the role labels, the
  * leader, and who can connect.
  */
+
 import { isLeaving } from '../api/deletion.ts';
 import type { SetName } from '../api/names.ts';
+import { phaseOf } from '../api/phase.ts';
 import { chooseNext } from './rollout/rolling-update.ts';
 import type { DesiredState } from './types.ts';
 import { chooseDefaultAccess, listIsolatingSelectors, withholdsExternalService } from './view/access.ts';
@@ -18,6 +20,7 @@ import {
   setNames,
 } from './view/cluster-view.ts';
 import { hasCertificateError, presumeVoters } from './view/connectivity.ts';
+import { judgeExistingBackups } from './view/existing-backups.ts';
 import { chooseTemplate } from './view/held-template.ts';
 import { placesInitialVoters } from './view/initial-spread.ts';
 import { endangeredData } from './view/last-copy.ts';
@@ -28,6 +31,7 @@ import { usableSize } from './volumes/foreign-volumes.ts';
 export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredState {
   const { status, spec, observed, leader } = view;
   const isTesting = readRollout(view).history.testingSinceMs !== null && spec.replicas > 0;
+  const checksBackups = judgeExistingBackups(view).kind !== 'Bootstrap';
   return {
     image: status.image ?? spec.image ?? observed.operatorImage,
     templates: chooseTemplates(view),
@@ -41,6 +45,8 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
     withholdsExternalService: withholdsExternalService(view),
     leaderPod: leader?.isHealthy === true ? leader.name : null,
     snapshotUrl: observed.restorer?.kind === 'Serving' ? observed.restorer.url : null,
+    ...(checksBackups && { checksBackups }),
+    ...((checksBackups || phaseOf(status) === 'Retiring') && { withholdsSets: true }),
     // Child objects cannot be built until the image and size are recorded. They are also not written in a terminating
     // namespace: the API server rejects new objects there, so the reconciliation that removes the finalizer would fail
     // forever.
@@ -100,10 +106,10 @@ function roleLabels(view: ClusterView): DesiredState['roleLabels'] {
  */
 function replicasOf(view: ClusterView, set: SetName): number {
   const { status, spec } = view;
-  const { hibernation, quorumRecovery, hasFormed, founding } = status;
+  const { hibernation, quorumRecovery } = status;
   if (quorumRecovery !== undefined && ['StoppingOthers', 'Recovering', 'WipingOthers'].includes(quorumRecovery.step))
     return 0;
-  const hasMembers = hasFormed === true || founding !== undefined;
+  const hasMembers = phaseOf(status) !== 'New';
   if (hasMembers && spec.replicas === 0) return 0;
   if (hibernation !== undefined) return set === 'Voters' ? hibernation.replicas : hibernation.readReplicas;
   const size = usableSize(view, set);

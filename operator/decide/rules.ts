@@ -35,6 +35,10 @@ import { awaitRestoredData, awaitRestoredObjects, markCluster } from './recovery
 import { stuckPods } from './recovery/stuck-pods.ts';
 import { unreachableMembers } from './recovery/unreachable-members.ts';
 import { unreadyPods } from './recovery/unready-pods.ts';
+import { admitRestore } from './restore/admit-restore.ts';
+import { checkBackups } from './restore/check-backups.ts';
+import { liftFence } from './restore/fence.ts';
+import { restoreInPlace } from './restore/restore-in-place.ts';
 import { beginUpgrade } from './rollout/begin-upgrade.ts';
 import { replaceBrokenPods } from './rollout/replace-broken-pods.ts';
 import { rollingUpdate } from './rollout/rolling-update.ts';
@@ -56,6 +60,7 @@ import { wipeStaleVolumes } from './volumes/wipe-stale-volumes.ts';
 /** The rules for every RaftCluster. */
 export const rules: readonly Rule[] = [
   deletion,
+  admitRestore,
   paused,
   awaitRestoredObjects,
   orphanedStatefulSets,
@@ -73,11 +78,13 @@ export const rules: readonly Rule[] = [
   skippable(beginUpgrade),
   skippable(markVolumes),
   skippable(stuckPods),
+  restoreInPlace,
   skippable(superviseRollout),
   quorumRecovery,
   hibernate,
   // A non-participating pod may always be replaced, so reverting the spec repairs a broken rollout.
   skippable(replaceBrokenPods),
+  checkBackups,
   restoreArchive,
   bootstrapCluster,
   skippable(finishBootstrap),
@@ -94,6 +101,7 @@ export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
   quorumBack,
   jointConsensus,
   handleDataMismatch,
+  skippable(liftFence),
   // New members reject all clients until authentication is enabled.
   skippable(authentication),
   skippable(raiseRevision),

@@ -3,6 +3,7 @@
  */
 
 import type { ApiBootstrap, ApiJoin } from '../../client/api/membership.ts';
+import type { ApiReplicationChange } from '../../client/api/replication.ts';
 import type { SetName } from '../api/names.ts';
 import type { LabelSelector } from '../api/network-policy.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
@@ -76,6 +77,10 @@ export type DesiredState = {
   readonly leaderPod: string | null;
   /** The URL from which initial members fetch the snapshot restored from an archive; null until it is available. */
   readonly snapshotUrl: string | null;
+  /** Set while the check for existing backups must run. No member and no restore may start before it has passed. */
+  readonly checksBackups?: true;
+  /** Set if the StatefulSets must be neither created nor changed. */
+  readonly withholdsSets?: true;
   /**
    * Whether child objects may be written. False while the cluster is paused or being deleted, or while it is unclear
    * which cluster the pods and volumes belong to.
@@ -111,6 +116,8 @@ export type Action =
   | { readonly kind: 'TransferLeader'; readonly to: number; readonly toName: string }
   /** Enables or disables authentication. */
   | { readonly kind: 'SetAuthentication'; readonly isEnabled: boolean }
+  /** Stops or resumes client writes for a restore. */
+  | { readonly kind: 'SetFence'; readonly change: Extract<ApiReplicationChange, { kind: 'Fence' | 'Unfence' }> }
   /** Skips ahead to the revision and compacts the history, unless the cluster has reached it. */
   | { readonly kind: 'RaiseRevision'; readonly revision: number }
   | {
@@ -161,14 +168,16 @@ export type Action =
       readonly start: number;
       readonly resourceVersion: string;
     }
+  /** Deletes a StatefulSet that has no pods, for a restore. */
+  | { readonly kind: 'DeleteSet'; readonly set: SetName; readonly uid: string; readonly resourceVersion: string }
   /** Uses the Eviction API, so that the API server arbitrates between the operator and a drain. */
   | { readonly kind: 'EvictPod'; readonly pod: PodRef }
   /** Deletes a pod. Unless `isForced` is set, Kubernetes waits for a node that still runs it. */
   | { readonly kind: 'DeletePod'; readonly pod: PodRef; readonly isForced?: true }
   | { readonly kind: 'RecoverQuorum'; readonly slot: string; readonly clusterId: string; readonly nonce: string }
   /**
-   * Deletes a volume without consulting the members. Either it never held member data, or the whole RaftCluster is
-   * being deleted under the Delete policy.
+   * Deletes a volume without consulting the members. Either it never held member data, a restore replaces its
+   * cluster, or the whole RaftCluster is being deleted under the Delete policy.
    */
   | { readonly kind: 'DisposeVolume'; readonly volume: VolumeRef; readonly ownerUid: string }
   /** Tells members not to wait for each other on shutdown, because all of them are about to be stopped externally. */

@@ -53,6 +53,7 @@ test('every call reaches the named member with its arguments and preconditions',
   const learner = { name: 'db-3', peer_address: 'db-3:2380', incarnation: 'i', ...expected };
   const voters = { voters: [1, 3], ...expected };
   const names = ['db-1', 'db-0'];
+  const unfence = { kind: 'Unfence', successor: 'b', attempt: 1 } as const;
   type Call = readonly [(members: Members) => Promise<unknown>, request: string, body?: object];
   const calls: Record<Exclude<keyof Members, 'isOpening' | 'leaveServices' | 'users'>, Call> = {
     status: [(members) => members.status('db-1'), 'GET /v1/status'],
@@ -63,6 +64,7 @@ test('every call reaches the named member with its arguments and preconditions',
     stopTogether: [(members) => members.stopTogether('db-1'), 'POST /v1/stop-together'],
     quorumElsewhere: [(members) => members.quorumElsewhere('db-1'), 'POST /v1/quorum-elsewhere'],
     raiseRevision: [(members) => members.raiseRevision(['db-1'], 9), 'POST /v1/raise-revision', { revision: 9 }],
+    changeReplication: [(members) => members.changeReplication(names, unfence), 'POST /v1/replication', unfence],
     addMember: [(members) => members.addMember(names, learner), 'POST /v1/cluster/members', learner],
     promote: [(members) => members.promote(names, 3, expected), 'POST /v1/cluster/members/3/promote', expected],
     remove: [(members) => members.remove(names, 3, expected), 'DELETE /v1/cluster/members/3', expected],

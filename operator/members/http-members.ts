@@ -101,6 +101,9 @@ export function httpMembers(options: HttpMembersOptions): Members {
     raiseRevision: async (names, revision) => {
       await call(names, CHANGE_DEADLINE_MS, (client, signal) => client.raiseRevision(revision, { signal }));
     },
+    changeReplication: async (names, change) => {
+      await call(names, CHANGE_DEADLINE_MS, (client, signal) => client.changeReplication(change, { signal }));
+    },
     users: (names) => {
       const timeoutMs = CHANGE_DEADLINE_MS + distanceMs;
       // The lists of users, roles, permissions and quotas can be long, so only `USER_LIST_LIMITS` bounds their transfer.

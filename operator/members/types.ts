@@ -1,4 +1,5 @@
 /** The operator's calls to members. `http-members.ts` implements them over HTTP, and the simulation in memory. */
+
 import type {
   ApiAddMember,
   ApiAddMemberResponse,
@@ -10,6 +11,7 @@ import type {
   ApiRecover,
   ApiReplaceVoters,
 } from '../../client/api/membership.ts';
+import type { ApiReplicationChange } from '../../client/api/replication.ts';
 import type { ApiStatus } from '../../client/api/status.ts';
 import type { Users } from './users.ts';
 
@@ -52,5 +54,6 @@ export interface Members {
   transferLeader(names: readonly string[], to: number): Promise<void>;
   /** Skips ahead to the revision and compacts the history, unless the cluster has reached it. */
   raiseRevision(names: readonly string[], revision: number): Promise<void>;
+  changeReplication(names: readonly string[], change: ApiReplicationChange): Promise<void>;
   users(names: readonly string[]): Users;
 }

@@ -1,5 +1,6 @@
 /** Parses RaftClusters as returned by the API server. */
 
+import { withRestoreApplied } from '../api/restore.ts';
 import { raftClusterSpec } from '../api/spec.ts';
 import { apiVersion, group, kind, plural, type RaftCluster, type RaftClusterStatus } from '../api/types.ts';
 import type { Kind, KubeObject, ObjectName, Stored } from '../kube/types.ts';
@@ -43,7 +44,7 @@ export function readCluster(object: Stored<RaftClusterObject>): RaftCluster {
   }
   const { name, namespace = '', uid, resourceVersion, generation = 1, creationTimestamp = '' } = object.metadata;
   const { deletionTimestamp, finalizers, labels, annotations } = object.metadata;
-  return {
+  return withRestoreApplied({
     apiVersion,
     kind,
     metadata: {
@@ -60,5 +61,5 @@ export function readCluster(object: Stored<RaftClusterObject>): RaftCluster {
     },
     spec: spec.data,
     status: object.status ?? {},
-  };
+  });
 }

@@ -3,13 +3,15 @@
 import type { ApiCluster } from '../../client/api/membership.ts';
 import type { Clock } from '../../platform/runtime/clock.ts';
 import { isImportPending } from '../api/etcd-import.ts';
-import { podName, restorer as restorerName, type SetName, setName, volumeName } from '../api/names.ts';
+import { podName, type SetName, setName, volumeName } from '../api/names.ts';
+import { isReplacingCluster, phaseOf } from '../api/phase.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
-import { archiveToRestore } from '../api/restore.ts';
+import { archiveToRestore, restorerName } from '../api/restore.ts';
+import { newRestoreRequest } from '../api/restore-request.ts';
 import type { RaftCluster } from '../api/types.ts';
 import { deepFreeze } from '../kube/freeze.ts';
-import type { PersistentVolumeClaim, Pod, StatefulSet } from '../kube/kinds.ts';
-import type { ObjectName, Stored } from '../kube/types.ts';
+import type { Job, PersistentVolumeClaim, Pod, StatefulSet } from '../kube/kinds.ts';
+import type { Cache, ObjectName, Stored } from '../kube/types.ts';
 import type { Members } from '../members/types.ts';
 import { observeAccess } from './cluster/access.ts';
 import { type FindTakenSecrets, importBlockers } from './cluster/import-blockers.ts';
@@ -18,17 +20,20 @@ import { rollingElsewhere } from './cluster/other-rollouts.ts';
 import { isDetachedFrom, orphansDetachedObjects } from './cluster/ownership.ts';
 import { findSettingsError } from './cluster/settings-error.ts';
 import { readCluster } from './cluster-kind.ts';
+import { viewBackupCheck } from './jobs/backup-check.ts';
+import type { RaftBackupObject } from './jobs/backup-runs.ts';
 import { restorerPod, restorerView } from './jobs/restorer-view.ts';
 import { comparisonOf } from './members/hash-check.ts';
 import { queryMembers, readConfiguration } from './members/query-members.ts';
 import { slotsOf } from './members/slots.ts';
 import { setView, volumeView } from './members/volume-view.ts';
 import { crowdedNode, lacksNodes, nodesFor } from './placement/critical-node.ts';
-import { type CheckClaimDeletion, observeDeadNodes } from './placement/dead-nodes.ts';
+import { type CheckDeletion, observeDeadNodes } from './placement/dead-nodes.ts';
 import { findDiskAffinity, isStranded, type NodeLabel, nodeOfDisk } from './placement/disk.ts';
 import { addMissingLabels } from './placement/missing-labels.ts';
 import { findQuorumZone } from './placement/quorum-zone.ts';
 import { hasRaisedRequest } from './placement/requests.ts';
+import { findVolumeObstacle } from './placement/volume-obstacle.ts';
 import { splitWords } from './pods/message-patterns.ts';
 import { classifyRefusal, explainPending, findDeploymentRefusal } from './pods/pod-causes.ts';
 import { nodeView, podView } from './pods/pod-view.ts';
@@ -63,7 +68,12 @@ export type ObserverParts = {
   blocked(cluster: ObjectName): readonly BlockedAction[];
   readonly warningsOf: WarningsOf;
   /** Absent outside the operator, where the permissions differ. */
-  readonly checkClaimDeletion?: CheckClaimDeletion;
+  readonly checkDeletion?: CheckDeletion;
+  /** Absent outside the operator, and null if the operator cannot run Jobs. */
+  readonly backups?: {
+    readonly runs: Pick<Cache<RaftBackupObject>, 'get'>;
+    readonly jobs: Pick<Cache<Job>, 'get'>;
+  } | null;
   /** Absent outside the operator. */
   readonly findTakenSecrets?: FindTakenSecrets;
   /** Absent if the operator cannot run Jobs. */
@@ -136,10 +146,11 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     slots,
     ...reading,
     criticalNode: await findCriticalNode(cluster, reading.configuration, slots, claims, source),
-    ...(await observeDeadNodes({ cluster, sets, slots, nowMs }, source, parts.checkClaimDeletion)),
+    ...(await observeDeadNodes({ cluster, sets, slots, nowMs }, source, parts.checkDeletion)),
     quorumZone: await findQuorumZone(reading.configuration?.members ?? [], slots, source),
     comparison: comparisonOf(slots, cluster.status.clusterID, reading.configuration),
     restorer: await viewRestorer(cluster, pods, parts.warningsOf),
+    ...(await observeOwnBackups({ cluster, sets, slots }, pods, source, parts)),
     ...(parts.readTemplateTest && { templateTest: await parts.readTemplateTest(cluster) }),
     ...(parts.isSourceMarked && { isSourceMarked: parts.isSourceMarked(cluster) }),
     access: await observeAccess(cluster, pods, source),
@@ -188,12 +199,33 @@ async function viewRestorer(
   warningsOf: WarningsOf,
 ): Promise<RestorerView | null> {
   const view = restorerView(cluster, pods);
-  const { namespace, name } = cluster.metadata;
+  const { namespace } = cluster.metadata;
   if (archiveToRestore(cluster) === null || (view !== null && view.kind !== 'Starting')) return view;
   const pod = restorerPod(pods);
   const warnings = await warningsOf({ namespace, by: pod === undefined ? 'ReplicaSets' : { uid: pod.metadata.uid } });
-  const warning = pod === undefined ? findDeploymentRefusal(warnings, restorerName(name)) : warnings[0];
+  const warning = pod === undefined ? findDeploymentRefusal(warnings, restorerName(cluster)) : warnings[0];
   return warning === undefined ? view : { kind: 'Failed', problem: warning.message };
+}
+
+/** What the check for existing backups and a restore in place need. Neither costs a running cluster any request. */
+async function observeOwnBackups(
+  seen: Pick<Observed, 'cluster' | 'sets' | 'slots'>,
+  pods: readonly Stored<Pod>[],
+  source: Source,
+  { backups, warningsOf, checkDeletion }: ObserverParts,
+): Promise<Pick<Observed, 'backupCheck' | 'lastBackup' | 'volumeObstacle'>> {
+  const { metadata, spec, status } = seen.cluster;
+  if (spec.backup === undefined) return {};
+  if (phaseOf(status) === 'New') {
+    if (backups === undefined) return {};
+    return { backupCheck: await viewBackupCheck(metadata, spec.backup, pods, backups?.jobs ?? null, warningsOf) };
+  }
+  if (!isReplacingCluster(status) && newRestoreRequest(seen.cluster) === null) return {};
+  const lastBackup = status.restore?.former?.lastBackup;
+  return {
+    lastBackup: lastBackup === undefined ? undefined : backups?.runs.get(metadata.namespace, lastBackup)?.status,
+    volumeObstacle: await findVolumeObstacle(seen, source, checkDeletion),
+  };
 }
 
 async function viewPods(

@@ -13,6 +13,7 @@ import type { RaftBackupStatus } from '../api/backup.ts';
 import type { SetName } from '../api/names.ts';
 import type { LabelSelector } from '../api/network-policy.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
+import type { BackupCheckStatus, RestoreStatus } from '../api/restore-status.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { PersistentVolume } from '../kube/kinds.ts';
 import type { BackupReport } from './jobs/backup-report.ts';
@@ -65,6 +66,12 @@ export type Observed = {
   readonly quorumZone?: QuorumZone | undefined;
   /** The pod that restores the bootstrap archive; null if there is none. */
   readonly restorer: RestorerView | null;
+  /** The check for existing backups. Present only in the operator, and only before the bootstrap. */
+  readonly backupCheck?: BackupCheckView | undefined;
+  /** The status of the RaftBackup that a restore takes before it deletes the cluster. */
+  readonly lastBackup?: RaftBackupStatus | undefined;
+  /** Why the members' volumes cannot be replaced with new ones. Looked up only for a requested restore. */
+  readonly volumeObstacle?: string | undefined;
   /** The state of the Job that tests the spec's pod template. Absent if the operator cannot run Jobs. */
   readonly templateTest?: TemplateTest;
   /** Whether the Job that marks a former source as replaced has succeeded. Absent if the operator cannot run Jobs. */
@@ -189,12 +196,17 @@ export type RestorerView =
   | { readonly kind: 'Starting' }
   | { readonly kind: 'Restoring' }
   /** The restore has failed more than once or cannot start. `problem` comes from the command or from Kubernetes. */
-  | { readonly kind: 'Failed'; readonly problem: string }
+  | { readonly kind: 'Failed'; readonly problem: string; readonly hasExited?: true }
   /**
    * The initial members can fetch the snapshot from this URL. Each restore pod has its own URL, because two restores of
-   * one archive can differ.
+   * one archive can differ. Only a restore of the cluster's own backups reports its `state`.
    */
-  | { readonly kind: 'Serving'; readonly url: string };
+  | { readonly kind: 'Serving'; readonly url: string; readonly state?: NonNullable<RestoreStatus['target']> };
+
+export type BackupCheckView =
+  /** `problem`: why the last attempt failed, or why the pod does not start. */
+  | { readonly kind: 'Pending'; readonly problem: string | null }
+  | { readonly kind: 'Done'; readonly found: BackupCheckStatus };
 
 export type TemplateTest =
   | { readonly kind: 'NoPod' | 'NoCapacity' | 'Running' | 'StandInRunning' | 'Passed' }

@@ -32,6 +32,7 @@ import {
 import type { Cache, Kind, KubeObject, ObjectMeta, Stored } from '../kube/types.ts';
 import { ownerUidOf } from '../observe/cluster/ownership.ts';
 import type { Observed } from '../observe/types.ts';
+import { backupCheckJob } from '../resources/backup-check-job.ts';
 import { childObjects } from '../resources/child-objects.ts';
 import { deletionMarkerService } from '../resources/deletion-protection.ts';
 import { sourceMarkerJob } from '../resources/source-marker-job.ts';
@@ -78,6 +79,7 @@ function pendingJobs(cluster: RaftCluster, desired: DesiredState, caches: Operat
   const wanted = [
     revisionToTest === undefined ? null : templateTestJob(cluster, desired, revisionToTest),
     sourceMarkerJob(cluster, desired),
+    backupCheckJob(cluster, desired),
   ];
   return childWrites(
     wanted.flatMap((job) => (job === null ? [] : [{ kind: jobKind, object: withCommonMetadata(cluster, job) }])),

@@ -19,7 +19,7 @@ import { SpecNotUnderstood } from '../observe/cluster-kind.ts';
 import { isSourceMarked } from '../observe/jobs/source-mark.ts';
 import { readTemplateTest } from '../observe/jobs/template-test.ts';
 import type { ObserverParts } from '../observe/observe.ts';
-import { dryRunClaimDeletion } from '../observe/placement/dead-nodes.ts';
+import { dryRunDeletion } from '../observe/placement/dead-nodes.ts';
 import { Warnings } from '../observe/pods/warning-events.ts';
 import { cacheSource, clustersOf, freshSource, type Source } from '../observe/source.ts';
 import type { Log } from '../telemetry/logging.ts';
@@ -84,7 +84,8 @@ export class Reconciler {
       observer: {
         ...parts.observer,
         warningsOf: warnings.of,
-        checkClaimDeletion: (claim) => dryRunClaimDeletion(parts.api, claim),
+        checkDeletion: (kind, name) => dryRunDeletion(parts.api, kind, name),
+        backups: parts.caches.backups,
         findTakenSecrets: (cluster) =>
           findTakenSecrets(cluster, { nowMs: parts.clock.wallMs(), clusterDomain: parts.clusterDomain }, parts.api),
         readTemplateTest:

@@ -1,14 +1,14 @@
-/** The objects of one backup run: the scheduled RaftBackup and its Job. */
+/** The objects of one backup run: the RaftBackup that the operator creates, and its Job. */
 import type { BackupSpec, KnownBackups } from '../api/backup.ts';
 import { backupKindName } from '../api/backup.ts';
-import { annotations, labels } from '../api/names.ts';
+import { annotations, backupPodLabels, labels } from '../api/names.ts';
+import { isReplacingCluster } from '../api/phase.ts';
 import { apiVersion, type RaftCluster } from '../api/types.ts';
-import type { Job, Pod } from '../kube/kinds.ts';
+import type { Job } from '../kube/kinds.ts';
 import type { KubeObject } from '../kube/types.ts';
-import { backupPod } from './backup-pod.ts';
+import { backupPod, besideBackupPods } from './backup-pod.ts';
 import { type ChildMeta, childMeta, clusterLabels } from './child-meta.ts';
 import { commandPodMeta } from './command-pod.ts';
-import { logArchiverLabels } from './log-archiver.ts';
 import { withCommonMetadata } from './user-metadata.ts';
 
 const DAY_SECONDS = 86_400;
@@ -17,16 +17,17 @@ const RETRIES = 5;
 /** Linux limits a variable to 128 KiB, and an item has up to 52 bytes. */
 const MAX_LISTED_BACKUPS = 2000;
 
-export function scheduledBackup(
+/** @param dueMs null for a backup that `keep` never prunes, like one that a user has requested */
+export function raftBackup(
   cluster: RaftCluster,
   name: string,
-  dueMs: number,
+  dueMs: number | null,
 ): KubeObject & { readonly metadata: ChildMeta; readonly spec: { readonly clusterName: string } } {
-  const due = { [annotations.backupDue]: new Date(dueMs).toISOString() };
+  const due = dueMs === null ? {} : { annotations: { [annotations.backupDue]: new Date(dueMs).toISOString() } };
   return withCommonMetadata(cluster, {
     apiVersion,
     kind: backupKindName,
-    metadata: { ...childMeta(cluster, name), annotations: due },
+    metadata: { ...childMeta(cluster, name), ...due },
     spec: { clusterName: cluster.metadata.name },
   });
 }
@@ -40,8 +41,8 @@ export function backupJob(
   { pinned, expected }: KnownBackups = { pinned: [], expected: [] },
 ): Job {
   const { metadata } = cluster;
-  // A Job that cannot be told all pinned backups must not prune.
-  const mayPrune = pinned.length <= MAX_LISTED_BACKUPS;
+  // A Job that cannot be told all pinned backups must not prune, and a restore may need any backup.
+  const mayPrune = pinned.length <= MAX_LISTED_BACKUPS && !isReplacingCluster(cluster.status);
   const args = [
     'run',
     ...(mayPrune ? [`--keep=${backup.keep}`] : []),
@@ -70,29 +71,15 @@ export function backupJob(
       ttlSecondsAfterFinished: DAY_SECONDS,
       template: {
         metadata: commandPodMeta(cluster, {
-          [labels.name]: 'quorate-backup',
-          [labels.instance]: metadata.name,
+          ...backupPodLabels(metadata.name),
           [labels.backup]: run.name,
         }),
         spec: {
           restartPolicy: 'Never',
           ...backupPod(cluster, backup, image, args, { leader: cluster.status.leader, env }),
-          ...besideArchiver(cluster, backup),
+          ...besideBackupPods(cluster, backup),
         },
       },
     },
   });
-}
-
-/**
- * Colocates a pod with the log archiver. The destination volume may be attachable to only one node, and the archiver
- * already has it mounted. This replaces the pod's preference for the members' nodes: the archiver has that preference
- * too, and if it runs elsewhere anyway, the two would cancel out.
- */
-export function besideArchiver(cluster: RaftCluster, backup: BackupSpec): Pick<NonNullable<Pod['spec']>, 'affinity'> {
-  if (!backup.continuous || backup.destination.volume === undefined) return {};
-  const labelSelector = { matchLabels: logArchiverLabels(cluster) };
-  const podAffinityTerm = { labelSelector, topologyKey: 'kubernetes.io/hostname' };
-  const preferred = [{ weight: 100, podAffinityTerm }];
-  return { affinity: { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: preferred } } };
 }

@@ -1,6 +1,7 @@
 /** A pod that reads from the members and writes to the backup destination. No other pod has credentials for both. */
-import type { BackupSpec } from '../api/backup.ts';
+import { type BackupSpec, backupAccountOf } from '../api/backup.ts';
 import * as names from '../api/names.ts';
+import { restoresOwnBackups } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { Container, PodSpec, ServiceAccount } from '../kube/kinds.ts';
 import { adminTokenFile, adminTokenMount, adminTokenVolume } from './admin-token-secret.ts';
@@ -50,17 +51,36 @@ export function backupPod(
       ...location.keyArguments,
       ...args,
     ],
-    env: [{ name: 'TMPDIR', value: scratch.mountPath }, ...members.env, ...location.env, ...env],
+    env: [
+      { name: 'TMPDIR', value: scratch.mountPath },
+      raftClusterVariable(cluster),
+      ...members.env,
+      ...location.env,
+      ...env,
+    ],
     envFrom: location.envFrom,
     volumes: [scratchVolume(cluster), ...members.volumes, ...location.volumes],
     mounts: [scratch, ...members.mounts, ...location.mounts],
   });
-  return { ...spec, serviceAccountName: backupAccountOf(cluster, backup) };
+  return { ...spec, serviceAccountName: backupAccountOf(cluster.metadata.name, backup) };
 }
 
-/** The name of the ServiceAccount that accesses the backup destination. */
-export function backupAccountOf(cluster: RaftCluster, { serviceAccountName }: BackupSpec): string {
-  return serviceAccountName ?? names.backupAccount(cluster.metadata.name);
+/** Names the RaftCluster in the records of its backups, and selects those records in the check before a bootstrap. */
+export function raftClusterVariable({ metadata }: RaftCluster): Variables[number] {
+  return { name: 'QUORATE_RAFT_CLUSTER', value: `${metadata.namespace}/${metadata.name}` };
+}
+
+/**
+ * Colocates a pod with the log archiver or a restore pod. The destination volume may be attachable to only one node,
+ * and they keep it mounted. This replaces the pod's preference for the members' nodes: they have that preference too,
+ * and if they run elsewhere anyway, the two would cancel out.
+ */
+export function besideBackupPods(cluster: RaftCluster, backup: BackupSpec): Pick<PodSpec, 'affinity'> {
+  if (backup.destination.volume === undefined || !(backup.continuous || restoresOwnBackups(cluster))) return {};
+  const labelSelector = { matchLabels: names.backupPodLabels(cluster.metadata.name) };
+  const podAffinityTerm = { labelSelector, topologyKey: 'kubernetes.io/hostname' };
+  const preferred = [{ weight: 100, podAffinityTerm }];
+  return { affinity: { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: preferred } } };
 }
 
 /**

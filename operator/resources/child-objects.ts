@@ -39,7 +39,7 @@ export function childObjects(
   context: ResourceContext,
 ): readonly ChildObject[] {
   const budget = podDisruptionBudget(cluster, desired);
-  const restoring = restorer(cluster, desired);
+  const restoring = desired.checksBackups ? null : restorer(cluster, desired);
   const archiving = logArchiver(cluster, desired);
   const following = follower(cluster, desired);
   const hasReaders = cluster.spec.readReplicas > 0 || desired.setReplicas.Readers > 0 || context.sets.Readers !== null;
@@ -66,10 +66,12 @@ export function childObjects(
     ...(restoring === null ? [] : [{ kind: deploymentKind, object: restoring }]),
     ...(archiving === null ? [] : [{ kind: deploymentKind, object: archiving }]),
     ...(following === null ? [] : [{ kind: deploymentKind, object: following }]),
-    ...(needsArchive(cluster) && desired.snapshotUrl === null
+    ...(desired.withholdsSets || (needsArchive(cluster) && desired.snapshotUrl === null)
       ? []
       : [{ kind: statefulSetKind, object: statefulSet(cluster, desired, 'Voters', context) }]),
-    ...(hasReaders ? [{ kind: statefulSetKind, object: statefulSet(cluster, desired, 'Readers', context) }] : []),
+    ...(hasReaders && !desired.withholdsSets
+      ? [{ kind: statefulSetKind, object: statefulSet(cluster, desired, 'Readers', context) }]
+      : []),
   ];
   return [
     ...(cluster.spec.deletionProtection ? [{ kind: serviceKind, object: deletionMarkerService(cluster) }] : []),

@@ -22,6 +22,12 @@ export type QuorateCommand = {
   readonly mounts: NonNullable<Container['volumeMounts']>;
 };
 
+/** The operator reads a command's report from the termination message. An older image ignores the variable. */
+export const reportVariable: Variables[number] = { name: 'QUORATE_REPORT_FILE', value: '/dev/termination-log' };
+
+/** The `backoffLimit` of a Job that retries until the operator deletes it. */
+export const UNLIMITED_RETRIES: number = 2 ** 31 - 1;
+
 /**
  * The labels and annotations of a command pod. They include those of the member pods, which may, for example, tell a
  * service mesh to skip the pod or to exit with it.

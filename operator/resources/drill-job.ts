@@ -3,13 +3,14 @@
  * to the members. The writers finish on their own, even if the CLI exits. If the cluster has backups, the Job first
  * restores the newest one inside its pod, so that the drill never disrupts a cluster that cannot be restored.
  */
+
+import { backupAccountOf } from '../api/backup.ts';
 import { labels } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
 import { apiVersion, kind, type RaftCluster } from '../api/types.ts';
 import type { Container, Job, PodSpec } from '../kube/kinds.ts';
 import { destinationParts } from './backup-destination.ts';
-import { besideArchiver } from './backup-job.ts';
-import { backupAccountOf, memberParts, scratch } from './backup-pod.ts';
+import { besideBackupPods, memberParts, scratch } from './backup-pod.ts';
 import { commandPod, commandPodMeta, withMemberAccount } from './command-pod.ts';
 import { withCommonMetadata } from './user-metadata.ts';
 
@@ -82,8 +83,8 @@ function withRestore(cluster: RaftCluster, pod: PodSpec): PodSpec {
   });
   return {
     ...pod,
-    serviceAccountName: backupAccountOf(cluster, backup),
-    ...besideArchiver(cluster, backup),
+    serviceAccountName: backupAccountOf(cluster.metadata.name, backup),
+    ...besideBackupPods(cluster, backup),
     initContainers: [
       container(0, [
         ...['backup', 'restore', `--from=${location.address}`, ...location.storeArguments, ...location.keyArguments],

@@ -1,6 +1,6 @@
 /** Implements `spec.backup.continuous`: one pod that continuously archives the log. */
 import { archivesLog } from '../api/archived-log.ts';
-import { labels, logArchiver as nameOf } from '../api/names.ts';
+import { backupPodLabels, labels, logArchiver as nameOf } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { DesiredState } from '../decide/types.ts';
 import type { Deployment } from '../kube/kinds.ts';
@@ -11,7 +11,7 @@ export const archiverPort = 8080;
 
 /** The archiver's pod labels. They omit `cluster`, because the Services would otherwise route clients to it. */
 export function logArchiverLabels({ metadata }: Pick<RaftCluster, 'metadata'>): Readonly<Record<string, string>> {
-  return { [labels.name]: 'quorate-backup', [labels.instance]: metadata.name, [labels.task]: 'archive-log' };
+  return { ...backupPodLabels(metadata.name), [labels.task]: 'archive-log' };
 }
 
 /** Null if log archiving is disabled or cannot start yet. */

@@ -2,15 +2,14 @@
  * The Job that marks a former source as replaced, in case the follower ended before it had done so. The follower itself
  * must not outlive the promotion: after a failback, it would switch over again.
  */
+
 import { sourceMarker } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { DesiredState } from '../decide/types.ts';
 import type { Job } from '../kube/kinds.ts';
 import { childMeta } from './child-meta.ts';
+import { UNLIMITED_RETRIES } from './command-pod.ts';
 import { follower } from './follower.ts';
-
-/** The operator deletes the Job at its deadline. */
-const UNLIMITED_RETRIES = 2 ** 31 - 1;
 
 /** Null unless the source awaits its mark. */
 export function sourceMarkerJob(cluster: RaftCluster, desired: Pick<DesiredState, 'image'>): Job | null {

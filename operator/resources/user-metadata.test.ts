@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StatefulSet } from '../kube/kinds.ts';
-import { backupJob, scheduledBackup } from './backup-job.ts';
+import { backupJob, raftBackup } from './backup-job.ts';
 import { backupAccount } from './backup-pod.ts';
 import { childObjects } from './child-objects.ts';
 import { templateHash } from './pod-template.ts';
@@ -17,7 +17,7 @@ test('every object and pod template gets the common metadata, and no selector, c
   const objects = [
     ...childObjects(cluster, desired, nothingLive).map(({ object }) => object),
     backupJob(cluster, cluster.spec.backup!, 'image', { name: 'run', uid: 'u' }),
-    scheduledBackup(cluster, 'run', 0),
+    raftBackup(cluster, 'run', 0),
     backupAccount(cluster),
   ] as StatefulSet[];
   for (const object of objects) {

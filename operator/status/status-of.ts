@@ -4,6 +4,7 @@
  */
 
 import { podSelector } from '../api/names.ts';
+import { phaseOf } from '../api/phase.ts';
 import { bytesText } from '../api/quantity.ts';
 import {
   type Condition,
@@ -76,9 +77,10 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
   const requestedSize = revertibleSize(facts);
   const { failedTemplate, storedRollout: rollout } = facts;
   const originalClaims = listOriginalClaims(view);
-  const { leader: _, failedTemplate: __, rollout: ___, originalClaims: ____, ...kept } = previous;
+  const { leader: _, failedTemplate: __, rollout: ___, originalClaims: ____, existingBackups, ...kept } = previous;
   return {
     ...kept,
+    ...(existingBackups !== undefined && phaseOf(previous) === 'New' && { existingBackups }),
     observedGeneration: generation,
     replicas: voterCount(facts),
     readyReplicas: voters.ready.length,

@@ -18,6 +18,8 @@ const actionKinds = namesOf<Action['kind']>({
   SetVoters: 0,
   TransferLeader: 0,
   SetAuthentication: 0,
+  SetFence: 0,
+  DeleteSet: 0,
   RaiseRevision: 0,
   RemoveMember: 0,
   MarkVolume: 0,

@@ -35,7 +35,7 @@ const requestSeconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
 const actionKinds = `Record Bootstrap AddLearner Join Promote SetVoters TransferLeader SetAuthentication RemoveMember
   MarkVolume DeleteVolume ReleaseVolume ShieldVolumes GrowVolume ScaleSet EvictPod DeletePod RecoverQuorum DisposeVolume
-  LetStop LeaveServices AddFinalizer RemoveFinalizer StopCascade MarkCluster RaiseRevision`;
+  LetStop LeaveServices AddFinalizer RemoveFinalizer StopCascade MarkCluster RaiseRevision SetFence DeleteSet`;
 const childKinds = `StatefulSet Service EndpointSlice PodDisruptionBudget NetworkPolicy Deployment PodMonitor
   PrometheusRule GrafanaDashboard`;
 /** The codes of the API server, and those of members that are unavailable. */

@@ -1735,6 +1735,13 @@ spec:
                       description: Continuously archive the Raft log for point-in-time recovery. The members then retain more log, so changing this restarts them. Defaults to false.
                       default: false
                       type: boolean
+                    ifBackupsExist:
+                      description: "What a new cluster does if the destination has backups of a RaftCluster with the same namespace and name. Stop: start no member, and report BackupsExist. Restore: restore the latest state. Ignore: bootstrap without checking. Defaults to Stop."
+                      enum:
+                        - Stop
+                        - Restore
+                        - Ignore
+                      type: string
                 quorumRecovery:
                   description: Disaster recovery after a permanent loss of quorum.
                   default:
@@ -1991,7 +1998,7 @@ spec:
                       description: True if the cluster starts as a standby that rejects writes.
                       type: boolean
                 restored:
-                  description: The data that was restored through spec.bootstrap.
+                  description: The data that the cluster was restored from.
                   required:
                     - from
                   type: object
@@ -2013,6 +2020,138 @@ spec:
                     asOf:
                       description: Time of the last restored write (RFC 3339).
                       type: string
+                restore:
+                  description: The latest restore from the cluster's own backups.
+                  required:
+                    - step
+                    - since
+                  type: object
+                  properties:
+                    request:
+                      description: Digest of the annotation quorate.dev/restore. Absent if spec.backup.ifBackupsExist started the restore.
+                      type: string
+                    step:
+                      description: Current step. The restore can fail or be withdrawn until Deleting.
+                      enum:
+                        - Verifying
+                        - Fencing
+                        - BackingUp
+                        - Stopping
+                        - Deleting
+                        - Bootstrapping
+                        - Done
+                        - Failed
+                      type: string
+                    since:
+                      description: Time when the step started (RFC 3339).
+                      type: string
+                    message:
+                      description: Why the restore failed.
+                      type: string
+                    source:
+                      description: The state that the restore pod restores.
+                      required:
+                        - clusterID
+                      type: object
+                      properties:
+                        clusterID:
+                          description: ID of the cluster that was backed up.
+                          type: string
+                          pattern: ^[0-9a-f]{16}$
+                        timeline:
+                          description: Timeline to restore from.
+                          type: integer
+                          format: int64
+                          minimum: 1
+                        time:
+                          description: Time to restore to (RFC 3339).
+                          type: string
+                          format: date-time
+                        revision:
+                          description: Revision to restore to.
+                          type: integer
+                          format: int64
+                          minimum: 1
+                    target:
+                      description: The verified state that the request resolved to.
+                      required:
+                        - timeline
+                        - revision
+                        - asOf
+                        - pod
+                      type: object
+                      properties:
+                        timeline:
+                          description: Timeline of the state.
+                          type: integer
+                          format: int64
+                          minimum: 1
+                        revision:
+                          description: Revision of the state.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                        asOf:
+                          description: Time of the state (RFC 3339).
+                          type: string
+                        pod:
+                          description: The restore pod that verified the state.
+                          type: string
+                    former:
+                      description: The cluster that the restore replaces. Absent if the RaftCluster had no members.
+                      required:
+                        - clusterID
+                        - revision
+                        - hadAuthentication
+                      type: object
+                      properties:
+                        clusterID:
+                          description: ID of the cluster.
+                          type: string
+                        revision:
+                          description: Its last known revision.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                        lastBackup:
+                          description: The RaftBackup with all of its writes. Absent if it was skipped.
+                          type: string
+                        hadAuthentication:
+                          description: True if it had authentication enabled.
+                          type: boolean
+                existingBackups:
+                  description: The backups of this namespace and name at the destination. Present only before the bootstrap.
+                  required:
+                    - location
+                    - clusters
+                    - overlap
+                  type: object
+                  properties:
+                    location:
+                      description: Digest of the destination that was checked.
+                      type: string
+                    clusters:
+                      description: The ten clusters with the newest backups of this name, newest first.
+                      type: array
+                      items:
+                        required:
+                          - clusterID
+                          - from
+                          - until
+                        type: object
+                        properties:
+                          clusterID:
+                            description: ID of the cluster.
+                            type: string
+                          from:
+                            description: Time of its oldest backup (RFC 3339).
+                            type: string
+                          until:
+                            description: Time of its newest backup (RFC 3339).
+                            type: string
+                    overlap:
+                      description: True if two clusters of this name took backups during the same period.
+                      type: boolean
                 follow:
                   description: Replication status for spec.bootstrap.follow.
                   required:
@@ -2033,7 +2172,7 @@ spec:
                       description: Deadline of the Job that marks the source as replaced after a switchover (RFC 3339). Removed when the Job ends.
                       type: string
                 hasFormed:
-                  description: True once the cluster is bootstrapped. The operator never bootstraps it again, even if all data is lost.
+                  description: True once the cluster is bootstrapped. Only a requested restore bootstraps it again, even if all data is lost.
                   type: boolean
                 image:
                   description: Desired image of the members.

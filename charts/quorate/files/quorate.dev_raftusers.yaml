@@ -270,7 +270,7 @@ spec:
                         format: int64
                         minimum: 0
                       reason:
-                        description: "Machine-readable reason: Ready, ClusterMissing, ClusterUnavailable, ClusterPaused, NamespaceNotAllowed, PermissionNotAllowed, CertificateRequired, CertificateNotTaken, PasswordMissing, SecretTaken, LimitNotSet, AuthenticationPending, Failed."
+                        description: "Machine-readable reason: Ready, ClusterMissing, ClusterUnavailable, ClusterPaused, NamespaceNotAllowed, PermissionNotAllowed, CertificateRequired, CertificateNotTaken, PasswordMissing, SecretTaken, LimitNotSet, AuthenticationPending, NamespaceBlocked, Failed."
                         type: string
                       message:
                         description: Human-readable explanation.

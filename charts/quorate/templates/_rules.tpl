@@ -38,10 +38,10 @@ Server-side apply requires "patch", and also "create" for new objects.
 - apiGroups: ['']
   resources: [serviceaccounts]
   verbs: [create, patch]
-# Manage the members' StatefulSets. The operator never deletes them; garbage collection does.
+# Manage the members' StatefulSets. The operator deletes them only for a requested restore.
 - apiGroups: [apps]
   resources: [statefulsets]
-  verbs: [get, list, watch, create, patch]
+  verbs: [get, list, watch, create, patch, delete]
 # Run the restore, log archiver and follower pods.
 - apiGroups: [apps]
   resources: [deployments]
@@ -79,9 +79,6 @@ Server-side apply requires "patch", and also "create" for new objects.
 # OpenShift requires delete to change an object's owner, as after a restore or for deletion protection.
 - apiGroups: ['']
   resources: [secrets, serviceaccounts]
-  verbs: [delete]
-- apiGroups: [apps]
-  resources: [statefulsets]
   verbs: [delete]
 {{- end }}
 # Protect quorum during drains.

@@ -3,18 +3,19 @@ import type { LeaseDeadline } from '../../actions/lease-deadline.ts';
 import { isOurs } from '../../actions/ownership-proof.ts';
 import { requireSameObject } from '../../actions/preconditions.ts';
 import { isRefusal } from '../../actions/refusal.ts';
+import { backupAccountOf } from '../../api/backup.ts';
 import type { RaftCluster } from '../../api/types.ts';
 import { isKubeError } from '../../kube/errors.ts';
 import { type ServiceAccount, serviceAccountKind } from '../../kube/kinds.ts';
 import type { KubeApi, ObjectName, Stored } from '../../kube/types.ts';
-import { backupAccount, backupAccountOf } from '../../resources/backup-pod.ts';
+import { backupAccount } from '../../resources/backup-pod.ts';
 import type { Log } from '../../telemetry/logging.ts';
 
 export class BackupAccounts {
   readonly #api: KubeApi;
   readonly #log: Log;
-  /** The generation of each RaftCluster at the last attempt. */
-  readonly #generations = new Map<string, number>();
+  /** The UID and generation of each RaftCluster at the last attempt. */
+  readonly #versions = new Map<string, string>();
 
   constructor(api: KubeApi, log: Log) {
     this.#api = api;
@@ -26,7 +27,7 @@ export class BackupAccounts {
     const { metadata, spec } = cluster;
     const account = backupAccount(cluster);
     const { name } = account.metadata!;
-    if (spec.backup === undefined || backupAccountOf(cluster, spec.backup) !== name) return;
+    if (spec.backup === undefined || backupAccountOf(metadata.name, spec.backup) !== name) return;
     try {
       const present = await this.#read({ namespace: metadata.namespace, name }, deadline);
       if (present === null || isOurs(present.metadata, account.metadata!))
@@ -37,19 +38,18 @@ export class BackupAccounts {
       const { message } = error as Error;
       this.#log.write('warn', 'write_refused', { verb: 'Apply', kind: serviceAccountKind.kind, name, message });
     }
-    this.#generations.set(keyOf(metadata), metadata.generation);
+    this.#versions.set(keyOf(metadata), versionOf(metadata));
   }
 
-  /** An edit can move the log archiver and drills to the default account long before the next backup. */
+  /** The check for existing backups, restores, the log archiver and drills may need the account before any backup. */
   async syncAfterEdit(cluster: RaftCluster, deadline: LeaseDeadline): Promise<void> {
-    const { metadata, spec, status } = cluster;
-    const isActive = status.hasFormed === true && !spec.paused && metadata.deletionTimestamp === undefined;
-    const isEdited = this.#generations.get(keyOf(metadata)) !== metadata.generation;
-    if (isActive && isEdited && status.backup?.lastProved !== undefined) await this.sync(cluster, deadline);
+    const { metadata, spec } = cluster;
+    const isActive = !spec.paused && metadata.deletionTimestamp === undefined;
+    if (isActive && this.#versions.get(keyOf(metadata)) !== versionOf(metadata)) await this.sync(cluster, deadline);
   }
 
   forget(cluster: ObjectName): void {
-    this.#generations.delete(keyOf(cluster));
+    this.#versions.delete(keyOf(cluster));
   }
 
   /** Installed roles grant `patch` but not `get`. An empty patch changes nothing, and returns the object. */
@@ -65,4 +65,8 @@ export class BackupAccounts {
 
 function keyOf({ namespace, name }: ObjectName): string {
   return `${namespace}/${name}`;
+}
+
+function versionOf({ uid, generation }: RaftCluster['metadata']): string {
+  return `${uid}/${generation}`;
 }

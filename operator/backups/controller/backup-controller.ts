@@ -9,7 +9,7 @@ import { type LeaseDeadline, leaseDeadlineOf } from '../../actions/lease-deadlin
 import { NameTaken } from '../../actions/ownership-proof.ts';
 import { isRefusal } from '../../actions/refusal.ts';
 import { writeStatus } from '../../actions/write-status.ts';
-import type { KnownBackups } from '../../api/backup.ts';
+import { BACKUP_KIND_MISSING, type KnownBackups } from '../../api/backup.ts';
 import { encodeBackupResult } from '../../api/backup-result.ts';
 import { annotations, labels } from '../../api/names.ts';
 import { sentence } from '../../api/sentence.ts';
@@ -32,7 +32,7 @@ import { backupRun, hasEnded, raftBackupKind } from '../../observe/jobs/backup-r
 import { Warnings } from '../../observe/pods/warning-events.ts';
 import type { BackupJob, BackupRun, RefusedJob } from '../../observe/types.ts';
 import { BlockedWork } from '../../reconcile/blocked-work.ts';
-import { backupJob, scheduledBackup } from '../../resources/backup-job.ts';
+import { backupJob, raftBackup } from '../../resources/backup-job.ts';
 import { childMeta } from '../../resources/child-meta.ts';
 import type { Log } from '../../telemetry/logging.ts';
 import type { OperatorMetrics } from '../../telemetry/metrics.ts';
@@ -60,9 +60,6 @@ export type BackupControllerParts = {
   readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
 };
 
-const KIND_MISSING =
-  'the RaftBackup CRD is not installed, or the operator lacks permission to use it: apply the CRDs and RBAC ' +
-  'roles of this version, then restart the operator';
 /** The requeue delay after a concurrent change. */
 const STALE_VIEW_MS = 1000;
 /** The polling interval while log archiving is not working. No watch event reports that the archiver has recovered. */
@@ -108,7 +105,7 @@ export class BackupController {
       if (cluster?.spec.backup === undefined) return {};
       await writeStatus(
         cluster,
-        withBackup(cluster, { failure: { name: '', message: KIND_MISSING } }),
+        withBackup(cluster, { failure: { name: '', message: BACKUP_KIND_MISSING } }),
         this.#parts.api,
         deadline,
       );
@@ -179,7 +176,7 @@ export class BackupController {
     log.write('info', 'backup_step', { cluster: `${namespace}/${cluster.metadata.name}`, kind: step.kind, name });
     switch (step.kind) {
       case 'Schedule':
-        await api.create(raftBackupKind, scheduledBackup(cluster, name, step.dueMs), deadline.options);
+        await api.create(raftBackupKind, raftBackup(cluster, name, step.dueMs), deadline.options);
         return;
       case 'Start':
         return this.#start(step.run, step.known, cluster, deadline);

@@ -4,7 +4,7 @@
  * - keeps a healthy quorum, except to restart one of at most two voters;
  * - gives a serving member a new template only in a trial, and a failed one only if it can be undone;
  * - restarts no member that is receiving a snapshot;
- * - lets no volume go whose data the cluster depends on;
+ * - lets no volume go whose data the cluster depends on, unless a requested restore replaces that cluster;
  * - force-deletes a pod only on a dead node, after its member's removal and its claim's deletion;
  * - replaces a volume only if a new volume can help.
  */
@@ -29,6 +29,8 @@ export function checkSafety(view: ClusterView, action: Action): string | null {
     }
     case 'ScaleSet':
       return scalingRefusal(view, action);
+    case 'DeleteSet':
+      return isDeletingCluster(view) ? null : 'no restore has stopped the members';
     case 'RemoveMember':
       return removalRefusal(view, action.name);
     case 'LeaveServices':
@@ -49,6 +51,7 @@ export function checkSafety(view: ClusterView, action: Action): string | null {
     case 'Promote':
     case 'TransferLeader':
     case 'SetAuthentication':
+    case 'SetFence':
     case 'RaiseRevision':
     case 'MarkVolume':
     case 'ShieldVolumes':
@@ -62,12 +65,18 @@ export function checkSafety(view: ClusterView, action: Action): string | null {
   }
 }
 
-function volumeRefusal({ cluster, spec, configuration, instances }: ClusterView, { name }: VolumeRef): string | null {
+/** No former member may serve or vote once a restore has deleted a volume. */
+function isDeletingCluster({ status, instances }: ClusterView): boolean {
+  return status.restore?.step === 'Deleting' && instances.every(({ pod }) => pod === null);
+}
+
+function volumeRefusal(view: ClusterView, { name }: VolumeRef): string | null {
+  const { cluster, spec, configuration, instances } = view;
   const { volume, member } = instances.find((instance) => instance.volume?.name === name)!;
   const { ownerUid, incarnation, isBlank } = volume!;
   if (isBlank === true) return null;
   if (ownerUid !== cluster.metadata.uid) return `volume ${name} is kept: it was not created for this RaftCluster`;
-  if (isLeaving(cluster) && spec.storage.reclaimPolicy === 'Delete') return null;
+  if (isDeletingCluster(view) || (isLeaving(cluster) && spec.storage.reclaimPolicy === 'Delete')) return null;
   // A volume may have lost its annotations, so a member of the same name protects it too.
   const isUnused =
     configuration !== null && (incarnation === null ? member === null : !holds(configuration, incarnation));

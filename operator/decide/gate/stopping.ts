@@ -1,6 +1,7 @@
 /** Decides whether a pod may stop. The StatefulSet recreates it from its current template, if the volume still exists. */
 
 import { isLeaving } from '../../api/deletion.ts';
+import { phaseOf } from '../../api/phase.ts';
 import type { Action } from '../types.ts';
 import { type ClusterView, healthyVotersExcept, type Instance, instancesOf, quorumOf } from '../view/cluster-view.ts';
 import { hasCertificateError, isElectionStuck, presumeVoters } from '../view/connectivity.ts';
@@ -81,14 +82,15 @@ function hasQuorumWithout(view: ClusterView, { name }: Instance): boolean {
   return healthyVotersExcept(view, name) >= quorumOf(view.voters.length);
 }
 
-/** Only a deletion, a quorum recovery or hibernation, which the user requests, may take a member's ordinal away. */
+/** Only a deletion, a restore, a quorum recovery or hibernation, which the user requests, may take a member's ordinal away. */
 export function scalingRefusal(
   view: ClusterView,
   { set, start, replicas }: Extract<Action, { kind: 'ScaleSet' }>,
 ): string | null {
   const { cluster, spec, status, configuration, sets } = view;
   const step = status.quorumRecovery?.step;
-  if (isLeaving(cluster) || step === 'StoppingOthers' || step === 'Recovering' || step === 'WipingOthers') return null;
+  if (isLeaving(cluster) || phaseOf(status) === 'Retiring') return null;
+  if (step === 'StoppingOthers' || step === 'Recovering' || step === 'WipingOthers') return null;
   const live = sets[set]!;
   const stopped = instancesOf(view, set).filter(
     ({ ordinal }) =>

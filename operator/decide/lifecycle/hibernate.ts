@@ -18,11 +18,8 @@ function stopAllPods(view: ClusterView): Outcome {
   const { name } = cluster.metadata;
   if (status.hibernation === undefined) {
     if (sets.Voters === null) return wait('the StatefulSet is being created', [], { requeueAfterMs: SOON_MS });
-    // Right after a quorum recovery, the StatefulSet runs only the survivor's ordinal, which need not be 0. Record the
-    // size as if the ordinals started at 0, so that the survivor is included when the cluster resumes.
-    const { start, replicas } = sets.Voters;
-    const hibernation = { replicas: start + replicas, readReplicas: sets.Readers?.replicas ?? 0 };
-    const message = `Stopping ${replicas} members; their volumes are retained`;
+    const hibernation = sizesToResume(view);
+    const message = `Stopping ${sets.Voters.replicas} members; their volumes are retained`;
     return action(
       { kind: 'Record', status: { hibernation }, event: { type: 'Normal', reason: 'Hibernating', message } },
       name,
@@ -34,6 +31,15 @@ function stopAllPods(view: ClusterView): Outcome {
     scaled ??
     wait('spec.replicas is 0: the pods are stopped, and the volumes are retained', [], { requeueAfterMs: null })
   );
+}
+
+/**
+ * Right after a quorum recovery, the StatefulSet runs only the survivor's ordinal, which need not be 0. The size counts
+ * from ordinal 0, so that the survivor is included when the cluster resumes.
+ */
+export function sizesToResume({ sets }: ClusterView): NonNullable<ClusterView['status']['hibernation']> {
+  const { start = 0, replicas = 0 } = sets.Voters ?? {};
+  return { replicas: start + replicas, readReplicas: sets.Readers?.replicas ?? 0 };
 }
 
 function wake(view: ClusterView): Outcome {
@@ -57,7 +63,7 @@ function wake(view: ClusterView): Outcome {
   return record({ hibernation: undefined }, 'Normal', 'Woken', message, cluster.metadata.name);
 }
 
-function scaleBoth(view: ClusterView, sizes: Readonly<Record<SetName, number>>, reason: string): Outcome | null {
+export function scaleBoth(view: ClusterView, sizes: Readonly<Record<SetName, number>>, reason: string): Outcome | null {
   return (
     scaleSet(view, 'Voters', { replicas: sizes.Voters }, reason) ??
     scaleSet(view, 'Readers', { replicas: sizes.Readers }, reason)

@@ -100,6 +100,9 @@ export function violationsOf(action: Action, world: World): string[] {
       return (action.isEnabled ? 'Enabled' : 'Disabled') === world.spec.authentication
         ? []
         : ['authentication is set contrary to the spec'];
+    case 'SetFence':
+    case 'DeleteSet':
+      return [`${action.kind} is taken although no restore was requested`];
     case 'AddFinalizer':
     case 'RaiseRevision':
     case 'MarkCluster':

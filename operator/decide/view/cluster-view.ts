@@ -3,9 +3,11 @@
  * holds which member's data, which pods are outdated, and which members participate. The rules and the status share
  * this view, so users see what the operator acts on. The view keeps no state between reconciliations.
  */
+
 import type { ApiCluster, ApiMember } from '../../../client/api/membership.ts';
 import type { ApiStatus } from '../../../client/api/status.ts';
 import { parsePodName, peerService, podHost, ports, type SetName } from '../../api/names.ts';
+import { phaseOf } from '../../api/phase.ts';
 import type { RaftCluster, RaftClusterSpec, RaftClusterStatus } from '../../api/types.ts';
 import type { Observed, PodView, PodWarning, SetView, TlsFailure, VolumeView } from '../../observe/types.ts';
 
@@ -140,7 +142,7 @@ export function isConfigured(view: ClusterView): view is ConfiguredView {
 
 /** Whether the cluster is bootstrapped, or its initial members are chosen. */
 export function hasMembers({ status }: ClusterView): boolean {
-  return status.hasFormed === true || status.founding !== undefined;
+  return phaseOf(status) !== 'New';
 }
 
 export function quorumOf(voters: number): number {

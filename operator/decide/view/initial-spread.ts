@@ -1,12 +1,14 @@
 /** Determines when the pods of voters must spread over the nodes. See resources/scheduling.ts. */
+
 import { isImportPending } from '../../api/etcd-import.ts';
+import { phaseOf } from '../../api/phase.ts';
 import { spreadsInitialVoters } from '../../api/spec/pod.ts';
 import { type ClusterView, type Instance, instancesOf } from './cluster-view.ts';
 
 /** Whether the initial voters can still choose their nodes. Once volumes decide that, a spread could only block pods. */
 export function placesInitialVoters(view: ClusterView): boolean {
   const { cluster, spec, status, target } = view;
-  if (status.hasFormed === true || status.founding !== undefined || isImportPending(cluster)) return false;
+  if (phaseOf(status) !== 'New' || isImportPending(cluster)) return false;
   // All initial members mount the snapshot's claim, which may be tied to one node.
   if (spec.bootstrap?.restore?.volume !== undefined) return false;
   const volumes = instancesOf(view, 'Voters').flatMap(({ volume }) => volume ?? []);

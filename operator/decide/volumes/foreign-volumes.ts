@@ -2,7 +2,9 @@
  * Keeps members off another application's volumes. A StatefulSet mounts any claim with the right name, and etcd's
  * charts name their claims as the operator does.
  */
+
 import { labels, type SetName } from '../../api/names.ts';
+import { phaseOf } from '../../api/phase.ts';
 import type { VolumeView } from '../../observe/types.ts';
 import { type Rule, skip, wait } from '../rule.ts';
 import { type ClusterView, type Instance, instancesOf, isForeign } from '../view/cluster-view.ts';
@@ -10,7 +12,7 @@ import { type ClusterView, type Instance, instancesOf, isForeign } from '../view
 /** Blocks the bootstrap. A running cluster is still managed, but does not scale out onto such a volume. */
 export const foreignVolumes: Rule = (view) => {
   const problems = foreignVolumeProblems(view);
-  if (problems.length === 0 || view.status.hasFormed === true || view.status.founding !== undefined) return skip;
+  if (problems.length === 0 || phaseOf(view.status) !== 'New') return skip;
   return wait("another application's volumes have the names of the members' volumes", problems, { mayApply: false });
 };
 

@@ -2,11 +2,12 @@
  * Deletes the claims that an earlier RaftCluster left without ever getting a disk. They hold no data, but would keep
  * that RaftCluster's StorageClass and size, although users recreate a RaftCluster precisely to correct those.
  */
+import { phaseOf } from '../../api/phase.ts';
 import { action, firstOf, type Rule, skip } from '../rule.ts';
 import { ref } from '../view/cluster-view.ts';
 
 export const deleteUnboundVolumes: Rule = ({ cluster, status, sets, instances }) => {
-  if (status.hasFormed === true || status.founding !== undefined) return skip;
+  if (phaseOf(status) !== 'New') return skip;
   return firstOf(
     instances.map(({ set, volume }) => {
       if (volume?.isBlank !== true || volume.isTerminating || volume.ownerUid === null) return skip;

@@ -1,5 +1,7 @@
 /** Recognizes a RaftCluster that a tool such as Velero has recreated, with a new UID and without its status. */
+
 import { adminTokenSecret, annotations, caSecret, podName, tlsSecret, volumeName } from '../../api/names.ts';
+import { phaseOf } from '../../api/phase.ts';
 import type { RaftCluster } from '../../api/types.ts';
 import type { Source } from '../source.ts';
 import type { Origin, VolumeView } from '../types.ts';
@@ -19,7 +21,7 @@ export async function originOf(
   if (mark === bootstrappedMark(metadata)) return { kind: 'Marked' };
   // A manifest that was copied to another name or namespace describes a new cluster.
   const isRestored = mark.startsWith(`${namespace}/${name}/`);
-  if (!isRestored || status.hasFormed === true || status.founding !== undefined) return { kind: 'Unmarked' };
+  if (!isRestored || phaseOf(status) !== 'New') return { kind: 'Unmarked' };
   // A RaftCluster that was recreated from its exported manifest finds its original claims, and nothing else will arrive.
   const voters = Array.from({ length: spec.replicas }, (_, ordinal) => volumeName(podName(name, 'Voters', ordinal)));
   const isRetained = (claim: string): boolean =>

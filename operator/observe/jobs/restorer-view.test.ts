@@ -4,6 +4,7 @@ import { archiveText } from '../../api/restore.ts';
 import { raftClusterSpec } from '../../api/spec.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
+import { readCluster } from '../cluster-kind.ts';
 import type { RestorerView } from '../types.ts';
 import { restorerView as viewOf } from './restorer-view.ts';
 
@@ -13,8 +14,13 @@ type Container = NonNullable<Status['containerStatuses']>[number];
 const spec = raftClusterSpec.parse({
   bootstrap: { restore: { archive: { destination: { volume: { claimName: 'a' } } } } },
 });
+const base = readCluster({
+  apiVersion: 'v1',
+  kind: 'RaftCluster',
+  metadata: { name: 'db', uid: 'c', resourceVersion: '1' },
+});
 const asked = archiveText(spec.bootstrap!.restore!.archive!);
-const restorerView = (pods: readonly Stored<Pod>[]): RestorerView | null => viewOf({ spec, status: {} }, pods);
+const restorerView = (pods: readonly Stored<Pod>[]): RestorerView | null => viewOf({ ...base, spec }, pods);
 
 function podWith(status: Status, metadata: Partial<Stored<Pod>['metadata']> = {}): Stored<Pod> {
   const labels = { 'quorate.dev/cluster': 'db', 'quorate.dev/task': 'restore' };
@@ -63,6 +69,7 @@ test("a repeated failure is reported with the command's message", () => {
     assert.deepEqual(restorerView([withContainer({ restartCount: 1, lastState: ended, state })]), {
       kind: 'Failed',
       problem: 'there are no backups in s3://mine/',
+      ...(state !== running && { hasExited: true }),
     });
   }
   const outOfMemory = { terminated: { exitCode: 137, reason: 'OOMKilled', message: 'some line' } };

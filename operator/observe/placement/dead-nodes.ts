@@ -2,17 +2,21 @@
 import { stableMessage } from '../../api/stable-message.ts';
 import { isKubeError } from '../../kube/errors.ts';
 import { persistentVolumeClaimKind } from '../../kube/kinds.ts';
-import type { KubeApi, ObjectName } from '../../kube/types.ts';
+import type { Kind, KubeApi, KubeObject, ObjectName } from '../../kube/types.ts';
 import type { Source } from '../source.ts';
 import { findHomeNode, type Observed } from '../types.ts';
 import { findSuccessorNeed, hasMovableDisk } from './successor.ts';
 
-/** Returns the API server's objection to deleting a claim; null if it has none. */
-export type CheckClaimDeletion = (claim: ObjectName) => Promise<string | null>;
+/** Returns the API server's objection to deleting an object; null if it has none. */
+export type CheckDeletion = (kind: Kind<KubeObject>, name: ObjectName) => Promise<string | null>;
 
-export async function dryRunClaimDeletion(api: Pick<KubeApi, 'delete'>, claim: ObjectName): Promise<string | null> {
+export async function dryRunDeletion(
+  api: Pick<KubeApi, 'delete'>,
+  kind: Kind<KubeObject>,
+  name: ObjectName,
+): Promise<string | null> {
   try {
-    await api.delete(persistentVolumeClaimKind, claim, { isDryRun: true });
+    await api.delete(kind, name, { isDryRun: true });
     return null;
   } catch (error) {
     if (isKubeError(error)) return stableMessage(error);
@@ -23,7 +27,7 @@ export async function dryRunClaimDeletion(api: Pick<KubeApi, 'delete'>, claim: O
 export async function observeDeadNodes(
   { cluster, sets, slots, nowMs }: Pick<Observed, 'cluster' | 'sets' | 'slots' | 'nowMs'>,
   source: Pick<Source, 'nodes' | 'persistentVolumes' | 'storageClasses' | 'clusters'>,
-  checkDeletion: CheckClaimDeletion | undefined,
+  checkDeletion: CheckDeletion | undefined,
 ): Promise<Pick<Observed, 'successors' | 'claimDeletions'>> {
   const { spec, metadata } = cluster;
   const affected = slots.filter((slot) => findHomeNode(slot)?.isReady === false);
@@ -45,6 +49,9 @@ export async function observeDeadNodes(
   const checks = affected
     .filter((slot) => (findHomeNode(slot)?.unreadySinceMs ?? nowMs) <= deadBeforeMs && slot.report?.kind !== 'Answered')
     .flatMap(({ volume }) => (volume?.ownerUid === metadata.uid && !volume.isTerminating ? volume.name : []))
-    .map(async (name) => ({ name, refusal: await checkDeletion({ namespace: metadata.namespace, name }) }));
+    .map(async (name) => ({
+      name,
+      refusal: await checkDeletion(persistentVolumeClaimKind, { namespace: metadata.namespace, name }),
+    }));
   return { successors, claimDeletions: await Promise.all(checks) };
 }

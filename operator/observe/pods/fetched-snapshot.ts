@@ -1,7 +1,9 @@
 /** Parses the report of `quorate snapshot fetch` in an initial member's pod, which may run another Quorate version. */
+
 import * as z from 'zod';
 import { fetchContainer } from '../../api/restore.ts';
 import type { Pod } from '../../kube/kinds.ts';
+import { findContainer, readReport } from './command-result.ts';
 
 const schema = z.object({
   cluster_id: z.string(),
@@ -18,11 +20,6 @@ const schema = z.object({
 export type FetchedSnapshot = z.output<typeof schema>;
 
 /** Null if nothing was fetched, or if an earlier release fetched it without a report. */
-export function fetchedSnapshot({ status }: Pod): FetchedSnapshot | null {
-  const ended = status?.initContainerStatuses?.find(({ name }) => name === fetchContainer)?.state?.terminated;
-  try {
-    return schema.parse(JSON.parse(ended?.message ?? ''));
-  } catch {
-    return null;
-  }
+export function fetchedSnapshot(pod: Pod): FetchedSnapshot | null {
+  return readReport(findContainer(pod, fetchContainer), schema);
 }

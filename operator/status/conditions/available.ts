@@ -6,8 +6,11 @@ import { isReadyButUnreachable, presumeVoters } from '../../decide/view/connecti
 import { endangeredData } from '../../decide/view/last-copy.ts';
 import { problemsOf } from '../../decide/view/pod-diagnosis.ts';
 import { type Finder, type Finding, no, unknown, yes } from './finding.ts';
+import { restoringInPlace } from './restore.ts';
 
-export const available: Finder = ({ view, observed, cluster, voters, previous, members }) => {
+export const available: Finder = (facts) => restoringInPlace(facts) ?? serving(facts);
+
+const serving: Finder = ({ view, observed, cluster, voters, previous, members }) => {
   if (cluster.spec.replicas === 0 && endangeredData(view) === null) {
     return no('Hibernating', 'spec.replicas is 0: the pods are stopped, and the volumes are retained.');
   }

@@ -15,7 +15,7 @@ import { clusterIdConsistent } from './cluster-id.ts';
 import { dataConsistent } from './data-consistent.ts';
 import { type Finder, type Finding, no, yes } from './finding.ts';
 import { progressing } from './progressing.ts';
-import { restoreFailed } from './restore.ts';
+import { backupsExist, restoreFailed, restoringInPlace } from './restore.ts';
 import { standbyNotReady } from './standby.ts';
 import { storageReady } from './storage-ready.ts';
 import { membersUpToDate, versionReasons } from './up-to-date.ts';
@@ -26,6 +26,7 @@ export const ready: Finder = (facts) =>
   hibernating(facts) ??
   falseOf(clusterIdConsistent(facts)) ??
   unsupported(facts) ??
+  restoringInPlace(facts) ??
   forming(facts) ??
   recovering(facts) ??
   unavailable(facts) ??
@@ -65,7 +66,7 @@ function unsupported(facts: Facts): Finding | null {
 
 function forming(facts: Facts): Finding | null {
   if (facts.previous.hasFormed === true) return null;
-  const failed = restoreFailed(facts);
+  const failed = backupsExist(facts) ?? restoreFailed(facts);
   if (failed !== null) return no(failed.reason, failed.message);
   return no('Forming', `The cluster is bootstrapping: ${reasonOf(facts.decision.plan)}.`);
 }

@@ -1,9 +1,23 @@
-/** Whether a new cluster is waiting for a backup that cannot be restored. */
+/** The findings about restores, and about a new cluster that waits because of backups. */
+import { isReplacingCluster } from '../../api/phase.ts';
+import { reasonOf } from '../../api/plan-text.ts';
 import { needsArchive } from '../../api/restore.ts';
 import { sentence, wholeSentence } from '../../api/sentence.ts';
+import { judgeExistingBackups } from '../../decide/view/existing-backups.ts';
 import { missedTarget } from '../../decide/view/missed-target.ts';
 import type { Facts } from '../facts.ts';
-import { type Finding, yes } from './finding.ts';
+import { type Finding, no, yes } from './finding.ts';
+
+export function backupsExist({ view }: Facts): Finding | null {
+  const verdict = judgeExistingBackups(view);
+  return verdict.kind === 'Stop' ? yes('BackupsExist', wholeSentence(verdict.advice)) : null;
+}
+
+/** A restore in place has stopped the writes. Before that, the cluster serves as usual. */
+export function restoringInPlace({ previous, decision }: Facts): Finding | null {
+  if (!isReplacingCluster(previous) || previous.restore?.step === 'Verifying') return null;
+  return no('Restoring', wholeSentence(reasonOf(decision.plan)));
+}
 
 export function restoreFailed(facts: Facts): Finding | null {
   return archiveFailed(facts) ?? fetchFailed(facts);

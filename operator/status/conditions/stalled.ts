@@ -11,7 +11,7 @@ import { dataConsistent } from './data-consistent.ts';
 import { lastCopy, quorumLost } from './degraded.ts';
 import { becauseOf, type Finder, type Finding, no, yes } from './finding.ts';
 import { progressing } from './progressing.ts';
-import { archiveFailed } from './restore.ts';
+import { archiveFailed, backupsExist } from './restore.ts';
 import { storageReady } from './storage-ready.ts';
 import { membersUpToDate, versionReasons } from './up-to-date.ts';
 
@@ -23,6 +23,7 @@ export const stalled: Finder = (facts) => {
     ? null
     : ((isOffered ? quorumLost(facts) : null) ??
       becauseOf(clusterIdConsistent(facts), ['SeveralClusters', 'ForeignData', 'MembersMoved', 'RestoreHindered']) ??
+      backupsExist(facts) ??
       archiveFailed(facts) ??
       becauseOf(dataConsistent(facts), ['MembersDiffer', 'NoQuorumAgrees']) ??
       becauseOf(membersUpToDate(facts), [...versionReasons, ...(mayPassOnRetry(facts) ? [] : ['TemplateFailed'])]) ??

@@ -13,7 +13,7 @@ import { Kubelet } from './kubelet.ts';
 import type { ModelMembers } from './model-members.ts';
 import { type Nodes, nodeOf, wantsLatePool } from './nodes.ts';
 import { copy, type Fields, type Live, type ObjectStore } from './object-store.ts';
-import { hasSnapshot, memberPods, podImage, podStatus } from './pods.ts';
+import { hasSnapshot, isRestorePod, memberPods, podImage, podStatus } from './pods.ts';
 import type { Policies } from './policies.ts';
 import { NAME } from './stored-cluster.ts';
 import { recordEvent } from './warning-events.ts';
@@ -41,13 +41,14 @@ export class Controllers {
 
   /** Runs one step of every controller. */
   step(): void {
+    const pods = (): Live[] => this.#store.list('Pod').filter((pod) => !isRestorePod(pod));
     this.nodes.step();
     for (const set of this.#store.list('StatefulSet')) this.#statefulSet(set);
     for (const job of this.#store.list('Job')) this.#job(job);
-    for (const pod of this.#store.list('Pod')) this.nodes.schedule(pod);
-    for (const pod of this.#store.list('Pod')) this.#kubelet.step(pod);
+    for (const pod of pods()) this.nodes.schedule(pod);
+    for (const pod of pods()) this.#kubelet.step(pod);
     this.#run();
-    for (const pod of this.#store.list('Pod')) this.#readiness(pod);
+    for (const pod of pods()) this.#readiness(pod);
     for (const claim of this.#store.list('PersistentVolumeClaim')) this.#protection(claim);
     for (const claim of this.#store.list('PersistentVolumeClaim')) this.#growth.step(claim);
     for (const budget of this.#store.list('PodDisruptionBudget')) this.#budget(budget);

@@ -40,6 +40,8 @@ export function drawFeatures(seed: number) {
     hasPartition: draw('partition', 1 / 3),
     /** The run continues with a new cluster, from which only the operator is cut off. */
     cutsOffOperator: draw('operator cut off', 1 / 4),
+    /** The run continues with a new cluster, which is restored from its own backups. */
+    restoresInPlace: draw('restore in place', 1 / 3),
     /** The run continues with a new cluster, whose nodes lose their local disks in turn. */
     upgradesNodes: draw('node upgrade', 1 / 8),
     /** The run continues with a new cluster, whose faults never end on their own. */

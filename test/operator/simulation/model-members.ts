@@ -5,8 +5,10 @@
  * This deliberately duplicates operator/decide/action-effect.ts. There an action succeeds atomically. Here its calls
  * arrive individually, late or twice, and members reject them as real members do.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiBootstrap, ApiCluster, ApiMember } from '../../../client/api/membership.ts';
+import type { ApiReplicationChange } from '../../../client/api/replication.ts';
 import type { ApiStatus } from '../../../client/api/status.ts';
 import { QuorateError } from '../../../client/errors.ts';
 import type { Members } from '../../../operator/members/types.ts';
@@ -29,6 +31,9 @@ export type Raft = {
   term: number;
   isAuthEnabled?: boolean;
   revision: number;
+  /** The fence that stops writes, and the highest attempt that was ever raised or lifted. */
+  fence?: { successor: string; attempt: number } | undefined;
+  lastAttempt?: number;
 };
 
 const STEPS_UNREADY = 3;
@@ -208,6 +213,10 @@ export class ModelMembers {
       auth_enabled: raft.isAuthEnabled === true,
     });
     if (this.sourceClusterId !== null) status.following = this.sourceClusterId;
+    if (raft.fence !== undefined) {
+      status.following = raft.fence.successor;
+      status.replication = { state: 'Fenced', complete: true, epoch: 1, attempt: raft.fence.attempt };
+    }
     if (leader === grant.id) {
       status.peers = raft.members
         .filter(({ id }) => id !== leader)
@@ -312,6 +321,7 @@ export class ModelMembers {
             this.problems.push(`cluster ${id} loses its history although no volume was restored`);
           raft.revision = revision;
         }),
+      changeReplication: (names, change) => injector(() => this.#changeFence(names, change)),
       users: (names) => {
         const setAuthentication = (isEnabled: boolean) =>
           injector(() => {
@@ -321,6 +331,18 @@ export class ModelMembers {
         return { setAuthentication } as ReturnType<Members['users']>;
       },
     };
+  }
+
+  #changeFence(names: readonly string[], change: ApiReplicationChange): void {
+    if (change.kind !== 'Fence' && change.kind !== 'Unfence') throw refusal('invalid_request');
+    const { id, raft } = this.#agreed(names);
+    const { successor, attempt } = change;
+    const { fence, lastAttempt = 0 } = raft;
+    if (change.kind === 'Fence') {
+      if (change.cluster !== id || (fence === undefined && attempt <= lastAttempt)) throw refusal('follower');
+      raft.fence = { successor, attempt: Math.max(attempt, fence?.attempt ?? 0) };
+    } else if (fence !== undefined && fence.attempt <= attempt) raft.fence = undefined;
+    raft.lastAttempt = Math.max(attempt, lastAttempt);
   }
 
   #bootstrap(name: string, record: ApiBootstrap): ApiBootstrap {

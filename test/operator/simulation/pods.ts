@@ -33,6 +33,11 @@ export function isMemberPod({ metadata }: Live): boolean {
   return metadata.labels?.[labels.set] !== undefined;
 }
 
+/** model-backups.ts runs this pod, in place of the Deployment controller, the scheduler and the kubelet. */
+export function isRestorePod({ metadata }: Live): boolean {
+  return metadata.labels?.[labels.task] === 'restore';
+}
+
 export function memberPods(store: ObjectStore): Live[] {
   return store.list('Pod').filter(isMemberPod);
 }

@@ -154,6 +154,10 @@ export async function simulate(
       trace.push('a new cluster starts');
       await new Run(seed, options).administer('cutOffOperator');
     }
+    if (decide === realDecide && features.restoresInPlace) {
+      trace.push('a new cluster starts');
+      await new Run(seed, options).administer('restoreInPlace');
+    }
     if (decide === realDecide && features.upgradesNodes) await simulateNodeUpgrade(seed, options);
     if (decide === realDecide) await simulateNodeLoss(seed, { ...options, infrastructure });
     return end;
@@ -240,6 +244,8 @@ class Run {
   /** Writes from reconciliations that emitted no Kubernetes event. */
   readonly #silent: string[] = [];
 
+  readonly #extraSteps: (() => void)[] = [];
+  #alwaysCrashes = false;
   readonly #awaitedGrowths = new Set<string>();
 
   /** @param seed null for a world without randomness */
@@ -356,6 +362,10 @@ class Run {
       nodes: this.#nodes,
       reconcileAtOnce: () => this.#reconcileAtOnce(),
       restartOperator: () => this.#startProcess(null),
+      crashAfterEveryAction: (isOn) => {
+        this.#alwaysCrashes = isOn;
+      },
+      onEveryStep: (step) => this.#extraSteps.push(step),
       stepWorld: () => this.#world(),
       evict: (pod) => this.#controllers.evict(pod),
       skipTime: (ms) => {
@@ -629,6 +639,7 @@ class Run {
     this.#members.diskBytes = new Map(claims.map((claim) => [claim.metadata.uid, capacityOf(claim)]));
     this.#members.keepOnly(new Set(claims.map(({ metadata }) => metadata.uid)));
     this.#members.catchUp();
+    for (const step of this.#extraSteps) step();
   }
 
   async #reconcile(): Promise<void> {
@@ -659,6 +670,8 @@ class Run {
       this.#suspended.push(passing);
       this.#consequences.recordPause(passing);
     } else this.#mustStandBy(process, inCharge);
+    // An action is the last write of its reconciliation.
+    if (this.#alwaysCrashes && !stopped && process.injector.writes > before) process.injector.isDead = true;
     if (process.injector.isDead || stopped) {
       this.#trace.push(process.injector.isDead ? 'the operator was killed' : 'the operator was stopped before a write');
       process.leadership.isLeader = false;

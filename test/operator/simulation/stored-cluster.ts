@@ -1,4 +1,5 @@
 /** The stored RaftCluster of a simulation: its names, spec and status. */
+import { phaseOf } from '../../../operator/api/phase.ts';
 import type { RaftClusterStatus } from '../../../operator/api/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
 import type { Fields, ObjectStore } from './object-store.ts';
@@ -20,10 +21,10 @@ export class StoredCluster {
     return this.#store.get(raftClusterKind.kind, NAMESPACE, NAME)!['spec'] as Fields;
   }
 
-  /** Whether the RaftCluster is gone, or is being deleted together with its volumes. */
+  /** Whether the RaftCluster is gone, is being deleted together with its volumes, or is stopped for a restore. */
   isDiscarded(): boolean {
     const object = this.#store.get(raftClusterKind.kind, NAMESPACE, NAME);
-    if (object === null) return true;
+    if (object === null || phaseOf(this.status()) === 'Retiring') return true;
     const { storage } = object['spec'] as { storage: { reclaimPolicy: string } };
     return object.metadata.deletionTimestamp !== undefined && storage.reclaimPolicy === 'Delete';
   }

@@ -17,6 +17,10 @@ export type AdminStage = Stage & {
   readonly reconcileAtOnce: () => Promise<void>;
   /** Starts a new operator process, which remembers nothing. */
   readonly restartOperator: () => void;
+  /** While set, the operator is killed after every action, and often before it. */
+  readonly crashAfterEveryAction: (isOn: boolean) => void;
+  /** Calls `step` from now on, after each move of the controllers. */
+  readonly onEveryStep: (step: () => void) => void;
   /** Lets the controllers and the members move once, while the operator does not. */
   readonly stepWorld: () => void;
   /** Requests a pod's eviction, as a drain does. */

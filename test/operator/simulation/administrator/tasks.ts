@@ -10,6 +10,7 @@ import { holdPods } from './held-pods.ts';
 import { loseNodes } from './node-loss.ts';
 import { changeNodePool, cutOffNode, fillNodes } from './node-pools.ts';
 import { upgradeNodes } from './node-upgrade.ts';
+import { restoreInPlace } from './restore-in-place.ts';
 import { cloneCluster, restoreNamespace, restoreSnapshots, restoreVolumesLate } from './restores.ts';
 import { requireAuthentication, rollOperatorBack } from './settings.ts';
 import type { AdminStage } from './stage.ts';
@@ -35,8 +36,8 @@ export const taskNames = [
   'restoreSnapshots',
 ] as const;
 
-/** `loseNodes`, `upgradeNodes` and `cutOffOperator` each need a cluster of their own. */
-export type TaskName = (typeof taskNames)[number] | 'loseNodes' | 'upgradeNodes' | 'cutOffOperator';
+/** `loseNodes`, `upgradeNodes`, `cutOffOperator` and `restoreInPlace` each need a cluster of their own. */
+export type TaskName = (typeof taskNames)[number] | 'loseNodes' | 'upgradeNodes' | 'cutOffOperator' | 'restoreInPlace';
 
 export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<void>>> = {
   restoreNamespace,
@@ -60,4 +61,5 @@ export const tasks: Readonly<Record<TaskName, (stage: AdminStage) => Promise<voi
   loseNodes,
   upgradeNodes,
   cutOffOperator,
+  restoreInPlace,
 };

@@ -1,0 +1,21 @@
+/** Where a RaftCluster is in its life. A restore in place leads from `Running` through `Retiring` back to `New`. */
+import type { RaftClusterStatus } from './types.ts';
+
+export type Phase =
+  /** No initial members are chosen. */
+  | 'New'
+  /** The initial members are chosen, but none has accepted the bootstrap record. */
+  | 'Bootstrapping'
+  | 'Running'
+  /** A restore stops the members, and then deletes their volumes. */
+  | 'Retiring';
+
+export function phaseOf({ hasFormed, founding, restore }: RaftClusterStatus): Phase {
+  if (hasFormed !== true) return founding === undefined ? 'New' : 'Bootstrapping';
+  return restore?.step === 'Stopping' || restore?.step === 'Deleting' ? 'Retiring' : 'Running';
+}
+
+/** Whether a restore is under way that has not deleted the cluster that it replaces yet. */
+export function isReplacingCluster({ restore }: RaftClusterStatus): boolean {
+  return restore !== undefined && !['Bootstrapping', 'Done', 'Failed'].includes(restore.step);
+}

@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { locationDigest } from '../../api/backup.ts';
+import type { RaftClusterSpecInput } from '../../api/types.ts';
+import type { Observed } from '../../observe/types.ts';
+import { childObjects } from '../../resources/child-objects.ts';
+import { statusOf } from '../../status/status-of.ts';
+import { clusterOf, reportedStatusOf, settledOf, slotOf, volumeOf } from '../../status/testing/healthy.ts';
+import { decide } from '../decide.ts';
+import { viewOf } from '../view/cluster-view.ts';
+import { judgeExistingBackups } from '../view/existing-backups.ts';
+
+const [OLDER, NEWEST] = ['000000000000000a', '000000000000000b'];
+const destination = { s3: { bucket: 'backups' } };
+const location = locationDigest(clusterOf({ backup: { destination } }).spec.backup!);
+const clusters = [NEWEST, OLDER].map((clusterID) => ({ clusterID, from: 'Monday', until: 'Friday' }));
+const found = { location, clusters, overlap: false };
+
+function newCluster(spec: RaftClusterSpecInput, existingBackups?: typeof found, change: Partial<Observed> = {}) {
+  const status = { hasFormed: undefined, clusterID: undefined, existingBackups };
+  return viewOf(
+    settledOf({ backup: { destination }, ...spec }, status, {
+      origin: { kind: 'Unmarked' },
+      sets: { Voters: null, Readers: null },
+      slots: [],
+      configuration: null,
+      backupCheck: { kind: 'Pending', problem: null },
+      ...change,
+    }),
+  );
+}
+
+const verdictOf = (...given: Parameters<typeof newCluster>) => judgeExistingBackups(newCluster(...given)).kind;
+const restoring = (archive: object) => ({ bootstrap: { restore: { archive: { destination, ...archive } } } });
+
+test('nothing starts before the check has passed, and its cause is shown', () => {
+  const view = newCluster(restoring({}), undefined, {
+    backupCheck: { kind: 'Pending', problem: 'secret "s3" not found' },
+  });
+  const { plan, desired } = decide(view);
+  assert.deepEqual(plan.blockers, ['the destination cannot be read yet: secret "s3" not found']);
+  const context = { ...view.observed, sets: { Voters: null, Readers: null }, leader: null, operatorNamespace: 'o' };
+  const kinds = childObjects(view.cluster, desired, context).map(({ kind }) => kind.kind);
+  assert.ok(kinds.includes('Service') && !kinds.includes('StatefulSet') && !kinds.includes('Deployment'));
+});
+
+test('backups of the same name stall a new cluster, and the message names their time and the ways forward', () => {
+  const view = newCluster({}, found);
+  const { conditions } = statusOf(view, decide(view), view.status);
+  const [ready, stalled] = ['Ready', 'Stalled'].map((type) => conditions!.find((one) => one.type === type)!);
+  assert.deepEqual([ready!.reason, stalled!.status], ['BackupsExist', 'True']);
+  assert.match(ready!.message, /cluster 0+b, from Friday.*kubectl quorate restore db -n apps.*to Restore.*to Ignore/);
+});
+
+test('an empty destination delays nothing, but its result does not count for another destination', () => {
+  assert.equal(verdictOf({}, { ...found, clusters: [] }), 'Bootstrap');
+  assert.equal(verdictOf({}, { ...found, clusters: [], location: 'other' }), 'Unknown');
+});
+
+test('spec.bootstrap proceeds only if it restores the cluster with the newest backup', () => {
+  assert.equal(verdictOf(restoring({ clusterId: NEWEST }), found), 'Bootstrap');
+  assert.equal(verdictOf(restoring({}), found), 'Bootstrap');
+  assert.equal(verdictOf(restoring({ clusterId: OLDER }), found), 'Stop');
+  assert.equal(verdictOf(restoring({ destination: { s3: { bucket: 'elsewhere' } } }), found), 'Stop');
+  assert.equal(verdictOf({ bootstrap: { restore: { url: 'https://backups/old' } } }, found), 'Stop');
+});
+
+test('Restore takes the newest cluster, unless two clusters overlap', () => {
+  const spec = { backup: { destination, ifBackupsExist: 'Restore' }, ...restoring({ clusterId: OLDER }) } as const;
+  const { action } = decide(newCluster(spec, found));
+  assert.deepEqual(action?.kind === 'Record' && action.status.restore?.source, { clusterID: NEWEST });
+  const { plan } = decide(newCluster(spec, { ...found, overlap: true }));
+  assert.match(plan.blockers[0]!, /same period: 0+b \(Monday to Friday\), 0+a .*--cluster-id ID/);
+});
+
+test('Ignore, standbys and imports from etcd skip the check', () => {
+  assert.equal(verdictOf({ backup: { destination, ifBackupsExist: 'Ignore' } }), 'Bootstrap');
+  assert.equal(verdictOf({ bootstrap: { follow: { endpoints: ['http://source'] } } }), 'Bootstrap');
+  assert.equal(verdictOf({ bootstrap: { etcd: {} } }), 'Bootstrap');
+});
+
+test('existing volumes skip the check, until their members report that they are empty', () => {
+  const volume = volumeOf(0, { clusterId: null, incarnation: null });
+  const withSlot = (change: object) => verdictOf({}, found, { slots: [slotOf(0, { volume, ...change })] });
+  assert.equal(withSlot({ pod: null, report: null }), 'Bootstrap');
+  assert.equal(withSlot({ pod: null, report: null, volume: { ...volume, isTerminating: true } }), 'Stop');
+  const { cluster_id: _, ...status } = reportedStatusOf(0, { state: 'Parked', reason: 'NoData' });
+  assert.equal(withSlot({ report: { kind: 'Answered', status } }), 'Stop');
+});

@@ -1,0 +1,21 @@
+/** What the restored cluster must know of the one that it replaces. */
+import type { RestoreStatus } from '../../api/restore-status.ts';
+import { isAuthenticationOn, wantedAuthentication } from '../view/access.ts';
+import type { ClusterView } from '../view/cluster-view.ts';
+
+type Former = NonNullable<RestoreStatus['former']>;
+
+/** @param known the facts from earlier steps, which stand if no member responds */
+export function describeFormer(view: ClusterView, known: Partial<Former>): Former {
+  const { status, instances } = view;
+  const reports = instances.flatMap(({ reported }) => (reported?.revision === undefined ? [] : [reported]));
+  const revisions = reports.map(({ revision }) => revision!);
+  const isReportedOn =
+    reports.length === 0 ? known.hadAuthentication : reports.some(({ auth_enabled }) => auth_enabled);
+  return {
+    ...known,
+    clusterID: status.clusterID!,
+    revision: Math.max(known.revision ?? 0, status.backup?.lastProved?.revision ?? 0, ...revisions),
+    hadAuthentication: isAuthenticationOn(view) ?? isReportedOn ?? wantedAuthentication(view)?.isEnabled ?? false,
+  };
+}

@@ -1,0 +1,162 @@
+/** The refusals and the rare turns of a restore. test/operator/simulation/administrator/ runs whole restores. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ApiStatus } from '../../../client/api/status.ts';
+import { decideBackups } from '../../backups/decide-backups.ts';
+import { backupJob } from '../../resources/backup-job.ts';
+import { restorer } from '../../resources/restorer.ts';
+import {
+  clusterId,
+  configurationOf,
+  ledSlots,
+  podOf,
+  reportedStatusOf,
+  startMs,
+  volumeOf,
+  votersSet,
+} from '../../status/testing/healthy.ts';
+import { decide } from '../decide.ts';
+import { checkSafety } from '../gate/gate.ts';
+import { requestedView, type Scene } from './testing/requested.ts';
+
+function recorded(scene: Scene) {
+  const { action } = decide(requestedView(scene));
+  return action?.kind === 'Record' ? action.status.restore : undefined;
+}
+
+const withLeader = (change: Partial<ApiStatus>) =>
+  ledSlots([0, { report: { kind: 'Answered', status: reportedStatusOf(0, change) } }]);
+const fenced = (revision: number) =>
+  withLeader({
+    revision,
+    following: '0000000000000001',
+    replication: { state: 'Fenced', complete: true, epoch: 1, attempt: startMs },
+  });
+const withVolume = (change: object) => ({ observed: { slots: ledSlots([1, { volume: volumeOf(1, change) }]) } });
+
+const refused: Readonly<Record<string, readonly [Scene, RegExp]>> = {
+  'a paused cluster': [{ spec: { paused: true } }, /paused/],
+  'a hibernating cluster': [{ spec: { replicas: 0 } }, /hibernating/],
+  'a cluster without backups': [{ spec: { backup: undefined } }, /set spec.backup/],
+  'a standby': [{ observed: { slots: withLeader({ following: 'ff' }) } }, /standby/],
+  'a standby that does not respond': [{ spec: { bootstrap: { follow: { endpoints: ['http://a'] } } } }, /standby/],
+  'a request for another cluster': [{ request: { replaces: 'ff' } }, /cluster ID has changed/],
+  'older members': [{ status: { currentVersion: '0.12.0' } }, /upgrade them to 0.13.0/],
+  'a failed template': [{ status: { failedTemplate: { hash: 'h', reason: 'r', message: 'm' } } }, /fix the spec/],
+  'a claim that the operator cannot delete': [{ observed: { volumeObstacle: 'forbidden' } }, /forbidden/],
+  'a borrowed volume': [withVolume({ ownerUid: null }), /never deletes volume data-db-1/],
+  'a retained volume that a new member would mount': [withVolume({ isReleased: true }), /never deletes/],
+  'a volume that has outgrown the spec': [withVolume({ requestedBytes: 2 ** 32 }), /raise spec.storage.size to 4Gi/],
+  'differing members': [
+    { observed: { comparison: { kind: 'Differs', members: [], isDecided: false } } },
+    /--skip-last-backup/,
+  ],
+  'a member that may run on an unready node': [
+    { observed: { slots: ledSlots([1, { pod: podOf(1, { node: { ...podOf(1).node!, isReady: false } }) }]) } },
+    /node node-1 is not ready/,
+  ],
+};
+
+for (const [name, [scene, message]] of Object.entries(refused)) {
+  test(`a restore is refused for ${name}, until the members have stopped`, () => {
+    for (const step of [undefined, 'Verifying', 'Stopping'] as const) {
+      const restore = recorded({ ...scene, ...(step && { step }) });
+      assert.equal(restore?.step, 'Failed');
+      assert.match(restore.message!, message);
+    }
+    assert.notEqual(recorded({ ...scene, step: 'Deleting' })?.step, 'Failed');
+  });
+}
+
+test('a former standby, and a cluster with the fence of an earlier restore, can be restored', () => {
+  const follow = { clusterID: 'ff', state: 'TakenOver' } as const;
+  assert.equal(
+    recorded({ spec: { bootstrap: { follow: { endpoints: ['http://a'] } } }, status: { follow } })?.step,
+    'Verifying',
+  );
+  assert.equal(recorded({ observed: { slots: fenced(9) } })?.step, 'Verifying');
+});
+
+test('a request acts once, and not on a copy of the RaftCluster', () => {
+  for (const step of ['Done', 'Failed'] as const) assert.equal(recorded({ step }), undefined);
+  assert.equal(recorded({ request: { uid: 'original' } }), undefined);
+});
+
+test('a restore pod that cannot start yet is awaited, but not beyond the deadline', () => {
+  const observed = { restorer: { kind: 'Failed', problem: 'no node' } } as const;
+  assert.equal(recorded({ step: 'Verifying', observed }), undefined);
+  const late = recorded({ step: 'Verifying', observed: { ...observed, nowMs: startMs + 600_000 } });
+  assert.match(late!.message!, /after 600 seconds.*no node/);
+});
+
+test('a cluster that was imported from etcd is fenced under its etcd ID', () => {
+  const configuration = { ...configurationOf(3), etcd_cluster_id: 'e7cd' };
+  const { action } = decide(requestedView({ step: 'Fencing', observed: { configuration } }));
+  assert.match(JSON.stringify(action), /"kind":"Fence","cluster":"e7cd"/);
+});
+
+test('the members stop only if the last backup has the fenced revision', () => {
+  const conditions = [
+    { type: 'Complete', status: 'True' as const, reason: 'Proved', message: '', lastTransitionTime: '' },
+  ];
+  const stepWith = (revision: number, slots = fenced(9)) =>
+    recorded({ step: 'BackingUp', observed: { slots, lastBackup: { conditions, clusterID: clusterId, revision } } })
+      ?.step;
+  assert.deepEqual(
+    [stepWith(9), stepWith(8), stepWith(9, fenced(10)), stepWith(9, withLeader({ revision: 9 }))],
+    ['Stopping', 'Failed', 'Failed', 'Failed'],
+  );
+});
+
+test('nothing is deleted while a member runs, a StatefulSet may start one, or no pod serves the target', () => {
+  const stopped = ledSlots().map((slot) => ({ ...slot, pod: null, report: null }));
+  const stepWith = (change: Scene['observed']) => {
+    const sets = { Voters: { ...votersSet, replicas: 0 }, Readers: null };
+    const observed = { sets, slots: stopped, configuration: null, ...change };
+    return recorded({ step: 'Stopping', observed })?.step;
+  };
+  assert.equal(stepWith({}), 'Deleting');
+  assert.equal(stepWith({ slots: ledSlots() }), undefined);
+  assert.equal(
+    stepWith({ sets: { Voters: { ...votersSet, replicas: 0, isObserved: false }, Readers: null } }),
+    undefined,
+  );
+  assert.equal(stepWith({ restorer: null }), 'Stopping');
+  const dispose = { kind: 'DisposeVolume', volume: volumeOf(0), ownerUid: 'cluster-uid' } as const;
+  assert.match(checkSafety(requestedView({ step: 'Deleting' }), dispose)!, /is kept/);
+});
+
+test('after the deletion, the cluster never starts empty or from spec.bootstrap, and another target can be requested', () => {
+  const status = { hasFormed: undefined, clusterID: undefined };
+  const observed = { slots: [], configuration: null, sets: { Voters: null, Readers: null } };
+  const scene = { step: 'Bootstrapping', status, observed } as const;
+  const { spec } = requestedView({ ...scene, spec: { bootstrap: { etcd: {} } } });
+  assert.deepEqual([spec.bootstrap?.etcd, spec.bootstrap?.restore?.archive?.clusterId], [undefined, clusterId]);
+  const { plan, desired } = decide(requestedView({ ...scene, spec: { backup: undefined } }));
+  assert.deepEqual([plan.blockers, desired.mayApply], [['set spec.backup again'], false]);
+
+  const { restore } = requestedView(scene).status;
+  const source = { clusterID: clusterId, revision: 9 };
+  const revised = recorded({ ...scene, status: { ...status, restore }, request: { replaces: null, source } });
+  assert.deepEqual([revised?.source, revised?.target, revised?.former], [source, undefined, restore!.former]);
+});
+
+test('the restore pod has the identity of a backup pod', () => {
+  const { template } = restorer(requestedView({ step: 'Verifying' }).cluster, { image: 'i' })!.spec!;
+  assert.equal(template.spec!.serviceAccountName, 'db-backup');
+  assert.equal(template.metadata!.labels!['app.kubernetes.io/name'], 'quorate-backup');
+});
+
+test('a restore holds back scheduled backups, prunes nothing, and backs up the old and the new cluster', () => {
+  const spec = { backup: { destination: { volume: { claimName: 'backups' } }, schedule: '0 3 * * *' } };
+  const clusterAt = (step: NonNullable<Scene['step']>) => requestedView({ spec, step }).cluster;
+  const steps = (step: NonNullable<Scene['step']>) => decideBackups(clusterAt(step), [], startMs).steps;
+  assert.deepEqual(steps('Verifying'), []);
+  assert.deepEqual(steps('BackingUp'), [{ kind: 'Schedule', name: 'db-last', dueMs: null }]);
+  assert.deepEqual(steps('Done'), [{ kind: 'Schedule', name: 'db-first-00000000', dueMs: startMs }]);
+  const cluster = clusterAt('BackingUp');
+  assert.doesNotMatch(
+    JSON.stringify(backupJob(cluster, cluster.spec.backup!, 'i', { name: 'db-last', uid: 'u' })),
+    /--keep/,
+  );
+});

@@ -1,0 +1,67 @@
+/**
+ * Keeps a new RaftCluster from bootstrapping beside the backups of a lost one with its name. GitOps applies the same
+ * manifest after a disaster, and an empty cluster would look healthy to applications.
+ */
+import { locationDigest } from '../../api/backup.ts';
+import { addressOf } from '../../api/backup-destination.ts';
+import { phaseOf } from '../../api/phase.ts';
+import type { BackupCheckStatus } from '../../api/restore-status.ts';
+import type { RaftCluster } from '../../api/types.ts';
+import { type ClusterView, type Instance, isEmpty } from './cluster-view.ts';
+
+export type BackupsVerdict =
+  | { readonly kind: 'Bootstrap' }
+  /** The destination has not been read yet. */
+  | { readonly kind: 'Unknown' }
+  | { readonly kind: 'Restore'; readonly clusterID: string }
+  /** `advice` names the backups and the ways forward. */
+  | { readonly kind: 'Stop'; readonly advice: string };
+
+export function judgeExistingBackups(view: ClusterView): BackupsVerdict {
+  const { cluster, spec, status, instances, observed } = view;
+  const { backup, bootstrap } = spec;
+  const isExempt =
+    phaseOf(status) !== 'New' ||
+    status.restore?.step === 'Bootstrapping' ||
+    spec.replicas === 0 ||
+    (bootstrap !== undefined && bootstrap.restore === undefined) ||
+    instances.some(mayHoldData);
+  if (backup === undefined || backup.ifBackupsExist === 'Ignore' || isExempt) return { kind: 'Bootstrap' };
+  const found = readExistingBackups(cluster);
+  if (found === null) return { kind: observed.backupCheck === undefined ? 'Bootstrap' : 'Unknown' };
+  const [newest] = found.clusters;
+  if (newest === undefined || bootstrapRestores(cluster, newest.clusterID)) return { kind: 'Bootstrap' };
+  if (backup.ifBackupsExist === 'Restore' && !found.overlap) return { kind: 'Restore', clusterID: newest.clusterID };
+  const { namespace, name } = cluster.metadata;
+  const command = `kubectl quorate restore ${name} -n ${namespace}`;
+  const toRestore = found.overlap
+    ? `Several clusters of this name took backups during the same period: ${describeClusters(found)}. To restore one, run ${command} --cluster-id ID`
+    : `To restore it, run ${command}, or set spec.backup.ifBackupsExist to Restore`;
+  const advice =
+    `${addressOf(backup.destination)} has backups of ${namespace}/${name}. The newest is of cluster ${newest.clusterID}, ` +
+    `from ${newest.until}. ${toRestore}. To bootstrap without these backups, set spec.backup.ifBackupsExist to Ignore`;
+  return { kind: 'Stop', advice };
+}
+
+/** Null unless the status has the result for the spec's destination. */
+export function readExistingBackups({ spec: { backup }, status }: RaftCluster): BackupCheckStatus | null {
+  const found = status.existingBackups;
+  return backup !== undefined && found?.location === locationDigest(backup) ? found : null;
+}
+
+export function describeClusters({ clusters }: BackupCheckStatus): string {
+  return clusters.map(({ clusterID, from, until }) => `${clusterID} (${from} to ${until})`).join(', ');
+}
+
+/** Only a member can tell what a volume holds. If all turn out to be empty, the check still precedes the bootstrap. */
+function mayHoldData(instance: Instance): boolean {
+  const { volume } = instance;
+  return volume !== null && !volume.isTerminating && !volume.isReleased && !volume.isBlank && !isEmpty(instance);
+}
+
+/** Without a cluster ID, the restore of an archive fails unless the destination has only one cluster. */
+function bootstrapRestores({ spec }: RaftCluster, clusterId: string): boolean {
+  const archive = spec.bootstrap?.restore?.archive;
+  if (archive?.clusterId !== undefined) return archive.clusterId === clusterId;
+  return archive !== undefined && addressOf(archive.destination) === addressOf(spec.backup!.destination);
+}
