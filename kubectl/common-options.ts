@@ -1,5 +1,7 @@
 /** The options common to all commands, and how commands print warnings. */
+
 import { type Command, Option } from 'commander';
+import { Progress, printLines } from '../cli/terminal/output.ts';
 import { parseDurationMs } from './duration.ts';
 
 export type CommonOptions = {
@@ -23,4 +25,17 @@ export function addCommonOptions(program: Command): Command {
 /** Prints warnings on standard error. The command continues with the information that it has. */
 export function warn(obstacles: readonly string[]): void {
   for (const obstacle of obstacles) process.stderr.write(`kubectl quorate: ${obstacle}\n`);
+}
+
+/** With JSON output, standard output has only the result. */
+export function reportLine({ output }: CommonOptions, line: string): void {
+  if (output === 'json') new Progress().done(line);
+  else printLines([line]);
+}
+
+/** The flags with which a printed command reaches the same Kubernetes cluster and namespace. */
+export function targetFlags(options: CommonOptions): readonly string[] {
+  return (['kubeconfig', 'context', 'namespace'] as const).flatMap((flag) =>
+    options[flag] === undefined ? [] : [`--${flag}`, options[flag]],
+  );
 }

@@ -1,4 +1,5 @@
 /** The commands of `kubectl-quorate`. */
+
 import { Command } from 'commander';
 import { type ErrorTexts, reportError } from '../cli/terminal/report-error.ts';
 import { VERSION } from '../platform/process/version.ts';
@@ -8,6 +9,7 @@ import * as plan from './commands/plan.ts';
 import * as profile from './commands/profile.ts';
 import * as replace from './commands/replace.ts';
 import * as report from './commands/report.ts';
+import * as restore from './commands/restore.ts';
 import * as snapshot from './commands/snapshot.ts';
 import * as status from './commands/status.ts';
 import * as top from './commands/top.ts';
@@ -29,6 +31,7 @@ const definitions: readonly {
   { name: 'top', summary: 'show the clients and key prefixes that cause the most load', define: top.define },
   { name: 'profile', summary: 'record a CPU profile of a member', define: profile.define },
   { name: 'snapshot', summary: 'back up a cluster to a snapshot file', define: snapshot.define },
+  { name: 'restore', summary: 'restore a cluster in place from its backups', define: restore.define },
   { name: 'transfer-leader', summary: 'transfer leadership to another voter', define: transferLeader.define },
   { name: 'replace', summary: 'move members to new volumes, one at a time', define: replace.define },
   { name: 'drill', summary: 'inject faults and verify that no data is lost', define: drill.define },

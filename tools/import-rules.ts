@@ -311,6 +311,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'cli/consent.ts',
       'cli/diagnostics/',
       'cli/drill/report/',
+      'cli/moment.ts',
       'cli/snapshot/',
       'cli/terminal/',
       'platform/text/',

@@ -1,14 +1,14 @@
 /** `kubectl quorate replace`: moves members to new volumes, one at a time. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
-import { isConsentTyped } from '../../cli/consent.ts';
-import { Progress, printJson, printLines } from '../../cli/terminal/output.ts';
+import { printJson } from '../../cli/terminal/output.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { type Kubernetes, openKubernetes } from '../access/kubernetes.ts';
 import { type MemberAccess, openMembers } from '../access/members.ts';
 import { chooseCluster } from '../clusters.ts';
-import { type CommonOptions, warn } from '../common-options.ts';
+import { type CommonOptions, reportLine, warn } from '../common-options.ts';
+import { confirm } from '../confirm.ts';
 import { parseDurationMs } from '../duration.ts';
 import { untilInterrupted } from '../interrupt.ts';
 import { makePlan } from '../replace/plan.ts';
@@ -80,8 +80,7 @@ async function planAndRun(
   options: Options,
 ): Promise<void> {
   const isJson = options.output === 'json';
-  // With JSON output, standard output has only the result.
-  const report = (line: string): void => (isJson ? new Progress().done(line) : printLines([line]));
+  const report = (line: string): void => reportLine(options, line);
   const observe = () => readSituation(kubernetes, access, metadata);
   const plan = makePlan(await observe(), selection);
   if (plan === null) {
@@ -107,12 +106,6 @@ async function planAndRun(
     if (isJson) printResult(result);
     if (result.end.kind === 'Stopped') process.exitCode = 1;
   });
-}
-
-async function confirm(question: string): Promise<void> {
-  if (!process.stdin.isTTY)
-    throw new UserError('nothing was changed: no terminal is available for confirmation, so pass --yes');
-  if (!(await isConsentTyped(question))) throw new UserError('nothing was changed');
 }
 
 function printResult({ replaced, remaining, successor, end }: Result): void {

@@ -10,6 +10,8 @@ import { openKubernetes } from '../access/kubernetes.ts';
 import { chooseCluster } from '../clusters.ts';
 import type { CommonOptions } from '../common-options.ts';
 
+type Options = CommonOptions & { serializable?: true };
+
 export function define(command: Command): void {
   const save = command
     .command('save')
@@ -17,6 +19,7 @@ export function define(command: Command): void {
   save
     .argument('<FILE>', 'output file, which must not exist; - writes to standard output', parseOutputPath)
     .argument('[NAME]', 'name of the RaftCluster; optional if the namespace has only one')
+    .option('--serializable', 'use the local state of the first member that responds; works without a quorum')
     .addHelpText(
       'after',
       `
@@ -27,12 +30,10 @@ Examples:
   kubectl quorate snapshot save db.snapshot
   kubectl quorate snapshot save - db -n apps | gzip > db.snapshot.gz`,
     )
-    .action((file: string, name: string | undefined) =>
-      saveSnapshot(file, name, save.optsWithGlobals<CommonOptions>()),
-    );
+    .action((file: string, name: string | undefined) => saveSnapshot(file, name, save.optsWithGlobals<Options>()));
 }
 
-async function saveSnapshot(file: string, name: string | undefined, options: CommonOptions): Promise<void> {
+async function saveSnapshot(file: string, name: string | undefined, options: Options): Promise<void> {
   const isStream = file === '-';
   if (isStream && process.stdout.isTTY)
     throw new UserError('cannot write a binary snapshot to a terminal: redirect the output, or specify a file', 2);
@@ -45,7 +46,8 @@ async function saveSnapshot(file: string, name: string | undefined, options: Com
     const progress = new Progress();
     const show = (bytes: number): void => progress.show(`saved ${formatBytes(bytes)}`);
     await withClient(kubernetes, cluster, async (client) => {
-      const receive = async () => (await client.snapshot()).chunks;
+      const consistency = options.serializable ? 'serializable' : 'linearizable';
+      const receive = async () => (await client.snapshot({ consistency })).chunks;
       const facts = isStream
         ? await saveToOutput(process.stdout, await receive(), show)
         : await saveToFile(file, receive, show);

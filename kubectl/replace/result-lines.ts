@@ -1,7 +1,7 @@
 /** Describes how a run has ended, and how to continue it or roll it back. Pure. */
 import { quoteForShell } from '../../cli/terminal/shell-words.ts';
 import { listed } from '../../operator/api/sentence.ts';
-import type { CommonOptions } from '../common-options.ts';
+import { type CommonOptions, targetFlags } from '../common-options.ts';
 import type { Plan } from './plan.ts';
 import type { Result } from './run-plan.ts';
 import type { Selection } from './targets.ts';
@@ -38,8 +38,5 @@ export function resultLines(
 
 /** Omits `--yes`, because the rerun makes a new plan. */
 function formatCommand({ cluster, options }: Invocation, members: readonly string[]): string {
-  const flags = (['kubeconfig', 'context', 'namespace'] as const).flatMap((flag) =>
-    options[flag] === undefined ? [] : [`--${flag}`, options[flag]],
-  );
-  return `  kubectl quorate replace ${[cluster, ...members, ...flags].map(quoteForShell).join(' ')}`;
+  return `  kubectl quorate replace ${[cluster, ...members, ...targetFlags(options)].map(quoteForShell).join(' ')}`;
 }

@@ -1,0 +1,172 @@
+/** `kubectl quorate restore`: asks the operator to restore a cluster from its own backups, and follows the restore. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Command, InvalidArgumentError } from 'commander';
+import { parseTarget } from '../../cli/moment.ts';
+import { printJson } from '../../cli/terminal/output.ts';
+import { quoteForShell } from '../../cli/terminal/shell-words.ts';
+import { parsePositive } from '../../cli/terminal/values.ts';
+import { annotations } from '../../operator/api/names.ts';
+import { encodeRestoreRequest, requestDigest } from '../../operator/api/restore-request.ts';
+import { type RestoreStatus, restoreSource } from '../../operator/api/restore-status.ts';
+import type { RaftCluster } from '../../operator/api/types.ts';
+import { type ClusterView, viewOf } from '../../operator/decide/view/cluster-view.ts';
+import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
+import { UserError } from '../../platform/text/user-error.ts';
+import { type Kubernetes, openKubernetes } from '../access/kubernetes.ts';
+import { openMembers } from '../access/members.ts';
+import { operatorPresence } from '../access/operator-presence.ts';
+import { ignoreTransient } from '../access/transient-errors.ts';
+import { chooseCluster } from '../clusters.ts';
+import { type CommonOptions, reportLine, targetFlags } from '../common-options.ts';
+import { confirm } from '../confirm.ts';
+import { untilInterrupted } from '../interrupt.ts';
+import { observeNow } from '../plan/observe-now.ts';
+import {
+  type Choice,
+  describeRequest,
+  describeStep,
+  findRefusal,
+  makeRequest,
+  undoArguments,
+} from '../restore/describe-restore.ts';
+import { conditionOf } from '../status/cluster-lines.ts';
+
+type Options = CommonOptions & Choice & { yes?: true };
+
+const POLL_MS = 1_000;
+
+export function define(command: Command): void {
+  command
+    .argument('<NAME>', 'name of the RaftCluster')
+    .option(
+      '--to <REVISION|TIME>',
+      'state to restore: a revision, latest, or a time such as 14:05 (today), 10m (ago) or 2026-12-18T14:05:00Z',
+      parseTarget,
+      'latest',
+    )
+    .option('--cluster-id <ID>', 'cluster whose backups to restore (default: the current cluster)', parseClusterId)
+    .option(
+      '--timeline <N>',
+      'timeline to read, as shown by quorate backup list (default: the live timeline)',
+      parsePositive,
+    )
+    .option('--skip-last-backup', 'take no last backup, as without a quorum; writes that no backup has are lost')
+    .option('-y, --yes', 'do not ask for confirmation')
+    .addHelpText(
+      'after',
+      `
+Restores the cluster from the destination in spec.backup. The operator verifies the target, stops client writes, takes
+a last backup, and then replaces the members and their volumes. Certificates, Secrets, Services and RaftUsers stay.
+The command prints how to undo the restore. It also starts a new cluster that reports BackupsExist.
+
+The operator continues if you interrupt the command. Exits with code 1 if the restore is refused or fails.
+
+Examples:
+  kubectl quorate restore db --to 14:05
+  kubectl quorate restore db --to 4711`,
+    )
+    .action((name: string) => restore(name, command.optsWithGlobals<Options>()));
+}
+
+function parseClusterId(text: string): string {
+  if (restoreSource.shape.clusterID.safeParse(text).success) return text;
+  throw new InvalidArgumentError('It must be 16 hexadecimal digits, as in status.clusterID.');
+}
+
+async function restore(name: string, options: Options): Promise<void> {
+  const kubernetes = await openKubernetes(options);
+  try {
+    const cluster = await chooseCluster(kubernetes, name);
+    const { namespace, uid } = cluster.metadata;
+    const request = makeRequest(cluster, options, Date.now());
+    const annotation = encodeRestoreRequest(request);
+    const operator = await operatorPresence(kubernetes.api, namespace);
+    if (operator.kind === 'Absent') throw new UserError(`no operator is running (${operator.why}): start the operator`);
+    const view = await viewAsRequested(kubernetes, cluster, annotation);
+    const refusal = findRefusal(view, request);
+    if (refusal !== null) throw new UserError(refusal);
+    for (const line of describeRequest(view, request)) reportLine(options, line);
+    if (!options.yes) await confirm('Continue?');
+    const patch = { metadata: { annotations: { [annotations.restore]: annotation } } };
+    await kubernetes.api.patch(raftClusterKind, cluster.metadata, patch, { uid });
+    await followAndReport(kubernetes, cluster, annotation, options);
+  } finally {
+    await kubernetes.close();
+  }
+}
+
+/** The operator's view once it has the request, for which it also checks the volumes. */
+async function viewAsRequested(kubernetes: Kubernetes, cluster: RaftCluster, annotation: string): Promise<ClusterView> {
+  const { metadata } = cluster;
+  const requested = {
+    ...cluster,
+    metadata: { ...metadata, annotations: { ...metadata.annotations, [annotations.restore]: annotation } },
+  };
+  const access = await openMembers(kubernetes, cluster);
+  try {
+    const { observed } = await observeNow(kubernetes, requested, requested, access.members);
+    // A missing permission must not look like a lost quorum.
+    if (observed.configuration === null && access.obstacles().length > 0)
+      throw new UserError(access.obstacles().join('; '));
+    return viewOf(observed);
+  } finally {
+    await access.close();
+  }
+}
+
+async function followAndReport(
+  kubernetes: Kubernetes,
+  cluster: RaftCluster,
+  annotation: string,
+  options: Options,
+): Promise<void> {
+  const { name, namespace } = cluster.metadata;
+  const target = [name, ...targetFlags({ ...options, namespace })].map(quoteForShell).join(' ');
+  const shown = new Set<string>();
+  const show = (line: string): void => {
+    if (!shown.has(line)) reportLine(options, line);
+    shown.add(line);
+  };
+  const end = await untilInterrupted(async (signal) => {
+    for await (const [restore, now] of progressOf(kubernetes, cluster, annotation, signal)) {
+      if (restore.step === 'Failed') throw new UserError(describeStep(restore));
+      show(describeStep(restore));
+      const undo = undoArguments(restore);
+      if (undo !== null) show(`To undo the restore: kubectl quorate restore ${target} ${undo}`);
+      const stalled = conditionOf(now, 'Stalled');
+      if (restore.step === 'Done') return now.status;
+      if (restore.step === 'Bootstrapping' && stalled?.status === 'True' && stalled.reason !== 'BackupsExist')
+        throw new UserError(`the restored cluster does not start: ${stalled.message}`);
+    }
+    return null;
+  });
+  if (end === null) {
+    show('The operator continues. Until it deletes the volumes, you can withdraw the request:');
+    show(`  kubectl annotate raftcluster ${target} ${annotations.restore}-`);
+    return;
+  }
+  const { clusterID, restored, restore } = end;
+  show(`Restored revision ${restored?.revision}, as of ${restored?.asOf}. The new cluster ID is ${clusterID}.`);
+  if (options.output === 'json') printJson({ clusterID, restored, former: restore?.former ?? null });
+}
+
+/** Yields the status of this request, once the operator has seen it. */
+async function* progressOf(
+  kubernetes: Kubernetes,
+  { metadata: { name, uid } }: RaftCluster,
+  annotation: string,
+  signal: AbortSignal,
+): AsyncGenerator<readonly [RestoreStatus, RaftCluster], void> {
+  const digest = requestDigest(annotation);
+  for (;;) {
+    await sleep(POLL_MS, undefined, { signal });
+    const now = await chooseCluster(kubernetes, name).catch(ignoreTransient);
+    if (now === undefined) continue;
+    if (now.metadata.uid !== uid) throw new UserError(`RaftCluster ${name} was deleted`);
+    const { restore } = now.status;
+    if (restore?.request === digest) yield [restore, now];
+    else if (now.metadata.annotations?.[annotations.restore] !== annotation)
+      throw new UserError(`the annotation ${annotations.restore} was removed or replaced before the restore finished`);
+  }
+}
