@@ -59,7 +59,8 @@ test('an empty destination delays nothing, but its result does not count for ano
 
 test('spec.bootstrap proceeds only if it restores the cluster with the newest backup', () => {
   assert.equal(verdictOf(restoring({ clusterId: NEWEST }), found), 'Bootstrap');
-  assert.equal(verdictOf(restoring({}), found), 'Bootstrap');
+  assert.equal(verdictOf(restoring({}), { ...found, clusters: clusters.slice(0, 1) }), 'Bootstrap');
+  assert.equal(verdictOf(restoring({}), found), 'Stop');
   assert.equal(verdictOf(restoring({ clusterId: OLDER }), found), 'Stop');
   assert.equal(verdictOf(restoring({ destination: { s3: { bucket: 'elsewhere' } } }), found), 'Stop');
   assert.equal(verdictOf({ bootstrap: { restore: { url: 'https://backups/old' } } }, found), 'Stop');

@@ -108,6 +108,23 @@ test('the members stop only if the last backup has the fenced revision', () => {
   );
 });
 
+test('a last backup that does not finish stops the writes only until the deadline', () => {
+  const running = {
+    type: 'Complete',
+    status: 'False',
+    reason: 'Running',
+    message: 'No node.',
+    lastTransitionTime: '',
+  } as const;
+  const after = (ms: number) =>
+    recorded({
+      step: 'BackingUp',
+      observed: { slots: fenced(9), nowMs: startMs + ms, lastBackup: { conditions: [running] } },
+    });
+  assert.equal(after(599_000), undefined);
+  assert.match(after(600_000)!.message!, /progressDeadlineSeconds.*No node/);
+});
+
 test('nothing is deleted while a member runs, a StatefulSet may start one, or no pod serves the target', () => {
   const stopped = ledSlots().map((slot) => ({ ...slot, pod: null, report: null }));
   const stepWith = (change: Scene['observed']) => {

@@ -112,8 +112,7 @@ function awaitLastBackup(view: ClusterView, restore: RestoreStatus): Outcome {
   const { lastBackup: name, clusterID, revision } = restore.former!;
   const backup = view.observed.lastBackup;
   const { reason, message = 'it has not started' } = backup?.conditions?.[0] ?? {};
-  const problem = `the last backup, ${name}, is not verified: ${message}`;
-  if (reason === 'Running') return wait(`waiting for the last backup, ${name}`, [message], { mayTakeAnyTime: true });
+  const problem = `the last backup, ${name}, is not verified${reason === 'Failed' ? '' : ' yet'}: ${message}`;
   if (reason === 'Failed') return failRestore(view, restore, problem);
   if (reason !== 'Proved') return failIfOverdue(view, restore, problem) ?? waitFor(problem);
   const report = reportOfLeader(view.leader);

@@ -30,7 +30,7 @@ export function judgeExistingBackups(view: ClusterView): BackupsVerdict {
   const found = readExistingBackups(cluster);
   if (found === null) return { kind: observed.backupCheck === undefined ? 'Bootstrap' : 'Unknown' };
   const [newest] = found.clusters;
-  if (newest === undefined || bootstrapRestores(cluster, newest.clusterID)) return { kind: 'Bootstrap' };
+  if (newest === undefined || restoresNewest(cluster, found)) return { kind: 'Bootstrap' };
   if (backup.ifBackupsExist === 'Restore' && !found.overlap) return { kind: 'Restore', clusterID: newest.clusterID };
   const { namespace, name } = cluster.metadata;
   const command = `kubectl quorate restore ${name} -n ${namespace}`;
@@ -38,7 +38,7 @@ export function judgeExistingBackups(view: ClusterView): BackupsVerdict {
     ? `Several clusters of this name took backups during the same period: ${describeClusters(found)}. To restore one, run ${command} --cluster-id ID`
     : `To restore it, run ${command}, or set spec.backup.ifBackupsExist to Restore`;
   const advice =
-    `${addressOf(backup.destination)} has backups of ${namespace}/${name}. The newest is of cluster ${newest.clusterID}, ` +
+    `the destination ${addressOf(backup.destination)} has backups of ${namespace}/${name}. The newest is of cluster ${newest.clusterID}, ` +
     `from ${newest.until}. ${toRestore}. To bootstrap without these backups, set spec.backup.ifBackupsExist to Ignore`;
   return { kind: 'Stop', advice };
 }
@@ -60,8 +60,12 @@ function mayHoldData(instance: Instance): boolean {
 }
 
 /** Without a cluster ID, the restore of an archive fails unless the destination has only one cluster. */
-function bootstrapRestores({ spec }: RaftCluster, clusterId: string): boolean {
+function restoresNewest({ spec }: RaftCluster, { clusters }: BackupCheckStatus): boolean {
   const archive = spec.bootstrap?.restore?.archive;
-  if (archive?.clusterId !== undefined) return archive.clusterId === clusterId;
-  return archive !== undefined && addressOf(archive.destination) === addressOf(spec.backup!.destination);
+  if (archive?.clusterId !== undefined) return archive.clusterId === clusters[0]?.clusterID;
+  return (
+    archive !== undefined &&
+    clusters.length === 1 &&
+    addressOf(archive.destination) === addressOf(spec.backup!.destination)
+  );
 }
