@@ -36,6 +36,8 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
   const messages: string[] = [];
   const problems: (string | null)[] = [];
   const asked: string[] = [];
+  /** The reported starts of point-in-time recovery. */
+  const recoverableSince = new Set<string | null>();
   /** A hook that runs before each store call. */
   const store = { problem: async (_call: 'list' | 'create'): Promise<void> => {} };
   const hooks = { beforeConnect: async (): Promise<void> => {} };
@@ -98,6 +100,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
       onProblem: (_task, problem) => {
         if (problem !== problems.at(-1)) problems.push(problem);
       },
+      onTimeline: ({ every_revision_since }) => void recoverableSince.add(every_revision_since),
       signal: ending.signal,
     });
     await Promise.race([following, spinUntil(holds)]);
@@ -111,6 +114,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
     asked,
     messages,
     problems,
+    recoverableSince,
     store,
     hooks,
     takeBackup,
@@ -163,6 +167,16 @@ test('skips to the current entries and takes a base backup if no member has the 
   assert.match(messages[1]!, /^taking a base backup, because no backup covers the writes after entry 3$/);
   assert.deepEqual(await indexesAfter(archive, 3), []);
   assert.deepEqual(await indexesAfter(archive, 10), [11, 12]);
+});
+
+test("a lagging member's base backup does not count as the start of point-in-time recovery", async (t) => {
+  const { archive, recoverableSince, takeBackup, followUntil } = await start(t, { a: { first: 8, last: 12 } });
+  await archive.add([entry(8), entry(9), entry(10)]);
+  const [lagging, covering] = ['2026-12-23T10:00:00.000Z', '2026-12-23T11:00:00.000Z'];
+  takeBackup.mock.mockImplementationOnce(async () => compared({ index: 6, taken_at: lagging }), 0);
+  takeBackup.mock.mockImplementationOnce(async () => compared({ index: 7, taken_at: covering }), 1);
+  await followUntil(async () => recoverableSince.size > 1);
+  assert.deepEqual([...recoverableSince], [null, covering]);
 });
 
 test('any base backup after the gap is enough', async (t) => {

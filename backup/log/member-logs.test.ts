@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CallOptions } from '../../client/calls/caller.ts';
+import { QuorateError } from '../../client/errors.ts';
 import { encodeLogChunk } from '../../node/data-directory/log/chunk-codec.ts';
 import { EntryKind } from '../../node/raft/types.ts';
 import { type ArchivedCluster, memberLogs } from './member-logs.ts';
@@ -27,4 +28,20 @@ test('a log stream outlasts a slow batch and a slow reader, but not a silent mem
   t.mock.timers.tick(60_000);
   assert.deepEqual((await log.batches.next()).value, []);
   await assert.rejects(log.batches.next(), /the member has sent no data for 20 s/);
+});
+
+test('members that always truncate their log too early cause an error that names the setting', async (t) => {
+  const member = {
+    status: async () => ({ applied: 9 }),
+    log: t.mock.fn((_from: number) => Promise.reject(new QuorateError('entries_gone', 'gone'))),
+  };
+  const cluster = { endpoints: ['http://a', 'http://b'], at: () => member } as unknown as ArchivedCluster;
+  await assert.rejects(memberLogs(cluster, [1], t.signal).next(), {
+    code: 'unreachable',
+    message: /--log-archive-size/,
+  });
+  assert.deepEqual(
+    member.log.mock.calls.map(({ arguments: [from] }) => from),
+    [2, 2, 10, 10],
+  );
 });

@@ -56,8 +56,10 @@ test('replay does not pass the target revision at a failover', async () => {
 });
 
 test('replay does not pass the target revision after the revision was raised', async () => {
-  const subject = await StoreUnderTest.create();
-  const raise = { kind: 'RaiseRevision', revision: 1000 } as const;
-  const archive = archiveOf(subject, raise, put('a', 'wanted'), put('a', 'a mistake'));
-  assert.equal(await replay(subject.engine, archive, { revision: 1001 }), 1001);
+  for (const revision of [1000, 1001]) {
+    const subject = await StoreUnderTest.create();
+    const raise = { kind: 'RaiseRevision', revision: 1000 } as const;
+    const archive = archiveOf(subject, raise, put('a', 'first'), put('a', 'second'));
+    assert.equal(await replay(subject.engine, archive, { revision }), revision);
+  }
 });

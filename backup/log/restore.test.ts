@@ -6,6 +6,7 @@ import { EntryKind } from '../../node/raft/types.ts';
 import { verifySnapshot } from '../../node/restore/restore-snapshot.ts';
 import { encodeProposal } from '../../node/store/codec/codec.ts';
 import { NO_FOLLOWER } from '../../node/store/commands/replication-state.ts';
+import { readMeta } from '../../node/store/engine/index.ts';
 import { putReplication } from '../../node/store/engine/layout/replication-rows.ts';
 import { entry, put } from '../../node/store/testing/store-under-test.ts';
 import type { Command } from '../../node/store/types.ts';
@@ -13,7 +14,7 @@ import { ArchivedLog } from '../catalog/archived-log.ts';
 import type { BackupRecord } from '../catalog/record.ts';
 import { backedUpStore } from '../snapshots/testing/backed-up-store.ts';
 import { readTimelines } from '../timelines/timelines.ts';
-import { type Restored, restore } from './restore.ts';
+import { type Restored, readRestoredState, restore } from './restore.ts';
 import { type ClosestState, LATEST, TargetMissed } from './target-missed.ts';
 
 async function closestOf(restoring: Promise<unknown>, reason = /./): Promise<ClosestState> {
@@ -266,4 +267,16 @@ test('a missing encryption key is not taken for damage', async (t) => {
   await applyAndArchive(put('a', '1'));
   await take({ keys: [Buffer.alloc(32)] });
   await assert.rejects(restoreTo(LATEST), /set --encryption-key-file/);
+});
+
+test('a restored state can be read without a file', async (t) => {
+  const { subject, catalog, scratchDirectory, take } = await backedUpStore(t);
+  const { revision } = await take();
+  await subject.apply(put('a', 'later'));
+  const [timeline] = await readTimelines(catalog);
+  const read: number[] = [];
+  const restored = await readRestoredState({ ...timeline!, to: revision, scratchDirectory }, async (engine) => {
+    read.push((await readMeta(engine)).applied.revision);
+  });
+  assert.deepEqual([restored.revision, read, await readdir(scratchDirectory)], [revision, [revision], []]);
 });

@@ -84,3 +84,10 @@ test('finds the encrypted one among the stored samples of format 1', async () =>
     [false, true],
   );
 });
+
+test('a record stays without the field if its snapshot cannot be read', async (t) => {
+  const { catalog, newest, pathOf } = await encryptedDestination(t);
+  const { encrypted: _, ...older } = newest;
+  await writeFile(pathOf('snapshot'), 'damaged');
+  assert.deepEqual(await withEncrypted(catalog, older), older);
+});

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { unknownLineage } from '../../node/store/cluster/index.ts';
+import { LINEAGE_ROW } from '../../node/store/engine/index.ts';
 import { put } from '../../node/store/testing/store-under-test.ts';
+import { lineageOf } from '../catalog/record.ts';
 import type { TakeOptions } from './take.ts';
 import { backedUpStore } from './testing/backed-up-store.ts';
 
@@ -99,4 +102,12 @@ test('a failed backup cancels its work on the members', async (t) => {
     signals.map((signal) => signal?.aborted),
     [true, true],
   );
+});
+
+test('a snapshot without a lineage gets an unknown one', async (t) => {
+  const { subject, take } = await backedUpStore(t);
+  await subject.store.writeBack();
+  await subject.engine.write([{ kind: 'Delete', key: LINEAGE_ROW }]);
+  const record = await take();
+  assert.deepEqual(lineageOf(record), unknownLineage(record.index));
 });

@@ -369,6 +369,19 @@ test('a time is ambiguous if a rollback has set the clock back', async () => {
   await assert.rejects(archive.restoreFile(time), /ambiguous .* timeline 1 or 2/);
 });
 
+test('an ambiguous time on a later timeline names that timeline beside the revisions', async () => {
+  using archive = new Archive();
+  const { cluster, saved } = await archived(archive);
+  await cluster.start(saved);
+  await backUpLater(archive, cluster);
+  const time = new Date(Date.now() + 1_800_000);
+  archive.clock.jump(3_600_000);
+  await archive.backUp(cluster);
+  await cluster.write(1);
+  await archive.follow(cluster);
+  await assert.rejects(archive.restoreFile(time), /ambiguous .* specify a revision instead, and timeline 2$/);
+});
+
 test("a time is ambiguous if it has passed by a backup's clock, but not by the leader's", async () => {
   using archive = new Archive();
   const { cluster } = await archived(archive);
