@@ -181,8 +181,8 @@ describe('the npm packages', {
 
   test('the packages contain the runtime files, and no tests or sources', () => {
     const [product, client] = [filesOf(tarballs.quorate), filesOf(tarballs.client)];
-    for (const file of [...product, ...client]) {
-      assert.doesNotMatch(file, /\.test\.|\/(?:testing|test|bench|tools|examples)\/|(?<!\.d)\.ts$|tsconfig/);
+    for (const file of [...product, ...client].filter((one) => !one.startsWith('examples/'))) {
+      assert.doesNotMatch(file, /\.test\.|\/(?:testing|test|bench|tools)\/|(?<!\.d)\.ts$|tsconfig/);
     }
     for (const file of ['README.md', 'LICENSE', 'bin/quorate.cjs', 'dist/cli/main.js', 'dist/client/index.d.ts']) {
       assert.ok(product.includes(file), file);
@@ -192,6 +192,15 @@ describe('the npm packages', {
     }
     const manifest = JSON.parse(readFileSync(project.path('node_modules/quorate-client/package.json'), 'utf8'));
     assert.deepEqual(Object.keys(manifest.dependencies).sort(), ['eventsource-parser', 'undici']);
+  });
+
+  test("the links in the packages' READMEs lead to installed files", () => {
+    for (const file of ['quorate/README.md', 'quorate/client/README.md', 'quorate-client/README.md']) {
+      const readme = project.path(`node_modules/${file}`);
+      const links = [...readFileSync(readme, 'utf8').matchAll(/\]\((?!https?:)([^)#]+)/g)];
+      assert.ok(links.length > 0, file);
+      for (const [, link] of links) assert.ok(existsSync(path.join(readme, '..', link!)), `${file} links to ${link}`);
+    }
   });
 
   for (const { npm: arch } of platforms) {

@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { runCommand } from '../run-command.ts';
+import { clientDocuments } from './client-documents.ts';
 import { clientManifest, type ProductManifest } from './client-manifest.ts';
 import { compileClient } from './compile.ts';
 import { packForLinux } from './linux-package.ts';
@@ -53,7 +54,10 @@ function stageClient(directory: string): void {
   const product = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8')) as ProductManifest;
   compileClient(directory);
   writeFileSync(path.join(directory, 'package.json'), `${JSON.stringify(clientManifest(product), null, 2)}\n`);
-  cpSync(path.join(root, 'client/README.md'), path.join(directory, 'README.md'));
+  for (const [file, text] of clientDocuments(root)) {
+    mkdirSync(path.join(directory, path.dirname(file)), { recursive: true });
+    writeFileSync(path.join(directory, file), text);
+  }
   cpSync(path.join(root, 'LICENSE'), path.join(directory, 'LICENSE'));
 }
 
