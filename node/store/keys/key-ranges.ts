@@ -32,6 +32,12 @@ export class KeyRanges {
     return span !== undefined && span.from.compare(key) <= 0;
   }
 
+  /** Whether these ranges include every key of `keys`. */
+  covers(keys: Keys): boolean {
+    const outside = this.firstKeyOutside(keys.key);
+    return outside === null || !includes(keys, outside);
+  }
+
   /** The first key from `key` on that is outside these ranges, or null if there is none. */
   firstKeyOutside(key: Buffer): Buffer | null {
     return this.includes(key) ? this.#spans[this.#firstNotBefore(key)]!.to : key;

@@ -66,6 +66,41 @@ test('a permission for a range applies to exactly the keys in it', async () => {
   );
 });
 
+test('a range is permitted exactly if each of its keys is', async () => {
+  const letters = 'abcdefgh'.split('');
+  const ranges = fc.tuple(fc.constantFrom(...letters), fc.constantFrom(...letters, '\0'));
+  const keysIn = ([key, end]: readonly [string, string]): string[] =>
+    letters.filter((letter) => letter >= key && (end === '\0' || letter < end));
+  await fc.assert(
+    fc.property(fc.array(ranges, { maxLength: 5 }), ranges, (granted, asked) => {
+      if (keysIn(asked).length === 0) return;
+      const state = stateWith(...granted.map(([key, end]) => grant('Read', key, end)));
+      assert.equal(
+        permits(state, 'u', need('Read', ...asked)),
+        new Set(keysIn(asked)).isSubsetOf(new Set(granted.flatMap(keysIn))),
+      );
+    }),
+  );
+});
+
+test('a check takes logarithmic time in the number of permissions', (t) => {
+  const state = stateWith(...Array.from({ length: 1024 }, (_, n) => grant('ReadWrite', `k${n}/`, `k${n}0`)));
+  assert.ok(permits(state, 'u', need('Write', 'k0/a')));
+  const comparisons = [t.mock.method(Buffer, 'compare'), t.mock.method(Buffer.prototype, 'compare')];
+  assert.ok(permits(state, 'u', need('Write', 'k999/a')));
+  const count = comparisons.reduce((sum, { mock }) => sum + mock.callCount(), 0);
+  assert.ok(count < 30, `${count} comparisons`);
+});
+
+test('a change of users or roles applies to the next check', () => {
+  const state = stateWith(grant('Read', 'a', null));
+  const states = [state, { ...state, roles: [] }, { ...state, users: [] }, state];
+  assert.deepEqual(
+    states.map((one) => permits(one, 'u', need('Read', 'a'))),
+    [true, false, false, true],
+  );
+});
+
 test('a transaction needs the permissions of all nested operations in both branches', () => {
   const put = (key: string, lease = 0n) =>
     ({

@@ -3,11 +3,12 @@
  * touches and the permission that it needs for them. Anything not granted is denied.
  */
 
-import { type AuthState, type Permission, type PermissionType, ROOT, type User } from '../../commands/auth-state.ts';
+import type { AuthState, User } from '../../commands/auth-state.ts';
 import { isUserCommand } from '../../commands/commands.ts';
 import type { Command, Txn, TxnOperation } from '../../commands/types.ts';
-import { isOpenEnded, keyAfter } from '../../keys/key-range.ts';
+import { isEmpty, keyAfter } from '../../keys/key-range.ts';
 import type { Keys } from '../../keys/types.ts';
+import { grantsOf } from './grants.ts';
 
 export type Need = Keys & { readonly right: 'Read' | 'Write' };
 
@@ -71,7 +72,7 @@ function addNeeds(command: Txn | TxnOperation, keys: Need[], leases: Set<bigint>
 }
 
 export function isRoot(state: AuthState, userName: string): boolean {
-  return rolesOf(state, userName).includes(ROOT);
+  return grantsOf(state, userName).isRoot;
 }
 
 /**
@@ -79,51 +80,15 @@ export function isRoot(state: AuthState, userName: string): boolean {
  * gap.
  */
 export function permits(state: AuthState, userName: string, need: Need): boolean {
-  const names = rolesOf(state, userName);
-  if (names.includes(ROOT)) return true;
-  const granted = state.roles
-    .filter(({ name }) => names.includes(name))
-    .flatMap(({ permissions }) => permissions)
-    .filter(({ right }) => includes(right, need.right))
-    .map(intervalOf)
-    .sort((a, b) => Buffer.compare(a.from, b.from));
-  const { from, to } = intervalOfKeys(need);
-  let covered = from;
-  for (const interval of granted) {
-    if (Buffer.compare(interval.from, covered) > 0) return false;
-    if (interval.to === null) return true;
-    if (Buffer.compare(interval.to, covered) > 0) covered = interval.to;
-    if (to !== null && Buffer.compare(covered, to) >= 0) return true;
-  }
-  return to !== null && Buffer.compare(covered, to) >= 0;
+  const grants = grantsOf(state, userName);
+  if (grants.isRoot) return true;
+  const granted = grants[need.right];
+  if (!isEmpty(need)) return granted.covers(need);
+  // An empty range reveals nothing. It is denied only if it starts below all of the user's permissions.
+  return granted.isEmpty || granted.overlaps({ key: Buffer.alloc(0), rangeEnd: keyAfter(need.key) });
 }
 
 export function isReadOnly(state: AuthState, userName: string): boolean {
-  const names = rolesOf(state, userName);
-  const roles = state.roles.filter(({ name }) => names.includes(name));
-  return !names.includes(ROOT) && roles.every(({ permissions }) => permissions.every(({ right }) => right === 'Read'));
-}
-
-function rolesOf({ users }: AuthState, userName: string): readonly string[] {
-  return users.find(({ name }) => name === userName)?.roles ?? [];
-}
-
-function includes(held: PermissionType, needed: Need['right']): boolean {
-  return held === 'ReadWrite' || held === needed;
-}
-
-/** A half-open key range, unbounded when `to` is null. */
-type Interval = { readonly from: Buffer; readonly to: Buffer | null };
-
-function intervalOf({ key, rangeEnd }: Permission): Interval {
-  return intervalOfKeys({
-    key: Buffer.from(key, 'base64'),
-    rangeEnd: rangeEnd === null ? null : Buffer.from(rangeEnd, 'base64'),
-  });
-}
-
-function intervalOfKeys(keys: Keys): Interval {
-  const { key, rangeEnd } = keys;
-  if (rangeEnd === null) return { from: key, to: keyAfter(key) };
-  return { from: key, to: isOpenEnded(keys) ? null : rangeEnd };
+  const grants = grantsOf(state, userName);
+  return !grants.isRoot && grants.Write.isEmpty;
 }
