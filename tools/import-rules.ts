@@ -108,6 +108,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/server/auth/authorized-member.ts',
       'node/server/auth/user-tokens.ts',
       'node/server/reads/paced-encoding.ts',
+      'node/server/writes/write-errors.ts',
       'node/store/',
       'platform/text/',
       'client/api/',

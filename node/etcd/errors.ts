@@ -4,6 +4,7 @@ import type { ApiErrorCode } from '../../client/api/errors.ts';
 import { RequestError } from '../../platform/runtime/request-error.ts';
 import { LimitError } from '../admission/limit-error.ts';
 import { LIMIT_OF_CODE, type LimitName } from '../admission/limit-table.ts';
+import { LeaderLost } from '../server/writes/write-errors.ts';
 import type { StoreErrorCode } from '../store/types.ts';
 import type { Call } from './grpc/call.ts';
 import { Code, deadlineExceeded, GrpcError } from './grpc/status.ts';
@@ -107,7 +108,7 @@ const ofRequest: Partial<Record<ApiErrorCode | StoreErrorCode, EtcdErrorName>> =
   transfer_failed: 'timeout',
   no_leader: 'noLeader',
   timeout: 'timeout',
-  outcome_unknown: 'timeoutLeaderFailed',
+  outcome_unknown: 'timeout',
   stopping: 'stopped',
   not_ready: 'unhealthy',
   parked: 'unhealthy',
@@ -156,7 +157,8 @@ export function requestErrorOf(error: RequestError, call: Call): GrpcError {
   if (code === 'unauthenticated' && call.token === undefined) return userEmpty(call);
   if (code === 'unauthenticated' || code === 'auth_outdated') call.noteRejectedToken(message);
   const gaveUp = code === 'timeout' || code === 'outcome_unknown' || code === 'no_leader';
-  return gaveUp && call.isPastDeadline ? deadlineExceeded() : errorOfCode(code, message);
+  if (gaveUp && call.isPastDeadline) return deadlineExceeded();
+  return error instanceof LeaderLost ? etcdError('timeoutLeaderFailed') : errorOfCode(code, message);
 }
 
 /** @param log a function that logs internal errors, for which the client gets only a generic message */

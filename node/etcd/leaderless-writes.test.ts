@@ -11,7 +11,8 @@ import { startTestEtcd, type TestEtcd } from './testing/start-test-etcd.ts';
 const HOUR_MS = 3_600_000;
 const TIMED_OUT = '4 context deadline exceeded';
 const NO_LEADER = '14 etcdserver: no leader';
-const OUTCOME_UNKNOWN = '14 etcdserver: request timed out, possibly due to previous leader failure';
+const OUTCOME_UNKNOWN = '14 etcdserver: request timed out';
+const LEADER_LOST = '14 etcdserver: request timed out, possibly due to previous leader failure';
 
 type Row = readonly [service: string, method: string, type: string, request: Message];
 
@@ -75,7 +76,7 @@ test('a write that may have been applied never gets the error that clientv3 retr
   const etcd = await startFailingWith(t, 'outcome_unknown');
   await assertAll(etcd, RETRIED_WRITES, OUTCOME_UNKNOWN);
   etcd.member.failure = new RequestError('timeout', 'injected');
-  await assertAll(etcd, RETRIED_WRITES, '14 etcdserver: request timed out');
+  await assertAll(etcd, RETRIED_WRITES, OUTCOME_UNKNOWN);
 });
 
 test('a retried transaction applies once through a partition and a leader change', async (t) => {
@@ -90,7 +91,7 @@ test('a retried transaction applies once through a partition and a leader change
   const queued = outcomeOf(etcd, putting('retried'));
   await until(() => writes.pendingCount === 2);
   follower.aheadMs += 3 * HOUR_MS;
-  assert.deepEqual(await Promise.all([forwarded, queued]), [OUTCOME_UNKNOWN, TIMED_OUT]);
+  assert.deepEqual(await Promise.all([forwarded, queued]), [LEADER_LOST, TIMED_OUT]);
 
   const retried = outcomeOf(etcd, putting('retried'));
   await until(() => writes.pendingCount === 1);

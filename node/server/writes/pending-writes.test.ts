@@ -5,6 +5,7 @@ import { LimitError, overloaded } from '../../admission/limit-error.ts';
 import { BY_MEMBER } from '../../store/cluster/auth/proposer.ts';
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
 import { type Pending, PendingWrites } from './pending-writes.ts';
+import { LeaderLost } from './write-errors.ts';
 
 const ORIGIN = 7;
 const done: Result = { kind: 'Put', revision: 2, previous: null };
@@ -53,6 +54,8 @@ const proposalOf = (origin: number, sequence: number): Proposal => ({
   proposer: BY_MEMBER,
   command: { kind: 'Compact', revision: 1 },
 });
+
+const isLeading = (term: number): boolean => term === 3;
 
 test('a proposal gets the result of the entry that carries its origin and sequence', () => {
   const { proposals, add } = setUp();
@@ -161,13 +164,30 @@ test('an expired write fails definitely if no leader took it, and with an unknow
   proposals.markHandedOver(take(proposals), 3, 0);
   const untaken = add();
   const noLeader = { code: 'no_leader' } as RequestError;
-  proposals.expire(999, () => noLeader);
+  proposals.expire(999, () => noLeader, isLeading);
   assert.equal(untaken.outcome.result, null);
   assert.equal(proposals.count, 2);
-  proposals.expire(1000, () => noLeader);
+  proposals.expire(1000, () => noLeader, isLeading);
   assert.equal(untaken.outcome.error?.code, 'no_leader');
   assert.equal(taken.outcome.error?.code, 'outcome_unknown');
   assert.equal(take(proposals).length, 0);
+});
+
+test("a timeout blames the leader only if the write's leader is gone", () => {
+  const { proposals, add } = setUp();
+  const errors = [2, 3].map((term) => {
+    const { outcome } = add();
+    proposals.markHandedOver(take(proposals), term, 0);
+    proposals.expire(1000, gone, isLeading);
+    return outcome.error!;
+  });
+  assert.deepEqual(
+    errors.map((error) => [error.code, error instanceof LeaderLost]),
+    [
+      ['outcome_unknown', true],
+      ['outcome_unknown', false],
+    ],
+  );
 });
 
 test('a write that exceeds the limits is rejected before it is queued', () => {
@@ -187,7 +207,7 @@ test('expired writes leave the queue even while there is no leader', () => {
   const { proposals, add } = setUp();
   const { outcome } = add();
   const { pending: persistent } = add({ deadlineMs: 2000 });
-  proposals.expire(1000, () => new RequestError('no_leader', 'nobody leads'));
+  proposals.expire(1000, () => new RequestError('no_leader', 'nobody leads'), isLeading);
   assert.equal(outcome.error?.code, 'no_leader');
   assert.equal(proposals.waitingBytes, persistent.data.length);
   assert.deepEqual(take(proposals), [persistent]);
@@ -199,10 +219,10 @@ test('a queued write waits until its deadline while others make progress, and un
   const impatient = add({ deadlineMs: 1500, timeoutMs: 1000 });
   const queueTimeout = () => new RequestError('overloaded', 'not its turn');
   proposals.lastAppliedMs = 900;
-  proposals.expire(1500, queueTimeout);
+  proposals.expire(1500, queueTimeout, isLeading);
   assert.equal(impatient.outcome.error?.code, 'overloaded');
   assert.equal(proposals.count, 1);
-  proposals.expire(1900, queueTimeout);
+  proposals.expire(1900, queueTimeout, isLeading);
   assert.equal(persistent.outcome.error?.code, 'overloaded');
 });
 
@@ -211,9 +231,9 @@ test('progress on other writes extends the timeout of a handed-over write to at 
   const { outcome } = add({ deadlineMs: 5000, timeoutMs: 1000 });
   proposals.markHandedOver(take(proposals), 3, 0);
   proposals.lastAppliedMs = 1990;
-  proposals.expire(1999, gone);
+  proposals.expire(1999, gone, isLeading);
   assert.equal(proposals.count, 1);
-  proposals.expire(2000, gone);
+  proposals.expire(2000, gone, isLeading);
   assert.equal(outcome.error?.code, 'outcome_unknown');
 });
 
@@ -221,9 +241,9 @@ test('the timeout of a write restarts when it is handed to a leader', () => {
   const { proposals, add } = setUp();
   const { outcome } = add({ deadlineMs: 5000, timeoutMs: 1000 });
   proposals.markHandedOver(take(proposals), 3, 900);
-  proposals.expire(1899, gone);
+  proposals.expire(1899, gone, isLeading);
   assert.equal(proposals.count, 1);
-  proposals.expire(1900, gone);
+  proposals.expire(1900, gone, isLeading);
   assert.equal(outcome.error?.code, 'outcome_unknown');
 });
 

@@ -15,6 +15,7 @@ import { LimitError } from '../../admission/limit-error.ts';
 import type { UnreadResponse, WaitingClients } from '../../store/apply/index.ts';
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
 import type { WriteOptions } from '../types.ts';
+import { LeaderLost, outcomeUnknown } from './write-errors.ts';
 
 export type Pending = {
   readonly sequence: number;
@@ -272,8 +273,9 @@ export class PendingWrites implements WaitingClients {
   /**
    * @param noLeader a function that creates the error for a write that was never handed to a leader and certainly had
    * no effect
+   * @param isLeading whether the leader of a term still leads, as far as this member knows
    */
-  expire(nowMs: number, noLeader: () => RequestError): void {
+  expire(nowMs: number, noLeader: () => RequestError, isLeading: (term: number) => boolean): void {
     for (const pending of this.#pending.values()) {
       const { term, sinceMs, timeoutMs, deadlineMs } = pending;
       // Progress extends the timeout, because the leader may have many earlier writes to commit. For a write that was
@@ -281,7 +283,9 @@ export class PendingWrites implements WaitingClients {
       const latestMs = term === 0 ? Number.POSITIVE_INFINITY : sinceMs + timeoutMs;
       const lastNewsMs = Math.max(sinceMs, Math.min(this.lastAppliedMs, latestMs));
       if (nowMs < Math.min(deadlineMs, lastNewsMs + timeoutMs)) continue;
-      this.reject(pending, term === 0 ? noLeader() : outcomeUnknown('a quorum did not acknowledge it in time'));
+      if (term === 0) this.reject(pending, noLeader());
+      else if (isLeading(term)) this.reject(pending, outcomeUnknown('it was not committed and applied in time'));
+      else this.reject(pending, new LeaderLost());
     }
     this.#dropCompleted();
   }
@@ -325,12 +329,5 @@ function changeLost(): RequestError {
   return new RequestError(
     'no_leader',
     'the leader changed before the membership change was committed, so it had no effect: retry it',
-  );
-}
-
-export function outcomeUnknown(why: string): RequestError {
-  return new RequestError(
-    'outcome_unknown',
-    `the write may or may not have been applied: ${why}. Retry with an Idempotency-Key, or read the key first`,
   );
 }

@@ -1,4 +1,4 @@
-/** The errors that clients get when the Raft core refuses a write or a disk is nearly full. */
+/** The errors that clients get when the Raft core refuses a write, a disk is nearly full, or the outcome is unknown. */
 
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { Refusal } from '../../raft/types.ts';
@@ -59,4 +59,19 @@ export function noSpace(names: readonly string[] = []): RequestError {
 /** The error for a write that timed out on the leader before it could be handed to the core. */
 export function queueTimeout(): RequestError {
   return new RequestError('overloaded', 'earlier writes were not committed and applied in time: retry later');
+}
+
+export function outcomeUnknown(why: string): RequestError {
+  return new RequestError('outcome_unknown', describeUnknownOutcome(why));
+}
+
+/** A timeout after the write's leader has failed, stepped down or become unreachable. etcd has a separate text for it. */
+export class LeaderLost extends RequestError {
+  constructor() {
+    super('outcome_unknown', describeUnknownOutcome('this member lost the leader that received it'));
+  }
+}
+
+function describeUnknownOutcome(why: string): string {
+  return `the write may or may not have been applied: ${why}. Retry with an Idempotency-Key, or read the key first`;
 }
