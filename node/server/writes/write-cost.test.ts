@@ -14,7 +14,7 @@ import {
   span,
 } from '../../store/testing/store-under-test.ts';
 import type { Command, Put, Result } from '../../store/types.ts';
-import { submitInTurn, withStoreCost } from './write-cost.ts';
+import { submitInTurn, uncachedLeaseCost, withStoreCost } from './write-cost.ts';
 
 function put(bytes: number): Put {
   return { kind: 'Put', key: Buffer.from('k'), value: Buffer.alloc(bytes), lease: 0n, returnPrevious: false };
@@ -122,14 +122,25 @@ for (const [name, options, admitted] of [
   });
 }
 
-test('a revocation takes turns unless its lease is known to be small', async () => {
+test('a revocation is charged for the keys of its lease, also after a restart', async () => {
   const subject = await StoreUnderTest.create(STORE_OPTIONS);
-  await subject.applyAll([1n, 2n].map((id) => ({ kind: 'LeaseGrant', id, ttlSeconds: 60 })));
-  await subject.applyAll(Array.from({ length: 100 }, (_, n) => putKey(`k${n}`, '', { lease: n === 0 ? 1n : 2n })));
-  const admitted = () => [1n, 2n, 3n].map((id) => countAdmitted(subject, { kind: 'LeaseRevoke', id }));
-  assert.deepEqual(admitted(), [1000, 64, 1000]);
+  const keyCounts = [1, 10, 1000, 3000];
+  for (const [n, length] of keyCounts.entries()) {
+    const lease = BigInt(n + 1);
+    await subject.apply({ kind: 'LeaseGrant', id: lease, ttlSeconds: 60 });
+    await subject.applyAll(Array.from({ length }, (_, at) => putKey(`${lease}/${at}`, '', { lease })));
+  }
+  assert.equal(countAdmitted(subject, { kind: 'LeaseRevoke', id: 1n }), 1000);
   await subject.reopen();
-  assert.deepEqual(admitted(), [64, 64, 1000]);
+  const admission = testAdmission();
+  const costs = [];
+  for (const id of [1n, 2n, 3n, 4n]) {
+    costs.push(await uncachedLeaseCost(subject.store, id, admission.begin(testClient(admission), 'LeaseRevoke')));
+  }
+  assert.deepEqual(
+    costs.map((cost) => cost >> 10),
+    [18, 36, 2016, 4112],
+  );
 });
 
 test("a standby's replays keep their order when the queue is full", () => {

@@ -4,10 +4,11 @@
  */
 
 import type { FairQueue } from '../../admission/fair-queue.ts';
+import type { Pacer } from '../../admission/pacer.ts';
 import { namesRange, rangeComparesOf } from '../../store/apply/index.ts';
 import { payloadBytes, writesOf } from '../../store/commands/index.ts';
 import type { Store } from '../../store/store.ts';
-import type { Command, Keys, Result } from '../../store/types.ts';
+import type { Command, Keys, LeaseId, Result } from '../../store/types.ts';
 import type { ProposalOptions } from '../types.ts';
 
 /** Costs are in bytes. Applying an operation takes about as long as replicating this many. */
@@ -26,6 +27,10 @@ const COMPARED_KEY_COST = OPERATION_COST / 4;
 const TOMBSTONED_PUT_COST = 32 * OPERATION_COST;
 /** A larger delete soon leaves its keys to a range tombstone, and a longer comparison is prescanned. */
 const MAX_CHARGED_KEYS = 1024;
+/** Each key of an uncached lease is first found by a scan, and then deleted. */
+const REVOKED_KEY_COST = 2 * OPERATION_COST;
+/** Revoking this many keys fills the queue's window, so more keys need not be counted. */
+const MAX_CHARGED_LEASE_KEYS = 2048;
 /** A small write skips the queue, unless its client has many requests open and the member has many writes pending. */
 const UNQUEUED = { cost: 8 * OPERATION_COST, requests: 32, pendingWrites: 64 };
 
@@ -71,12 +76,15 @@ export function withStoreCost(options: ProposalOptions, command: Command, store:
   return cost === 0 ? options : { ...options, scanCost: (options.scanCost ?? 0) + cost };
 }
 
+/** The cost of revoking a lease whose keys must be read to be counted. */
+export async function uncachedLeaseCost({ reads }: Store, id: LeaseId, request: Pacer): Promise<number> {
+  return SCAN_COST + (await reads.leaseKeyCount(id, MAX_CHARGED_LEASE_KEYS, { request })) * REVOKED_KEY_COST;
+}
+
 /** The cost of the keys that a command deletes or compares without naming them. */
 function keysCost(command: Command, store: Store): number {
-  if (command.kind === 'LeaseRevoke') {
-    const keys = store.cachedLeaseKeyCount(command.id);
-    return keys === null ? SCAN_COST + UNCOUNTED_KEYS * OPERATION_COST : keys * OPERATION_COST;
-  }
+  // `uncachedLeaseCost` covers the other leases.
+  if (command.kind === 'LeaseRevoke') return (store.cachedLeaseKeyCount(command.id) ?? 0) * OPERATION_COST;
   if (!namesRange(command)) return 0;
   const chargedKeys = (ranges: readonly Keys[]): number => {
     let keys = 0;
