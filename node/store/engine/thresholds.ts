@@ -16,6 +16,8 @@ export type Thresholds = {
   readonly maxHeldEvents: number;
   /** Scattered keys get at most one range tombstone per this many keys, because each one slows reads until it ends. */
   readonly minRunKeys: number;
+  /** The scattered keys that one write deletes (engine/large-deletes/prewritten-deletes.ts). */
+  readonly keysPerPrewrite: number;
   /** A write that may scan more than this is prescanned (apply/prescan.ts). */
   readonly maxShortScanBytes: number;
   /** A prescan of up to this many slices is repeated when the entry is applied, which needs no new data format. */
@@ -52,6 +54,7 @@ export const THRESHOLDS: Thresholds = {
   maxResultBytes: 16 << 20,
   maxHeldEvents: 5000,
   minRunKeys: 256,
+  keysPerPrewrite: 1000,
   maxShortScanBytes: 2 << 20,
   maxShortScanSlices: 12,
   sliceRows: 512,

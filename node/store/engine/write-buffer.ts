@@ -20,8 +20,8 @@ import type { BlockCounts } from './block-counts.ts';
 import type { EngineOperation } from './engine.ts';
 import { holdUncommitted, type IsolatedEngine, type Transaction } from './isolated-engine.ts';
 import type { RangeTombstone } from './large-deletes/pending-tombstones.ts';
-import { removeDeletedKeys } from './large-deletes/prewritten-rows.ts';
-import { type Applied, type Meta, putApplied } from './layout/meta.ts';
+import type { PrewriteKind } from './large-deletes/prewritten-rows.ts';
+import { type Applied, type Meta, putApplied, putAppliedWhileRemoving } from './layout/meta.ts';
 import { currentKeyOf } from './layout/row-keys.ts';
 import { encodeCurrent, type Version } from './layout/row-values.ts';
 import { type HeldView, type ReadView, readAndRelease, StoreView } from './store-view.ts';
@@ -47,11 +47,6 @@ type Changes = {
   /** The results of idempotent writes, by row key. `operations` has the same rows. */
   readonly storedResults: Map<string, Buffer>;
   readonly tombstones: RangeTombstone[];
-  /**
-   * Whether the last batch deleted too many keys to list them in `operations`. The write then finds the keys through
-   * their prewritten events, and removes their rows before it commits.
-   */
-  hasOmittedDeletes: boolean;
   bytes: number;
   /** The store's metadata after the last batch, or null if there are no changes. */
   meta: Meta | null;
@@ -95,8 +90,8 @@ export class WriteBuffer {
     return this.#pending.meta === null && this.#inFlight.meta === null;
   }
 
-  /** Adds the changes of a batch that has just been applied. The `unlisted` ones did not fit in its list of events. */
-  applied({ operations, versions, storedResults, meta, unlisted }: AppliedBatch): void {
+  /** Adds the changes of a batch that has just been applied. */
+  applied({ operations, versions, storedResults, meta }: AppliedBatch): void {
     const pending = this.#pending;
     for (const operation of operations) {
       pending.operations.push(operation);
@@ -108,7 +103,6 @@ export class WriteBuffer {
     }
     for (const [rowKeyText, row] of storedResults) pending.storedResults.set(rowKeyText, row);
     pending.meta = meta;
-    pending.hasOmittedDeletes ||= unlisted?.prewrittenDeletes?.omitsKeys ?? false;
   }
 
   /** Adds the range tombstones of the last batch, and their rows. */
@@ -147,12 +141,13 @@ export class WriteBuffer {
    *
    * @returns a view that includes all rows that the batch prewrites, also in later calls
    */
-  async prewrite(operations: readonly EngineOperation[]): Promise<StoreView> {
+  async prewrite(kind: PrewriteKind, operations: readonly EngineOperation[]): Promise<StoreView> {
     await this.write();
     this.#openTransaction ??= await this.#engine.begin();
     const { engine, write, before } = this.#openTransaction;
-    // `true` marks the store as having prewritten rows, so a release that cannot roll them back refuses to open it.
-    await write([...operations, putApplied(before.meta.applied, true)]);
+    const { applied } = before.meta;
+    // The row's version tells a rollback what to restore, and a release that cannot do so refuses to open the store.
+    await write([...operations, kind === 'Deletes' ? putAppliedWhileRemoving(applied) : putApplied(applied, true)]);
     return new StoreView(engine, before);
   }
 
@@ -186,9 +181,7 @@ export class WriteBuffer {
   async #commit(changes: Changes, meta: Meta): Promise<void> {
     const { operations, counts } = this.#localRows(meta.applied);
     for (const operation of operations) changes.operations.push(operation);
-    const transaction = this.#openTransaction ?? (await this.#engine.begin());
-    const { before, commit } = transaction;
-    if (changes.hasOmittedDeletes) await removeDeletedKeys(transaction, meta.applied.revision, before.meta.applied);
+    const { before, commit } = this.#openTransaction ?? (await this.#engine.begin());
     await commit(operationsOf(changes), { meta, counts, tombstones: before.tombstones.with(changes.tombstones) });
     this.#openTransaction = null;
   }
@@ -202,7 +195,6 @@ function emptyChanges(): Changes {
     versions: new Map(),
     storedResults: new Map(),
     tombstones: [],
-    hasOmittedDeletes: false,
     bytes: 0,
     meta: null,
   };

@@ -24,6 +24,7 @@ export function drawLocalThresholds(random: Random): LocalThresholds {
   return {
     maxHeldEvents,
     minRunKeys: Math.min(maxHeldEvents, THRESHOLDS.minRunKeys),
+    keysPerPrewrite: Math.min(Math.ceil(maxHeldEvents / 4), THRESHOLDS.keysPerPrewrite),
     maxShortScanBytes: shrunk('maxShortScanBytes', 0, 10_000),
     maxShortScanSlices: shrunk('maxShortScanSlices', 0, 4),
     sliceRows: shrunk('sliceRows', 8, 40),

@@ -21,8 +21,8 @@ export class BatchView {
     return this.#view;
   };
 
-  readonly prewrite: Prewrite = async (operations) => {
-    this.#view = await this.#writeBuffer.prewrite(operations);
+  readonly prewrite: Prewrite = async (kind, operations) => {
+    this.#view = await this.#writeBuffer.prewrite(kind, operations);
   };
 
   release(): void {

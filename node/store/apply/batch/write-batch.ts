@@ -8,7 +8,7 @@ import type { Authorship, CommittedEntry } from '../../commands/types.ts';
 import type { AppliedBatch, NewestVersion } from '../../engine/applied-batch.ts';
 import type { Listing } from '../../engine/concurrent-scans.ts';
 import type { EngineOperation } from '../../engine/engine.ts';
-import { putPrewrittenRows } from '../../engine/large-deletes/prewritten-rows.ts';
+import { type PrewriteKind, putPrewrittenRows } from '../../engine/large-deletes/prewritten-rows.ts';
 import { UnlistedChanges } from '../../engine/large-deletes/unlisted-changes.ts';
 import { isIndexed } from '../../engine/layout/indexed-events.ts';
 import { type Applied, changedMetaRows, type Meta } from '../../engine/layout/meta.ts';
@@ -37,7 +37,10 @@ import { type BaseState, keyTextOf, type LoadedKey, ReadSet } from './read-set.t
 type Past = Pick<KeyValue, 'createRevision' | 'version'>;
 
 /** Writes rows of the batch before it is applied (engine/large-deletes/prewritten-rows.ts). The batch's view then includes them. */
-export type Prewrite = (operations: readonly EngineOperation[]) => Promise<void>;
+export type Prewrite = (kind: PrewriteKind, operations: readonly EngineOperation[]) => Promise<void>;
+
+/** A key's version before the batch: null if it does not exist, undefined if the engine must be read. */
+type CachedVersion = (keyText: string, key: Buffer) => Version | null | undefined;
 
 /** A batch ends when its loaded values, new rows and stored results reach this size. */
 export const MAX_HELD_BYTES: number = 16 << 20;
@@ -49,6 +52,7 @@ export class WriteBatch extends ReadSet {
   /** The rows to write. Commands add those that belong to no key, lease or metadata. */
   readonly rows: EngineOperation[] = [];
   readonly prewrite: Prewrite;
+  readonly cachedVersion: CachedVersion;
   /** The keys of leases before the batch, or their first keys, as latin1 strings. `prefetch` reads them. */
   readonly storedLeaseKeys: Map<LeaseId, Listing<string>> = new Map();
   /** The author of the current command's changes, or null if unknown. */
@@ -65,11 +69,12 @@ export class WriteBatch extends ReadSet {
   /** The number of keys that the current command has changed, which is the position of its next event. */
   #sub = 0;
 
-  constructor(base: BaseState, smallLeases: SmallLeases, prewrite: Prewrite) {
+  constructor(base: BaseState, smallLeases: SmallLeases, prewrite: Prewrite, cachedVersion: CachedVersion) {
     super(base);
     const { applied } = base.meta;
     this.storedResults = new IdempotentResults(applied, RESULT_LIMITS);
     this.prewrite = prewrite;
+    this.cachedVersion = cachedVersion;
     this.#base = base;
     this.#smallLeases = smallLeases;
     this.#meta = base.meta;
@@ -206,7 +211,7 @@ export class WriteBatch extends ReadSet {
     const event = putEvent(entry.version, value, previous);
     const revision = entry.version.modRevision;
     this.#index(event, previous);
-    await this.prewrite([this.#historyRow(event), putPrewrittenRows({ revision, first: key, last: key })]);
+    await this.prewrite('Puts', [this.#historyRow(event), putPrewrittenRows({ revision, first: key, last: key })]);
   }
 
   /** Deletes an existing key. Pass its version as `stored` if a range scan found the key, which does not load it. */

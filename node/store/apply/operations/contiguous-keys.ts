@@ -16,6 +16,8 @@ const KEYS_PER_SCAN = 1000;
 const KEY_BYTES_PER_SCAN = 2 << 20;
 /** Bounds a scan, because any number of other keys may lie in its range. Keys that it does not reach count as scattered. */
 const SCAN = { limit: 1.25 * KEYS_PER_SCAN, maxBytes: 2 * KEY_BYTES_PER_SCAN };
+/** A sample has this share of `minRunKeys`. It counts as scattered if its runs are no longer than `runKeys` on average. */
+const SAMPLE = { share: 1 / 8, runKeys: 8 };
 
 /** The smallest range that includes these sorted latin1 strings. */
 export function rangeAround(keyTexts: readonly string[]): Keys {
@@ -35,7 +37,7 @@ export async function splitIntoRuns(batch: WriteBatch, keyTexts: readonly string
       bytes += keyTexts[last]!.length;
       if (bytes > KEY_BYTES_PER_SCAN) break;
     }
-    adjoinsNext.splice(first, last - first, ...(await adjacencyByScan(batch, keyTexts.slice(first, last + 1))));
+    adjoinsNext.splice(first, last - first, ...(await adjacencyBySample(batch, keyTexts.slice(first, last + 1))));
     first = adjoinsNext.indexOf(false, last);
   }
   const runs: string[][] = [];
@@ -65,11 +67,23 @@ function adjacencyByCounts(batch: WriteBatch, keyTexts: readonly string[]): bool
   return adjoinsNext;
 }
 
+/** Like `adjacencyByScan`, but gives up if the first keys are scattered. The rest is then unlikely to have long runs. */
+async function adjacencyBySample(batch: WriteBatch, keyTexts: readonly string[]): Promise<boolean[]> {
+  const { minRunKeys } = batch.thresholds;
+  if (keyTexts.length > minRunKeys) {
+    const sample = keyTexts.slice(0, Math.max(2, minRunKeys * SAMPLE.share));
+    const gaps = (await adjacencyByScan(batch, sample, 2 * sample.length)).filter((adjoins) => !adjoins);
+    if (gaps.length * SAMPLE.runKeys >= sample.length) return keyTexts.slice(1).map(() => false);
+  }
+  return adjacencyByScan(batch, keyTexts, SCAN.limit);
+}
+
 /** For each pair of neighbors, whether a scan shows that it is contiguous. */
-async function adjacencyByScan(batch: WriteBatch, keyTexts: readonly string[]): Promise<boolean[]> {
+async function adjacencyByScan(batch: WriteBatch, keyTexts: readonly string[], limit: number): Promise<boolean[]> {
   const keys = rangeAround(keyTexts);
   const scanner = await openKeyScanner(batch);
-  const stored = (await scanner.scan(currentRange(keys), SCAN)).map(({ key }) => keyTextOf(keyOfCurrent(key)));
+  const rows = await scanner.scan(currentRange(keys), { ...SCAN, limit });
+  const stored = rows.map(({ key }) => keyTextOf(keyOfCurrent(key)));
   const hasChanges = batch.countChangedIn(keys) > 0;
   let at = 0;
   return keyTexts.slice(1).map((next, n) => {

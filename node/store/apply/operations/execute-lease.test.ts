@@ -8,6 +8,7 @@ import { Store } from '../../store.ts';
 import type { MemoryEngine } from '../../testing/memory-engine.ts';
 import {
   applyAll,
+  CACHED_OPTIONS,
   copyOf,
   del,
   entry,
@@ -152,7 +153,7 @@ test('a crash while a lease ends does not restore keys under a pending range tom
 test('earlier releases refuse the state left by a crash while a lease ends', async () => {
   const { engine, store } = await leased();
   const left = await crashAfterBatch(engine, () => store.apply([entry(store.appliedIndex + 1, REVOKE)]));
-  assert.equal((await left.get(appliedRowKey))![0], 2);
+  assert.equal((await left.get(appliedRowKey))![0], 3);
   await Store.open(left, OPTIONS);
   assert.equal((await left.get(appliedRowKey))![0], 1);
 });
@@ -288,6 +289,25 @@ test('the expiry of many leases with scattered keys does not write once per key'
   await store.settle();
   assert.ok(write.mock.callCount() < 50, `${write.mock.callCount()} writes`);
   assert.equal(store.keyCount, 500);
+});
+
+test('the end of a cached lease reads one row and writes three for each scattered key', async (t) => {
+  const subject = await StoreUnderTest.create({ ...CACHED_OPTIONS, maxHeldEvents: 500 });
+  const { engine, store } = subject;
+  const keys = await attachInOrder(subject, 1, 4000);
+  await subject.applyAll(keys.map((key) => put(`${key}+`, 'y')));
+  await store.writeBack();
+  const reads = [t.mock.method(engine, 'scan'), t.mock.method(engine, 'getMany')];
+  const write = t.mock.method(engine, 'write');
+  await subject.apply({ kind: 'LeaseRevoke', id: 1n });
+  const readRows = (await Promise.all(reads.flatMap(({ mock }) => mock.calls.map(async ({ result }) => result)))).flat()
+    .length;
+  const writtenRows = write.mock.calls.flatMap(({ arguments: [operations] }) => operations).length;
+  assert.ok(
+    readRows >= 4000 && readRows < 4600 && writtenRows < 12_400,
+    `${readRows} rows read, ${writtenRows} written`,
+  );
+  assert.deepEqual([store.keyCount, await store.reads.leaseKeys(1n)], [4000, []]);
 });
 
 /** Gives each lease an equal range of keys, and returns all keys. */

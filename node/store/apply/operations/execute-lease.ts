@@ -14,14 +14,7 @@ import type { LeaseId } from '../../keys/types.ts';
 import type { WriteBatch } from '../batch/write-batch.ts';
 import { rangeAround, splitIntoRuns } from './contiguous-keys.ts';
 import { openKeyScanner } from './key-scanner.ts';
-import {
-  buffersOf,
-  deleteRuns,
-  exceedsHeldEvents,
-  KEYS_PER_CHUNK,
-  maxHeldKeys,
-  tombstoneRange,
-} from './large-delete.ts';
+import { buffersOf, deleteRuns, exceedsHeldEvents, KEYS_PER_CHUNK, tombstoneRange } from './large-delete.ts';
 
 export function executeLeaseGrant(
   batch: WriteBatch,
@@ -76,7 +69,9 @@ export async function* attachedKeys(batch: WriteBatch, ids: readonly LeaseId[]):
   const firstKeysOf = (id: LeaseId) =>
     batch.unlisted.hasPrewritten ? [] : (batch.storedLeaseKeys.get(id)?.items ?? []);
   const firstKeys = new Map(others.map((id) => [id, firstKeysOf(id)]));
-  for await (const group of batch.leases.keyGroupsOf(scanner, firstKeys, known, maxHeldKeys(batch), tombstones.keys)) {
+  // A key takes much less memory than its event.
+  const groupKeys = 4 * batch.thresholds.maxHeldEvents;
+  for await (const group of batch.leases.keyGroupsOf(scanner, firstKeys, known, groupKeys, tombstones.keys)) {
     if (group.length === 0) continue;
     const deleted = [tombstones.keys, batch.unlisted.tombstonedKeys].filter((keys) =>
       keys.overlaps(rangeAround(group)),
@@ -101,7 +96,7 @@ async function deleteAttachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): P
     }
     if (ends.length > 0) await tombstoneRange(batch, rangeAround([...ends, ...runs.shift()!]));
     ends = [];
-    await deleteRuns(batch, runs);
+    await deleteRuns(batch, runs, ids);
   }
   if (ends.length > 0) await tombstoneRange(batch, rangeAround(ends));
 }

@@ -63,6 +63,8 @@ test('after a crash between any two writes of large deletes, replaying the log p
       fc.record({
         maxHeldEvents: fc.constantFrom(1, 2),
         minRunKeys: fc.constantFrom(2, 3, 256),
+        keysPerPrewrite: fc.constantFrom(1, 1000),
+        rangeCacheBytes: fc.constantFrom(0, 1 << 20),
         smallLeases: smallLeaseLimits,
       }),
       async (drawn, split, crashes, thresholds) => {
@@ -102,6 +104,8 @@ test('any mix of runs and scattered keys in a lease gives the rows and counts of
   const shrunk = fc.record({
     maxHeldEvents: fc.constantFrom(2, 5, 20),
     minRunKeys: fc.constantFrom(2, 6),
+    keysPerPrewrite: fc.constantFrom(2, 1000),
+    rangeCacheBytes: fc.constantFrom(0, 1 << 20),
     blockSizes: fc.constant({ split: 2, full: 3, max: 4 }),
   });
   await fc.assert(

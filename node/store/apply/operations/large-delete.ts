@@ -4,15 +4,18 @@
  * ahead of the batch instead (prewritten-deletes.ts). See docs/internals/large-deletes.md.
  */
 
+import { invariant } from '../../commands/errors.ts';
+import type { EngineOperation } from '../../engine/engine.ts';
 import { PrewrittenDeletes } from '../../engine/large-deletes/prewritten-deletes.ts';
 import { RemovalCounts } from '../../engine/large-deletes/removal-counts.ts';
 import { ScannedBlocks } from '../../engine/large-deletes/scanned-blocks.ts';
 import type { TombstonedRange } from '../../engine/large-deletes/unlisted-changes.ts';
 import type { Version } from '../../engine/layout/row-values.ts';
 import { within } from '../../engine/sources/row-source.ts';
+import type { StoreView } from '../../engine/store-view.ts';
 import { keyAfter } from '../../keys/key-range.ts';
 import { KeyRanges } from '../../keys/key-ranges.ts';
-import type { Keys } from '../../keys/types.ts';
+import type { Keys, LeaseId } from '../../keys/types.ts';
 import { keyTextOf } from '../batch/read-set.ts';
 import type { WriteBatch } from '../batch/write-batch.ts';
 import { rangeAround } from './contiguous-keys.ts';
@@ -21,11 +24,6 @@ import { rangeAround } from './contiguous-keys.ts';
 export const MAX_DELETED_KEY_BYTES: number = 4 << 20;
 /** Other work can run between two chunks of this size. */
 export const KEYS_PER_CHUNK = 1000;
-
-/** How many keys a large delete holds at once. A key takes much less memory than its event. */
-export function maxHeldKeys({ thresholds }: WriteBatch): number {
-  return 4 * thresholds.maxHeldEvents;
-}
 
 /** Whether the current command cannot hold the events of this many more deletes. */
 export function exceedsHeldEvents({ point, thresholds }: WriteBatch, count: number): boolean {
@@ -94,43 +92,70 @@ function addTombstone(batch: WriteBatch, range: Omit<TombstonedRange, 'first' | 
  * The events of all other keys are prewritten, which delays later entries.
  *
  * @param runs from `splitIntoRuns`. Their keys must sort after all keys that the command has deleted so far.
+ * @param ended the leases whose keys the command deletes entirely
  */
-export async function deleteRuns(batch: WriteBatch, runs: readonly (readonly string[])[]): Promise<void> {
+export async function deleteRuns(
+  batch: WriteBatch,
+  runs: readonly (readonly string[])[],
+  ended: readonly LeaseId[] = [],
+): Promise<void> {
   const { minRunKeys } = batch.thresholds;
   const keyCount = runs.reduce((sum, { length }) => sum + length, 0);
   const areRunsFew = runs.length <= Math.ceil(keyCount / minRunKeys);
   const scattered: string[] = [];
   for (const run of runs) {
     if (run.length > 1 && (areRunsFew || run.length >= minRunKeys)) {
-      await deleteScattered(batch, scattered.splice(0));
+      await deleteScattered(batch, scattered.splice(0), ended);
       tombstoneRun(batch, run);
     } else {
       scattered.push(...run);
     }
   }
-  await deleteScattered(batch, scattered);
+  await deleteScattered(batch, scattered, ended);
 }
 
-async function deleteScattered(batch: WriteBatch, keyTexts: readonly string[]): Promise<void> {
-  for (let start = 0; start < keyTexts.length; start += KEYS_PER_CHUNK) {
-    await prewriteDeletes(batch, buffersOf(keyTexts.slice(start, start + KEYS_PER_CHUNK)));
+/** Prepares each chunk while the engine writes the previous one. The chunks have no key in common. */
+async function deleteScattered(
+  batch: WriteBatch,
+  keyTexts: readonly string[],
+  ended: readonly LeaseId[],
+): Promise<void> {
+  if (keyTexts.length === 0) return;
+  const { unlisted, bounds, authorship, thresholds } = batch;
+  unlisted.prewrittenDeletes ??= new PrewrittenDeletes(bounds.counts, authorship, ended, thresholds.minRunKeys);
+  const view = await batch.view();
+  let writing: Promise<void> | undefined;
+  for (let start = 0; start < keyTexts.length; start += thresholds.keysPerPrewrite) {
+    const chunk = keyTexts.slice(start, start + thresholds.keysPerPrewrite);
+    const [rows] = await Promise.all([deleteChunk(batch, view, unlisted.prewrittenDeletes, chunk), writing]);
+    writing = batch.prewrite('Deletes', rows);
   }
+  await writing;
 }
 
-async function prewriteDeletes(batch: WriteBatch, keys: readonly Buffer[]): Promise<void> {
-  batch.unlisted.prewrittenDeletes ??= new PrewrittenDeletes(batch.bounds.counts, batch.authorship, maxHeldKeys(batch));
-  const deletes = batch.unlisted.prewrittenDeletes;
-  const stored = await deletes.find((await batch.view()).reader, keys);
-  for (const [n, key] of keys.entries()) {
-    const keyText = keyTextOf(key);
+/** @returns the rows to prewrite. The keys that the batch has loaded are deleted with the batch instead. */
+async function deleteChunk(
+  batch: WriteBatch,
+  view: StoreView,
+  deletes: PrewrittenDeletes,
+  keyTexts: readonly string[],
+): Promise<EngineOperation[]> {
+  // The previous chunk reaches the engine during this turn.
+  await view.reader.yieldTurn();
+  const keys = buffersOf(keyTexts);
+  const cached = keyTexts.map((keyText, n) => batch.cachedVersion(keyText, keys[n]!));
+  const read = (await view.newest(keys.filter((_, n) => cached[n] === undefined))).values();
+  for (const [n, keyText] of keyTexts.entries()) {
+    const stored = cached[n] === undefined ? read.next().value : cached[n];
     if (batch.isLoaded(keyText)) {
-      batch.delete(key);
+      batch.delete(keys[n]!);
     } else {
-      deletes.add(stored[n]!, keyText, batch.point.nextEvent);
+      invariant(stored != null, 'only an existing key can be deleted');
+      deletes.add(stored, keyText, batch.point.nextEvent);
       batch.countDeletes(1);
     }
   }
-  await batch.prewrite(deletes.takeRows());
+  return deletes.takeRows();
 }
 
 export function buffersOf(keyTexts: readonly string[]): Buffer[] {

@@ -3,9 +3,10 @@
  * Their delete events would not fit in memory, so the events are written to the engine in chunks while the entry
  * executes. Readers do not see them, because they belong to the transaction of the entry's batch (isolated-engine.ts).
  *
- * Each chunk also detaches its keys from their leases. A crash before the entry is applied must not leave these changes
- * behind. The chunks therefore include a marker row with the affected key range, and the entry's own batch deletes the
- * marker. A store that finds the marker at startup rolls back the chunks, and applies the entry again from the log.
+ * A chunk of deletes also removes the current rows of its keys, and may detach them from their leases. A crash before the
+ * entry is applied must not leave these changes behind. The chunks therefore include a marker row with the affected key
+ * range, and the entry's own batch deletes the marker. A store that finds the marker at startup rolls back the chunks,
+ * and applies the entry again from the log.
  *
  * Earlier releases lack this rollback, and would keep the detached keys after their lease ends. A metadata version
  * stops them from opening such a store (meta.ts).
@@ -15,14 +16,7 @@ import { ByteReader } from '../../codec/byte-reader.ts';
 import { ByteWriter } from '../../codec/byte-writer.ts';
 import { keyAfter } from '../../keys/key-range.ts';
 import type { Engine, EngineOperation, EngineReader } from '../engine.ts';
-import {
-  type Applied,
-  appliedRowKey,
-  decodeApplied,
-  isRemovalInProgress,
-  putApplied,
-  putAppliedWhileRemoving,
-} from '../layout/meta.ts';
+import { appliedRowKey, decodeApplied, isRemovalInProgress, putApplied } from '../layout/meta.ts';
 import { attachmentKey, currentKey, historyKey, indexKey, metaKey, positionOfHistory } from '../layout/row-keys.ts';
 import { decodeEvent, encodeCurrent, type StoredEvent, toVersion } from '../layout/row-values.ts';
 import { CurrentSource } from '../sources/row-source.ts';
@@ -30,6 +24,9 @@ import { readRangeTombstones } from './tombstone-rows.ts';
 
 /** The keys from `first` through `last` may have rows at `revision`, which the store has not reached. */
 export type PrewrittenRows = { readonly revision: number; readonly first: Buffer; readonly last: Buffer };
+
+/** What a chunk of rows does. Only a rollback of deletes must restore current rows. */
+export type PrewriteKind = 'Puts' | 'Deletes';
 
 const ROW = metaKey('ahead');
 const PAGE_ROWS = 1000;
@@ -57,22 +54,8 @@ export function spanning(earlier: PrewrittenRows | null, later: PrewrittenRows):
   };
 }
 
-/**
- * Deletes the current rows of the keys whose delete events are prewritten, in several writes.
- */
-export async function removeDeletedKeys(
-  { engine, write }: { readonly engine: EngineReader; readonly write: Engine['write'] },
-  revision: number,
-  written: Applied,
-): Promise<void> {
-  await write([putAppliedWhileRemoving(written)]);
-  for await (const events of eventsAt(engine, revision, PAGE_ROWS)) {
-    await write(events.map(({ item }) => ({ kind: 'Delete', key: currentKey(item.key) })));
-  }
-}
-
 async function restoreDeletedKeys(engine: Engine, revision: number): Promise<void> {
-  for await (const events of eventsAt(engine, revision, ROWS_PER_LOOKUP)) {
+  for await (const events of eventsAt(engine, revision)) {
     const positions = events.map(({ previous }) => previous!);
     const rows = await engine.getMany(positions.map((at) => historyKey(at.revision, at.sub)));
     const versions = positions.map((at, n) => toVersion(decodeEvent(at, rows[n]!)));
@@ -82,9 +65,10 @@ async function restoreDeletedKeys(engine: Engine, revision: number): Promise<voi
   }
 }
 
-async function* eventsAt(engine: EngineReader, revision: number, pageRows: number): AsyncGenerator<StoredEvent[]> {
+async function* eventsAt(engine: EngineReader, revision: number): AsyncGenerator<StoredEvent[]> {
   const range = { from: historyKey(revision, 0), to: historyKey(revision + 1, 0) };
-  for await (const rows of engine.pages(range, { pageRows, pageBytes: PAGE_BYTES, hasSmallValues: true })) {
+  const options = { pageRows: ROWS_PER_LOOKUP, pageBytes: PAGE_BYTES, hasSmallValues: true };
+  for await (const rows of engine.pages(range, options)) {
     yield rows.map(({ key, value }) => decodeEvent(positionOfHistory(key), value));
   }
 }
