@@ -27,10 +27,10 @@ import {
   describeRequest,
   describeStep,
   findRefusal,
+  findStall,
   makeRequest,
   undoArguments,
 } from '../restore/describe-restore.ts';
-import { conditionOf } from '../status/cluster-lines.ts';
 
 type Options = CommonOptions & Choice & { yes?: true };
 
@@ -134,10 +134,9 @@ async function followAndReport(
       show(describeStep(restore));
       const undo = undoArguments(restore);
       if (undo !== null) show(`To undo the restore: kubectl quorate restore ${target} ${undo}`);
-      const stalled = conditionOf(now, 'Stalled');
       if (restore.step === 'Done') return now.status;
-      if (restore.step === 'Bootstrapping' && stalled?.status === 'True' && stalled.reason !== 'BackupsExist')
-        throw new UserError(`the restored cluster does not start: ${stalled.message}`);
+      const stall = findStall(now);
+      if (stall !== null) throw new UserError(`the restored cluster does not start: ${stall}`);
     }
     return null;
   });

@@ -82,6 +82,7 @@ const refusals: Readonly<Record<string, readonly [Changes, RegExp]>> = {
   'disabled healing': [{ spec: { healing: { mode: 'Disabled' } } }, /set spec.healing.mode to Enabled/],
   'an unobserved spec': [{ status: { observedGeneration: 0 } }, /has not observed the latest spec/],
   'the bootstrap': [{ status: { hasFormed: false } }, /bootstrap is in progress/],
+  'a restore': [{ status: { restore: { step: 'Verifying', since } } }, /restore is in progress/],
   'a hibernation': [{ status: { hibernation: { replicas: 3, readReplicas: 0 } } }, /is hibernating/],
   'a quorum recovery': [
     { status: { quorumRecovery: { nonce: 'n', survivors: ['db-0'], lost: [], step: 'Recovering', since } } },

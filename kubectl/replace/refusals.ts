@@ -1,4 +1,5 @@
 /** The reasons not to replace members now. Each says what to do. Pure. */
+import { isReplacingCluster } from '../../operator/api/phase.ts';
 import { listed, verb } from '../../operator/api/sentence.ts';
 import {
   describeUndependable,
@@ -89,6 +90,7 @@ function findOperation(situation: Situation, targets: readonly Instance[]): stri
   const { view } = situation;
   const { spec, status, target, instances } = view;
   if (status.hasFormed !== true) return 'the bootstrap is in progress';
+  if (isReplacingCluster(status)) return 'a restore is in progress';
   if (status.hibernation !== undefined) return 'the cluster is hibernating or resuming';
   if (status.quorumRecovery !== undefined && !['Offered', 'Done'].includes(status.quorumRecovery.step))
     return 'a quorum recovery is in progress';

@@ -27,7 +27,9 @@ export function isOwnObject(
         isOwnObject({ kind: 'Pod', name: name.slice(names.volumeName('').length) }, cluster, [])
       );
     case 'Deployment':
-      return [names.logArchiver, names.follower, names.restorer].some((nameOf) => name === nameOf(cluster));
+      return [names.logArchiver, names.follower, names.restorer, names.ownRestorer].some(
+        (nameOf) => name === nameOf(cluster),
+      );
     default:
       return false;
   }

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { locationDigest } from '../../operator/api/backup.ts';
-import { request, requestedView } from '../../operator/decide/restore/testing/requested.ts';
+import { decide } from '../../operator/decide/decide.ts';
+import { request, requestedView, type Scene } from '../../operator/decide/restore/testing/requested.ts';
+import { statusOf } from '../../operator/status/status-of.ts';
 import { clusterId, ledSlots } from '../../operator/status/testing/healthy.ts';
-import { describeRequest, findRefusal, makeRequest, undoArguments } from './describe-restore.ts';
+import { describeRequest, findRefusal, findStall, makeRequest, undoArguments } from './describe-restore.ts';
 
 test('a request names the current cluster, and refuses a time in the future', () => {
   const { cluster } = requestedView();
@@ -42,4 +44,18 @@ test('the summary says what is lost, and promises an undo only with a last backu
   assert.match(summary(true), /Undo: impossible/);
   const undoAt = (step: 'BackingUp' | 'Deleting') => undoArguments(requestedView({ step }).status.restore!);
   assert.deepEqual([undoAt('BackingUp'), undoAt('Deleting')], [null, `--cluster-id ${clusterId} --to 9`]);
+});
+
+test('the failure of an earlier target does not end the command that requests another one', () => {
+  const status = { hasFormed: undefined, clusterID: undefined };
+  const restorer = { kind: 'Failed', problem: 'no archived log covers it' } as const;
+  const observed = { slots: [], configuration: null, sets: { Voters: null, Readers: null }, restorer };
+  const source = { clusterID: clusterId, revision: 5 };
+  const restore = { request: 'earlier', step: 'Bootstrapping', since: '', source } as const;
+  const stallAfter = (change: Scene['request']) => {
+    const view = requestedView({ status: { ...status, restore }, observed, request: change ?? {} });
+    return findStall({ ...view.cluster, status: statusOf(view, decide(view), view.status) });
+  };
+  assert.match(stallAfter({})!, /No archived log covers it/);
+  assert.equal(stallAfter({ replaces: null }), null);
 });

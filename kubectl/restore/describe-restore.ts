@@ -10,6 +10,7 @@ import { findRestoreRefusal } from '../../operator/decide/restore/refusal.ts';
 import type { ClusterView } from '../../operator/decide/view/cluster-view.ts';
 import { describeClusters, readExistingBackups } from '../../operator/decide/view/existing-backups.ts';
 import { UserError } from '../../platform/text/user-error.ts';
+import { conditionOf } from '../status/cluster-lines.ts';
 
 export type Choice = {
   readonly to: Moment | 'latest';
@@ -138,6 +139,15 @@ export function describeStep({ step, target, former, message }: RestoreStatus): 
     case 'Failed':
       return `the cluster was not restored, and keeps its data: ${message}`;
   }
+}
+
+/** Why the restored cluster does not start; null while it may. */
+export function findStall(cluster: RaftCluster): string | null {
+  const { restore, plan } = cluster.status;
+  // The write that starts the step still has the conditions of the previous state, such as those of an earlier target.
+  if (restore?.step !== 'Bootstrapping' || plan?.action === 'Record') return null;
+  const stalled = conditionOf(cluster, 'Stalled');
+  return stalled?.status === 'True' ? stalled.message : null;
 }
 
 /** The arguments that return to the state before the restore; null unless a last backup has that state. */

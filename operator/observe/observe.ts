@@ -21,7 +21,7 @@ import { isDetachedFrom, orphansDetachedObjects } from './cluster/ownership.ts';
 import { findSettingsError } from './cluster/settings-error.ts';
 import { readCluster } from './cluster-kind.ts';
 import { viewBackupCheck } from './jobs/backup-check.ts';
-import type { RaftBackupObject } from './jobs/backup-runs.ts';
+import { isRunning, type RaftBackupObject } from './jobs/backup-runs.ts';
 import { restorerPod, restorerView } from './jobs/restorer-view.ts';
 import { comparisonOf } from './members/hash-check.ts';
 import { queryMembers, readConfiguration } from './members/query-members.ts';
@@ -71,7 +71,7 @@ export type ObserverParts = {
   readonly checkDeletion?: CheckDeletion;
   /** Absent outside the operator, and null if the operator cannot run Jobs. */
   readonly backups?: {
-    readonly runs: Pick<Cache<RaftBackupObject>, 'get'>;
+    readonly runs: Pick<Cache<RaftBackupObject>, 'list'>;
     readonly jobs: Pick<Cache<Job>, 'get'>;
   } | null;
   /** Absent outside the operator. */
@@ -213,7 +213,7 @@ async function observeOwnBackups(
   pods: readonly Stored<Pod>[],
   source: Source,
   { backups, warningsOf, checkDeletion }: ObserverParts,
-): Promise<Pick<Observed, 'backupCheck' | 'lastBackup' | 'volumeObstacle'>> {
+): Promise<Pick<Observed, 'backupCheck' | 'lastBackup' | 'runningBackup' | 'volumeObstacle'>> {
   const { metadata, spec, status } = seen.cluster;
   if (spec.backup === undefined) return {};
   if (phaseOf(status) === 'New') {
@@ -221,9 +221,10 @@ async function observeOwnBackups(
     return { backupCheck: await viewBackupCheck(metadata, spec.backup, pods, backups?.jobs ?? null, warningsOf) };
   }
   if (!isReplacingCluster(status) && newRestoreRequest(seen.cluster) === null) return {};
-  const lastBackup = status.restore?.former?.lastBackup;
+  const runs = backups?.runs.list(metadata.namespace) ?? [];
   return {
-    lastBackup: lastBackup === undefined ? undefined : backups?.runs.get(metadata.namespace, lastBackup)?.status,
+    lastBackup: runs.find((run) => run.metadata.name === status.restore?.former?.lastBackup)?.status,
+    runningBackup: runs.find((run) => run.spec?.clusterName === metadata.name && isRunning(run))?.metadata.name,
     volumeObstacle: await findVolumeObstacle(seen, source, checkDeletion),
   };
 }

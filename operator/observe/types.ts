@@ -70,6 +70,8 @@ export type Observed = {
   readonly backupCheck?: BackupCheckView | undefined;
   /** The status of the RaftBackup that a restore takes before it deletes the cluster. */
   readonly lastBackup?: RaftBackupStatus | undefined;
+  /** The RaftBackup whose Job is running. Looked up only for a requested restore. */
+  readonly runningBackup?: string | undefined;
   /** Why the members' volumes cannot be replaced with new ones. Looked up only for a requested restore. */
   readonly volumeObstacle?: string | undefined;
   /** The state of the Job that tests the spec's pod template. Absent if the operator cannot run Jobs. */

@@ -7,21 +7,24 @@ import { type Rule, skip, wait } from '../rule.ts';
 import type { ClusterView } from '../view/cluster-view.ts';
 
 export const checkClusterId: Rule = (view) => {
+  const conflicts = listClusterIdConflicts(view);
+  if (conflicts.length === 0) return skip;
+  return wait('pods and volumes hold data of different clusters', conflicts, { mayApply: false });
+};
+
+/** Each entry names a pod or a volume, and says what to do. */
+export function listClusterIdConflicts(view: ClusterView): readonly string[] {
   const claims = clusterIdClaims(view);
   const expected = expectedIds(view);
   const foreign = claims.filter(({ clusterId }) => expected.length > 0 && !expected.includes(clusterId));
   const ids = new Set(claims.map(({ clusterId }) => clusterId));
-  if (foreign.length === 0 && (ids.size <= 1 || expected.length > 0)) return skip;
-  return wait(
-    'pods and volumes hold data of different clusters',
-    (expected.length > 0 ? foreign : claims).map(
-      ({ holder, clusterId }) =>
-        `${holder} holds data of cluster ${clusterId}${expected.length > 0 ? `, not of ${expected[0]}` : ''}: ` +
-        'remove the pods and volumes that belong to another cluster',
-    ),
-    { mayApply: false },
+  if (foreign.length === 0 && (ids.size <= 1 || expected.length > 0)) return [];
+  return (expected.length > 0 ? foreign : claims).map(
+    ({ holder, clusterId }) =>
+      `${holder} holds data of cluster ${clusterId}${expected.length > 0 ? `, not of ${expected[0]}` : ''}: ` +
+      'remove the pods and volumes that belong to another cluster',
   );
-};
+}
 
 export type Claim = { readonly holder: string; readonly clusterId: string };
 

@@ -42,8 +42,8 @@ function missingMemberObjects(view: ClusterView): readonly string[] {
 }
 
 /** Keeps a restored RaftCluster from bootstrapping an empty cluster. It runs after `adopt` has found no data. */
-export const awaitRestoredData: Rule = ({ observed, instances }) => {
-  if (observed.origin.kind !== 'Restored') return skip;
+export const awaitRestoredData: Rule = ({ status, observed, instances }) => {
+  if (observed.origin.kind !== 'Restored' || status.restore?.step === 'Bootstrapping') return skip;
   const advice = `restore its volumes, or remove the annotation ${annotations.bootstrapped} to bootstrap a new cluster`;
   // Only a running member can tell what a volume without annotations holds.
   const mayApply = instances.some(({ volume }) => volume !== null);

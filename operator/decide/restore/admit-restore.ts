@@ -6,7 +6,7 @@ import { lastBackup } from '../../api/names.ts';
 import { isReplacingCluster, phaseOf } from '../../api/phase.ts';
 import { type IdentifiedRequest, newRestoreRequest, readRestoreRequest } from '../../api/restore-request.ts';
 import type { RestoreStatus } from '../../api/restore-status.ts';
-import { type Outcome, type Rule, skip } from '../rule.ts';
+import { type Outcome, type Rule, skip, skippable } from '../rule.ts';
 import type { ClusterView } from '../view/cluster-view.ts';
 import { describeFormer } from './former-cluster.ts';
 import { findRestoreRefusal } from './refusal.ts';
@@ -25,7 +25,9 @@ export const admitRestore: Rule = (view) => {
     return why === null ? skip : failRestore(view, restore, why);
   }
   const request = newRestoreRequest(cluster);
-  return request === null ? skip : start(view, request);
+  if (request === null) return skip;
+  // A running cluster must still be healed if the status rejects the restore, as with an older CRD.
+  return phaseOf(status) === 'New' ? start(view, request) : skippable(() => start(view, request))(view);
 };
 
 function start(view: ClusterView, request: IdentifiedRequest): Outcome {

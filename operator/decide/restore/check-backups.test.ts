@@ -88,3 +88,17 @@ test('existing volumes skip the check, until their members report that they are 
   const { cluster_id: _, ...status } = reportedStatusOf(0, { state: 'Parked', reason: 'NoData' });
   assert.equal(withSlot({ report: { kind: 'Answered', status } }), 'Stop');
 });
+
+test('a volume that no initial member would mount does not skip the check', () => {
+  const volume = volumeOf(3, { clusterId: null, incarnation: null });
+  const leftover = slotOf(3, { volume, pod: null, report: null });
+  assert.equal(verdictOf({}, found, { slots: [leftover] }), 'Stop');
+  assert.equal(verdictOf({ readReplicas: 1 }, found, { slots: [{ ...leftover, set: 'Readers', ordinal: 0 }] }), 'Stop');
+});
+
+test('Restore does not leave the choice of the cluster to a bootstrap that names neither a cluster nor a target', () => {
+  const backup = { destination, ifBackupsExist: 'Restore' } as const;
+  const one = { ...found, clusters: clusters.slice(0, 1) };
+  assert.equal(verdictOf({ backup, ...restoring({}) }, one), 'Restore');
+  assert.equal(verdictOf({ backup, ...restoring({ revision: 7 }) }, one), 'Bootstrap');
+});

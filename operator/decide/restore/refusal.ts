@@ -6,6 +6,7 @@ import { isLeaving } from '../../api/deletion.ts';
 import { phaseOf } from '../../api/phase.ts';
 import { bytesText, quantityValue } from '../../api/quantity.ts';
 import type { RestoreRequest } from '../../api/restore-request.ts';
+import { listClusterIdConflicts } from '../lifecycle/cluster-id.ts';
 import { isStandby } from '../view/access.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { isFencedForRestore } from './fence.ts';
@@ -26,6 +27,8 @@ export function findRestoreRefusal(
   if (replaces !== (status.clusterID ?? null))
     return `the cluster ID has changed to ${status.clusterID ?? 'none'} since the request: check the cluster, and request the restore again`;
   if (phaseOf(status) === 'Bootstrapping') return 'the bootstrap is in progress: wait until it has finished';
+  const [conflict] = listClusterIdConflicts(view);
+  if (conflict !== undefined) return conflict;
   if (isStandbyCluster(view))
     return 'the cluster is a standby, or was replaced by one: restore the cluster that accepts writes, or create a new standby';
   if (phaseOf(status) === 'New')

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../../client/api/status.ts';
+import type { RaftClusterStatus } from '../../api/types.ts';
 import { decideBackups } from '../../backups/decide-backups.ts';
 import { backupJob } from '../../resources/backup-job.ts';
 import { restorer } from '../../resources/restorer.ts';
@@ -15,8 +16,10 @@ import {
   volumeOf,
   votersSet,
 } from '../../status/testing/healthy.ts';
+import { actionKey } from '../blocked-actions.ts';
 import { decide } from '../decide.ts';
 import { checkSafety } from '../gate/gate.ts';
+import { restoreInPlace } from './restore-in-place.ts';
 import { requestedView, type Scene } from './testing/requested.ts';
 
 function recorded(scene: Scene) {
@@ -47,6 +50,7 @@ const refused: Readonly<Record<string, readonly [Scene, RegExp]>> = {
   'a borrowed volume': [withVolume({ ownerUid: null }), /never deletes volume data-db-1/],
   'a retained volume that a new member would mount': [withVolume({ isReleased: true }), /never deletes/],
   'a volume that has outgrown the spec': [withVolume({ requestedBytes: 2 ** 32 }), /raise spec.storage.size to 4Gi/],
+  'a volume of another cluster': [withVolume({ clusterId: 'ff' }), /data-db-1 holds data of cluster ff/],
   'differing members': [
     { observed: { comparison: { kind: 'Differs', members: [], isDecided: false } } },
     /--skip-last-backup/,
@@ -87,6 +91,48 @@ test('a restore pod that cannot start yet is awaited, but not beyond the deadlin
   assert.equal(recorded({ step: 'Verifying', observed }), undefined);
   const late = recorded({ step: 'Verifying', observed: { ...observed, nowMs: startMs + 600_000 } });
   assert.match(late!.message!, /after 600 seconds.*no node/);
+});
+
+test('a request that an older CRD cannot record does not keep the operator from its other work', () => {
+  const key = actionKey(decide(requestedView()).action!);
+  const problem = 'the CustomResourceDefinition is older';
+  const blocked = [
+    { key, kind: 'Record', task: 'record', cause: 'Failed', problem, advice: null, attempts: 1 },
+  ] as const;
+  const slots = ledSlots([1, { volume: volumeOf(1, { incarnation: null }) }]);
+  assert.equal(decide(requestedView({ observed: { blocked, slots } })).action?.kind, 'MarkVolume');
+});
+
+test('writes continue while an earlier backup runs, because the last backup would wait for it', () => {
+  const scene = { step: 'Verifying', observed: { runningBackup: 'db-nightly', nowMs: startMs + 600_000 } } as const;
+  assert.equal(recorded(scene), undefined);
+  assert.match(decide(requestedView(scene)).plan.blockers[0]!, /db-nightly/);
+  assert.equal(recorded({ step: 'Verifying' })?.step, 'Fencing');
+});
+
+test('a RaftCluster that a tool such as Velero has recreated does not wait for volumes once it restores a backup', () => {
+  const { plan, desired } = decide(
+    requestedView({
+      step: 'Bootstrapping',
+      status: { hasFormed: undefined, clusterID: undefined },
+      observed: {
+        origin: { kind: 'Restored', missingSecrets: [] },
+        nowMs: startMs + 600_000,
+        sets: { Voters: null, Readers: null },
+        slots: [],
+        configuration: null,
+      },
+    }),
+  );
+  assert.deepEqual([plan.reason, desired.mayApply], ['the StatefulSet is being created', true]);
+});
+
+test('a restore fails if the members have started from other data than its target', () => {
+  // Some provisioners give a new claim the directory of the deleted claim with its name.
+  const endWith = (status: RaftClusterStatus) =>
+    JSON.stringify(restoreInPlace(requestedView({ step: 'Bootstrapping', status })));
+  assert.match(endWith({}), /"step":"Failed".*were not empty/);
+  assert.match(endWith({ restored: { from: '/data/backups' } }), /"step":"Done"/);
 });
 
 test('a cluster that was imported from etcd is fenced under its etcd ID', () => {

@@ -12,7 +12,7 @@ import type { RestoreStatus } from '../../api/restore-status.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { findPendingAuthentication } from '../lifecycle/authentication.ts';
 import { scaleBoth, sizesToResume } from '../lifecycle/hibernate.ts';
-import { action, externalBlocker, type Outcome, type Rule, record, SOON_MS, skip, wait } from '../rule.ts';
+import { action, externalBlocker, LATER_MS, type Outcome, type Rule, record, SOON_MS, skip, wait } from '../rule.ts';
 import { type ClusterView, isConfigured, ref, reportOfLeader, setNames } from '../view/cluster-view.ts';
 import { isFencedForRestore, raiseFence } from './fence.ts';
 import { describeFormer } from './former-cluster.ts';
@@ -64,13 +64,16 @@ export const restoreInPlace: Rule = (view) => {
 
 /** Lets later rules run, because a large restore takes long, and the cluster must be healed meanwhile. */
 function verifyTarget(view: ClusterView, restore: RestoreStatus): Outcome {
-  const { restorer } = view.observed;
+  const { restorer, runningBackup } = view.observed;
   if (restorer?.kind === 'Serving' && restorer.state !== undefined) {
     const { state: target } = restorer;
     const verified = `Verified revision ${target.revision}, as of ${target.asOf}`;
-    return restore.former?.lastBackup === undefined
-      ? beginStopping(view, { ...restore, target }, `${verified}; stopping the members without a last backup`)
-      : enterStep(view, 'Fencing', { ...restore, target }, `${verified}; stopping client writes`);
+    if (restore.former?.lastBackup === undefined)
+      return beginStopping(view, { ...restore, target }, `${verified}; stopping the members without a last backup`);
+    // Backups run one at a time, and clients could not write while the last one waits for its turn.
+    if (runningBackup !== undefined)
+      return externalBlocker(`the restore continues when RaftBackup ${runningBackup} ends or is deleted`, LATER_MS);
+    return enterStep(view, 'Fencing', { ...restore, target }, `${verified}; stopping client writes`);
   }
   if (restorer?.kind === 'Failed' && restorer.hasExited) return failRestore(view, restore, restorer.problem);
   if (restorer?.kind === 'Restoring') return externalBlocker('the requested state is being restored and verified');
@@ -176,6 +179,11 @@ function requireDestination({ spec }: ClusterView): Outcome {
 }
 
 function finish(view: ClusterView, restore: RestoreStatus): Outcome {
+  // The operator adopts any data that it finds, and records `restored` only for empty initial members.
+  if (view.status.restored === undefined) {
+    const why = `the volumes were not empty, so cluster ${view.status.clusterID} has started from their data: use a StorageClass that gives new claims empty volumes, and request the restore again`;
+    return failRestore(view, restore, why);
+  }
   if (view.configuration === null || findPendingAuthentication(view) !== null) return skip;
   return enterStep(view, 'Done', restore, `Cluster ${view.status.clusterID} serves the restored state`);
 }

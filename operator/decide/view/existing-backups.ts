@@ -7,7 +7,7 @@ import { addressOf } from '../../api/backup-destination.ts';
 import { phaseOf } from '../../api/phase.ts';
 import type { BackupCheckStatus } from '../../api/restore-status.ts';
 import type { RaftCluster } from '../../api/types.ts';
-import { type ClusterView, type Instance, isEmpty } from './cluster-view.ts';
+import { type ClusterView, type Instance, instancesOf, isEmpty } from './cluster-view.ts';
 
 export type BackupsVerdict =
   | { readonly kind: 'Bootstrap' }
@@ -18,14 +18,14 @@ export type BackupsVerdict =
   | { readonly kind: 'Stop'; readonly advice: string };
 
 export function judgeExistingBackups(view: ClusterView): BackupsVerdict {
-  const { cluster, spec, status, instances, observed } = view;
+  const { cluster, spec, status, observed } = view;
   const { backup, bootstrap } = spec;
   const isExempt =
     phaseOf(status) !== 'New' ||
     status.restore?.step === 'Bootstrapping' ||
     spec.replicas === 0 ||
     (bootstrap !== undefined && bootstrap.restore === undefined) ||
-    instances.some(mayHoldData);
+    instancesOf(view, 'Voters').some((one) => one.ordinal < spec.replicas && mayHoldData(one));
   if (backup === undefined || backup.ifBackupsExist === 'Ignore' || isExempt) return { kind: 'Bootstrap' };
   const found = readExistingBackups(cluster);
   if (found === null) return { kind: observed.backupCheck === undefined ? 'Bootstrap' : 'Unknown' };
@@ -53,7 +53,10 @@ export function describeClusters({ clusters }: BackupCheckStatus): string {
   return clusters.map(({ clusterID, from, until }) => `${clusterID} (${from} to ${until})`).join(', ');
 }
 
-/** Only a member can tell what a volume holds. If all turn out to be empty, the check still precedes the bootstrap. */
+/**
+ * Only a member can tell what a volume holds. The bootstrap waits until each initial member reports an empty one, so the
+ * check still precedes it. It waits for no other volume.
+ */
 function mayHoldData(instance: Instance): boolean {
   const { volume } = instance;
   return volume !== null && !volume.isTerminating && !volume.isReleased && !volume.isBlank && !isEmpty(instance);
@@ -63,9 +66,9 @@ function mayHoldData(instance: Instance): boolean {
 function restoresNewest({ spec }: RaftCluster, { clusters }: BackupCheckStatus): boolean {
   const archive = spec.bootstrap?.restore?.archive;
   if (archive?.clusterId !== undefined) return archive.clusterId === clusters[0]?.clusterID;
-  return (
-    archive !== undefined &&
-    clusters.length === 1 &&
-    addressOf(archive.destination) === addressOf(spec.backup!.destination)
-  );
+  const { destination, ifBackupsExist } = spec.backup!;
+  if (archive === undefined || clusters.length > 1 || addressOf(archive.destination) !== addressOf(destination))
+    return false;
+  // `Restore` selects the same latest state, and succeeds even if the destination also has a cluster of another name.
+  return ifBackupsExist !== 'Restore' || (archive.time ?? archive.revision ?? archive.timeline) !== undefined;
 }

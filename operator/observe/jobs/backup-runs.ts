@@ -53,6 +53,10 @@ export function backupRun(
   };
 }
 
+export function isRunning({ metadata, status }: Stored<RaftBackupObject>): boolean {
+  return metadata.deletionTimestamp === undefined && status?.conditions?.[0]?.reason === 'Running';
+}
+
 /** Whether Kubernetes considers a Job finished. A sidecar can keep it running after the backup is done. */
 export function hasEnded(job: Job): boolean {
   return endOf(job, 'Complete') !== undefined || endOf(job, 'Failed') !== undefined;

@@ -33,3 +33,8 @@ test('a restore needs the permission to delete each StatefulSet and claim', asyn
     assert.match(obstacle!, new RegExp(`cannot delete \\w+ ${protectedName}: a policy protects it`));
   }
 });
+
+test('a failed request does not end a restore that has started', async () => {
+  const restoring = settledOf(observed.cluster.spec, { restore: { step: 'BackingUp', since: '' } });
+  assert.equal(await findVolumeObstacle(restoring, sourceOf('ebs.csi.aws.com', 0), async () => 'timeout'), undefined);
+});

@@ -1,5 +1,6 @@
 /** Checks that a restore may delete the members' StatefulSets and claims, and that new claims would get volumes. */
 import { podName, setName, volumeName } from '../../api/names.ts';
+import { isReplacingCluster } from '../../api/phase.ts';
 import { quantityValue } from '../../api/quantity.ts';
 import { persistentVolumeClaimKind, statefulSetKind } from '../../kube/kinds.ts';
 import type { Source } from '../source.ts';
@@ -22,7 +23,8 @@ export async function findVolumeObstacle(
       volume === null || volume.isReleased ? [] : [[persistentVolumeClaimKind, volume.name] as const],
     ),
   ];
-  for (const [kind, object] of doomed) {
+  // A dry run also fails if the API server is briefly unavailable, which must not end a restore that has started.
+  for (const [kind, object] of isReplacingCluster(cluster.status) ? [] : doomed) {
     const refusal = (await checkDeletion?.(kind, { namespace, name: object })) ?? null;
     if (refusal !== null) return `the operator cannot delete ${kind.kind} ${object}: ${refusal}`;
   }
