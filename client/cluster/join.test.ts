@@ -108,7 +108,7 @@ test('joinCluster succeeds after a lost add response and a premature promotion',
       peers: [{ id: 1, peer_address: 'm1:2380', incarnation: 'of 1' }],
     });
     status = { ...joined, applied: 9 };
-    json(200, {})(response, asked);
+    json(200, { ok: true })(response, asked);
   });
   const steps: string[] = [];
   const id = await joinCluster(createClient({ endpoints: [running.url] }), createClient({ endpoints: [fresh.url] }), {
@@ -116,6 +116,7 @@ test('joinCluster succeeds after a lost add response and a premature promotion',
   });
   assert.equal(id, 3);
   assert.deepEqual(steps, ['Adding', 'Promoting', 'Promoting']);
+  assert.equal(fresh.asked.filter(({ path }) => path === '/v1/join').length, 1);
 });
 
 test('joinCluster waits for a new member that is stopping', async () => {

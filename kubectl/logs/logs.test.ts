@@ -77,6 +77,7 @@ test('a pod that starts later is also followed, and a repeated line is shown onc
       },
       refused: () => assert.fail('nothing is refused'),
       lost: () => assert.fail('nothing is lost'),
+      resyncMs: 1,
     },
     ending.signal,
   );
