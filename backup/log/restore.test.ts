@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 import assert from 'node:assert/strict';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

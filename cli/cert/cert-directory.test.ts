@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { existsSync, promises, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 /**
  * Sends every call to a real member, with random standard headers and framings. The HTTP/2 property test uses an echo
  * service, so only this one reaches the bridge, the gateway and the HTTP API. A contained error fails it too.
