@@ -1,3 +1,5 @@
+// @test {"sharesProcess": false}
+
 /** Tests the process against a scripted API server. Its components have their own tests. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

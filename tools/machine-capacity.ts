@@ -13,9 +13,9 @@ export function readCapacity(): Capacity {
   return { cores: Math.min(availableParallelism(), Math.ceil(readCpuQuota())), memoryBytes: memoryLimit().bytes };
 }
 
-/** At most one more than there are cores, because the processes also spend time waiting. */
-export function countWorkers({ cores, memoryBytes }: Capacity, gibPerWorker: number): number {
-  return Math.max(1, Math.min(cores + 1, Math.floor((memoryBytes / GIB - RESERVED_GIB) / gibPerWorker)));
+/** @param spareWorkers how many more processes than cores may run, because the processes also spend time waiting */
+export function countWorkers({ cores, memoryBytes }: Capacity, gibPerWorker: number, spareWorkers = 1): number {
+  return Math.max(1, Math.min(cores + spareWorkers, Math.floor((memoryBytes / GIB - RESERVED_GIB) / gibPerWorker)));
 }
 
 /** The lowest CPU quota of this process's cgroup and its parents, in cores. */

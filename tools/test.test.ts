@@ -101,6 +101,66 @@ test('a file that fails to load, exits its process or contains no test fails the
   assert.equal(status, 1);
 });
 
+const SHARED = { 'node/tests.json': '{ "sharesProcess": true }' };
+
+test('files that share a process run one after another, each with its own hooks', () => {
+  const content = (name: string) => `
+    import { appendFileSync } from 'node:fs';
+    import { setImmediate } from 'node:timers/promises';
+    const note = (step) => setImmediate().then(() => appendFileSync('steps', '${name}:' + step + ' '));
+    await note('load');
+    test.beforeEach(() => note('before'));
+    test.after(() => note('after'));
+    test('one', () => note('test'));`;
+  using tree = makeTree({ ...SHARED, 'node/x/a.test.ts': content('a'), 'node/x/deep/b.test.ts': content('b') });
+  const { lines, last } = runIn(tree.path, {}, ['node']);
+  assert.match(lines[0]!, /^\[1\/1\] ok +node\/x /);
+  assert.equal(last, '2 passed, 0 failed, 0 skipped');
+  assert.equal(
+    readFileSync(path.join(tree.path, 'steps'), 'utf8'),
+    'a:load a:before a:test a:after b:load b:before b:test b:after ',
+  );
+});
+
+test('in a shared process, a broken file fails the run, and the next files still run', () => {
+  const { status, lines, last } = runTestsOf({
+    ...SHARED,
+    'node/x/a-empty.test.ts': '',
+    'node/x/b-fails.test.ts': `test('fails', () => { throw new Error('no'); });`,
+    'node/x/c-hook.test.ts': `test.after(() => { throw new Error('in the hook'); }); test('fine', () => {});`,
+    'node/x/d-throws.test.ts': `throw new Error('while loading');`,
+    'node/x/e.test.ts': `test('fine', () => {});`,
+  });
+  assert.deepEqual(
+    lines.filter((line) => line.startsWith('FAILED')),
+    [
+      'FAILED node/x/a-empty.test.ts: contains no tests',
+      'FAILED node/x/b-fails.test.ts: fails',
+      'FAILED node/x/c-hook.test.ts: failed outside its tests',
+      'FAILED node/x/d-throws.test.ts: failed outside its tests',
+    ],
+  );
+  assert.ok(lines.includes('  Error: in the hook') && lines.includes('  Error: while loading'));
+  assert.match(lines.at(-3)!, /npm test -- node\/x$/);
+  assert.equal(last, '2 passed, 4 failed, 0 skipped');
+  assert.equal(status, 1);
+});
+
+for (const [fault, code] of [
+  ['exits with code 0', 'process.exit(0)'],
+  ['throws after it has ended', `void setTimeout(() => { throw new Error('late'); }, 50)`],
+]) {
+  test(`a test that ${fault} in a shared process fails the run`, () => {
+    const { status, lines } = runTestsOf({
+      ...SHARED,
+      'node/x/a.test.ts': `test('one', () => ${code});`,
+      'node/x/b.test.ts': `test('two', () => {});`,
+    });
+    assert.ok(lines.some((line) => line.startsWith('FAILED ')));
+    assert.equal(status, 1);
+  });
+}
+
 test('a passing run prints one line for each file, and the total', () => {
   const content = `test('one', () => console.log('noise')); test('two', () => {});`;
   const { lines } = runTestsOf({ 'node/a.test.ts': content, 'node/b.test.ts': content });

@@ -8,6 +8,7 @@ import { countWorkers, readCapacity } from './machine-capacity.ts';
 import { installTemporaryProgram } from './package/install-program.ts';
 import { recordDurations } from './test-runner/durations.ts';
 import { findTests } from './test-runner/find-tests.ts';
+import { groupIntoJobs, type Job, jobOf } from './test-runner/jobs.ts';
 import { findMissingPrerequisites } from './test-runner/missing-prerequisites.ts';
 import { precompile } from './test-runner/precompile.ts';
 import { programDirectories } from './test-runner/prerequisites.ts';
@@ -22,7 +23,7 @@ import {
   summarize,
 } from './test-runner/report.ts';
 import { ResultLog } from './test-runner/result-log.ts';
-import { type FileResult, formatError, hasPassed, runFile, type Totals, withSetup } from './test-runner/run-files.ts';
+import { type FileResult, formatError, hasPassed, runJob, type Totals, withSetup } from './test-runner/run-files.ts';
 import { type Schedule, schedule } from './test-runner/schedule.ts';
 import { type Selection, select, USAGE } from './test-runner/selection.ts';
 import type { TestFile } from './test-runner/suites.ts';
@@ -34,9 +35,8 @@ const OPERATOR_SETUP = 'test/e2e/operator.ts';
 const SHARED_CLUSTER_WORKERS = 3;
 /** Enough for a test file with three real members. */
 const GIB_PER_WORKER = 1;
-const LOCAL_WORKERS = countWorkers(readCapacity(), GIB_PER_WORKER);
 
-// Each file runs in its own process and most load the same modules: a shared compile cache halves their startup time.
+// Most test processes load the same modules: a shared compile cache halves their startup time.
 process.env['NODE_COMPILE_CACHE'] ??= compileCacheDirectory;
 // Some tests copy the tree. A portable cache also serves the copies.
 process.env['NODE_COMPILE_CACHE_PORTABLE'] ??= '1';
@@ -52,17 +52,20 @@ if (selection.shouldList) {
   process.exit(0);
 }
 
+// A duration can be recorded only for a file that has its own process.
+const jobs = selection.shouldRecord ? selection.files.map(jobOf) : groupIntoJobs(selection.files, selection.leftOut);
 const resultLog = ResultLog.open();
 const results = selection.shouldResume ? readPassedResults() : [];
-const remaining = selection.files.filter((file) => !results.some((result) => result.file === file.path));
+const remaining = jobs.filter((job) => !results.some((result) => result.file === job.path));
 const missing = findMissingPrerequisites(remaining, selection.shouldInstall);
 if (missing.length > 0) fail(`${missing.join('\n')}\nNo test was run. Add --install to run the install commands.`);
 
-const paths = remaining.map((file) => file.path);
-if (paths.length > 1) precompile(paths);
 const bundleDirectory = remaining.some(usesBundle) ? buildBundle() : null;
-
-const failedChecks = await runChecks(selection.checks === 'Static' ? checks : []);
+// The checks start first, because compiling uses only one core.
+const checking = runChecks(selection.checks === 'Static' ? checks : []);
+const paths = remaining.flatMap((job) => job.files);
+if (paths.length > 1) precompile(paths);
+const failedChecks = await checking;
 const setupTotals: Totals = { passed: 0, failed: [], skipped: [] };
 
 await runSchedule(schedule(remaining));
@@ -86,8 +89,9 @@ function readSelection(args: readonly string[]): Selection {
 function readPassedResults(): FileResult[] {
   if (resultLog === null)
     fail('--resume needs a Git checkout without changes, because results are recorded by commit.');
-  const passed = selection.files.flatMap((file) => resultLog.read(file.path) ?? []).filter(hasPassed);
-  console.log(`${passed.length} of ${selection.files.length} files have already passed on this code.`);
+  const passed = jobs.flatMap((job) => resultLog.read(job.path) ?? []).filter(hasPassed);
+  const files = jobs.filter((job) => passed.some(({ file }) => file === job.path)).flatMap((job) => job.files);
+  console.log(`${files.length} of ${selection.files.length} files have already passed on this code.`);
   return passed;
 }
 
@@ -105,14 +109,14 @@ function buildBundle(): string {
   }
 }
 
-/** Runs files from the queue one at a time until it is empty. Several workers may share the queue. */
-async function runQueue(queue: TestFile[]): Promise<void> {
-  for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
-    const { result, output } = await runFile(file, bundleVariables(usesBundle(file) ? bundleDirectory : null));
+/** Runs jobs from the queue one at a time until it is empty. Several workers may share the queue. */
+async function runQueue(queue: Job[]): Promise<void> {
+  for (let job = queue.shift(); job !== undefined; job = queue.shift()) {
+    const { result, output } = await runJob(job, bundleVariables(usesBundle(job) ? bundleDirectory : null));
     results.push(result);
     resultLog?.write(result);
     if (selection.isVerbose) process.stdout.write(`${describeTime(result)}\n${output}`);
-    else console.log(describeProgress(result, results.length, selection.files.length));
+    else console.log(describeProgress(result, results.length, jobs.length));
   }
 }
 
@@ -127,9 +131,12 @@ function fail(message: string): never {
  * of files, and a third starts after the end-to-end tests.
  */
 async function runSchedule({ local, sharedCluster, exclusiveCluster, apiServer, alone }: Schedule): Promise<void> {
-  const runWorkers = async (queue: TestFile[], count: number): Promise<void> => {
+  const runWorkers = async (queue: Job[], count: number): Promise<void> => {
     await Promise.all(Array.from({ length: count }, () => runQueue(queue)));
   };
+  // A file of the core suite spends much of its time waiting, and few start other processes.
+  const spareWorkers = local.every(({ suite }) => suite === 'core') ? 2 : 1;
+  const localWorkers = countWorkers(readCapacity(), GIB_PER_WORKER, spareWorkers);
   await runWorkers(alone, 1);
   const sharedQueueDrained = Promise.withResolvers<void>();
   const runEndToEnd = async (): Promise<void> => {
@@ -142,8 +149,8 @@ async function runSchedule({ local, sharedCluster, exclusiveCluster, apiServer, 
   };
   const endToEnd = runEndToEnd().finally(sharedQueueDrained.resolve);
   await Promise.all([
-    runWorkers(local, Math.max(0, LOCAL_WORKERS - 3)),
-    sharedQueueDrained.promise.then(() => runWorkers(local, Math.min(2, LOCAL_WORKERS - 1))),
+    runWorkers(local, Math.max(0, localWorkers - 3)),
+    sharedQueueDrained.promise.then(() => runWorkers(local, Math.min(2, localWorkers - 1))),
     endToEnd.then(async () => {
       await runQueue(apiServer);
       await stopCluster();

@@ -1,3 +1,5 @@
+// @test {"sharesProcess": false}
+
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import fs from 'node:fs';

@@ -1,3 +1,5 @@
+// @test {"sharesProcess": false}
+
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';

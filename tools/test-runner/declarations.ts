@@ -16,6 +16,7 @@ const schema = z
     needs: z.array(z.enum(Object.keys(prerequisites) as PrerequisiteName[])),
     runsAlone: z.boolean(),
     releaseOnly: z.boolean(),
+    sharesProcess: z.boolean(),
   })
   .partial();
 

@@ -1,13 +1,13 @@
-/** Runs each test file in its own process, collects its output, and counts the results. */
+/** Runs a job's test files in a new process, collects their output, and counts the results. */
 import path from 'node:path';
-import { run } from 'node:test';
+import { run, type TestsStream } from 'node:test';
 import { spec } from 'node:test/reporters';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { cpuSecondsOfChildren } from './cpu-time.ts';
 import type { Duration } from './durations.ts';
+import type { Job } from './jobs.ts';
 import { stopWhenStuck } from './stuck-file.ts';
-import type { TestFile } from './suites.ts';
 
 export type FileResult = Totals & Duration & { readonly file: string };
 
@@ -21,6 +21,7 @@ export type Totals = {
 const MAX_ERROR_LINES = 40;
 const MAX_ERROR_CHARACTERS = 4_000;
 const TEST_TIMEOUT_MS = 15 * 60_000;
+const SHARED_PROCESS = path.join(import.meta.dirname, 'shared-process.ts');
 
 type Setup = { globalSetup(): Promise<void>; globalTeardown(): Promise<void> };
 
@@ -41,9 +42,9 @@ type Event = {
   };
 };
 
-/** @param variables added to the environment of the file's process */
-export async function runFile(
-  { path: file, needs }: TestFile,
+/** @param variables added to the environment of the job's process */
+export async function runJob(
+  { path: file, files, needs }: Job,
   variables: NodeJS.ProcessEnv,
 ): Promise<{ readonly result: FileResult; readonly output: string }> {
   const totals: Totals = { passed: 0, failed: [], skipped: [] };
@@ -54,13 +55,22 @@ export async function runFile(
   const trust = needs.length > 0 ? {} : { NODE_USE_SYSTEM_CA: '0', NODE_EXTRA_CA_CERTS: undefined };
   const env = { ...process.env, ...trust, ...variables };
   const stuck = new AbortController();
-  const stream = run({ files: [file], env, timeout: TEST_TIMEOUT_MS, signal: stuck.signal });
-  stopWhenStuck(stream, file, () => stuck.abort(new Error('the process neither exited nor finished another test')));
+  const isShared = files.length > 1;
+  const entry = isShared ? relative(SHARED_PROCESS) : file;
+  const stream = run({
+    files: [entry],
+    argv: isShared ? files : [],
+    env,
+    timeout: TEST_TIMEOUT_MS,
+    signal: stuck.signal,
+  });
+  stopWhenStuck(stream, entry, () => stuck.abort(new Error('the process neither exited nor finished another test')));
   const lastOutput = new LastOutput();
   stream.on('test:stdout', (event) => lastOutput.add(event));
   stream.on('test:stderr', (event) => lastOutput.add(event));
   stream.on('test:pass', (event) => countPassed(event as Event, totals));
   stream.on('test:fail', (event) => countFailed(event as Event, totals, lastOutput));
+  if (isShared) failEmptySuites(stream, totals);
   let hasFinished = false;
   stream.on('test:summary', (summary) => {
     hasFinished ||= summary.file !== undefined;
@@ -72,7 +82,7 @@ export async function runFile(
     totals.failed.push({
       name: 'process exited before its last test; last output:',
       file,
-      errorText: lastOutput.of(file),
+      errorText: lastOutput.of(entry),
     });
   }
   const seconds = (performance.now() - beganMs) / 1000;
@@ -124,6 +134,17 @@ async function succeeds(name: string, step: () => Promise<void>, file: string, t
   }
 }
 
+/** In a shared process, each top-level suite is a file. */
+function failEmptySuites(stream: TestsStream, totals: Totals): void {
+  let testCount = 0;
+  stream.on('test:start', ({ nesting }) => {
+    testCount = nesting === 0 ? 0 : testCount + 1;
+  });
+  stream.on('test:pass', ({ name, nesting }) => {
+    if (nesting === 0 && testCount === 0) totals.failed.push({ name: 'contains no tests', file: name, errorText: '' });
+  });
+}
+
 function countPassed(event: Event, totals: Totals): void {
   // The runner reports a file under its own name only if it contains no tests.
   if (event.name === fileOf(event)) {
@@ -150,9 +171,12 @@ function countFailed(event: Event, totals: Totals, lastOutput: LastOutput): void
   const exitMessage = describeExit(error);
   if (event.name === file && exitMessage !== null) {
     totals.failed.push({ name: exitMessage, file, errorText: lastOutput.of(file) });
-  } else {
-    totals.failed.push({ name: event.name, file, errorText: formatError(error?.cause ?? error) });
+    return;
   }
+  const errorText = formatError(error?.cause ?? error);
+  if (event.file === SHARED_PROCESS)
+    totals.failed.push({ name: 'failed outside its tests', file: event.name, errorText });
+  else totals.failed.push({ name: event.name, file, errorText });
 }
 
 /**

@@ -9,6 +9,7 @@ export type TestFile = Duration & {
   readonly needs: readonly PrerequisiteName[];
   readonly runsAlone: boolean;
   readonly releaseOnly: boolean;
+  readonly sharesProcess: boolean;
 };
 
 export const RELEASE_PARTS = ['e2e', 'compat', 'rest'] as const;
@@ -17,7 +18,7 @@ export type ReleasePart = (typeof RELEASE_PARTS)[number];
 const UNRECORDED: Duration = { seconds: 1, cpuSeconds: FAST_FILE.cpuSeconds };
 
 export function classify(path: string, declaration: Declaration, recorded: Duration | undefined): TestFile {
-  const { needs = [], runsAlone = false, releaseOnly = false } = declaration;
+  const { needs = [], runsAlone = false, releaseOnly = false, sharesProcess = false } = declaration;
   const suite = declaration.suite ?? (needs.length === 0 ? 'core' : 'integration');
   if (suite === 'core' && needs.length > 0) {
     throw new Error(
@@ -27,7 +28,7 @@ export function classify(path: string, declaration: Declaration, recorded: Durat
   if (suite === 'core' && releaseOnly) {
     throw new Error(`${path} declares releaseOnly, but CI runs the whole core suite: declare another suite`);
   }
-  return { path, suite, needs, runsAlone, releaseOnly, ...(recorded ?? UNRECORDED) };
+  return { path, suite, needs, runsAlone, releaseOnly, sharesProcess, ...(recorded ?? UNRECORDED) };
 }
 
 /** @returns the command that runs the file before a release, or null if CI runs it */

@@ -1,3 +1,5 @@
+// @test {"sharesProcess": false}
+
 /**
  * Records what each fault does to every probe and call, in both start modes. After an intended change, run this file
  * with `--test-update-snapshots`, and review the difference.

@@ -1,3 +1,5 @@
+// @test {"sharesProcess": false}
+
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import dns from 'node:dns/promises';
