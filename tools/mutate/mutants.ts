@@ -1,4 +1,7 @@
-/** Lists, samples and applies the mutants of a source file. Stryker's instrumenter finds them. */
+/**
+ * Lists, samples and applies the mutants of a source file. Stryker's instrumenter finds them. Stryker's runner is not
+ * used, because it cannot draw a sample, and does not support TypeScript 7.
+ */
 import { hash } from 'node:crypto';
 import { createRequire } from 'node:module';
 
