@@ -8,7 +8,7 @@ import { flattenTxn } from '../commands/flatten-txn.ts';
 import { rangeOf } from '../commands/range-of.ts';
 import type { Command, DeleteRange, Prescan, Range, Txn } from '../commands/types.ts';
 import { holdsForAnyKey } from '../read/compare.ts';
-import { isStreamable } from '../read/range-read.ts';
+import { isStreamable } from '../read/selection.ts';
 import type { ReadSet } from './batch/read-set.ts';
 import { decide, type Path, refuse } from './operations/execute-txn.ts';
 import { RangeComparisons, rangeComparesOf } from './operations/range-comparisons.ts';

@@ -24,7 +24,7 @@ export type Thresholds = {
   readonly maxShortScanSlices: number;
   /** The rows that a client's read scans before other work gets a turn (read/paced-read.ts). */
   readonly sliceRows: number;
-  /** A cached result up to this size is built in one step. A larger one is read in pages (read/resident-read.ts). */
+  /** A cached result up to this size is built in one step. A larger one is read in pages (read/range-read.ts). */
   readonly maxUnpagedBytes: number;
   /** The rows that one step of background work reads. */
   readonly rowsPerStep: number;

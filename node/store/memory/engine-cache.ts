@@ -87,7 +87,7 @@ export class EngineCache {
   readonly smallLeases: SmallLeases;
   readonly ranges: RangeCache;
   readonly loader: RangeLoader;
-  counts: CountCache;
+  readonly counts: CountCache;
   leaseKeys: LeaseKeys;
   #versions: VersionCache;
   readonly #thresholds: Thresholds;
@@ -135,7 +135,7 @@ export class EngineCache {
       // The filter of absent rows stays valid, because it may include keys that do not exist.
       this.ranges.drop(unlisted.ranges);
       this.#versions = new VersionCache(this.#thresholds.recentVersions);
-      this.counts = new CountCache(meta.applied.revision);
+      this.counts.forgetNewest(meta.applied.revision);
       this.leaseKeys = new LeaseKeys(this.#readLeaseKeys);
     }
     for (const rowKeyText of storedResults.keys()) this.absent.added(rowKeyText);

@@ -16,8 +16,16 @@ import type { EngineCache } from '../memory/engine-cache.ts';
 import type { FindLimits } from '../memory/ranges/range-cache.ts';
 import { satisfies } from './compare.ts';
 import { type EncodeItems, encodePage } from './encoded-pages.ts';
-import { isStreamable, needsWholeRange, pointResult } from './range-read.ts';
-import { orderOf, type Selection, selectInOrder, selectionSteps, sortAndSelect } from './selection.ts';
+import { pointResult } from './range-read.ts';
+import {
+  isStreamable,
+  needsWholeRange,
+  orderOf,
+  type Selection,
+  selectInOrder,
+  selectionSteps,
+  sortAndSelect,
+} from './selection.ts';
 
 /**
  * Bounds the time of a request's sorts and filters, which run without a pause. A paced read has waited for its turn,

@@ -13,14 +13,12 @@ import type { EngineReader } from '../engine/engine.ts';
 import type { Version } from '../engine/layout/row-values.ts';
 import type { HeldView, StoreView } from '../engine/store-view.ts';
 import { keyAfter } from '../keys/key-range.ts';
-import type { RangeCache } from '../memory/ranges/range-cache.ts';
 import type { EncodeItems } from './encoded-pages.ts';
 import { pacedRead } from './paced-read.ts';
-import { rangeSourceOf } from './range-read.ts';
-import { preferResident } from './resident-source.ts';
 import { loadItems } from './result-items.ts';
 import { pack, unpack } from './sorted-run.ts';
 import { visitSelected } from './sorted-selection.ts';
+import { type ListCaches, sourceFor } from './source-for.ts';
 
 /** Protobuf's limit for one message, less space for the other fields. etcd has the same limit. */
 const MAX_RESPONSE_BYTES = 2 ** 31 - 2 ** 20;
@@ -28,11 +26,11 @@ const MAX_RESPONSE_BYTES = 2 ** 31 - 2 ** 20;
 const PAGE_OVERHEAD_BYTES = 1024;
 
 /** Finds the versions of a page again. */
-type Bookmark = { readonly sizeBytes: number; versionsIn(view: StoreView, ranges: RangeCache): Promise<Version[]> };
+type Bookmark = { readonly sizeBytes: number; versionsIn(view: StoreView, caches: ListCaches): Promise<Version[]> };
 
 export class DeferredPages {
   readonly #view: StoreView;
-  readonly #ranges: RangeCache;
+  readonly #caches: ListCaches;
   readonly #request: Pacer;
   readonly #encode: EncodeItems;
   #responseBytes = 0;
@@ -40,9 +38,9 @@ export class DeferredPages {
   #heldBytes = 0;
   #lastRead: Promise<void> = Promise.resolve();
 
-  constructor({ view, release }: HeldView, ranges: RangeCache, request: Pacer, encode: EncodeItems) {
+  constructor({ view, release }: HeldView, caches: ListCaches, request: Pacer, encode: EncodeItems) {
     this.#view = view;
-    this.#ranges = ranges;
+    this.#caches = caches;
     this.#request = request;
     this.#encode = encode;
     request.onEnd(() => void this.#lastRead.then(release));
@@ -82,7 +80,7 @@ export class DeferredPages {
   /** A separate method, so that its closures cannot keep the versions alive. */
   #chunkOf(bookmark: Bookmark, keysOnly: boolean, length: number): DeferredChunk {
     const encodeAgain = async (view: StoreView): Promise<Bytes> => {
-      const items = await loadItems(view.reader, await bookmark.versionsIn(view, this.#ranges), keysOnly);
+      const items = await loadItems(view.reader, await bookmark.versionsIn(view, this.#caches), keysOnly);
       const bytes = this.#encode(items, keysOnly ? 'Keys' : 'KeyValues');
       invariant(bytes.length === length, () => `a page of ${length} bytes has ${bytes.length} when it is read again`);
       return bytes;
@@ -103,11 +101,11 @@ function spanBookmark(range: Range, firstKey: Buffer, lastKey: Buffer): Bookmark
   };
   return {
     sizeBytes: low.length + high.length,
-    async versionsIn(view, ranges) {
+    async versionsIn(view, caches) {
       const found: Version[] = [];
-      await preferResident(ranges, rangeSourceOf(view, span), span, span.revision || view.revision, (source) =>
-        visitSelected(source, span, (page) => void found.push(...page)),
-      );
+      using holds = new DisposableStack();
+      const { source } = await sourceFor(span, { kind: 'View', view }, caches, holds);
+      await visitSelected(source, span, (page) => void found.push(...page));
       return found;
     },
   };

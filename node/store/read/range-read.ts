@@ -1,22 +1,19 @@
-/** Reads a range from any `RowSource`, in the same order of steps as etcd: count, filter, sort, limit. */
+/** Reads a range from the source that source-for.ts chooses, in the same order of steps as etcd: count, filter, sort, limit. */
 
-import { StoreError } from '../commands/errors.ts';
 import type { EncodedPage, Range, RangeResult } from '../commands/types.ts';
 import type { EngineReader } from '../engine/engine.ts';
-import type { Applied } from '../engine/layout/meta.ts';
 import { toKeyValue, type Version } from '../engine/layout/row-values.ts';
 import type { RowSource } from '../engine/sources/row-source.ts';
-import type { StoreView } from '../engine/store-view.ts';
 import { coversAllKeys, keyAfter, rangeAfter, rangeBefore } from '../keys/key-range.ts';
 import type { CountCache } from '../memory/counts/count-cache.ts';
 import type { RangeCache } from '../memory/ranges/range-cache.ts';
 import { type RangeLoader, sampleOf } from '../memory/ranges/range-loader.ts';
 import type { EncodeItems } from './encoded-pages.ts';
 import { PageBudget } from './page-budget.ts';
-import { preferResident } from './resident-source.ts';
 import { ResultItems } from './result-items.ts';
-import { isWithinBounds, selectInOrder } from './selection.ts';
+import { isStreamable, isWithinBounds, selectInOrder } from './selection.ts';
 import { selectAndCount } from './sorted-selection.ts';
+import { type ListState, sourceFor } from './source-for.ts';
 
 const PAGE_ROWS = 1000;
 
@@ -41,25 +38,9 @@ export function resultItemsOf(reader: EngineReader, range: Range, caches: ReadCa
 }
 
 /** @throws StoreError with `compacted` or `future_revision` */
-export function readInView(view: StoreView, range: Range, caches: ReadCaches): Promise<RangeResult> {
-  assertReadable(range.revision, view.meta.applied);
-  return readRange(rangeSourceOf(view, range), range, view.revision, caches);
-}
-
-/** Like `readFrom`, but prefers the range cache to a source that reads a view. */
-export function readRange(source: RowSource, range: Range, revision: number, caches: ReadCaches): Promise<RangeResult> {
-  return preferResident(caches.ranges, source, range, range.revision || revision, (preferred) =>
-    readFrom(preferred, range, revision, caches),
-  );
-}
-
-/** @param revision the store's revision, reported in the result */
-export async function readFrom(
-  source: RowSource,
-  range: Range,
-  revision: number,
-  caches: ReadCaches,
-): Promise<RangeResult> {
+export async function readRange(range: Range, state: ListState, caches: ReadCaches): Promise<RangeResult> {
+  using holds = new DisposableStack();
+  const { source, revision } = await sourceFor(range, state, caches, holds);
   if (range.countOnly) {
     const count = await source.count(range);
     if (range.rangeEnd !== null && isNewest(range, revision)) caches.counts.setNewest(range, revision, count);
@@ -88,31 +69,6 @@ export function pointResult(range: Range, version: Version | null, revision: num
   const isWanted = version !== null && !range.countOnly && isWithinBounds(range, version);
   const items = isWanted ? [toKeyValue(version, range.keysOnly ? null : version.value)] : [];
   return { kind: 'Range', revision, items, count, more: false };
-}
-
-/** @throws StoreError with `compacted` or `future_revision` */
-export function assertReadable(revision: number, applied: Pick<Applied, 'revision' | 'compactedRevision'>): void {
-  const refusal = unreadable(revision, applied);
-  if (refusal !== null) throw refusal;
-}
-
-/** Returns the reason why a revision cannot be read, or null if it can. The compacted revision itself is readable. */
-export function unreadable(
-  revision: number,
-  applied: Pick<Applied, 'revision' | 'compactedRevision'>,
-): StoreError | null {
-  if (revision === 0) return null;
-  if (revision > applied.revision) {
-    return new StoreError(
-      'future_revision',
-      `revision ${revision} is not reached yet: the newest is ${applied.revision}`,
-    );
-  }
-  if (revision < applied.compactedRevision) {
-    const message = `revision ${revision} is compacted: the oldest that can be read is ${applied.compactedRevision}`;
-    return new StoreError('compacted', message, applied.compactedRevision);
-  }
-  return null;
 }
 
 /** Receives the selected versions in result order, some at a time. */
@@ -154,31 +110,6 @@ async function selectInKeyOrder(
   return { count, more: true, nextKey: descending ? undefined : next.key };
 }
 
-export function rangeSourceOf(view: StoreView, range: Range): RowSource {
-  return isNewest(range, view.revision) ? view.current() : view.at(range.revision);
-}
-
 function isNewest(range: Range, revision: number): boolean {
   return range.revision === 0 || range.revision === revision;
-}
-
-/** Whether the range cache can serve a read only if it has all keys of the range, and not just the first ones. */
-export function needsWholeRange(range: Range): boolean {
-  return !isStreamable(range) || range.sort?.descending === true;
-}
-
-/**
- * Whether a read can process versions one at a time in key order. Revision filters and other sort orders need all
- * versions of the range first.
- */
-export function isStreamable(range: Range): boolean {
-  const hasBounds =
-    range.minModRevision !== 0 ||
-    range.maxModRevision !== null ||
-    range.minCreateRevision !== 0 ||
-    range.maxCreateRevision !== null;
-  const isSorted = range.sort !== null && (range.sort.target !== 'Key' || range.sort.descending);
-  // Only the newest state can be read in reverse. See `RevisionSource`.
-  const isReversible = range.revision === 0 && range.sort?.target === 'Key';
-  return !hasBounds && (!isSorted || isReversible);
 }

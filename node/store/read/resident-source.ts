@@ -6,9 +6,14 @@ import type { RowSource } from '../engine/sources/row-source.ts';
 import { textSpan } from '../keys/text-span.ts';
 import type { Keys } from '../keys/types.ts';
 import type { HeldRange } from '../memory/ranges/held-range.ts';
-import type { RangeCache } from '../memory/ranges/range-cache.ts';
 
 const PAGE_BYTES = 512 << 10;
+
+export type HeldLeaves = {
+  readonly held: HeldRange;
+  /** If only the first keys of a range are held, the number of the others. Each count includes them. */
+  readonly laterKeys: number;
+};
 
 /** Serves any range within the one that it holds. */
 export class ResidentSource implements RowSource {
@@ -16,11 +21,8 @@ export class ResidentSource implements RowSource {
   readonly #held: HeldRange;
   readonly #laterKeys: number;
 
-  /**
-   * @param reader supplies the values that are too large to cache
-   * @param laterKeys if only the first keys of a range are held, the number of the others. Each count includes them.
-   */
-  constructor(reader: EngineReader, held: HeldRange, laterKeys = 0) {
+  /** @param reader supplies the values that are too large to cache */
+  constructor(reader: EngineReader, { held, laterKeys }: HeldLeaves) {
     this.reader = reader;
     this.#held = held;
     this.#laterKeys = laterKeys;
@@ -49,27 +51,6 @@ export class ResidentSource implements RowSource {
 
   async count(keys: Keys): Promise<number> {
     return this.#held.within(textSpan(keys)).reduce((count, { start, end }) => count + end - start, this.#laterKeys);
-  }
-}
-
-/**
- * Reads a range from the cache instead of `source`, if none of its keys has changed since.
- *
- * @param revision the revision that `source` shows
- */
-export async function preferResident<T>(
-  ranges: RangeCache,
-  source: RowSource,
-  keys: Keys,
-  revision: number,
-  read: (source: RowSource) => Promise<T>,
-): Promise<T> {
-  const held = keys.rangeEnd === null ? null : ranges.hold(textSpan(keys));
-  if (held === null) return read(source);
-  try {
-    return await read(held.changedAt <= revision ? new ResidentSource(source.reader, held) : source);
-  } finally {
-    held.release();
   }
 }
 

@@ -77,3 +77,24 @@ export function isWithinBounds(range: Range, { modRevision, createRevision }: Ve
     (range.maxCreateRevision === null || createRevision <= range.maxCreateRevision)
   );
 }
+
+/** Whether the range cache can serve a read only if it has all keys of the range, and not just the first ones. */
+export function needsWholeRange(range: Range): boolean {
+  return !isStreamable(range) || range.sort?.descending === true;
+}
+
+/**
+ * Whether a read can process versions one at a time in key order. Revision filters and other sort orders need all
+ * versions of the range first.
+ */
+export function isStreamable(range: Range): boolean {
+  const hasBounds =
+    range.minModRevision !== 0 ||
+    range.maxModRevision !== null ||
+    range.minCreateRevision !== 0 ||
+    range.maxCreateRevision !== null;
+  const isSorted = range.sort !== null && (range.sort.target !== 'Key' || range.sort.descending);
+  // Only the newest state can be read in reverse. See `RevisionSource`.
+  const isReversible = range.revision === 0 && range.sort?.target === 'Key';
+  return !hasBounds && (!isSorted || isReversible);
+}

@@ -12,7 +12,7 @@ import type { StoreView } from '../../engine/store-view.ts';
 import type { Thresholds } from '../../engine/thresholds.ts';
 import { rangeAfter } from '../../keys/key-range.ts';
 import type { Keys } from '../../keys/types.ts';
-import { unreadable } from '../../read/range-read.ts';
+import { unreadable } from '../../read/readable.ts';
 import { orderOf, selectInOrder, sortAndSelect } from '../../read/selection.ts';
 import type { SizeBounds } from './size-bounds.ts';
 

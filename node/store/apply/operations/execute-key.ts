@@ -12,7 +12,8 @@ import type {
   RangeResult,
 } from '../../commands/types.ts';
 import { MAX_KEPT_VALUE_BYTES, toKeyValue, type Version } from '../../engine/layout/row-values.ts';
-import { pointResult, unreadable } from '../../read/range-read.ts';
+import { pointResult } from '../../read/range-read.ts';
+import { unreadable } from '../../read/readable.ts';
 import type { OperationResult, PlannedRead } from '../batch/planned-result.ts';
 import type { ReadSet } from '../batch/read-set.ts';
 import { MAX_HELD_BYTES, type WriteBatch } from '../batch/write-batch.ts';

@@ -62,8 +62,10 @@ async function readStep(
   if (range.rangeEnd === null && range.revision === 0)
     return (await budget.refuse(range)) ?? readKey(readSet, range, caches);
   const isNewest = range.revision === 0 || range.revision === readSet.revision;
-  const source = await readSet.source(isNewest ? 0 : range.revision, range);
-  const result = await readRange(source, { ...range, maxBytes: budget.left + 1 }, readSet.revision, caches);
+  const listing = readSet.readAhead.listing(isNewest ? 0 : range.revision, range);
+  if (readSet.countListed(listing)) await readSet.yieldTurn();
+  const state = { kind: 'View', view: await readSet.view(), listing } as const;
+  const result = await readRange({ ...range, maxBytes: budget.left + 1 }, state, caches);
   // A short read from memory never waits.
   if (readSet.countItems(result.count)) await readSet.yieldTurn();
   return budget.refuseResult(result) ?? result;

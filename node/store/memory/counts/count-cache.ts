@@ -79,6 +79,14 @@ export class CountCache {
     if (this.#changes.length > MAX_CHANGES || this.#changedBytes > MAX_CHANGED_BYTES) this.#forgetOldChanges();
   }
 
+  /** Forgets the counts that follow the newest revision. Call when unknown keys have changed up to `revision`. */
+  forgetNewest(revision: number): void {
+    this.#current.clear();
+    this.#changes = [];
+    this.#changedBytes = 0;
+    this.#forgottenRevision = revision;
+  }
+
   #forgetOldChanges(): void {
     let forgotten = Math.max(0, this.#changes.length - MAX_CHANGES / 2);
     for (let n = 0; n < forgotten; n += 1) this.#changedBytes -= this.#changes[n]!.keyText.length;
