@@ -8,17 +8,15 @@ import { LARGE_RESPONSE_BYTES } from '../../admission/transfer.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { readHead, readKeyValue } from '../codec/result-codec.ts';
 import { responseBytes } from '../commands/result-bytes.ts';
-import type { Command, DeleteRangeResult, Proposal, RangeResult, Result } from '../commands/types.ts';
+import type { Command, Proposal, Result } from '../commands/types.ts';
 import type { Applied } from '../engine/layout/meta.ts';
 import { type HeldView, type ReadView, readAndRelease, type StoreView } from '../engine/store-view.ts';
 import type { Thresholds } from '../engine/thresholds.ts';
 import type { EngineCache } from '../memory/engine-cache.ts';
-import { type RangeLoader, sampleOf } from '../memory/ranges/range-loader.ts';
+import type { RangeLoader } from '../memory/ranges/range-loader.ts';
 import { CachedRead } from '../read/cached-read.ts';
 import type { ReadContext } from '../read/encoded-pages.ts';
 import { pacedRead, tryHoldResult } from '../read/paced-read.ts';
-import { ResultItems } from '../read/result-items.ts';
-import { selectAndCount } from '../read/sorted-selection.ts';
 import { FINGERPRINT_BYTES, NOT_STORED, type StoredResult } from './batch/idempotent-results.ts';
 import {
   type BatchChanges,
@@ -28,9 +26,9 @@ import {
   type OperationResult,
   type Plan,
   rangesOf,
-  sourceOf,
 } from './batch/planned-result.ts';
-import { type ReadSet, readSetOn } from './batch/read-set.ts';
+import { readSetOn } from './batch/read-set.ts';
+import { completePlan, itemsFor, withItems } from './complete-plan.ts';
 import { prefetchRanges } from './prefetch.ts';
 import { resultRead } from './read-plan.ts';
 
@@ -101,7 +99,7 @@ export function plannedResponse(
   const read = async (view: StoreView, encode: ReadContext['encode']): Promise<OperationResult> => {
     const readSet = readSetOn(view, new Map(), thresholds);
     await prefetchRanges(readSet, rangesOf(plan).map(resultRead));
-    return complete(plan, changes, loader, readSet, { view, encode });
+    return completePlan(plan, changes, readSet, { encode, loader });
   };
   return {
     read: ({ request, encode }) =>
@@ -136,36 +134,8 @@ export function storedResponse(
   };
 }
 
-type Reading = { readonly view: StoreView; readonly encode: ReadContext['encode'] };
-
-async function complete(
-  plan: Plan,
-  changes: BatchChanges,
-  loader: RangeLoader,
-  before: ReadSet,
-  reading: Reading,
-): Promise<OperationResult> {
-  const { revision } = plan;
-  if (plan.kind === 'PlannedTxn') {
-    const results: OperationResult[] = [];
-    for (const inner of plan.results)
-      results.push(isPlan(inner) ? await complete(inner, changes, loader, before, reading) : inner);
-    return { kind: 'Txn', revision, succeeded: plan.succeeded, results };
-  }
-  const items = itemsFor(reading, plan.isDelete, plan.range.keysOnly);
-  const source = await sourceOf(plan, changes, before);
-  let read = sampleOf([]);
-  const { count, more } = await selectAndCount(source, plan.range, (versions) => {
-    read = sampleOf(versions, read);
-    return items.add(versions);
-  });
-  if (plan.isDelete) return withItems({ kind: 'DeleteRange', revision, deleted: count, previous: [] }, items);
-  if (plan.range.revision === 0) loader.missed(plan.range, count, read);
-  return withItems({ kind: 'Range', revision, count, more, items: [] }, items);
-}
-
 /** `sliceBytes` is the size of the items that were decoded since the last yield. */
-type Decoding = Reading & { sliceBytes: number };
+type Decoding = { readonly view: StoreView; readonly encode: ReadContext['encode']; sliceBytes: number };
 
 async function decode(fields: ByteReader, command: Command | undefined, reading: Decoding): Promise<OperationResult> {
   const head = readHead(fields, fields.u8());
@@ -177,7 +147,8 @@ async function decode(fields: ByteReader, command: Command | undefined, reading:
     while (results.length < length) results.push(await decode(fields, branch[results.length], reading));
     return { ...head, results };
   }
-  const items = itemsFor(reading, head.kind === 'DeleteRange', command?.kind === 'Range' && command.keysOnly);
+  const keysOnly = command?.kind === 'Range' && command.keysOnly;
+  const items = itemsFor(reading.view.reader, reading, head.kind === 'DeleteRange', keysOnly);
   for (let left = length; left > 0; left -= ITEMS_PER_SLICE) {
     if (reading.sliceBytes >= SLICE_BYTES) {
       reading.sliceBytes = 0;
@@ -188,15 +159,4 @@ async function decode(fields: ByteReader, command: Command | undefined, reading:
     await items.add(slice.map((item) => ({ ...item, valueBytes: item.value.length, sub: 0 })));
   }
   return withItems(head, items);
-}
-
-function itemsFor({ view, encode }: Reading, isDelete: boolean, keysOnly: boolean): ResultItems {
-  return new ResultItems(view.reader, keysOnly, encode && isDelete ? (items) => encode(items, 'Deleted') : encode);
-}
-
-function withItems(
-  head: RangeResult | DeleteRangeResult,
-  { fields: { items, ...encoded } }: ResultItems,
-): OperationResult {
-  return head.kind === 'Range' ? { ...head, ...encoded, items } : { ...head, ...encoded, previous: items };
 }

@@ -4,20 +4,13 @@
  */
 
 import { encodeHead, encodeItems, encodeResult } from '../codec/result-codec.ts';
-import { toKeyValue } from '../engine/layout/row-values.ts';
-import { loadValues } from '../engine/sources/row-source.ts';
-import { pagesOf } from '../read/encoded-pages.ts';
-import { selectAndCount } from '../read/sorted-selection.ts';
+import type { EncodedPage } from '../commands/types.ts';
+import { totalBytes } from '../read/encoded-pages.ts';
+import type { ReplacePage } from '../read/result-items.ts';
 import type { EncodedPlan } from './batch/idempotent-results.ts';
-import {
-  isPlan,
-  type OperationResult,
-  type Plan,
-  type PlannedRead,
-  rangesOf,
-  sourceOf,
-} from './batch/planned-result.ts';
+import { type OperationResult, type Plan, rangesOf } from './batch/planned-result.ts';
 import type { WriteBatch } from './batch/write-batch.ts';
+import { completePlan } from './complete-plan.ts';
 
 /**
  * The limit on a write's result does not bound its encoding: it ignores the metadata of each key, and measures a read
@@ -25,42 +18,29 @@ import type { WriteBatch } from './batch/write-batch.ts';
  */
 const MAX_STORED_BYTES = 64 << 20;
 
+const EMPTY = Buffer.alloc(0);
+
 export async function encodePlan(batch: WriteBatch, plan: Plan): Promise<EncodedPlan> {
-  const changes = batch.changesIn(rangesOf(plan));
-  const view = await batch.view();
-  const chunks: Buffer[] = [];
-  let sizeBytes = 0;
-
-  function insert(chunk: Buffer, at = chunks.length): void {
-    sizeBytes += chunk.length;
-    if (sizeBytes <= MAX_STORED_BYTES) chunks.splice(at, 0, chunk);
-  }
-
-  async function encodeRead(read: PlannedRead): Promise<void> {
-    const { range, revision } = read;
-    const source = await sourceOf(read, changes, batch);
-    const start = chunks.length;
-    let length = 0;
-    const { count, more } = await selectAndCount(source, range, async (versions) => {
-      length += versions.length;
-      for (const slice of pagesOf(versions, ({ valueBytes }) => valueBytes)) {
-        const values = range.keysOnly ? null : await loadValues(view.reader, slice);
-        insert(encodeItems(slice.map((version, n) => toKeyValue(version, values?.[n] ?? null))));
-      }
-    });
-    const head = read.isDelete
-      ? encodeHead({ kind: 'DeleteRange', revision, deleted: length, previous: [] }, length)
-      : encodeHead({ kind: 'Range', revision, count, more, items: [] }, length);
-    insert(head, start);
-  }
-
-  async function encode(result: OperationResult | Plan): Promise<void> {
-    if (!isPlan(result)) return insert(encodeResult(result));
-    if (result.kind === 'PlannedRead') return encodeRead(result);
-    insert(encodeHead({ ...result, kind: 'Txn', results: [] }, result.results.length));
-    for (const inner of result.results) await encode(inner);
-  }
-
-  await encode(plan);
+  let itemBytes = 0;
+  // Beyond the limit, only the size matters.
+  const replace: ReplacePage = (_versions, page) => {
+    itemBytes += page.bytes.length;
+    return itemBytes <= MAX_STORED_BYTES ? page : { ...page, bytes: EMPTY, lastKey: EMPTY };
+  };
+  const result = await completePlan(plan, batch.changesIn(rangesOf(plan)), batch, { encode: encodeItems, replace });
+  const parts = partsOf(result);
+  const sizeBytes = itemBytes + totalBytes(parts.map(({ head }) => head));
+  const chunks = parts.flatMap(({ head, pages }) => [head, ...pages.map(({ bytes }) => bytes as Buffer)]);
   return { chunks: sizeBytes <= MAX_STORED_BYTES ? chunks : null, sizeBytes };
+}
+
+/** The encoding of a result and of each inner one, in order. The pages are those of `encodeItems`. */
+function partsOf(result: OperationResult): { readonly head: Buffer; readonly pages: readonly EncodedPage[] }[] {
+  if (result.kind === 'Txn') {
+    const head = encodeHead({ ...result, results: [] }, result.results.length);
+    return [{ head, pages: [] }, ...result.results.flatMap(partsOf)];
+  }
+  if (result.kind === 'Put' || result.encoded === undefined) return [{ head: encodeResult(result), pages: [] }];
+  const itemCount = result.encoded.reduce((count, page) => count + page.itemCount, 0);
+  return [{ head: encodeHead(result, itemCount), pages: result.encoded }];
 }

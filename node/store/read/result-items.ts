@@ -7,19 +7,19 @@ import { loadValues } from '../engine/sources/row-source.ts';
 import type { KeyValue } from '../keys/types.ts';
 import { type EncodeItems, encodePage, pagesOf } from './encoded-pages.ts';
 
-/** Replaces an encoded page, given its versions. */
-type Defer = (versions: readonly Version[], page: EncodedPage) => EncodedPage;
+/** Returns what the result keeps instead of an encoded page, given its versions. */
+export type ReplacePage = (versions: readonly Version[], page: EncodedPage) => EncodedPage;
 
 export class ResultItems {
   readonly #reader: EngineReader;
   readonly #keysOnly: boolean;
   readonly #encode: EncodeItems | undefined;
-  readonly #defer: Defer | undefined;
+  readonly #replace: ReplacePage | undefined;
   readonly #items: KeyValue[] = [];
   readonly #encoded: EncodedPage[] = [];
 
-  constructor(reader: EngineReader, keysOnly: boolean, encode: EncodeItems | undefined, defer?: Defer) {
-    this.#defer = defer;
+  constructor(reader: EngineReader, keysOnly: boolean, encode: EncodeItems | undefined, replace?: ReplacePage) {
+    this.#replace = replace;
     this.#reader = reader;
     this.#keysOnly = keysOnly;
     this.#encode = encode;
@@ -37,8 +37,8 @@ export class ResultItems {
         this.#items.push(...items);
       } else {
         const encoded = encodePage(items, keysOnly ? 'Keys' : 'KeyValues', this.#encode);
-        this.#encoded.push(this.#defer?.(page, encoded) ?? encoded);
-        if (this.#defer === undefined) this.#reader.retain?.(encoded.bytes.length + encoded.lastKey.length, 'result');
+        this.#encoded.push(this.#replace?.(page, encoded) ?? encoded);
+        if (this.#replace === undefined) this.#reader.retain?.(encoded.bytes.length + encoded.lastKey.length, 'result');
       }
     }
   }
