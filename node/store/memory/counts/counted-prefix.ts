@@ -2,21 +2,17 @@
 
 import type { PrefixQuota } from '../../commands/types.ts';
 import type { AppliedEvent } from '../../engine/applied-batch.ts';
-import type { Version } from '../../engine/layout/row-values.ts';
+import type { ReadView } from '../../engine/store-view.ts';
 import { keysWithPrefix } from '../../keys/key-range.ts';
-import { isInSpan, type TextSpan, textSpan } from '../../keys/text-span.ts';
+import { type TextSpan, textSpan } from '../../keys/text-span.ts';
 import type { Keys } from '../../keys/types.ts';
+import { Fill, type KeyChange, readPage } from '../fill.ts';
 
 export type Usage = {
   readonly keys: number;
   /** The size of keys and values, excluding history. */
   readonly bytes: number;
 };
-
-type Change = Usage & { readonly keyText: string; readonly revision: number };
-
-/** A range of keys that is being read, and the changes made to it during the read. */
-export type Page = { readonly keys: Keys; readonly changes: Change[] };
 
 export class CountedPrefix {
   readonly range: Keys;
@@ -27,8 +23,8 @@ export class CountedPrefix {
   #keys = 0;
   #bytes = 0;
   /** The first key that is not counted yet, or null if all are counted. */
-  #next: Buffer | null;
-  #page: Page | null = null;
+  #next: string | null;
+  readonly #fill = new Fill<KeyChange & Usage>();
   /** A token bucket: the puts allowed as of `atMs`, a log entry's timestamp. Negative after a burst above the limit. */
   #putsLeft: { readonly count: number; readonly atMs: number };
 
@@ -36,7 +32,7 @@ export class CountedPrefix {
     this.range = keysWithPrefix(limit.prefix);
     this.span = textSpan(this.range);
     this.#limit = limit;
-    this.#next = limit.prefix;
+    this.#next = this.span.from;
     this.#putsLeft = { count: limit.writesPerSecond ?? 0, atMs: timeMs };
   }
 
@@ -76,38 +72,32 @@ export class CountedPrefix {
     }
     const keys = (kind === 'Put' ? 1 : 0) - (previous === null ? 0 : 1);
     const bytes = keys * item.key.length + item.value.length - (previous?.valueBytes ?? 0);
-    if (this.#next === null || item.key.compare(this.#next) < 0) this.#add({ keys, bytes });
-    else this.#page?.changes.push({ keyText, revision: item.modRevision, keys, bytes });
+    if (this.#next === null || keyText < this.#next) this.#add({ keys, bytes });
+    else this.#fill.record({ keyText, revision: item.modRevision, keys, bytes });
   }
 
   /** Restarts the count after a large delete, which does not report the keys that it deleted. */
   forget(): void {
     this.#keys = 0;
     this.#bytes = 0;
-    this.#next = this.#limit.prefix;
-    this.#page = null;
+    this.#next = this.span.from;
+    this.#fill.cancel();
   }
 
-  /** Starts counting the next page. Returns null if all keys are counted. */
-  beginPage(): Page | null {
-    if (this.#next === null) return null;
-    this.#page = { keys: { key: this.#next, rangeEnd: this.range.rangeEnd }, changes: [] };
-    return this.#page;
-  }
-
-  /**
-   * @param versions the first keys of the page as of `revision`
-   * @param next the first key after them, or null if there is none
-   */
-  endPage(page: Page, revision: number, versions: readonly Version[], next: Buffer | null): void {
-    // The count was restarted in the meantime.
-    if (this.#page !== page) return;
-    this.#page = null;
-    this.#next = next;
-    for (const { key, valueBytes } of versions) this.#add({ keys: 1, bytes: key.length + valueBytes });
-    const read = textSpan({ key: page.keys.key, rangeEnd: next ?? page.keys.rangeEnd });
-    for (const change of page.changes)
-      if (change.revision > revision && isInSpan(read, change.keyText)) this.#add(change);
+  /** Counts up to `maxRows` more keys. Calls must not overlap. */
+  async countStep(readView: ReadView, maxRows: number): Promise<void> {
+    if (this.#next === null) return;
+    const span = { from: this.#next, to: this.span.to };
+    await this.#fill.step(
+      readView,
+      span,
+      (view) => readPage(view, span, maxRows),
+      ({ versions, to }, changes) => {
+        this.#next = to === span.to ? null : to;
+        for (const { key, valueBytes } of versions) this.#add({ keys: 1, bytes: key.length + valueBytes });
+        for (const change of changes) this.#add(change);
+      },
+    );
   }
 
   #add({ keys, bytes }: Usage): void {

@@ -189,10 +189,10 @@ test('ranges deleted together become empty and others keep their counts, even if
           }
         };
         const cutOnce = (): void => {
-          const cut = blocks.beginSplit();
+          const cut = blocks.nextSplit();
           const keys = there.filter((key) => cut !== null && key >= cut.from && (cut.to === null || key < cut.to));
           const read = keys.slice(0, 13).map((key) => Buffer.from(key));
-          if (cut !== null) blocks.endSplit(cut, 1, read, Buffer.from(keys.at(-1)!));
+          if (cut !== null) blocks.split(cut, read, Buffer.from(keys.at(-1)!), []);
           check();
         };
         for (let n = 0; n < 30; n += 1) cutOnce();

@@ -4,6 +4,7 @@
  * without saved counts starts with a single block, and oversized blocks are split after their keys have been read
  * (block-splitter.ts).
  */
+
 import type { AppliedBatch, AppliedEvent } from '../../engine/applied-batch.ts';
 import {
   BlockCounts,
@@ -15,7 +16,9 @@ import {
 } from '../../engine/block-counts.ts';
 import type { RemovalCounts } from '../../engine/large-deletes/removal-counts.ts';
 import { THRESHOLDS } from '../../engine/thresholds.ts';
+import type { TextSpan } from '../../keys/text-span.ts';
 import type { Keys } from '../../keys/types.ts';
+import { Fill, type KeyChange } from '../fill.ts';
 
 /** Block sizes, in keys. */
 export type BlockSizes = {
@@ -30,17 +33,15 @@ export type BlockSizes = {
   readonly max: number;
 };
 
-/** A block whose keys are being read, and the keys created or deleted during the read. */
-export type Split = {
-  readonly from: string;
-  /** The start of the next block, or null if there is none. */
-  readonly to: string | null;
-  /** The number of keys in each new block. */
-  readonly size: number;
-  readonly changes: { readonly keyText: string; readonly revision: number; readonly difference: 1 | -1 }[];
-};
+/** An oversized block, and the number of keys in each of its new blocks. */
+export type Split = TextSpan & { readonly size: number };
+
+/** A key that was created or deleted. */
+type CountChange = KeyChange & { readonly difference: 1 | -1 };
 
 export class KeyBlocks {
+  /** Reads the block that is being split. It is canceled if the block's bounds change, or a large delete removes keys. */
+  readonly fill: Fill<CountChange> = new Fill();
   readonly #sizes: BlockSizes;
   #blocks: KeyBlock[];
   #keyCount: number;
@@ -53,7 +54,6 @@ export class KeyBlocks {
   #changed = new Set<string>();
   /** The start keys of the blocks that must be split. */
   readonly #tooLarge = new Set<string>();
-  #split: Split | null = null;
 
   /** @param blocks the initial blocks in key order, at least one */
   constructor(blocks: readonly KeyBlock[], sizes: BlockSizes = THRESHOLDS.blockSizes) {
@@ -104,14 +104,14 @@ export class KeyBlocks {
       this.#keyCount -= this.#blocks[at]!.count;
       this.#set(at, 0, null);
     }
-    this.#split = null;
+    this.fill.cancel();
     return before;
   }
 
   /** Subtracts keys that need not be contiguous. Call when the delete becomes visible to readers. */
   remove(removal: RemovalCounts): void {
     this.#subtract(removal);
-    this.#split = null;
+    this.fill.cancel();
   }
 
   #subtract({ parts }: RemovalCounts): void {
@@ -144,39 +144,30 @@ export class KeyBlocks {
     return changed;
   }
 
-  /** Starts splitting an oversized block, or returns null if there is none. Only one split runs at a time. */
-  beginSplit(): Split | null {
+  /** An oversized block, or null if there is none. */
+  nextSplit(): Split | null {
     for (const from of this.#tooLarge) {
       const at = blockAt(this.#blocks, from);
       const block = this.#blocks[at]!;
       if (block.from === from && block.count > this.#sizes.max) {
         const { split, full, max } = this.#sizes;
         const size = Math.min(full, Math.max(split, Math.floor((block.count * split) / max)));
-        this.#split = { from, to: this.#blocks[at + 1]?.from ?? null, size, changes: [] };
-        return this.#split;
+        return { from, to: this.#blocks[at + 1]?.from ?? null, size };
       }
       this.#tooLarge.delete(from);
     }
     return null;
   }
 
-  cancelSplit(): void {
-    this.#split = null;
-  }
-
   /**
-   * @param keys the first keys of the block as of `revision`
+   * @param keys the first keys of the block, before `changes`
    * @param lastKey the last key of the block
    */
-  endSplit(split: Split, revision: number, keys: readonly Buffer[], lastKey: Buffer): void {
-    // The block's bounds changed or a large delete removed keys during the read. A later call splits the block.
-    if (this.#split !== split) return;
-    this.#split = null;
+  split(split: Split, keys: readonly Buffer[], lastKey: Buffer, changes: readonly CountChange[]): void {
     this.#tooLarge.delete(split.from);
     const pieces = chunksOf(split.from, keys, split.size);
     let last = lastKey.toString('latin1');
-    for (const { keyText, revision: changedAt, difference } of split.changes) {
-      if (changedAt <= revision) continue;
+    for (const { keyText, difference } of changes) {
       pieces[blockAt(pieces, keyText)]!.count += difference;
       if (last < keyText) last = keyText;
     }
@@ -199,7 +190,7 @@ export class KeyBlocks {
       this.#replace(at, 1, [{ from, count, last: null }, next]);
       return;
     }
-    if (this.#split?.from === from) this.#split.changes.push({ keyText, revision, difference });
+    this.fill.record({ keyText, revision, difference });
     this.#set(at, count + difference, isAtEnd ? shortOrNull(keyText) : last);
   }
 
@@ -220,7 +211,7 @@ export class KeyBlocks {
     for (const { from } of replaced) {
       this.#changed.add(from);
       this.#tooLarge.delete(from);
-      if (this.#split?.from === from) this.#split = null;
+      if (this.fill.span?.from === from) this.fill.cancel();
     }
     for (const { from } of blocks) this.#changed.add(from);
     this.#noteTooLarge(blocks);
@@ -248,7 +239,7 @@ export class KeyBlocks {
     }
     this.#blocks = blocks;
     this.#counts = null;
-    this.#split = null;
+    this.fill.cancel();
   }
 
   #writable(): KeyBlock[] {

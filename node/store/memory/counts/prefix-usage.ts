@@ -5,9 +5,7 @@
 
 import type { PrefixQuota } from '../../commands/types.ts';
 import type { AppliedBatch } from '../../engine/applied-batch.ts';
-import { firstPage } from '../../engine/sources/row-source.ts';
 import type { ReadView } from '../../engine/store-view.ts';
-import { keyAfter } from '../../keys/key-range.ts';
 import { partitionPoint } from '../../keys/partition-point.ts';
 import { CountedPrefix } from './counted-prefix.ts';
 
@@ -53,14 +51,8 @@ export class PrefixUsage {
   /** Counts up to `maxRows` more keys, and returns true if more remain. Calls must not overlap. */
   async countStep(readView: ReadView, maxRows: number): Promise<boolean> {
     const prefix = this.#prefixes.find(({ usage }) => usage === null);
-    // The page collects the changes that the view lacks.
-    const page = prefix?.beginPage() ?? null;
-    if (prefix === undefined || page === null) return false;
-    return readView(async (view) => {
-      const versions = await firstPage(view.current(), page.keys, maxRows);
-      const last = versions.at(-1);
-      prefix.endPage(page, view.revision, versions, last === undefined ? null : keyAfter(last.key));
-      return true;
-    });
+    if (prefix === undefined) return false;
+    await prefix.countStep(readView, maxRows);
+    return true;
   }
 }

@@ -1,11 +1,14 @@
 /** Entries read this cache, so a wrong version makes members diverge. */
+
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { inspect, isDeepStrictEqual } from 'node:util';
 import fc from '../../../../test/fast-check.ts';
 import type { Version } from '../../engine/layout/row-values.ts';
+import type { StoreView } from '../../engine/store-view.ts';
 import { KeyRanges } from '../../keys/key-ranges.ts';
 import { isInSpan, keysOf, type TextSpan } from '../../keys/text-span.ts';
+import { pageOf, type VersionPage } from '../fill.ts';
 import type { HeldRange } from './held-range.ts';
 import { MAX_CACHED_VALUE_BYTES } from './leaf.ts';
 import { RangeCache } from './range-cache.ts';
@@ -61,6 +64,25 @@ function versionsIn(held: HeldRange, span: TextSpan): Version[] {
     .flatMap(({ leaf, start, end }) => Array.from({ length: end - start }, (_, n) => leaf.versionAt(start + n)));
 }
 
+type EndFill = (viewRevision: number, page: VersionPage) => Promise<VersionPage | null>;
+
+/** Starts a fill whose read the test completes. */
+function beginFill(cache: RangeCache, gap: TextSpan, isListed: boolean): EndFill {
+  const { promise: page, resolve } = Promise.withResolvers<VersionPage>();
+  const view = { revision: 0 };
+  const filled = cache.fill(
+    (read) => read(view as StoreView),
+    gap,
+    () => page,
+    isListed,
+  );
+  return (viewRevision, read) => {
+    view.revision = viewRevision;
+    resolve(read);
+    return filled;
+  };
+}
+
 /** A cache, and a plain map that gets the same changes. */
 class Pair {
   readonly cache: RangeCache;
@@ -70,20 +92,24 @@ class Pair {
   /** Results that the cache has returned. Later changes must not overwrite them. */
   readonly #results: [actual: unknown, expected: unknown][] = [];
   /** `seen` is what the fill's view has, once it is taken. */
-  #fill: { readonly gap: TextSpan; seen: Version[] | null } | null = null;
+  #fill: {
+    readonly gap: TextSpan;
+    readonly end: EndFill;
+    seen: { revision: number; versions: Version[] } | null;
+  } | null = null;
   #revision = 1;
 
   constructor(maxBytes: number, leafKeys: number) {
     this.cache = new RangeCache(maxBytes, leafKeys, { revision: 1, keyCount: 0 });
   }
 
-  run(step: Step): void {
+  async run(step: Step): Promise<void> {
     if (step.kind === 'Set') this.#set(step.key, step.valueBytes);
     else if (step.kind === 'Find') this.#find(step.span, step.firstKeys);
     else if (step.kind === 'Hold') this.#hold(step.span, step.firstKeys);
     else if (step.kind === 'Drop') this.#drop(step.span);
     else if (step.kind === 'BeginFill') this.#beginFill(step.span);
-    else if (step.kind === 'AdvanceFill') this.#advanceFill(step.number);
+    else if (step.kind === 'AdvanceFill') await this.#advanceFill(step.number);
     else if (step.kind === 'Release') this.#release(step.number);
     else if (step.kind === 'Resize') this.cache.resize(step.number);
     this.#checkKeys();
@@ -164,20 +190,19 @@ class Pair {
   #beginFill(span: TextSpan): void {
     const gap = this.#fill === null ? this.cache.firstGapIn(span) : null;
     if (gap === null) return;
-    this.cache.beginFill(gap);
-    this.#fill = { gap, seen: null };
+    this.#fill = { gap, end: beginFill(this.cache, gap, this.#revision % 2 === 0), seen: null };
   }
 
-  #advanceFill(maxKeys: number): void {
+  async #advanceFill(maxKeys: number): Promise<void> {
     if (this.#fill === null) return;
-    const { gap, seen } = this.#fill;
+    const { gap, end, seen } = this.#fill;
     if (seen === null) {
-      this.#fill.seen = this.#expected(gap);
+      this.#fill.seen = { revision: this.#revision, versions: this.#expected(gap) };
       return;
     }
-    const isWhole = maxKeys === 0 || seen.length < maxKeys;
-    const versions = isWhole ? seen : seen.slice(0, maxKeys);
-    this.cache.endFill(versions, isWhole ? gap.to : `${versions.at(-1)!.key.toString('latin1')}\0`, maxKeys % 2 === 0);
+    const { revision, versions } = seen;
+    const isWhole = maxKeys === 0 || versions.length < maxKeys;
+    await end(revision, isWhole ? { versions, to: gap.to } : pageOf(gap, versions.slice(0, maxKeys)));
     this.#fill = null;
   }
 }
@@ -185,9 +210,9 @@ class Pair {
 test('the cache matches a map through splits, joins, holds, evictions, resizes and fills that overlap writes', async () => {
   const runs = fc.array(steps, { minLength: 40, maxLength: 100 });
   await fc.assert(
-    fc.property(budgets, fc.constantFrom(1, 2, 4, 128), runs, (maxBytes, leafKeys, run) => {
+    fc.asyncProperty(budgets, fc.constantFrom(1, 2, 4, 128), runs, async (maxBytes, leafKeys, run) => {
       const pair = new Pair(maxBytes, leafKeys);
-      for (const step of run) pair.run(step);
+      for (const step of run) await pair.run(step);
       pair.finish();
     }),
     { numRuns: 200 },
@@ -255,18 +280,17 @@ test('an overflow evicts all leaves that were never listed, and then the least r
   assert.deepEqual([cache.count(older), cache.count(newer)], [null, 1]);
 });
 
-test('a fill is abandoned rather than keep many changes in memory', () => {
+test('a fill is abandoned rather than keep many changes in memory', async () => {
   const cache = new RangeCache(1 << 30, 128, { revision: 1, keyCount: 1 });
-  cache.beginFill(ALL);
+  const end = beginFill(cache, ALL, false);
   overwrite(cache, 200, () => 60_000);
-  assert.equal(cache.endFill([], null, false), false);
+  assert.equal(await end(1, { versions: [], to: null }), null);
   assert.deepEqual(cache.firstGapIn(ALL), ALL);
 });
 
-test('a range that is loaded empty may have had keys at earlier revisions', () => {
+test('a range that is loaded empty may have had keys at earlier revisions', async () => {
   const cache = new RangeCache(1 << 20, 128, { revision: 9, keyCount: 1 });
   const span = { from: 'a', to: 'b' };
-  cache.beginFill(span);
-  cache.endFill([], span.to, true);
+  await beginFill(cache, span, true)(9, { versions: [], to: span.to });
   assert.equal(cache.hold(span)?.changedAt, 9);
 });

@@ -11,8 +11,10 @@
 import { invariant } from '../../commands/errors.ts';
 import type { NewestVersion } from '../../engine/applied-batch.ts';
 import type { Version } from '../../engine/layout/row-values.ts';
+import type { ReadView, StoreView } from '../../engine/store-view.ts';
 import type { KeyRanges } from '../../keys/key-ranges.ts';
-import { isInSpan, keysOf, type TextSpan } from '../../keys/text-span.ts';
+import { keysOf, type TextSpan } from '../../keys/text-span.ts';
+import { Fill, type KeyChange, type VersionPage } from '../fill.ts';
 import { firstEndingAfter, HeldRange, partsOf } from './held-range.ts';
 import { cachedBytes, Leaf, type LeafPart, type Meter } from './leaf.ts';
 
@@ -32,9 +34,6 @@ const EVICTION_TARGET = 0.9;
 /** The budget that was exceeded, and the memory that was still in use afterward. */
 export type Eviction = { readonly maxBytes: number; readonly keptBytes: number };
 
-/** The gap that is being read from the engine, and its changes since that read began. */
-type Filling = { readonly gap: TextSpan; readonly changes: NewestVersion[]; bytes: number };
-
 /** The limits of a synchronous read. */
 export type FindLimits = {
   /** Returns only this many keys from the start of the range. */
@@ -45,6 +44,7 @@ export type FindLimits = {
 };
 
 export class RangeCache {
+  readonly #fill = new Fill<KeyChange & NewestVersion>(MAX_REPLAYED_BYTES);
   readonly #leafKeys: number;
   readonly #meter: Meter = { bytes: 0 };
   /** Oldest first. */
@@ -55,16 +55,13 @@ export class RangeCache {
   #revision: number;
   #keyCount = 0;
   #readCount = 0;
-  #filling: Filling | null = null;
   #lastEviction: Eviction | null = null;
 
   constructor(maxBytes: number, leafKeys: number, applied: { readonly revision: number; readonly keyCount: number }) {
     this.#maxBytes = maxBytes;
     this.#leafKeys = leafKeys;
     this.#revision = applied.revision;
-    if (applied.keyCount > 0) return;
-    this.beginFill({ from: '', to: null });
-    this.endFill([], null, false);
+    if (applied.keyCount === 0) this.#insert({ from: '', to: null }, [], false);
   }
 
   get maxBytes(): number {
@@ -156,18 +153,15 @@ export class RangeCache {
       this.#evictIfFull();
       return true;
     }
-    const filling = this.#filling;
-    if (filling !== null && isInSpan(filling.gap, keyText)) {
-      filling.changes.push({ keyText, version });
-      filling.bytes += cachedBytes(keyText.length, 0) + (version?.valueBytes ?? 0);
-      if (filling.bytes > MAX_REPLAYED_BYTES) this.#filling = null;
-    }
+    const bytes = cachedBytes(keyText.length, 0) + (version?.valueBytes ?? 0);
+    this.#fill.record({ keyText, revision: this.#revision, version }, bytes);
     return false;
   }
 
   /** Forgets ranges in which unknown keys have changed. */
   drop(ranges: KeyRanges): void {
-    if (this.#filling !== null && ranges.overlaps(keysOf(this.#filling.gap))) this.#filling = null;
+    const gap = this.#fill.span;
+    if (gap !== null && ranges.overlaps(keysOf(gap))) this.#fill.cancel();
     this.#leaves = this.#leaves.filter((leaf) => {
       if (!ranges.overlaps(keysOf(leaf))) return true;
       this.#retire(leaf);
@@ -175,34 +169,38 @@ export class RangeCache {
     });
   }
 
-  /** Call with a result of `firstGapIn`, and then take the view from which to read it. Fills must not overlap. */
-  beginFill(gap: TextSpan): void {
-    this.#filling = { gap, changes: [], bytes: 0 };
-  }
-
   /**
-   * Caches the gap from its start up to `to`. Returns false if too much has changed since `beginFill`.
+   * Caches the start of a gap, and returns that page. Returns null if too much has changed during the read. Calls must
+   * not overlap.
    *
-   * @param versions all versions of that span, with the values that a leaf keeps
+   * @param gap a result of `firstGapIn`
+   * @param read must load the values that a leaf keeps
    * @param isListed whether a client has read the range
    */
-  endFill(versions: readonly Version[], to: string | null, isListed: boolean): boolean {
-    const filling = this.#filling;
-    this.#filling = null;
-    if (filling === null) return false;
-    const leaf = new Leaf({ from: filling.gap.from, to }, this.#meter);
+  fill(
+    readView: ReadView,
+    gap: TextSpan,
+    read: (view: StoreView) => Promise<VersionPage>,
+    isListed: boolean,
+  ): Promise<VersionPage | null> {
+    return this.#fill.step(readView, gap, read, ({ versions, to }, changes) => {
+      const stored = versions.map((version) => ({ keyText: version.key.toString('latin1'), version }));
+      this.#insert({ from: gap.from, to }, [...stored, ...changes], isListed);
+    });
+  }
+
+  /** @param versions all keys of the span. A later version of a key replaces an earlier one. */
+  #insert({ from, to }: TextSpan, versions: readonly NewestVersion[], isListed: boolean): void {
+    const leaf = new Leaf({ from, to }, this.#meter);
     leaf.changedAt = this.#revision;
     leaf.readAt = isListed ? ++this.#readCount : 0;
     const at = firstEndingAfter(this.#leaves, leaf.from);
     const next = this.#leaves[at];
     invariant(next === undefined || (to !== null && to <= next.from), 'a fill overlaps a cached range');
     this.#replace(at, 0, leaf);
-    for (const version of versions) this.#change(version.key.toString('latin1'), version);
-    // The view may already have some of these changes. Each key still ends with its last one.
-    for (const { keyText, version } of filling.changes) this.#change(keyText, version);
+    for (const { keyText, version } of versions) this.#change(keyText, version);
     this.#joinNeighbors(at);
     this.#evictIfFull();
-    return true;
   }
 
   #partsWithin(span: TextSpan, { firstKeys, maxKeys = MAX_FOUND_KEYS, items }: FindLimits): LeafPart[] | null {

@@ -8,11 +8,11 @@
 
 import type { AppliedBatch } from '../../engine/applied-batch.ts';
 import type { Version } from '../../engine/layout/row-values.ts';
-import { firstPage, loadValues } from '../../engine/sources/row-source.ts';
+import { loadValues } from '../../engine/sources/row-source.ts';
 import type { ReadView, StoreView } from '../../engine/store-view.ts';
-import { keyAfter } from '../../keys/key-range.ts';
-import { keysOf, type TextSpan, textSpan } from '../../keys/text-span.ts';
+import { type TextSpan, textSpan } from '../../keys/text-span.ts';
 import type { Keys } from '../../keys/types.ts';
+import { pageOf, readPage, type VersionPage } from '../fill.ts';
 import { hashText } from '../text-hash.ts';
 import { cachedBytes, MAX_CACHED_VALUE_BYTES } from './leaf.ts';
 import type { Eviction, RangeCache } from './range-cache.ts';
@@ -141,11 +141,8 @@ export class RangeLoader {
     maxRows: number,
     isListed: boolean,
   ): Promise<{ readonly to: string | null; readonly bytes: number } | null> {
-    this.#ranges.beginFill(gap);
-    const versions = await readView((view) => readStep(view, keysOf(gap), maxRows));
-    const last = versions.at(-1);
-    const to = last === undefined ? gap.to : keyAfter(last.key).toString('latin1');
-    return this.#ranges.endFill(versions, to, isListed) ? { to, bytes: sampleOf(versions).bytes } : null;
+    const page = await this.#ranges.fill(readView, gap, (view) => readStep(view, gap, maxRows), isListed);
+    return page && { to: page.to, bytes: sampleOf(page.versions).bytes };
   }
 }
 
@@ -156,10 +153,10 @@ export function sampleOf(versions: readonly Version[], earlier: Sample = { keyCo
 }
 
 /** The first versions of a range, with the values that a leaf keeps. Empty only if the range is. */
-async function readStep(view: StoreView, keys: Keys, maxRows: number): Promise<Version[]> {
+async function readStep(view: StoreView, gap: TextSpan, maxRows: number): Promise<VersionPage> {
   const versions: Version[] = [];
   let bytes = 0;
-  for (const version of await firstPage(view.current(), keys, maxRows)) {
+  for (const version of (await readPage(view, gap, maxRows)).versions) {
     versions.push(version);
     bytes += cachedBytes(version.key.length, version.valueBytes);
     if (bytes >= STEP_BYTES) break;
@@ -167,5 +164,6 @@ async function readStep(view: StoreView, keys: Keys, maxRows: number): Promise<V
   const isKept = ({ valueBytes }: Version): boolean => valueBytes <= MAX_CACHED_VALUE_BYTES;
   const values = await loadValues(view.reader, versions.filter(isKept));
   let next = 0;
-  return versions.map((version) => (isKept(version) ? { ...version, value: values[next++]! } : version));
+  const loaded = versions.map((version) => (isKept(version) ? { ...version, value: values[next++]! } : version));
+  return pageOf(gap, loaded);
 }

@@ -5,14 +5,14 @@
  * Background steps add up the keys in order, without reading large values, and each batch adjusts the sum. The steps
  * pause while the sum exceeds the budget, so their work does not grow with the store.
  */
+
 import type { AppliedBatch } from '../../engine/applied-batch.ts';
-import { firstPage } from '../../engine/sources/row-source.ts';
 import type { ReadView } from '../../engine/store-view.ts';
-import { keyAfter } from '../../keys/key-range.ts';
 import { keysOf } from '../../keys/text-span.ts';
+import { Fill, type KeyChange, readPage } from '../fill.ts';
 import { cachedBytes } from './leaf.ts';
 
-type Change = { readonly keyText: string; readonly revision: number; readonly addedBytes: number };
+type Change = KeyChange & { readonly addedBytes: number };
 
 export class StoreSize {
   #bytes = 0;
@@ -20,8 +20,7 @@ export class StoreSize {
   #next: string | null;
   /** The sum may still include the keys of a large delete, whose sizes are unknown. */
   #isOutdated = false;
-  /** The changes to other keys while a step reads. Its view may lack them. */
-  #changes: Change[] | null = null;
+  readonly #fill = new Fill<Change>();
 
   constructor(keyCount: number) {
     this.#next = keyCount === 0 ? null : '';
@@ -37,10 +36,10 @@ export class StoreSize {
       const addedBytes =
         (event.kind === 'Delete' ? 0 : cachedBytes(keyText.length, event.item.value.length)) -
         (previous === null ? 0 : cachedBytes(keyText.length, previous.valueBytes));
-      if (this.#covers(keyText)) this.#bytes += addedBytes;
-      else this.#changes?.push({ keyText, revision: event.item.modRevision, addedBytes });
+      if (this.#next === null || keyText < this.#next) this.#bytes += addedBytes;
+      else this.#fill.record({ keyText, revision: event.item.modRevision, addedBytes });
     }
-    if (unlisted?.ranges.overlaps(keysOf({ from: '', to: this.#changes === null ? this.#next : null })))
+    if (unlisted?.ranges.overlaps(keysOf({ from: '', to: this.#fill.span === null ? this.#next : null })))
       this.#isOutdated = true;
   }
 
@@ -52,22 +51,17 @@ export class StoreSize {
       this.#bytes = 0;
       this.#next = '';
     }
-    const keys = keysOf({ from: this.#next, to: null });
-    const changes: Change[] = [];
-    this.#changes = changes;
-    await readView(async (view) => {
-      const versions = await firstPage(view.current(), keys, maxRows);
-      const last = versions.at(-1);
-      this.#next = last === undefined ? null : keyAfter(last.key).toString('latin1');
-      this.#changes = null;
-      for (const { key, valueBytes } of versions) this.#bytes += cachedBytes(key.length, valueBytes);
-      for (const { keyText, revision, addedBytes } of changes)
-        if (revision > view.revision && this.#covers(keyText)) this.#bytes += addedBytes;
-    });
+    const span = { from: this.#next, to: null };
+    await this.#fill.step(
+      readView,
+      span,
+      (view) => readPage(view, span, maxRows),
+      ({ versions, to }, changes) => {
+        this.#next = to;
+        for (const { key, valueBytes } of versions) this.#bytes += cachedBytes(key.length, valueBytes);
+        for (const { addedBytes } of changes) this.#bytes += addedBytes;
+      },
+    );
     return true;
-  }
-
-  #covers(keyText: string): boolean {
-    return this.#next === null || keyText < this.#next;
   }
 }
