@@ -7,7 +7,6 @@ import { DamagedRecord } from './commands/errors.ts';
 import { Store } from './store.ts';
 import { MemoryEngine } from './testing/memory-engine.ts';
 import {
-  CACHED_OPTIONS,
   del,
   entry,
   INITIAL_MEMBERS,
@@ -16,11 +15,12 @@ import {
   STORE_OPTIONS,
   StoreUnderTest,
   span,
+  UNCACHED_OPTIONS,
 } from './testing/store-under-test.ts';
 import { batchesOf } from './testing/watch-batches.ts';
 
 test('the empty store has revision 1, and a first put makes it 2', async () => {
-  const { store, ...subject } = await StoreUnderTest.create();
+  const { store, ...subject } = await StoreUnderTest.create(UNCACHED_OPTIONS);
   assert.equal(store.revision, 1);
   assert.deepEqual([store.appliedIndex, store.appliedTerm, store.clusterId, store.format], [1, 1, 'c1', 4]);
   assert.deepEqual(store.membership, INITIAL_MEMBERS);
@@ -42,16 +42,16 @@ test('entries must be consecutive', async () => {
 
 test('opening an uninitialized or corrupt engine fails', async () => {
   const engine = new MemoryEngine();
-  await assert.rejects(Store.open(engine, STORE_OPTIONS), DamagedRecord);
-  const { engine: bootstrapped } = await StoreUnderTest.create();
+  await assert.rejects(Store.open(engine, UNCACHED_OPTIONS), DamagedRecord);
+  const { engine: bootstrapped } = await StoreUnderTest.create(UNCACHED_OPTIONS);
   const writer = new ByteWriter(1);
   writer.u8(9);
   await bootstrapped.write([{ kind: 'Put', key: bootstrapped.rows[0]!.key, value: writer.finish() }]);
-  await assert.rejects(Store.open(bootstrapped, STORE_OPTIONS), DamagedRecord);
+  await assert.rejects(Store.open(bootstrapped, UNCACHED_OPTIONS), DamagedRecord);
 });
 
 test('applied changes can be read, watched and counted before they reach the engine', async () => {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
   await subject.applyAll([put('a', '0'), put('b', '0')]);
   const watch = subject.store.watch({ ...span('a', 'c'), startRevision: 0, returnPrevious: false });
   let writes = 0;
@@ -73,7 +73,7 @@ test('applied changes can be read, watched and counted before they reach the eng
 });
 
 test('a key is overwritten using only in-memory state, even while that state is being written', async () => {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
   const large = 'x'.repeat(5000);
   await subject.apply(put('a', large));
   const inEngine = Promise.withResolvers<void>();
@@ -87,12 +87,12 @@ test('a key is overwritten using only in-memory state, even while that state is 
   const last = await returned();
   assert.ok(last.kind === 'Put' && last.previous !== null);
   assert.deepEqual([`${last.previous.value}`, last.previous.version], ['2', 2]);
-  await subject.reopen();
+  await subject.reopen(UNCACHED_OPTIONS);
   assert.deepEqual(await subject.values(range('a')), ['a=3']);
 });
 
 test('a store with a slow engine buffers a bounded amount', async () => {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
   const inEngine = Promise.withResolvers<void>();
   subject.engine.beforeWrite = () => inEngine.promise;
   let applied = 0;
@@ -110,7 +110,7 @@ test('a store with a slow engine buffers a bounded amount', async () => {
 });
 
 test('after an engine write fails, nothing more is applied or read, even from memory', async () => {
-  const subject = await StoreUnderTest.create(CACHED_OPTIONS);
+  const subject = await StoreUnderTest.create(STORE_OPTIONS);
   await subject.apply(put('a', '1'));
   subject.engine.write = async () => {
     throw new Error('no space left');
@@ -124,9 +124,9 @@ test('after an engine write fails, nothing more is applied or read, even from me
 });
 
 test('point reads are batched, and reads of hot keys skip the engine', async () => {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
   await subject.applyAll([put('a', '1'), put('b', 'x'.repeat(5000))]);
-  await subject.reopen();
+  await subject.reopen(UNCACHED_OPTIONS);
   let trips = 0;
   const { getMany } = subject.engine;
   subject.engine.getMany = (...wanted) => {
@@ -164,7 +164,7 @@ test('pages at one revision count the remaining keys once, despite concurrent wr
 });
 
 test('the revision reported with a key is not newer than its value', async () => {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
   await subject.apply(put('a', '1'));
   const { getMany } = subject.engine;
   subject.engine.getMany = async (...wanted) => {
@@ -178,9 +178,9 @@ test('the revision reported with a key is not newer than its value', async () =>
 });
 
 test('a failed round trip rejects only its own reads', async () => {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
   await subject.apply(put('a', '1'));
-  await subject.reopen();
+  await subject.reopen(UNCACHED_OPTIONS);
   const { getMany } = subject.engine;
   subject.engine.getMany = () => Promise.reject(new Error('broken'));
   await assert.rejects(subject.store.reads.range(range('a')), /broken/);
@@ -189,9 +189,9 @@ test('a failed round trip rejects only its own reads', async () => {
 });
 
 test('a hung engine retains a bounded number of canceled gets', async () => {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
   await subject.apply(put('a', '1'));
-  await subject.reopen();
+  await subject.reopen(UNCACHED_OPTIONS);
   const { getMany } = subject.engine;
   const disk = Promise.withResolvers<void>();
   subject.engine.getMany = (...wanted) => disk.promise.then(() => getMany.apply(subject.engine, wanted));
@@ -209,17 +209,17 @@ test('a hung engine retains a bounded number of canceled gets', async () => {
 });
 
 test('a small value stored only in history is read once', async () => {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
   const value = 'x'.repeat(1000);
   await subject.apply(put('a', value));
-  await subject.reopen();
+  await subject.reopen(UNCACHED_OPTIONS);
   assert.deepEqual(await subject.values(range('a')), [`a=${value}`]);
   subject.engine.snapshot = () => assert.fail('the engine is read again');
   assert.deepEqual(await subject.values(range('a')), [`a=${value}`]);
 });
 
 test('a point read gets its large value although compaction erases it between two round trips', async () => {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
   await subject.apply(put('a', 'x'.repeat(2000)));
   const { getMany } = subject.engine;
   subject.engine.getMany = async (...wanted) => {

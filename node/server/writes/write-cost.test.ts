@@ -6,12 +6,12 @@ import { testAdmission, testClient } from '../../admission/testing/test-admissio
 import { BY_MEMBER } from '../../store/cluster/auth/proposer.ts';
 import { replayOf } from '../../store/testing/replays.ts';
 import {
-  CACHED_OPTIONS,
   del,
   put as putKey,
   STORE_OPTIONS,
   StoreUnderTest,
   span,
+  UNCACHED_OPTIONS,
 } from '../../store/testing/store-under-test.ts';
 import type { Command, Put, Result } from '../../store/types.ts';
 import { submitInTurn, uncachedLeaseCost, withStoreCost } from './write-cost.ts';
@@ -71,7 +71,7 @@ test('small writes of a busy connection pass a full queue only while few writes 
 });
 
 test('small puts take turns while their range is being deleted', async () => {
-  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 10 });
+  const subject = await StoreUnderTest.create({ ...UNCACHED_OPTIONS, maxHeldEvents: 10 });
   await subject.applyAll([...Array.from({ length: 100 }, (_, n) => putKey(`k${n}`, '')), del('k', 'l')]);
   const countPuts = (prefix: string): number => {
     const admission = testAdmission();
@@ -100,8 +100,8 @@ function countAdmitted({ store }: StoreUnderTest, command: Command): number {
 }
 
 for (const [name, options, admitted] of [
-  ['without the cache', STORE_OPTIONS, [64, 16, 4, 4, 53]],
-  ['with the cache', CACHED_OPTIONS, [241, 19, 4, 4, 62]],
+  ['without the cache', UNCACHED_OPTIONS, [64, 16, 4, 4, 53]],
+  ['with the cache', STORE_OPTIONS, [241, 19, 4, 4, 62]],
 ] as const) {
   test(`a range costs more the more keys it covers, ${name}`, async () => {
     const subject = await StoreUnderTest.create(options);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { del, entry, pull, put, range, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
+import { del, entry, pull, put, range, StoreUnderTest, span, UNCACHED_OPTIONS } from '../testing/store-under-test.ts';
 import type { Result, Txn } from '../types.ts';
 
 /** Too large for the version cache and for the row of the current version. */
@@ -8,7 +8,7 @@ const large = (text: string) => text.repeat(2000);
 
 /** A store with `a` at revision 2 and `b` at revision 3. */
 async function stored() {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
   await subject.applyAll([put('a', large('a')), put('b', large('b'))]);
   await subject.store.writeBack();
   return subject;
@@ -29,7 +29,7 @@ function valueOnFailure(result: Result | null | undefined) {
 }
 
 test("the bounds of a write's ranges do not visit each key that its batch has changed", async (t) => {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
   const txn = (success: Txn['success']): Txn => ({ kind: 'Txn', compares: [], success, failure: [] });
   const puts = Array.from({ length: 100 }, (_, n) => put(`k/${n}`, ''));
   const reads = txn(Array.from({ length: 100 }, () => range('k/', 'k0', { limit: 1 })));
@@ -75,7 +75,7 @@ test('the previous values for a watch take one read per batch', async (t) => {
 });
 
 test('keys that were read ahead are not deleted again after a large delete of their transaction', async () => {
-  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 20 });
+  const subject = await StoreUnderTest.create({ ...UNCACHED_OPTIONS, maxHeldEvents: 20 });
   await subject.applyAll(Array.from({ length: 30 }, (_, n) => put(`k${n + 10}`, '')));
   const result = await subject.apply({
     kind: 'Txn',
@@ -96,7 +96,7 @@ for (const [name, keyCount, keyBytes, batchSize] of [
   ['a few very long keys starts a batch', 5, 1 << 20, 1],
 ] as const) {
   test(`a delete that has read ${name}`, async () => {
-    const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 20 });
+    const subject = await StoreUnderTest.create({ ...UNCACHED_OPTIONS, maxHeldEvents: 20 });
     await subject.applyAll(Array.from({ length: keyCount }, (_, n) => put(`k${n}`.padEnd(keyBytes), '')));
     const next = subject.store.appliedIndex + 1;
     const results = await subject.store.apply([entry(next, put('a', '')), entry(next + 1, del('k', 'l'))]);

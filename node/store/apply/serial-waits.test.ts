@@ -9,13 +9,13 @@ import { everyCommand } from '../testing/every-command.ts';
 import { replayOf } from '../testing/replays.ts';
 import { countSerialWaits } from '../testing/serial-waits.ts';
 import {
-  CACHED_OPTIONS,
   copyOf,
   del,
   entry,
   NO_SMALL_LEASES,
   put,
   range,
+  STORE_OPTIONS,
   StoreUnderTest,
   span,
 } from '../testing/store-under-test.ts';
@@ -324,7 +324,7 @@ test('retries read their results at once, unless one of the stored results may b
 });
 
 test('small ranges that the cache has are deleted and compared without the engine', async () => {
-  const subject = await StoreUnderTest.create(CACHED_OPTIONS);
+  const subject = await StoreUnderTest.create(STORE_OPTIONS);
   const groups = groupsFor(MANY);
   await subject.applyAll(groups.map(({ keys }) => txn(keys.map((key) => put(key, LARGE)))));
   const commands = groups.map(({ prefix, end }) => txn([del(prefix, end)], [compareValue(prefix, end)]));

@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { until } from '../../../test/harness/until.ts';
 import { afterEachRead } from '../testing/read-hook.ts';
-import { del, pull, put, range, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
+import { del, pull, put, range, StoreUnderTest, span, UNCACHED_OPTIONS } from '../testing/store-under-test.ts';
 import type { WatchBatch } from '../types.ts';
-import { HistoryReader } from '../watch/history-reader.ts';
 import { historyKey } from './layout/row-keys.ts';
 
-const OPTIONS = { ...STORE_OPTIONS, maxHeldEvents: 2 };
+const OPTIONS = { ...UNCACHED_OPTIONS, maxHeldEvents: 2 };
 
 function keysUnder(prefix: string, count: number) {
   return Array.from({ length: count }, (_, n) => `${prefix}${n}`);
@@ -43,7 +41,7 @@ test('an entry has the same result whenever a range tombstone is converted durin
   }
 });
 
-test('a watch gets all events of a large delete, although a scan of history began before they were written', async (t) => {
+test('a watch gets all events of a large delete, although a scan of history began before they were written', async () => {
   // A watch on a few keys would look them up instead of scanning.
   const [first, second] = [keysUnder('a', 2500), keysUnder('b', 250)];
   const subject = await storeWith([...first, ...second]);
@@ -59,7 +57,6 @@ test('a watch gets all events of a large delete, although a scan of history bega
   const hasScanned = Promise.withResolvers<void>();
   const mayContinue = Promise.withResolvers<void>();
   const pages = subject.engine.pages.bind(subject.engine);
-  const scans = t.mock.method(HistoryReader.prototype, 'add');
   subject.engine.pages = async function* (...wanted) {
     const isHistory = wanted[0].from[0] === historyKey(0, 0)[0];
     for await (const page of pages(...wanted)) {
@@ -72,7 +69,8 @@ test('a watch gets all events of a large delete, although a scan of history bega
   const earlyBatches = pull(early, { through });
   await hasScanned.promise;
   await store.settle();
-  await until('the second watch to request a scan', () => scans.mock.callCount() === 2);
+  // The engine has no timers, so the second watch has asked for a scan by the next iteration of the event loop.
+  await setImmediate();
   mayContinue.resolve();
   const keysOf = (batches: WatchBatch[]) => batches.flatMap(({ events }) => events.map(({ item }) => String(item.key)));
   assert.deepEqual(keysOf(await lateBatches), second.toSorted());

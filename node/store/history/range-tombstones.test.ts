@@ -4,9 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { collectGarbage } from '../../../test/harness/collect-garbage.ts';
-import { ScannedBlocks } from '../engine/large-deletes/scanned-blocks.ts';
 import { del, put, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
-import { RangeTombstones } from './range-tombstones.ts';
 
 async function storeWithKeys(): Promise<StoreUnderTest> {
   const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 1 });
@@ -14,12 +12,14 @@ async function storeWithKeys(): Promise<StoreUnderTest> {
   return subject;
 }
 
-test('the counts of a finished range tombstone, which can take megabytes, are released', async (t) => {
+test('the counts of a finished range tombstone, which can take megabytes, are released', async () => {
   const subject = await storeWithKeys();
-  const kept = t.mock.method(ScannedBlocks.prototype, 'refine');
   await subject.apply(del('a', 'z'));
-  const counts = new WeakRef(kept.mock.calls.at(-1)!.result!);
-  kept.mock.resetCalls();
+  const counts = await subject.store.reads.dryRun(
+    { kind: 'Txn', compares: [], success: [], failure: [] },
+    {},
+    async ({ view }) => new WeakRef((await view()).tombstones.all[0]!.counts.counts),
+  );
   await subject.store.settle();
   for (let n = 0; n < 3; n += 1) {
     await setImmediate();
@@ -28,19 +28,23 @@ test('the counts of a finished range tombstone, which can take megabytes, are re
   assert.deepEqual([counts.deref(), subject.store.isSettled], [undefined, true]);
 });
 
-test('a put into a deleted range waits for one step, however many snapshots wait for the range', async (t) => {
-  const subject = await storeWithKeys();
+test('a put into a deleted range waits for one step, however many snapshots wait for the range', async () => {
+  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 1000 });
+  // Converting these keys takes four steps.
+  await subject.applyAll(Array.from({ length: 4000 }, (_, n) => put(`k${n}`, 'v')));
   const { engine, store } = subject;
   await subject.apply(del('a', 'z'));
   await store.writeBack();
   const mayWrite = Promise.withResolvers<void>();
   engine.beforeWrite = () => mayWrite.promise;
-  const step = t.mock.method(RangeTombstones.prototype, 'step');
   const settled = Array.from({ length: 10 }, () => store.settle());
   await setImmediate();
-  assert.equal(step.mock.callCount(), 1);
+  const written = subject.apply(put('k999', 'again'));
+  await setImmediate();
   mayWrite.resolve();
-  await Promise.all([subject.apply(put('b', 'again')), ...settled]);
+  await written;
+  assert.equal(store.isSettled, false);
+  await Promise.all(settled);
   assert.equal(store.isSettled, true);
 });
 

@@ -1,11 +1,12 @@
 // @test {"suite": "integration"}
+
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { countConversions } from '../testing/engine-counters.ts';
 import { countSerialWaits } from '../testing/serial-waits.ts';
 import { copyOf, del, put, range, rowsInCommon, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
 import type { Command, Put, Txn, TxnOperation } from '../types.ts';
-import { RangeTombstones } from './range-tombstones.ts';
 
 const keyOf = (n: number): string => `k${String(n).padStart(5, '0')}`;
 const LARGE = { ...STORE_OPTIONS, maxHeldEvents: 1000, blockSizes: { split: 8, full: 32, max: 64 } };
@@ -79,11 +80,11 @@ test('the puts of a transaction share the keys that are converted early', async 
 
 test('puts in key order find their keys converted by the split for earlier ones', async (t) => {
   const subject = await storeAfterLargeDelete();
-  const split = t.mock.method(RangeTombstones.prototype, 'splitAround');
+  const splits = countConversions(t, subject.engine);
   for (let from = 0; from < 200; from += 10) {
     await subject.apply(txn(Array.from({ length: 10 }, (_, n) => put(keyOf(from + n), 'again'))));
   }
-  assert.equal(split.mock.callCount(), 1);
+  assert.equal(splits(), 1);
 });
 
 test('a split reads a bounded number of blocks at once, and fewer for long keys', async () => {

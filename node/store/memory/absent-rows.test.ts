@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readAndRelease } from '../engine/store-view.ts';
-import { del, isolatedEngine, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
+import { del, isolatedEngine, put, range, StoreUnderTest, UNCACHED_OPTIONS } from '../testing/store-under-test.ts';
 import { AbsentRows } from './absent-rows.ts';
 import { BloomFilter } from './bloom-filter.ts';
 
@@ -18,7 +18,7 @@ function countTrips(tested: StoreUnderTest): () => number {
 }
 
 test('the first put of a key and a read of an absent key do not read the engine', async () => {
-  const tested = await StoreUnderTest.create();
+  const tested = await StoreUnderTest.create(UNCACHED_OPTIONS);
   const trips = countTrips(tested);
   const idempotency = { key: 'request-1', fingerprint: Buffer.alloc(32) };
   await tested.apply(put('other', 'x'), { idempotency });
@@ -28,9 +28,9 @@ test('the first put of a key and a read of an absent key do not read the engine'
 });
 
 test('a reopened store rebuilds its filter without losing keys in the meantime', async () => {
-  const tested = await StoreUnderTest.create();
+  const tested = await StoreUnderTest.create(UNCACHED_OPTIONS);
   for (let n = 0; n < 20; n += 1) await tested.apply(put(`key/${n}`, 'x'));
-  await tested.reopen();
+  await tested.reopen(UNCACHED_OPTIONS);
   const trips = countTrips(tested);
   assert.equal(await tested.store.background.indexKeysStep(7), true);
   await tested.apply(put('between', 'x'));
@@ -49,7 +49,7 @@ test('a reopened store rebuilds its filter without losing keys in the meantime',
 });
 
 test('a key that is created and overwritten in one batch is found', async () => {
-  const tested = await StoreUnderTest.create();
+  const tested = await StoreUnderTest.create(UNCACHED_OPTIONS);
   // This key is too long for the store's other version caches.
   const key = 'k'.repeat(5000);
   await tested.applyAll([put(key, 'x'), put(key, 'y')]);
@@ -59,7 +59,7 @@ test('a key that is created and overwritten in one batch is found', async () => 
 });
 
 test('a full filter grows without a scan, and a filter of mostly deleted rows is rebuilt', async () => {
-  const { engine } = await StoreUnderTest.create();
+  const { engine } = await StoreUnderTest.create(UNCACHED_OPTIONS);
   const isolated = await isolatedEngine(engine);
   const none = { keys: 0, sizeBytes: 0 };
   const rowsOf = (keyCount: number) => ({ revision: 1, keyCount, storedResults: [none, none] }) as const;
@@ -96,7 +96,7 @@ test('a Bloom filter has no false negatives and at most 1% false positives', () 
 });
 
 test('a scan gives no size bound for a revision whose keys were deleted between its steps', async () => {
-  const tested = await StoreUnderTest.create();
+  const tested = await StoreUnderTest.create(UNCACHED_OPTIONS);
   await tested.applyAll([put('a', 'x'), put('b', 'x'.repeat(1000))]);
   const { store, engine } = tested;
   const none = { keys: 0, sizeBytes: 0 };

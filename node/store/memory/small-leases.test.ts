@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { THRESHOLDS } from '../engine/thresholds.ts';
-import { del, put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
+import { del, put, range, StoreUnderTest, UNCACHED_OPTIONS } from '../testing/store-under-test.ts';
 import type { Command, LeaseId } from '../types.ts';
 
 const { maxKeys, maxKeyBytes } = THRESHOLDS.smallLeases;
@@ -33,7 +33,7 @@ const NONE = { iterators: 0, writes: 0 };
 
 for (const keyCount of [0, 1, maxKeys]) {
   test(`revoking a lease with ${keyCount} key(s) opens no iterator, and waits for no write`, async (t) => {
-    const subject = await StoreUnderTest.create();
+    const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
     await lease(subject, 1n, numberedKeys(keyCount));
     assert.deepEqual(await countEngineCalls(t, subject, () => subject.apply(revoke(1n))), NONE);
     assert.deepEqual([subject.store.keyCount, subject.store.leaseCount], [0, 0]);
@@ -42,7 +42,7 @@ for (const keyCount of [0, 1, maxKeys]) {
 
 test('neither does an expiry of small leases, even if their keys are not cached and one has already ended', async (t) => {
   const recentVersions = { keysPerGeneration: 1, valueBytes: 1024 };
-  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, recentVersions });
+  const subject = await StoreUnderTest.create({ ...UNCACHED_OPTIONS, recentVersions });
   await lease(subject, 1n, ['a', 'c']);
   await lease(subject, 2n, ['b', 'd'.repeat(maxKeyBytes)]);
   await lease(subject, 3n, ['e']);
@@ -54,7 +54,7 @@ test('neither does an expiry of small leases, even if their keys are not cached 
 });
 
 test('neither does listing or counting the keys of a small lease', async (t) => {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
   await lease(subject, 1n, ['c', 'a', 'b']);
   await lease(subject, 2n, []);
   const { reads } = subject.store;
@@ -70,7 +70,7 @@ const SCANNED: Readonly<Record<string, (subject: StoreUnderTest) => Promise<unkn
   'has a long key': (subject) => lease(subject, 1n, ['k'.repeat(maxKeyBytes + 1)]),
   'precedes a restart, even if a client has read its keys': async (subject) => {
     await lease(subject, 1n, ['a']);
-    await subject.reopen();
+    await subject.reopen(UNCACHED_OPTIONS);
     await subject.apply(put('b', 'x', { lease: 1n }));
     await subject.store.reads.leaseKeys(1n);
   },
@@ -83,7 +83,7 @@ const SCANNED: Readonly<Record<string, (subject: StoreUnderTest) => Promise<unkn
 
 for (const [reason, prepare] of Object.entries(SCANNED)) {
   test(`a lease is scanned if it ${reason}`, async (t) => {
-    const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 10 });
+    const subject = await StoreUnderTest.create({ ...UNCACHED_OPTIONS, maxHeldEvents: 10 });
     await prepare(subject);
     assert.ok((await countEngineCalls(t, subject, () => subject.apply(revoke(1n)))).iterators > 0);
     assert.equal(subject.store.keyCount, 0);
@@ -92,7 +92,7 @@ for (const [reason, prepare] of Object.entries(SCANNED)) {
 
 test('a full cache evicts its oldest leases, and an ended lease frees its space', async (t) => {
   const smallLeases = { ...THRESHOLDS.smallLeases, maxBytes: 2500 };
-  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, smallLeases });
+  const subject = await StoreUnderTest.create({ ...UNCACHED_OPTIONS, smallLeases });
   const isCached = async (id: LeaseId): Promise<boolean> =>
     (await countEngineCalls(t, subject, () => subject.store.reads.countLeaseKeys([id], 1))).iterators === 0;
   await lease(subject, 1n, ['first']);

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
-import { WriteBuffer } from '../engine/write-buffer.ts';
-import { RangeCache } from '../memory/ranges/range-cache.ts';
-import { CACHED_OPTIONS, del, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
+import { setImmediate } from 'node:timers/promises';
+import { afterEachRead } from '../testing/read-hook.ts';
+import { del, put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
 import type { Command, KeyValue, Range, Txn } from '../types.ts';
 
 const txn = (...success: Txn['success']): Txn => ({ kind: 'Txn', compares: [], success, failure: [] });
@@ -12,7 +12,7 @@ const under = (name: string, extra: Partial<Range> = {}): Range => range(`${name
 const ownerOf = (name: string): Range => under(name, { limit: 1, sort: { target: 'Create', descending: false } });
 const lock = (name: string): Command[] => [txn(put(`${name}/me`, ''), ownerOf(name)), del(`${name}/me`)];
 
-async function storeWith(keys: number, valueBytes: number, options = CACHED_OPTIONS): Promise<StoreUnderTest> {
+async function storeWith(keys: number, valueBytes: number, options = STORE_OPTIONS): Promise<StoreUnderTest> {
   const subject = await StoreUnderTest.create(options);
   await subject.applyAll(Array.from({ length: keys }, (_, n) => put(`k/${n}`, 'v'.repeat(valueBytes))));
   return subject;
@@ -20,7 +20,7 @@ async function storeWith(keys: number, valueBytes: number, options = CACHED_OPTI
 
 /** A store that is larger than its cache, which is empty. */
 async function largeStoreWith(keys: number, valueBytes: number, rangeCacheBytes = 2 << 20): Promise<StoreUnderTest> {
-  const subject = await storeWith(keys, valueBytes, { ...CACHED_OPTIONS, rangeCacheBytes });
+  const subject = await storeWith(keys, valueBytes, { ...STORE_OPTIONS, rangeCacheBytes });
   await subject.applyAll(Array.from({ length: 50 }, (_, n) => put(`z/${n}`, 'v'.repeat(60_000))));
   await subject.loadCache();
   assert.equal(subject.store.cacheStats().keyCount, 0);
@@ -31,6 +31,15 @@ async function largeStoreWith(keys: number, valueBytes: number, rangeCacheBytes 
 function countEngineCalls(t: TestContext, { engine }: StoreUnderTest): () => number {
   const methods = (['snapshot', 'scan', 'pages', 'write'] as const).map((name) => t.mock.method(engine, name));
   return () => methods.reduce((calls, { mock }) => calls + mock.callCount(), 0);
+}
+
+/** Each step that measures the store or fills the cache opens one view. */
+async function viewsOpenedBy(t: TestContext, { engine }: StoreUnderTest, run: () => Promise<void>): Promise<number> {
+  const { mock } = t.mock.method(engine, 'snapshot');
+  await run();
+  const count = mock.callCount();
+  mock.restore();
+  return count;
 }
 
 type Load = [name: string, keys: number, valueBytes: number, run: (subject: StoreUnderTest) => Promise<unknown>];
@@ -124,10 +133,8 @@ test('locks with new names in a large store scan once each, and cause no fill', 
 
 test('a range that does not fit is not loaded, but its first page is', async (t) => {
   const subject = await largeStoreWith(1000, 3000);
-  const fills = t.mock.method(RangeCache.prototype, 'beginFill');
   for (let n = 0; n < 3; n += 1) await subject.values(ownerOf('k'));
-  await subject.loadCache();
-  assert.equal(fills.mock.callCount(), 0);
+  assert.equal(await viewsOpenedBy(t, subject, () => subject.loadCache()), 0);
   const firstPage = under('k', { limit: 200 });
   await subject.store.reads.range(firstPage);
   const expected = await subject.store.reads.range(firstPage);
@@ -139,13 +146,13 @@ test('a range that does not fit is not loaded, but its first page is', async (t)
 test('ranges that evict each other are rarely loaded, and one that stays in use is loaded in the end', async (t) => {
   const subject = await largeStoreWith(1000, 100, 120_000);
   const halves = [range('k/0', 'k/5'), range('k/6', 'k0')];
-  const fills = t.mock.method(RangeCache.prototype, 'beginFill');
+  let fills = 0;
   const read = async (list: Range): Promise<void> => {
     await subject.values(list);
-    await subject.loadCache();
+    fills += await viewsOpenedBy(t, subject, () => subject.loadCache());
   };
   for (let n = 0; n < 200; n += 1) await read(halves[n % 2]!);
-  assert.ok(fills.mock.callCount() < 30, `${fills.mock.callCount()} fills`);
+  assert.ok(fills > 0 && fills < 30, `${fills} fills`);
   const other = range('k/5', 'k/6');
   for (let n = 0; n < 100; n += 1) await read(other);
   const calls = countEngineCalls(t, subject);
@@ -154,7 +161,7 @@ test('ranges that evict each other are rarely loaded, and one that stays in use 
 });
 
 test('a store that fits is loaded again after a restart, a large delete and a resize', async () => {
-  const options = { ...CACHED_OPTIONS, leafKeys: 8, maxHeldEvents: 50 };
+  const options = { ...STORE_OPTIONS, leafKeys: 8, maxHeldEvents: 50 };
   const subject = await storeWith(300, 2000, options);
   const assertLoads = async (): Promise<void> => {
     assert.ok(subject.store.cacheStats().keyCount < subject.store.keyCount);
@@ -173,7 +180,7 @@ test('a store that fits is loaded again after a restart, a large delete and a re
   await assertLoads();
 });
 
-const SMALL_CACHE = { ...CACHED_OPTIONS, rangeCacheBytes: 1 << 20 };
+const SMALL_CACHE = { ...STORE_OPTIONS, rangeCacheBytes: 1 << 20 };
 const largeValues = (count: number, value = 'v'.repeat(60_000)): Command[] =>
   Array.from({ length: count }, (_, n) => put(`a/${n}`, value));
 
@@ -207,17 +214,11 @@ test('after a restart, a store that fits is loaded although its first values are
   await assertLoadsWhole(subject);
 });
 
-test('a store is loaded although its large values are deleted while they are measured', async (t) => {
+test('a store is loaded although its large values are deleted while they are measured', async () => {
   const subject = await storeWith(300, 10);
   await subject.applyAll(largeValues(30));
   await subject.reopen(SMALL_CACHE);
-  const { holdView } = WriteBuffer.prototype;
-  const opening = t.mock.method(WriteBuffer.prototype, 'holdView');
-  opening.mock.mockImplementationOnce(async function (this: WriteBuffer) {
-    const view = await holdView.call(this);
-    await subject.apply(del('a/', 'a0'));
-    return view;
-  });
+  afterEachRead(subject.engine, () => (subject.store.keyCount > 300 ? subject.apply(del('a/', 'a0')) : undefined));
   await subject.loadCache();
   await assertLoadsWhole(subject);
 });
@@ -225,18 +226,17 @@ test('a store is loaded although its large values are deleted while they are mea
 test('after a restart, a store that is far too large is measured only in part, and not loaded', async (t) => {
   const subject = await storeWith(3000, 2000);
   await subject.reopen(SMALL_CACHE);
-  const steps = t.mock.method(subject.store.background, 'loadCacheStep');
-  const fills = t.mock.method(RangeCache.prototype, 'beginFill');
-  await subject.loadCache(100);
-  assert.deepEqual([steps.mock.callCount(), fills.mock.callCount()], [6, 0]);
+  const steps = await viewsOpenedBy(t, subject, () => subject.loadCache(100));
+  assert.deepEqual([steps, subject.store.cacheStats().keyCount], [5, 0]);
 });
 
 test('a store that overflows the cache only with the overhead of its leaves is loaded once', async (t) => {
   const subject = await storeWith(300, 10);
-  await subject.reopen({ ...CACHED_OPTIONS, leafKeys: 2, rangeCacheBytes: 50_000 });
-  const fills = t.mock.method(RangeCache.prototype, 'beginFill');
-  for (let n = 0; n < 20; n += 1) await subject.store.background.loadCacheStep(1000);
-  assert.equal(fills.mock.callCount(), 1);
+  await subject.reopen({ ...STORE_OPTIONS, leafKeys: 2, rangeCacheBytes: 50_000 });
+  const steps = await viewsOpenedBy(t, subject, async () => {
+    for (let n = 0; n < 20; n += 1) await subject.store.background.loadCacheStep(1000);
+  });
+  assert.equal(steps, 3, 'two steps measure the store, and one loads it');
   subject.store.resizeCache(1 << 20);
   await assertLoadsWhole(subject);
 });
@@ -257,7 +257,7 @@ test('a store that has overflowed the cache during a long list is loaded again a
 });
 
 test('a budget of 0 turns the cache off', async (t) => {
-  const subject = await storeWith(3, 0, { ...CACHED_OPTIONS, rangeCacheBytes: 0 });
+  const subject = await storeWith(3, 0, { ...STORE_OPTIONS, rangeCacheBytes: 0 });
   for (let n = 0; n < 3; n += 1) await subject.values(under('k'));
   const calls = countEngineCalls(t, subject);
   await subject.loadCache();
@@ -266,7 +266,7 @@ test('a budget of 0 turns the cache off', async (t) => {
 
 test('a key that leaves the range cache does not return to an older version', async () => {
   const subject = await storeWith(1, 1);
-  await subject.reopen(CACHED_OPTIONS);
+  await subject.reopen(STORE_OPTIONS);
   await subject.values(range('k/0'));
   await subject.loadCache();
   await subject.apply(put('k/0', 'new'));
@@ -289,17 +289,20 @@ test('a long list is read from memory in slices, as of its start', async (t) => 
   assert.ok(pace.mock.callCount() > 1);
 });
 
-test('a list whose large value is compacted before its view opens starts again at the new revision', async (t) => {
+test('a list whose large value is compacted before its view opens starts again at the new revision', async () => {
   const subject = await storeWith(1, 70_000);
   const { store } = subject;
-  const { holdView } = WriteBuffer.prototype;
-  const opening = t.mock.method(WriteBuffer.prototype, 'holdView');
-  opening.mock.mockImplementationOnce(async function (this: WriteBuffer) {
-    await subject.applyAll([put('k/0', 'new'), { kind: 'Compact', revision: store.revision + 1 }]);
-    await subject.compactFully();
-    return holdView.call(this);
-  });
-  const { revision, items } = await store.reads.range(under('k'));
+  const mayWrite = Promise.withResolvers<void>();
+  subject.engine.beforeWrite = () => mayWrite.promise;
+  const written = store.writeBack();
+  await setImmediate();
+  // The list's view waits for the write of this put, which waits for the one in progress.
+  await subject.apply(put('other', ''));
+  const listing = store.reads.range(under('k'));
+  await setImmediate();
+  await subject.applyAll([put('k/0', 'new'), { kind: 'Compact', revision: store.revision + 1 }]);
+  mayWrite.resolve();
+  const [{ revision, items }] = await Promise.all([listing, written]);
   assert.deepEqual([revision, `${items[0]!.value}`], [store.revision, 'new']);
 });
 
@@ -359,7 +362,7 @@ test('a long sort of cached keys waits for its turn, also in a write', async (t)
 });
 
 test('a read after a large delete in its transaction does not see the cached keys', async () => {
-  const subject = await storeWith(3, 0, { ...CACHED_OPTIONS, maxHeldEvents: 1 });
+  const subject = await storeWith(3, 0, { ...STORE_OPTIONS, maxHeldEvents: 1 });
   await subject.values(under('k'));
   const result = await subject.apply(txn(del('k/', 'k0'), ownerOf('k')));
   assert.ok(result.kind === 'Txn' && result.results[1]?.kind === 'Range');
@@ -375,7 +378,7 @@ test('a large value is not returned for a later version of its key', async () =>
 });
 
 test('a repeated list is encoded again only if its items or its encoding differ', async (t) => {
-  const subject = await StoreUnderTest.create(CACHED_OPTIONS);
+  const subject = await StoreUnderTest.create(STORE_OPTIONS);
   await subject.apply(txn(...Array.from({ length: 120 }, (_, n) => put(`k/${1_000_000 + n}`, `${n}`))));
   const toText = (items: readonly KeyValue[]): string => items.map(({ key, value }) => `${key}=${value}`).join();
   const encode = t.mock.fn((items: readonly KeyValue[]) => Buffer.from(toText(items)));

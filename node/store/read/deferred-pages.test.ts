@@ -10,7 +10,7 @@ import { toBuffer } from '../../admission/spliced-bytes.ts';
 import { streamChunks } from '../../admission/streamed-response.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { THRESHOLDS } from '../engine/thresholds.ts';
-import { del, put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
+import { del, put, range, StoreUnderTest, STORE_OPTIONS } from '../testing/store-under-test.ts';
 import type { Range, Result } from '../types.ts';
 import { chunksOf, type EncodeItems, type ReadContext } from './encoded-pages.ts';
 
@@ -71,7 +71,7 @@ for (const [name, read] of Object.entries(reads)) {
   test(`${name} that does not fit into memory is whole, and unaffected by later changes`, async (t) => {
     const { subject, clock, admission, request, context, openSnapshots } = await setUp(t);
     const expected = await read(subject.store, { encode });
-    await subject.reopen();
+    await subject.reopen(STORE_OPTIONS);
     const result = await read(subject.store, context);
     assert.ok(!isInMemory(chunksIn(result)));
     assert.ok(request.heldBytes < 100_000);

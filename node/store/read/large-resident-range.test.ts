@@ -2,12 +2,12 @@
 
 /** A cached range can have a million keys in 15,000 leaves. A request must not visit them all for a few items. */
 import assert from 'node:assert/strict';
-import test, { type TestContext } from 'node:test';
-import { Leaf } from '../memory/ranges/leaf.ts';
-import { CACHED_OPTIONS, del, put, range, StoreUnderTest, span } from '../testing/store-under-test.ts';
+import test from 'node:test';
+import { del, put, range, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import type { Compare, Range, Txn } from '../types.ts';
 
 const KEYS = 20_000;
+const OPTIONS = { ...STORE_OPTIONS, rangeCacheBytes: 64 << 20 };
 const txn = (success: Txn['success'], compares: Compare[] = []): Txn => ({
   kind: 'Txn',
   compares,
@@ -18,42 +18,45 @@ const keyOf = (n: number): string => `k/${String(n).padStart(5, '0')}`;
 const all = (extra: Partial<Range>): Range => range('k/', 'k0', extra);
 
 async function storeWith(keys: number, suffix = ''): Promise<StoreUnderTest> {
-  const subject = await StoreUnderTest.create({ ...CACHED_OPTIONS, rangeCacheBytes: 64 << 20 });
+  const subject = await StoreUnderTest.create(OPTIONS);
   const puts = Array.from({ length: keys }, (_, n) => put(keyOf(n) + suffix, ''));
   await subject.applyAll(Array.from({ length: keys / 100 }, (_, n) => txn(puts.slice(100 * n, 100 * (n + 1)))));
   assert.equal(subject.store.cacheStats().keyCount, keys);
   return subject;
 }
 
-/** Finding a range looks at the size of each of its leaves. */
-function countLeafVisits(t: TestContext): () => number {
-  const { mock } = t.mock.getter(Leaf.prototype, 'count');
-  return () => {
-    const calls = mock.callCount();
-    mock.resetCalls();
-    return calls;
-  };
+async function assertRead({ store }: StoreUnderTest, read: Range, first: string | undefined, count: number) {
+  const result = await store.reads.range(read);
+  assert.deepEqual([result.items[0]?.key.toString(), result.count], [first, count]);
 }
 
-test('the head, the count and a later page of a long queue do not visit all of its leaves', async (t) => {
+test('the head, the count and a later page of a long queue do not visit all of its leaves', async () => {
+  const subject = await storeWith(KEYS);
+  await subject.reopen(OPTIONS);
+  const { store } = subject;
+  const { revision } = store;
+  // This counts the queue before it is cached.
+  await store.reads.range(all({ limit: 1 }));
+  await subject.loadCache();
+  assert.equal(store.cacheStats().keyCount, KEYS);
+  await subject.apply(del(keyOf(KEYS - 1)));
+  await assertRead(subject, all({ limit: 1 }), keyOf(0), KEYS - 1);
+  await assertRead(subject, all({ limit: 200, revision }), keyOf(0), KEYS);
+  await assertRead(subject, range(`${keyOf(199)}\0`, 'k0', { limit: 200, revision }), keyOf(200), KEYS - 200);
+  await assertRead(subject, all({ countOnly: true }), undefined, KEYS - 1);
+  // An overflow evicts exactly the leaves that no read has visited. A count gives up after 4,096 keys.
+  store.resizeCache(store.cacheStats().bytes - 1);
+  const { keyCount } = store.cacheStats();
+  assert.ok(keyCount >= 400 && keyCount < 5000, `the leaves of ${keyCount} keys were visited`);
+});
+
+test('a page of a long queue has the keys of its revision, although its leaves have changed', async () => {
   const subject = await storeWith(KEYS);
   const { reads, revision } = subject.store;
   await reads.range(all({ limit: 1 }));
   await subject.apply(del(keyOf(0)));
-  const visits = countLeafVisits(t);
-  const assertRead = async (read: Range, first: string | undefined, count: number): Promise<void> => {
-    visits();
-    const result = await reads.range(read);
-    assert.deepEqual([result.items[0]?.key.toString(), result.count], [first, count]);
-    const leaves = visits();
-    assert.ok(leaves < 100, `${leaves} leaves`);
-  };
-  await assertRead(all({ limit: 1 }), keyOf(1), KEYS - 1);
-  await assertRead(all({ countOnly: true }), undefined, KEYS - 1);
-  // The first page has changed since its revision, and the second has not.
+  await assertRead(subject, all({ limit: 1 }), keyOf(1), KEYS - 1);
   assert.deepEqual(await subject.values(all({ limit: 2, revision })), [`${keyOf(0)}=`, `${keyOf(1)}=`]);
-  await reads.range(all({ limit: 200, revision }));
-  await assertRead(range(`${keyOf(199)}\0`, 'k0', { limit: 200, revision }), keyOf(200), KEYS - 200);
   // New keys must not displace those of a past page.
   await subject.applyAll([put('k/+1', ''), put('k/+2', ''), put('k/+3', '')]);
   assert.deepEqual(await subject.values(all({ limit: 2, revision })), [`${keyOf(0)}=`, `${keyOf(1)}=`]);
@@ -79,7 +82,7 @@ for (const [name, read] of REPEATED) {
 test('a batch does not copy more than a few MiB of long cached keys ahead', async (t) => {
   const keyBytes = 8000;
   const subject = await storeWith(500, 'x'.repeat(keyBytes));
-  const copies = t.mock.method(Leaf.prototype, 'detachedAt');
+  const copies = t.mock.method(Buffer, 'from');
   for (const keys of [100, 500]) {
     copies.mock.resetCalls();
     const compares = Array.from({ length: 100 }, (_, n): Compare => {
@@ -87,6 +90,8 @@ test('a batch does not copy more than a few MiB of long cached keys ahead', asyn
     });
     const result = await subject.apply(txn([put('z', '')], compares));
     assert.ok(result.kind === 'Txn' && result.succeeded);
-    assert.ok(copies.mock.callCount() * keyBytes < 16 << 20, `${copies.mock.callCount()} keys`);
+    const copied = copies.mock.calls.filter((call) => typeof call.arguments[0] === 'string');
+    const bytes = copied.reduce((sum, { result }) => sum + result!.length, 0);
+    assert.ok(bytes < 16 << 20, `${bytes} bytes`);
   }
 });

@@ -8,7 +8,7 @@ import { spinUntil } from '../../../test/harness/spin-until.ts';
 import type { Admission } from '../../admission/admission.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { THRESHOLDS } from '../engine/thresholds.ts';
-import { put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
+import { put, range, StoreUnderTest, UNCACHED_OPTIONS } from '../testing/store-under-test.ts';
 import type { Range, RangeResult, Txn } from '../types.ts';
 import { chunksOf, type EncodeItems, type ReadContext, totalBytes } from './encoded-pages.ts';
 import { pacedRead, TooLargeToHold, type WrapReader } from './paced-read.ts';
@@ -18,11 +18,11 @@ const KEYS = Array.from({ length: 3000 }, (_, n) => `k${1000 + n}`);
 const VALUE_BYTES = 2000;
 const LEASE = 7n;
 
-const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, blockSizes: THRESHOLDS.blockSizes });
+const subject = await StoreUnderTest.create({ ...UNCACHED_OPTIONS, blockSizes: THRESHOLDS.blockSizes });
 await subject.apply({ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 60 });
 await subject.applyAll(KEYS.map((key) => put(key, key.padEnd(VALUE_BYTES), { lease: LEASE })));
 await subject.applyAll([put('large', 'x'.repeat(MIB)), put('large', 'y'.repeat(MIB)), put('small/a', 'v')]);
-test.beforeEach(() => subject.reopen());
+test.beforeEach(() => subject.reopen(UNCACHED_OPTIONS));
 
 type Read<T> = (context: ReadContext) => Promise<T>;
 

@@ -7,7 +7,6 @@ import type { StoreOptions } from '../store.ts';
 import { del, pull, pullFrom, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import { batchesOf } from '../testing/watch-batches.ts';
 import type { Watch, WatchBatch } from '../types.ts';
-import { HistoryReader } from './history-reader.ts';
 import { nextBatch } from './next-batch.ts';
 
 /** Reopens the store to empty its recent events, and counts the engine reads from then on. */
@@ -197,7 +196,6 @@ test('a watch does not join a scan that began before the events of a large delet
   await subject.applyAll(keys.map((key) => put(key, 'v')));
   await subject.apply(del('d', 'e'));
   const { store, engine } = subject;
-  const add = t.mock.method(HistoryReader.prototype, 'add');
   const scan = { started: Promise.withResolvers<void>(), resumed: Promise.withResolvers<void>() };
   const pages = engine.pages.bind(engine);
   async function* pausedPages(...wanted: Parameters<typeof pages>) {
@@ -210,7 +208,8 @@ test('a watch does not join a scan that began before the events of a large delet
   await scan.started.promise;
   await store.settle();
   const second = pull(watchFrom(subject, 3, 'd', 'e'), { through: store.revision });
-  while (add.mock.callCount() < 2) await setImmediate();
+  // The engine has no timers, so the second watch has asked for a scan by the next iteration of the event loop.
+  await setImmediate();
   scan.resumed.resolve();
   await first;
   const deletes = keys.map((key) => `${store.revision}:${key}`);

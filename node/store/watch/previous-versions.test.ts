@@ -1,7 +1,6 @@
 /** Tests a lookup of previous versions that fails because the engine is closed under it. */
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
-import { WriteBuffer } from '../engine/write-buffer.ts';
 import { put, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import { nextBatch } from './next-batch.ts';
 
@@ -22,7 +21,7 @@ async function failLookup(t: TestContext, meanwhile: (subject: StoreUnderTest) =
     await meanwhile(subject);
     throw new Error('the engine is closed');
   };
-  t.mock.method(WriteBuffer.prototype, 'holdView', fail, { times: 1 });
+  t.mock.method(subject.engine, 'getMany', fail, { times: 1 });
   return nextBatch(watch);
 }
 

@@ -1,11 +1,12 @@
 // @test {"suite": "integration"}
 /** Members read ahead by different amounts, so what was read ahead must not change a result. */
+
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../../test/fast-check.ts';
+import { Model } from '../../testing/model.ts';
 import {
   applyAll,
-  CACHED_OPTIONS,
   del,
   entry,
   put,
@@ -14,9 +15,9 @@ import {
   STORE_OPTIONS,
   StoreUnderTest,
   span,
+  UNCACHED_OPTIONS,
 } from '../../testing/store-under-test.ts';
-import type { Command, Compare, Range, TxnOperation } from '../../types.ts';
-import { ReadAhead } from './read-ahead.ts';
+import type { Command, Compare, Range, Result, TxnOperation } from '../../types.ts';
 
 /** Enough keys that most listings take several waves, or stay incomplete. */
 const KEYS = 120;
@@ -72,10 +73,16 @@ const commands: fc.Arbitrary<Command> = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom(...LEASES).map((id) => ({ kind: 'LeaseRevoke' as const, id })) },
 );
 
-async function filled(options: typeof STORE_OPTIONS): Promise<StoreUnderTest> {
+const FIRST_COMMANDS: readonly Command[] = [
+  ...LEASES.map((id): Command => ({ kind: 'LeaseGrant', id, ttlSeconds: 60 })),
+  ...Array.from({ length: KEYS }, (_, n) => put(keyOf(n), valueFor(n), { lease: BigInt(n % 6) })),
+];
+
+const withoutMessage = (result: Result | null): unknown => (result?.kind === 'Failed' ? result.code : result);
+
+async function filled(options: typeof UNCACHED_OPTIONS): Promise<StoreUnderTest> {
   const subject = await StoreUnderTest.create(options);
-  await subject.applyAll(LEASES.map((id) => ({ kind: 'LeaseGrant', id, ttlSeconds: 60 })));
-  await subject.applyAll(Array.from({ length: KEYS }, (_, n) => put(keyOf(n), valueFor(n), { lease: BigInt(n % 6) })));
+  await subject.applyAll(FIRST_COMMANDS);
   while (await subject.store.background.indexKeysStep(1000));
   return subject;
 }
@@ -86,22 +93,25 @@ async function rowsOf({ store, engine }: StoreUnderTest): Promise<unknown> {
   return rowsInCommon(engine);
 }
 
-test('a batch that reads ahead has the results and rows of single entries that do not', async (t) => {
+test('a batch that reads ahead has the results of the model, and the rows of single entries', async () => {
   const batches = fc.array(fc.tuple(commands, fc.boolean()), { minLength: 8, maxLength: 24 });
-  const members = fc.tuple(fc.constantFrom(STORE_OPTIONS, CACHED_OPTIONS), fc.constantFrom(4, 15, 50, 5000));
+  const members = fc.tuple(fc.constantFrom(UNCACHED_OPTIONS, STORE_OPTIONS), fc.constantFrom(4, 15, 50, 5000));
   await fc.assert(
     fc.property(batches, members, async (batch, [options, maxHeldEvents]) => {
-      const [subject, reference] = [await filled({ ...options, maxHeldEvents }), await filled(STORE_OPTIONS)];
+      const [subject, reference] = [await filled({ ...options, maxHeldEvents }), await filled(UNCACHED_OPTIONS)];
       const entries = batch.map(([command, isKeyed], n) =>
         entry(subject.store.appliedIndex + 1 + n, command, {
           idempotency: isKeyed ? { key: `${n}`, fingerprint: Buffer.alloc(32) } : null,
         }),
       );
-      const fetch = t.mock.method(ReadAhead.prototype, 'fetch', async () => {});
-      const expected = [];
-      for (const one of entries) expected.push(...(await applyAll(reference.store, [one])));
-      fetch.mock.restore();
-      assert.deepEqual(await applyAll(subject.store, entries), expected);
+      const model = new Model();
+      for (const [n, command] of FIRST_COMMANDS.entries()) model.apply(entry(2 + n, command));
+      const results = await applyAll(subject.store, entries);
+      assert.deepEqual(
+        results.map(withoutMessage),
+        entries.map((one) => withoutMessage(model.apply(one))),
+      );
+      for (const one of entries) await applyAll(reference.store, [one]);
       assert.deepEqual(await rowsOf(subject), await rowsOf(reference));
     }),
     { numRuns: 120 },

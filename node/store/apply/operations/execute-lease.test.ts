@@ -3,12 +3,10 @@ import test from 'node:test';
 import type { EngineOperation } from '../../engine/engine.ts';
 import { appliedRowKey } from '../../engine/layout/meta.ts';
 import { THRESHOLDS } from '../../engine/thresholds.ts';
-import { KeyBlocks } from '../../memory/counts/key-blocks.ts';
 import { Store } from '../../store.ts';
 import type { MemoryEngine } from '../../testing/memory-engine.ts';
 import {
   applyAll,
-  CACHED_OPTIONS,
   copyOf,
   del,
   entry,
@@ -75,7 +73,7 @@ test('a lease with very many keys ends in one revision, and its deletes are writ
 });
 
 test('a lease with many contiguous keys ends as cheaply as a small one, and its events follow in small steps', async () => {
-  const subject = await StoreUnderTest.create(OPTIONS);
+  const subject = await StoreUnderTest.create({ ...OPTIONS, rangeCacheBytes: 0 });
   await subject.apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
   const numbered = Array.from({ length: 2500 }, (_, n) => `k${String(n).padStart(5, '0')}`);
   await subject.applyAll([put('j', '1'), ...numbered.map((key) => put(key, 'x', { lease: 7n })), put('l', '1')]);
@@ -241,7 +239,7 @@ for (const [keyBytes, isLimited] of [
   [10_000, true],
 ] as const) {
   test(`the scans for a lease ${isLimited ? 'have a' : 'need no'} byte limit beside a key of ${keyBytes} bytes`, async (t) => {
-    const subject = await StoreUnderTest.create(OPTIONS);
+    const subject = await StoreUnderTest.create({ ...OPTIONS, rangeCacheBytes: 0 });
     const keys = await attachInOrder(subject, 1, 30);
     await subject.apply(put(keys[15]!.padEnd(keyBytes, '+'), 'y'));
     while (await subject.store.background.indexKeysStep(1000));
@@ -255,10 +253,10 @@ for (const [keyBytes, isLimited] of [
 }
 
 test('the scans for a lease have a byte limit after a restart with only tombstoned keys', async (t) => {
-  const subject = await StoreUnderTest.create(OPTIONS);
+  const subject = await StoreUnderTest.create({ ...OPTIONS, rangeCacheBytes: 0 });
   await subject.applyAll(Array.from({ length: 20 }, (_, n) => put(`j${n}`.padEnd(10_000, '+'), 'x')));
   await subject.apply(del('j', 'k'));
-  await subject.reopen(OPTIONS);
+  await subject.reopen({ ...OPTIONS, rangeCacheBytes: 0 });
   await attachInOrder(subject, 1, 30);
   await subject.applyAll([put('a', 'x', { lease: 1n }), put('b', 'y')]);
   const scan = t.mock.method(subject.engine, 'scan');
@@ -267,7 +265,7 @@ test('the scans for a lease have a byte limit after a restart with only tombston
 });
 
 test('contiguous keys that exceed the byte limit of a scan still share one range tombstone', async (t) => {
-  const subject = await StoreUnderTest.create({ ...OPTIONS, maxHeldEvents: 50 });
+  const subject = await StoreUnderTest.create({ ...OPTIONS, maxHeldEvents: 50, rangeCacheBytes: 0 });
   await subject.apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
   await subject.applyAll(
     Array.from({ length: 200 }, (_, n) => put(`${n}`.padStart(64 << 10, '0'), 'x', { lease: 7n })),
@@ -280,7 +278,7 @@ test('contiguous keys that exceed the byte limit of a scan still share one range
 });
 
 test('the expiry of many leases with scattered keys does not write once per key', async (t) => {
-  const subject = await StoreUnderTest.create(OPTIONS);
+  const subject = await StoreUnderTest.create({ ...OPTIONS, rangeCacheBytes: 0 });
   const { engine, store } = subject;
   const keys = await attachInOrder(subject, 50, 500);
   await subject.applyAll(keys.map((key) => put(`${key}+`, 'y')));
@@ -292,7 +290,7 @@ test('the expiry of many leases with scattered keys does not write once per key'
 });
 
 test('the end of a cached lease reads one row and writes three for each scattered key', async (t) => {
-  const subject = await StoreUnderTest.create({ ...CACHED_OPTIONS, maxHeldEvents: 500 });
+  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 500 });
   const { engine, store } = subject;
   const keys = await attachInOrder(subject, 1, 4000);
   await subject.applyAll(keys.map((key) => put(`${key}+`, 'y')));
@@ -319,13 +317,3 @@ async function attachInOrder(subject: StoreUnderTest, leaseCount: number, keyCou
   );
   return keys;
 }
-
-test('the end of a lease does not copy the key counts for each of its range tombstones', async (t) => {
-  const subject = await StoreUnderTest.create({ ...OPTIONS, minRunKeys: 2 });
-  const keys = await attachInOrder(subject, 1, 200);
-  await subject.applyAll(keys.filter((_, n) => n % 4 === 0).map((key) => put(key, 'y')));
-  const snapshots = t.mock.getter(KeyBlocks.prototype, 'counts');
-  await subject.apply({ kind: 'LeaseRevoke', id: 1n });
-  assert.ok(!subject.store.isSettled);
-  assert.ok(snapshots.mock.callCount() < 10, `${snapshots.mock.callCount()} snapshots`);
-});

@@ -14,8 +14,8 @@ import {
   REFERENCE_OPTIONS,
   range,
   rowsInCommon,
-  STORE_OPTIONS,
   StoreUnderTest,
+  UNCACHED_OPTIONS,
 } from '../../testing/store-under-test.ts';
 import type { Command, CommittedEntry } from '../../types.ts';
 
@@ -69,7 +69,7 @@ test('after a crash between any two writes of large deletes, replaying the log p
       }),
       async (drawn, split, crashes, thresholds) => {
         const entries = [...FIRST, ...drawn].map((command, n) => entry(n + 2, command));
-        const options = { ...STORE_OPTIONS, ...thresholds };
+        const options = { ...UNCACHED_OPTIONS, ...thresholds };
         let engine = await bootstrappedEngine();
         for (const writes of crashes) {
           endAfter(engine, writes);
@@ -111,7 +111,7 @@ test('any mix of runs and scattered keys in a lease gives the rows and counts of
   await fc.assert(
     fc.property(changes, changes, changes, shrunk, async (before, inBatch, after, thresholds) => {
       const outcomes = [];
-      for (const options of [STORE_OPTIONS, { ...STORE_OPTIONS, ...thresholds }]) {
+      for (const options of [UNCACHED_OPTIONS, { ...UNCACHED_OPTIONS, ...thresholds }]) {
         const subject = await StoreUnderTest.create(options);
         const { store, engine } = subject;
         const leased = Array.from({ length: 60 }, (_, n) => put(keyAt(n), 'x', { lease: 1n }));

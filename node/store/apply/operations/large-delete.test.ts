@@ -11,13 +11,13 @@ import {
   put,
   range,
   rowsInCommon,
-  STORE_OPTIONS,
   StoreUnderTest,
   span,
+  UNCACHED_OPTIONS,
 } from '../../testing/store-under-test.ts';
 import type { Txn, TxnOperation } from '../../types.ts';
 
-const OPTIONS = { ...STORE_OPTIONS, maxHeldEvents: 10 };
+const OPTIONS = { ...UNCACHED_OPTIONS, maxHeldEvents: 10 };
 
 function txn(...success: TxnOperation[]): Txn {
   return { kind: 'Txn', compares: [], success, failure: [] };
@@ -101,7 +101,7 @@ test('a put does not scan the oversized block that a large delete has scanned', 
 
 test('a large delete produces the same rows as an in-memory delete, wherever a crash interrupts it', async () => {
   const held = await filled(30, 7n);
-  held.store = await Store.open(held.engine, STORE_OPTIONS);
+  held.store = await Store.open(held.engine, UNCACHED_OPTIONS);
   await held.apply(del('k', 'l'));
   await held.store.writeBack();
   for (let failing = 0; ; failing += 1) {

@@ -3,7 +3,7 @@ import test from 'node:test';
 import fc from '../../../../test/fast-check.ts';
 import { KeyRanges } from '../../keys/key-ranges.ts';
 import { MemoryEngine } from '../../testing/memory-engine.ts';
-import { del, put, STORE_OPTIONS, StoreUnderTest } from '../../testing/store-under-test.ts';
+import { del, put, StoreUnderTest, UNCACHED_OPTIONS } from '../../testing/store-under-test.ts';
 import type { EngineReader } from '../engine.ts';
 import { attachmentKey } from '../layout/row-keys.ts';
 import { countAttachedKeys, listAttachedKeys } from './attached-keys.ts';
@@ -81,11 +81,11 @@ test('a lease with many keys is read in large pages', async () => {
 });
 
 test('an entry that ends a thousand leases needs only a few engine reads', async () => {
-  const subject = await StoreUnderTest.create();
+  const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
   const ids = Array.from({ length: 1000 }, (_, n) => BigInt(n + 1));
   await subject.applyAll(ids.map((id) => ({ kind: 'LeaseGrant', id, ttlSeconds: 60 })));
   await subject.applyAll(ids.map((id) => put(`k${id}`, 'v', { lease: id })));
-  await subject.reopen();
+  await subject.reopen(UNCACHED_OPTIONS);
   const { engine, store } = subject;
   let reads = 0;
   for (const name of ['get', 'getMany', 'scan'] as const) {
@@ -103,7 +103,7 @@ test('an entry that ends a thousand leases needs only a few engine reads', async
 });
 
 test('revoking a lease skips the keys that a large delete has removed, and deletes the others', async (t) => {
-  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 1000 });
+  const subject = await StoreUnderTest.create({ ...UNCACHED_OPTIONS, maxHeldEvents: 1000 });
   await subject.apply({ kind: 'LeaseGrant', id: 1n, ttlSeconds: 60 });
   const keys = ['a', 'l', ...Array.from({ length: 2000 }, (_, n) => `k${n}`)];
   await subject.applyAll(keys.map((key) => put(key, 'v', { lease: 1n })));

@@ -10,7 +10,7 @@ import { Store } from '../../store.ts';
 import { rangesAt } from '../../testing/arbitraries.ts';
 import type { MemoryEngine } from '../../testing/memory-engine.ts';
 import { Model } from '../../testing/model.ts';
-import { bootstrappedEngine, del, entry, put, STORE_OPTIONS } from '../../testing/store-under-test.ts';
+import { bootstrappedEngine, del, entry, put, UNCACHED_OPTIONS } from '../../testing/store-under-test.ts';
 import type { Command, Keys, RangeResult } from '../../types.ts';
 import { SPARSE_INDEX_FORMAT } from '../layout/indexed-events.ts';
 import { positionOfHistory } from '../layout/row-keys.ts';
@@ -72,7 +72,7 @@ test('every historical read matches a naive store, however sparse the index is',
   await fc.assert(
     fc.property(steps, fc.nat(60), fc.boolean(), ranges, pages, async (plan, risesAt, isReleased, reads, rows) => {
       const engine = await bootstrappedEngine(SPARSE_INDEX_FORMAT - 1);
-      const store = await Store.open(engine, STORE_OPTIONS);
+      const store = await Store.open(engine, UNCACHED_OPTIONS);
       const model = new Model();
       const apply = async (command: Command): Promise<void> => {
         await store.apply([entry(store.appliedIndex + 1, command)]);

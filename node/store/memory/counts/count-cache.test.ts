@@ -66,3 +66,12 @@ test('ranges with very large bounds are not cached', () => {
   assert.equal(counts.get(long, 7), null);
   assert.equal(counts.get(long, 8), null);
 });
+
+test('a large delete leaves only the counts of past revisions, and a read from before it cannot add a current one', () => {
+  const counts = new CountCache(1);
+  counts.setNewest(ALL, 1, 7);
+  counts.set(ALL, 1, 7);
+  counts.forgetNewest(2);
+  counts.setNewest(ALL, 1, 7);
+  assert.deepEqual([counts.get(ALL, 1), counts.get(ALL, 2)], [7, null]);
+});

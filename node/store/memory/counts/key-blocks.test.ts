@@ -6,7 +6,7 @@ import { blocksTable } from '../../engine/layout/row-keys.ts';
 import { isInSpan, textSpan } from '../../keys/text-span.ts';
 import { Store } from '../../store.ts';
 import { anyKeys, keyCommands } from '../../testing/arbitraries.ts';
-import { del, put, range, STORE_OPTIONS, StoreUnderTest, span } from '../../testing/store-under-test.ts';
+import { del, put, range, StoreUnderTest, span, UNCACHED_OPTIONS } from '../../testing/store-under-test.ts';
 import type { Command, Keys } from '../../types.ts';
 import { KeyBlocks } from './key-blocks.ts';
 
@@ -42,14 +42,14 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 test('counts match the existing keys across restarts, lost writes and older releases', async () => {
   await fc.assert(
     fc.property(fc.array(steps, { maxLength: 25 }), fc.array(anyKeys, { minLength: 1 }), async (plan, asked) => {
-      const subject = await StoreUnderTest.create();
+      const subject = await StoreUnderTest.create(UNCACHED_OPTIONS);
       const { engine } = subject;
       for (const step of plan) {
         if (step.kind === 'Apply') await subject.applyAll(step.commands);
         else if (step.kind === 'Learn') await subject.store.background.indexKeysStep(3);
         else if (step.kind === 'Write') await subject.store.writeBack();
-        else if (step.kind === 'Restart') await subject.reopen();
-        else if (step.kind === 'Crash') subject.store = await Store.open(engine, STORE_OPTIONS);
+        else if (step.kind === 'Restart') await subject.reopen(UNCACHED_OPTIONS);
+        else if (step.kind === 'Crash') subject.store = await Store.open(engine, UNCACHED_OPTIONS);
         else {
           await subject.store.writeBack();
           const counts = engine.rows.filter(({ key }) => key[0] === 0x75);
@@ -59,7 +59,7 @@ test('counts match the existing keys across restarts, lost writes and older rele
             { kind: 'DeleteRange', from: Buffer.from('c'), to: Buffer.from('d') },
             ...counts.map((row) => ({ kind: 'Put' as const, ...row })),
           ]);
-          subject.store = await Store.open(engine, STORE_OPTIONS);
+          subject.store = await Store.open(engine, UNCACHED_OPTIONS);
         }
         const { items } = await subject.store.reads.range({ ...range(''), ...ALL, keysOnly: true });
         for (const keys of asked) {
@@ -80,7 +80,7 @@ test('counts match the existing keys across restarts, lost writes and older rele
 
 /** A store whose keys were put in the given order, either random or sequential. */
 async function filled(count: number, order: (n: number) => number): Promise<StoreUnderTest> {
-  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, blockSizes: SIZES });
+  const subject = await StoreUnderTest.create({ ...UNCACHED_OPTIONS, blockSizes: SIZES });
   for (let n = 0; n < count; n += 100) {
     const batch = Array.from({ length: 100 }, (_, at) => put(`key/${String(order(n + at)).padStart(6, '0')}`, 'x'));
     await subject.applyAll(batch);
@@ -115,7 +115,7 @@ for (const [how, order] of [
 ] as const) {
   test(`the first page of keys inserted ${how} reads only the page and two blocks, even after a restart`, async () => {
     const subject = await filled(3000, order);
-    await subject.reopen({ ...STORE_OPTIONS, blockSizes: SIZES });
+    await subject.reopen({ ...UNCACHED_OPTIONS, blockSizes: SIZES });
     const rows = countRows(subject);
     const page = await subject.store.reads.range(range('key/000100', 'key/002900', { limit: 10 }));
     assert.equal(page.count, 2800);
@@ -127,7 +127,7 @@ test('an idle store without counts builds them once and keeps them across a rest
   const subject = await filled(3000, (n) => n);
   await subject.store.writeBack();
   await subject.engine.write([{ kind: 'DeleteRange', ...blocksTable() }]);
-  const options = { ...STORE_OPTIONS, blockSizes: SIZES };
+  const options = { ...UNCACHED_OPTIONS, blockSizes: SIZES };
   await subject.reopen(options);
   while (await subject.store.background.indexKeysStep(1000));
   await subject.reopen(options);
@@ -145,7 +145,7 @@ test('the counts of an earlier release are used, and then moved behind history',
     ...counts.map(({ key, value }) => ({ kind: 'Put' as const, key: Buffer.from([0x63, ...key.subarray(1)]), value })),
   ]);
   for (const added of ['first', 'second']) {
-    await subject.reopen({ ...STORE_OPTIONS, blockSizes: SIZES });
+    await subject.reopen({ ...UNCACHED_OPTIONS, blockSizes: SIZES });
     const rows = countRows(subject);
     assert.equal((await subject.store.reads.range(range('key/000100', 'key/002900', { limit: 10 }))).count, 2800);
     assert.ok(rows() <= 11 + 2 * SIZES.max, `${rows()} rows were read`);
@@ -219,4 +219,17 @@ test('ranges deleted together become empty and others keep their counts, even if
     ),
     { numRuns: 30 },
   );
+});
+
+test('the range tombstones of a large lease do not each copy the counts of the whole store', () => {
+  const nameOf = (n: number): string => String(1_000_000 + n);
+  const blocks = new KeyBlocks(
+    Array.from({ length: 400_000 }, (_, n) => ({ from: n === 0 ? '' : nameOf(n), count: 1, last: null })),
+  );
+  const noEnds = new RemovalCounts(blocks.counts);
+  const before = process.cpuUsage();
+  for (let n = 1; n <= 5000; n += 1) blocks.clear(span(nameOf(n), nameOf(n + 1)), noEnds);
+  const { user, system } = process.cpuUsage(before);
+  // The copies would be 16 GB. Without them, this takes some tens of milliseconds.
+  assert.ok(user + system < 1_000_000, `${user + system} µs of CPU time`);
 });

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { blocksTable } from '../../engine/layout/row-keys.ts';
 import { Store } from '../../store.ts';
-import { del, put, range, STORE_OPTIONS, StoreUnderTest } from '../../testing/store-under-test.ts';
+import { del, put, range, StoreUnderTest, UNCACHED_OPTIONS } from '../../testing/store-under-test.ts';
 
-const OPTIONS = { ...STORE_OPTIONS, blockSizes: { split: 2, full: 3, max: 4 } };
+const OPTIONS = { ...UNCACHED_OPTIONS, blockSizes: { split: 2, full: 3, max: 4 } };
 
 test('counts that an older release did not update are discarded, even if their total is still right', async () => {
   const subject = await StoreUnderTest.create(OPTIONS);
