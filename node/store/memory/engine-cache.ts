@@ -1,17 +1,25 @@
 /**
  * The store's caches of RocksDB data. This class holds those of the newest state and of clients' reads. The table lists
- * all twelve, which are in caches/ unless it names another directory. A limit in backticks is in thresholds.ts.
+ * all twelve, which are in memory/ unless it names another directory. A limit in backticks is in engine/thresholds.ts.
  *
- * Caches are updated in the synchronous step that makes a batch visible (store.ts). Eviction is safe, because
- * `WriteBuffer` holds the changes that RocksDB does not have yet. "Entries" says whether applying an entry reads the
- * cache. Members cache different data, so a fault in such a cache can make them diverge. A fault in any other cache
- * affects only one member's responses, or the size that it compares with the quota.
+ * Members cache different data, so they diverge if an entry reads something wrong from memory. The rule that prevents
+ * this: **what memory says about a key changes only in `Store.#publish`,** the synchronous step that makes a batch
+ * visible. Between batches, memory may only:
+ *
+ * - Learn the applied state: through a fill (fill.ts), or from a single-key read that no batch has overlapped (`found`).
+ * - Forget. Eviction is safe, because `WriteBuffer` holds the changes that RocksDB does not have yet.
+ *
+ * A batch copies the leaves and counts that a reader holds before it changes them. The simulation compares the keys in
+ * memory with its model after every step (test/simulation/checkers/memory.ts).
+ *
+ * "Entries" says whether applying an entry reads the cache. A fault in any other cache affects only one member's
+ * responses, or the size that it compares with the quota.
  *
  * Cache           Serves                Limit                  Fills                 Cannot be stale, because  Entries
  * --------------  --------------------  ---------------------  --------------------  ------------------------  -------
  * range-cache     The newest versions   `rangeCacheBytes`;     By each write, and    Each batch updates it. A  Yes
  *                 of the whole store,   values up to 64 KiB    in the background     fill replays the changes
- *                 or of listed ranges                          (reads/range-loader)  that it overlapped.
+ *                 or of listed ranges                          (range-loader)        that it overlapped.
  *
  * version-cache   The newest version    `recentVersions`;      By each write and     Each batch updates it. A  Yes
  *                 of a key outside      values up to 1 KiB     single-key read       read fills it only if no
@@ -33,7 +41,7 @@
  *                                                                                    current ones.
  *
  * key-blocks      Any count of a large  One count per block    At startup from       Each batch updates it. A  Yes
- * (counts/)       range                 of `blockSizes`        stored counts; by     view has the counts of
+ *                 range                 of `blockSizes`        stored counts; by     view has the counts of
  *                                                              background splits     its own state.
  *
  * small-leases    The keys of a lease,  `smallLeases`          At the grant, and     Each batch updates it.    Yes
@@ -82,7 +90,6 @@ const LISTS_SHARE = 1 / 3;
 
 export class EngineCache {
   readonly absent: AbsentRows;
-  readonly largeValues: LargeValues;
   readonly lists: EncodedLists;
   readonly smallLeases: SmallLeases;
   readonly ranges: RangeCache;
@@ -90,6 +97,7 @@ export class EngineCache {
   readonly counts: CountCache;
   leaseKeys: LeaseKeys;
   #versions: VersionCache;
+  readonly #largeValues: LargeValues;
   readonly #thresholds: Thresholds;
   readonly #readLeaseKeys: (id: LeaseId) => Promise<KnownKeys>;
 
@@ -103,7 +111,7 @@ export class EngineCache {
     this.#thresholds = thresholds;
     const listBytes = Math.floor(thresholds.readCacheBytes * LISTS_SHARE);
     this.lists = new EncodedLists(listBytes);
-    this.largeValues = new LargeValues(thresholds.readCacheBytes - listBytes);
+    this.#largeValues = new LargeValues(thresholds.readCacheBytes - listBytes);
     this.smallLeases = new SmallLeases(thresholds.smallLeases);
     this.#readLeaseKeys = readLeaseKeys;
     this.ranges = new RangeCache(thresholds.rangeCacheBytes, thresholds.leafKeys, applied);
@@ -123,9 +131,19 @@ export class EngineCache {
     return version === undefined && this.absent.includes(keyText) ? null : version;
   }
 
-  /** Records a version that a read has found at the applied index. */
-  found(keyText: string, version: Version | null): void {
-    this.#versions.set(keyText, version);
+  /** A value that `version` has omitted, or null if it is not cached. Only a client's read may use it. */
+  largeValue(version: Version): Buffer | null {
+    return this.#largeValues.get(version);
+  }
+
+  /**
+   * Records a version that a client's read has found.
+   *
+   * @param isNewest whether the read's view has the applied index
+   */
+  found(key: Buffer, version: Version | null, isNewest: boolean): void {
+    if (isNewest) this.#versions.set(key.toString('latin1'), version);
+    if (version?.value) this.#largeValues.add(version, version.value);
   }
 
   applied(batch: AppliedBatch): void {
@@ -145,7 +163,7 @@ export class EngineCache {
       if (version === null) continue;
       // Even a later version may belong to a new key, because one batch can create and overwrite it.
       this.absent.added(keyText);
-      this.largeValues.written(keyText, version);
+      this.#largeValues.written(keyText, version);
     }
     this.loader.applied(batch);
     this.counts.changed(events);

@@ -124,7 +124,7 @@ export class CachedRead {
 
   #largeValue(version: Version): Buffer | null {
     this.#copiedBytes += version.valueBytes;
-    return this.#copiedBytes > MAX_COPIED_BYTES ? null : this.#cache.largeValues.get(version);
+    return this.#copiedBytes > MAX_COPIED_BYTES ? null : this.#cache.largeValue(version);
   }
 
   #firstKeys(range: Range, encode: EncodeItems | undefined): RangeResult | null {

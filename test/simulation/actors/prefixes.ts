@@ -33,6 +33,10 @@ export class PrefixClient {
   }
 
   async run(): Promise<void> {
+    const read = (): Promise<void> => {
+      const revision = this.#random.chance(0.3) ? drawPastRevision(this.#cluster, this.#random) : 0;
+      return this.#read(this.#someRange(this.#someKeys(), revision));
+    };
     const requests = [
       () => this.#fill(),
       () => this.#fill(),
@@ -40,9 +44,9 @@ export class PrefixClient {
       () => this.#replace(),
       () => this.#readInTransaction(this.#someKeys()),
       () => this.#readInTransaction(this.#someKeys()),
-      () => this.#read(),
-      () => this.#read(),
-      () => this.#read(),
+      read,
+      read,
+      read,
     ];
     while (!this.isStopped) {
       await this.#random.pick(requests)();
@@ -56,6 +60,10 @@ export class PrefixClient {
     const from = this.#random.below(keysPerPrefix);
     const to = this.#random.integer(from + 1, keysPerPrefix);
     const keys = Array.from({ length: to - from }, (_, at) => keyOf(directory, from + at));
+    // A list with a filter holds its cached leaves while it waits for a view, so this write may change them meanwhile.
+    const list = { ...rangeOf(keysUnder(directoryOf(directory))), minModRevision: 1 };
+    for (let count = this.#random.below(3); count > 0; count--)
+      void sleep(this.#cluster.world, this.#random.between(0, 10)).then(() => this.#read(list));
     await this.#writer.change([], keys, { mostValueBytes: MOST_VALUE_BYTES });
   }
 
@@ -110,9 +118,8 @@ export class PrefixClient {
     if (range.revision > 0) this.#cluster.world.count('past reads in transactions');
   }
 
-  async #read(): Promise<void> {
+  async #read(range: Range): Promise<void> {
     const random = this.#random;
-    const range = this.#someRange(this.#someKeys(), random.chance(0.3) ? drawPastRevision(this.#cluster, random) : 0);
     const consistency = random.pick(['linearizable', 'serializable'] as const);
     const machine = this.#cluster.someMachine(random);
     const response = await readChecked(this.#cluster, machine, range, {

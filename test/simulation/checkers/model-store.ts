@@ -61,6 +61,7 @@ export class ModelStore {
   readonly authStates: { readonly state: AuthState; readonly afterRevision: number }[] = [
     { state: NO_AUTH, afterRevision: 0 },
   ];
+  readonly keysEverPut: string[] = [];
   /** Each key's versions, oldest first. */
   readonly #versions = new Map<string, ModelEvent[]>();
   readonly #events = new Map<number, ModelEvent[]>();
@@ -306,6 +307,7 @@ export class ModelStore {
     const event = { revision, key, item };
     if (!this.#changed) this.#revisions.push(revision);
     this.#changed = true;
+    if (!this.#versions.has(key)) this.keysEverPut.push(key);
     this.#versions.getOrInsert(key, []).push(event);
     this.#events.getOrInsert(revision, []).push(event);
   }

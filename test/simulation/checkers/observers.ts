@@ -16,6 +16,7 @@ import type { World } from '../world.ts';
 import type { Step } from './history.ts';
 import { Invariants } from './invariants.ts';
 import { LogMirror, type MirroredEntry, mirrored } from './log-mirror.ts';
+import { memoryViolation } from './memory.ts';
 import { Oracle } from './oracle.ts';
 import { Permissions } from './permissions.ts';
 
@@ -72,6 +73,8 @@ export class Observers implements MachineObserver {
         this.#of(replica.clusterId).applied(replica.id, store.appliedIndex);
         this.oracle.checkRevision(replica.clusterId, replica.id, store.appliedIndex, store.revision);
         if (process.seenStore !== store) this.#storeOpened(replica.id, process, store);
+        const violation = memoryViolation(store, this.oracle.historyOf(replica.clusterId), process.checkedKeyCount++);
+        if (violation !== null) this.#world.fail(`member ${replica.id} ${violation}`);
       }
       this.#checkRows(machine, process);
       if (replica == null) continue;

@@ -37,6 +37,8 @@ export type ProcessState = {
   seenWriteCount: number;
   /** The store that was last checked. */
   seenStore: Store | null;
+  /** The number of keys that were checked in the store's memory. */
+  checkedKeyCount: number;
 };
 
 /** Receives a machine's events as they happen. */
@@ -130,6 +132,7 @@ export class Machine {
       firstConfigIndex: null,
       seenWriteCount: -1,
       seenStore: null,
+      checkedKeyCount: 0,
     };
     this.#process = process;
     this.#note(`starts process ${process.number}`);

@@ -3,7 +3,7 @@
  * their own buffer, because they would evict many small values. Entries never use this cache.
  *
  * A lookup names a position in history, whose value never changes. The cache therefore needs no invalidation, and a
- * read of any age may add to it.
+ * read of any age may add to it. That is why it is apart from the `VersionCache` that entries read.
  */
 import { MAX_KEPT_VALUE_BYTES, type Version } from '../../engine/layout/row-values.ts';
 import { VersionCache } from './version-cache.ts';
