@@ -1,7 +1,7 @@
 /**
  * The rollout's state, and its stored form in `status.rollout`. A rollout moves the members from the *proven* template
  * (proven-template.ts) to the *new* one, which the spec describes. Only rollout/transitions.ts changes the state.
- * docs/internals/architecture.md has the table of states and transitions.
+ * docs/internals/architecture.md has the table of states.
  */
 import type { Rollout } from '../../api/status.ts';
 import { type ClusterView, isoTime, setNames } from './cluster-view.ts';
