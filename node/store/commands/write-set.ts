@@ -8,7 +8,8 @@ type Write = Pick<Put, 'kind' | 'key'> | DeleteRange;
 
 /**
  * Every command kind that names keys must be handled here. A large range delete removes its keys in the background
- * (history/range-tombstones.ts). If a put into that range were missing from the result, the new key would be removed too.
+ * (history/range-tombstones.ts). If a put into that range were missing from the result, the new key would be removed
+ * too.
  */
 export function writesOf(command: Command): readonly Write[] {
   if (!namesKeys(command)) return [];

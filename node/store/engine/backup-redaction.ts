@@ -1,7 +1,7 @@
 /**
- * Replaces the signing key with its stand-in (cluster/auth/token-key.ts) in the rows and log entries that leave a cluster.
- * Otherwise the reader of a backup could sign tokens for the live cluster. Nothing else in the state depends on the key,
- * so the redacted log replays to the same keys and users.
+ * Replaces the signing key with its stand-in (cluster/auth/token-key.ts) in the rows and log entries that leave a
+ * cluster. Otherwise the reader of a backup could sign tokens for the live cluster. Nothing else in the state depends
+ * on the key, so the redacted log replays to the same keys and users.
  */
 
 import { standInFor } from '../cluster/auth/token-key.ts';

@@ -3,8 +3,8 @@
  * ones are converted to events. The rows between two holes remain under a smaller tombstone.
  *
  * An event's position follows from the number of rows before it. The tombstone has that number for each block of keys
- * (engine/block-counts.ts), so only the rows from the start of a key's block are read. All blocks are read concurrently,
- * because each round trip to the engine delays later entries by an iteration of the event loop.
+ * (engine/block-counts.ts), so only the rows from the start of a key's block are read. All blocks are read
+ * concurrently, because each round trip to the engine delays later entries by an iteration of the event loop.
  */
 
 import { blockAt } from '../engine/block-counts.ts';

@@ -1,4 +1,7 @@
-/** Reads a range from the source that source-for.ts chooses, in the same order of steps as etcd: count, filter, sort, limit. */
+/**
+ * Reads a range from the source that source-for.ts chooses, in the same order of steps as etcd: count, filter, sort,
+ * limit.
+ */
 
 import type { EncodedPage, Range, RangeResult } from '../commands/types.ts';
 import type { EngineReader } from '../engine/engine.ts';

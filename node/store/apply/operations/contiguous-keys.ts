@@ -1,7 +1,7 @@
 /**
- * Finds runs of contiguous keys, which one range tombstone can delete (large-delete.ts). Keys are contiguous if no other
- * key lies between them, and the batch has changed nothing in their range. Keys count as scattered unless
- * the key counts or a scan prove that they are contiguous.
+ * Finds runs of contiguous keys, which one range tombstone can delete (large-delete.ts). Keys are contiguous if no
+ * other key lies between them, and the batch has changed nothing in their range. Keys count as scattered unless the key
+ * counts or a scan prove that they are contiguous.
  */
 
 import { blockAt } from '../../engine/block-counts.ts';
@@ -48,7 +48,10 @@ export async function splitIntoRuns(batch: WriteBatch, keyTexts: readonly string
   return runs;
 }
 
-/** For each pair of neighbors, whether it lies in a sequence of blocks (memory/counts/key-blocks.ts) that have no other keys. */
+/**
+ * For each pair of neighbors, whether it lies in a sequence of blocks (memory/counts/key-blocks.ts) that have no other
+ * keys.
+ */
 function adjacencyByCounts(batch: WriteBatch, keyTexts: readonly string[]): boolean[] {
   const { blocks } = batch.bounds.counts;
   const adjoinsNext = keyTexts.slice(1).map(() => false);

@@ -1,7 +1,7 @@
 /**
- * Deletes keys whose events would not fit in memory. A range gets a range tombstone (history/range-tombstones.ts). The keys
- * of ended leases, or of a revision that a standby copies, can be scattered, so their events may have to be written
- * ahead of the batch instead (prewritten-deletes.ts). See docs/internals/large-deletes.md.
+ * Deletes keys whose events would not fit in memory. A range gets a range tombstone (history/range-tombstones.ts). The
+ * keys of ended leases, or of a revision that a standby copies, can be scattered, so their events may have to be
+ * written ahead of the batch instead (prewritten-deletes.ts). See docs/internals/large-deletes.md.
  */
 
 import { invariant } from '../../commands/errors.ts';

@@ -19,8 +19,8 @@ import type { KeyValue, LeaseId } from '../../keys/types.ts';
 const MAX_INLINE_VALUE_BYTES = 512;
 
 /**
- * Larger values are cached only for clients' reads (memory/versions/large-values.ts). Their events are always indexed, so that a
- * historical read can skip them without loading them.
+ * Larger values are cached only for clients' reads (memory/versions/large-values.ts). Their events are always indexed,
+ * so that a historical read can skip them without loading them.
  */
 export const MAX_KEPT_VALUE_BYTES = 1024;
 

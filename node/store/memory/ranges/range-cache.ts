@@ -1,8 +1,8 @@
 /**
  * Holds the newest versions of key ranges in memory, as a sorted list of leaves (leaf.ts). A store that fits is held
  * whole, so its reads and writes never wait for the engine. A larger store keeps the ranges that clients list
- * (memory/ranges/range-loader.ts). The cache always matches the applied state, because the store updates it when each batch
- * becomes visible to readers.
+ * (memory/ranges/range-loader.ts). The cache always matches the applied state, because the store updates it when each
+ * batch becomes visible to readers.
  *
  * Keys are latin1 strings, which sort in byte order. A reader that holds leaves has a snapshot, because a change
  * replaces a held leaf with a copy. The budget includes such leaves until they are released.
