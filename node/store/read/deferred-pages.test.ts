@@ -10,7 +10,7 @@ import { toBuffer } from '../../admission/spliced-bytes.ts';
 import { streamChunks } from '../../admission/streamed-response.ts';
 import { testAdmission, testClient } from '../../admission/testing/test-admission.ts';
 import { THRESHOLDS } from '../engine/thresholds.ts';
-import { del, put, range, StoreUnderTest, STORE_OPTIONS } from '../testing/store-under-test.ts';
+import { del, put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
 import type { Range, Result } from '../types.ts';
 import { chunksOf, type EncodeItems, type ReadContext } from './encoded-pages.ts';
 
