@@ -1,7 +1,8 @@
 /**
  * `npm run bench -- allocations`: compares the bytes that members allocate on V8's heap per request with the last
  * release. Unlike a duration, this count varies little between runs. It includes background work, such as
- * heartbeats, which distorts it on an overloaded machine.
+ * heartbeats, which distorts it on an overloaded machine. It excludes native memory, the contents of buffers and
+ * worker threads. The comparison uses the median of a few short rounds, so it misses rare allocations.
  */
 import type { EtcdClient } from './client/etcd-client.ts';
 import { cell, median } from './etcd/comparison.ts';

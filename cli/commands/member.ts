@@ -18,6 +18,8 @@ export function define(command: Command): void {
   command.addHelpText(
     'after',
     `
+If the new member has another name and address, "member add --replace" refuses to remove a member that is still running.
+
 Examples:
   quorate member list
   quorate node --name m4 --listen-client 127.0.0.1:2385 --listen-peer 127.0.0.1:2386 --data-dir m4 &

@@ -13,6 +13,8 @@ export function define(command: Command): void {
   command.addHelpText(
     'after',
     `
+A * in a key is not a wildcard: use --prefix or --all.
+
 Examples:
   quorate role add app
   quorate role grant-permission app readwrite app/ --prefix

@@ -31,6 +31,7 @@ export function addTopOptions(command: Command, program: string): Command {
       `
 Each member lists its busiest hosts, connections and key prefixes, its oldest running requests, and its lagging
 watches. Requires administrator credentials. The exit code is 1 if any member does not report.
+A client is one connection, and a host is all connections from one IP address, which can be a proxy's.
 
 Examples:
   ${program} top

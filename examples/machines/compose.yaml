@@ -5,6 +5,7 @@ x-member: &member
   restart: unless-stopped
   # Must be longer than --stop-timeout.
   stop_grace_period: 20s
+  # With client TLS, add --endpoints and --ca, and any required --cert and --key.
   healthcheck:
     test: ["CMD", "quorate", "health"]
     interval: 5s

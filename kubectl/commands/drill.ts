@@ -43,7 +43,10 @@ eviction, the deletion of the leader's pod, and a rolling restart. Meanwhile, a 
 drill verifies that every acknowledged write was applied exactly once, that no read was stale, and that a quorum holds
 the same data. If the cluster has backups, the Job first restores the latest one into a scratch directory.
 
-Exits with code 1 if data was lost, if the cluster does not recover from a fault, or if it is not healthy enough to start.
+The faults repeat until --for ends.
+
+Exits with code 1 if data was lost, if the cluster does not recover from a fault within five minutes per voter, or if it
+is not healthy enough to start.
 
 Examples:
   kubectl quorate drill db

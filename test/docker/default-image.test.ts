@@ -1,4 +1,7 @@
-/** Runs the quick start and the Compose example of docs/guides/docker.md, and a new user's likely mistakes. */
+/**
+ * Runs the quick start and the Compose example of docs/guides/docker.md, and a new user's likely mistakes. The tests
+ * pull no image, so they leave out `docker build` and `docker push`.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';

@@ -1,4 +1,7 @@
-/** `npm run soak`. See docs/internals/testing.md. */
+/**
+ * `npm run soak`. See docs/internals/testing.md. A failure prints a replay command, which repeats the requests but not
+ * their timing. On a slow machine, raise `--episode-seconds`.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 // @test {"releaseOnly": true}
 
-/** Tests CoreDNS with its records in Quorate, configured as in docs/migration/compatible-software.md. */
+/** Tests CoreDNS with its records in Quorate, as listed in docs/migration/compatible-software.md. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { Resolver } from 'node:dns/promises';

@@ -1,6 +1,6 @@
 // @test {"releaseOnly": true}
 
-/** Tests MinIO with its users in Quorate, configured as in docs/migration/compatible-software.md. */
+/** Tests MinIO with its users in Quorate, as listed in docs/migration/compatible-software.md. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { join } from 'node:path';

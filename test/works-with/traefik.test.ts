@@ -1,6 +1,6 @@
 // @test {"releaseOnly": true}
 
-/** Tests Traefik with its routes in Quorate, configured as in docs/migration/compatible-software.md. */
+/** Tests Traefik with its routes in Quorate, as listed in docs/migration/compatible-software.md. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:http';

@@ -185,6 +185,7 @@ function membersOf({ peerScheme }: EtcdContext, { members }: ShownMembership): M
 function addressOf(etcd: EtcdContext, urls: readonly string[]): Pick<MemberRecord, 'peerAddress' | 'peerUrls'> {
   const maxUrls = etcd.reconfiguration === undefined ? 1 : MAX_PEER_URLS;
   if (urls.length > maxUrls) throw etcdError('badPeerUrls');
+  // The other members dial the URLs in this order.
   const peerUrls = urls.map((url) => url.replace(/\/$/, '')).sort();
   const [peerAddress] = peerUrls.map((url) => peerAddressOf(url, etcd.peerScheme));
   if (peerAddress === undefined) throw etcdError('badPeerUrls');

@@ -1,4 +1,7 @@
-/** Pure functions that relate the cause in a member's message to what is really wrong in the starting state. */
+/**
+ * Pure functions that relate the cause in a member's message to what is really wrong in the starting state. They match
+ * the wording, so update them if you reword a message of the import.
+ */
 import { isRestored, type Machine, type State } from './state.ts';
 
 export type Cause =
