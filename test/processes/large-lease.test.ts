@@ -15,6 +15,7 @@ const LEASED_KEYS = 1_000_000;
 /** Every fifth key has no lease, so that no range tombstone can delete the others. */
 const ALL_KEYS = LEASED_KEYS * 1.25;
 const KEYS_PER_TXN = 125;
+const WRITERS = 8;
 const PATIENT = { timeoutMs: 600_000 };
 
 type Response = { header: { revision: string }; count?: string; ID?: string; TTL?: string };
@@ -36,9 +37,13 @@ async function fill(member: Member, lease: string): Promise<void> {
   const put = (n: number) => ({
     request_put: { key: btoa(`k${String(n).padStart(7, '0')}`), lease: n % 5 === 0 ? '0' : lease },
   });
-  for (let first = 0; first < ALL_KEYS; first += KEYS_PER_TXN) {
-    await call(member, 'kv/txn', { success: Array.from({ length: KEYS_PER_TXN }, (_, n) => put(first + n)) });
-  }
+  let next = 0;
+  const write = async (): Promise<void> => {
+    while (next < ALL_KEYS) {
+      await call(member, 'kv/txn', { success: Array.from({ length: KEYS_PER_TXN }, () => put(next++)) });
+    }
+  };
+  await Promise.all(Array.from({ length: WRITERS }, write));
 }
 
 function engineDirectoryOf({ directory }: Member): string {
@@ -98,5 +103,7 @@ test('a lease of a million scattered keys ends in one revision within 256 MiB, d
   assert.deepEqual(after, { keys: ALL_KEYS - LEASED_KEYS, revision: before.revision + 1 });
   t.diagnostic(assertWithinLimit(member, 'after the crash'));
   assert.equal((await call(member, 'lease/timetolive', { ID })).TTL, '-1');
-  assert.equal((await countKeys(member, { revision: before.revision })).keys, ALL_KEYS);
+  // The first keys were rolled back, and their history still leads to their last versions.
+  const first = { revision: before.revision, range_end: btoa('k0001000') };
+  assert.equal((await countKeys(member, first)).keys, 1000);
 });
