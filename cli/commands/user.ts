@@ -52,7 +52,7 @@ Examples:
   addConnectionOptions(
     command
       .command('passwd')
-      .description("Change a user's password and invalidate its tokens. Open watches continue.")
+      .description("Change a user's password and invalidate its tokens.")
       .argument('<NAME[:PASSWORD]>', '', parseUser)
       .option(...passwordFile)
       .action(changePassword),
