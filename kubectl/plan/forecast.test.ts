@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { locationDigest } from '../../operator/api/backup.ts';
 import { type RaftClusterSpecInput, raftClusterSpec } from '../../operator/api/spec.ts';
 import type { RaftClusterStatus } from '../../operator/api/types.ts';
+import { requestedView } from '../../operator/decide/restore/testing/requested.ts';
 import type { Observed } from '../../operator/observe/types.ts';
 import {
   clusterOf,
@@ -214,4 +216,20 @@ test('the plan shows who can connect if that changes', () => {
     linesOf({ services: { client: { type: 'NodePort' } } }, true),
     /^1\. enable authentication: spec.services.client.type is NodePort.*\nAccess changes\. Authentication is on/,
   );
+});
+
+test('no member starts while backups of the RaftCluster exist', () => {
+  const spec = { backup: { destination: { s3: { bucket: 'backups' } } } };
+  const clusters = [{ clusterID: 'ff', from: 'Monday', until: 'Friday' }];
+  const existingBackups = { location: locationDigest(clusterOf(spec).spec.backup!), clusters, overlap: false };
+  const status = { hasFormed: undefined, clusterID: undefined, existingBackups };
+  const nothing = { sets: { Voters: null, Readers: null }, slots: [], configuration: null };
+  assert.deepEqual(reported(of(spec, status, nothing)), ['Waits']);
+});
+
+test('a forecast does not guess the outcome of a restore', () => {
+  const { observed } = requestedView({ step: 'Stopping', status: { image: 'quorate:1.0.0' } });
+  const predicted = forecast(observed, hashes);
+  assert.deepEqual(reported(predicted), ['Waits']);
+  assert.match(predicted.plan.reason, /restore is in progress/);
 });

@@ -3,6 +3,7 @@
  * the previous action succeeded. If progress requires outside intervention, the forecast stops there and says so.
  */
 
+import { restoresOwnBackups } from '../../operator/api/restore.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { decide } from '../../operator/decide/decide.ts';
 import type { Action, Plan } from '../../operator/decide/types.ts';
@@ -34,6 +35,14 @@ export type TemplateHashes = (cluster: RaftCluster) => Observed['templateHashes'
 /** The maximum number of steps. No change needs this many, so a forecast that reaches it is looping. */
 const MOST_STEPS = 300;
 
+/** What follows depends on the backups, which only the restore pod reads. */
+const RESTORING: Plan = {
+  action: 'Wait',
+  subject: '',
+  reason: 'a restore is in progress; run this command again when it has finished',
+  blockers: [],
+};
+
 export function forecast(observed: Observed, templateHashes: TemplateHashes): Forecast {
   const steps: Step[] = [];
   // The operator saves a template's failure in the status before it acts.
@@ -44,6 +53,7 @@ export function forecast(observed: Observed, templateHashes: TemplateHashes): Fo
   };
   let actions = 0;
   for (;;) {
+    if (restoresOwnBackups(now.cluster)) return { steps, end: 'Waits', plan: RESTORING };
     const decision = decide(viewOf(now));
     const { action, plan } = decision;
     const next = settle(now, decision);

@@ -35,6 +35,7 @@ export function settle(before: Observed, decision: Decision): Observed {
 function apply(now: Observed, { desired }: Decision): Observed {
   const setOf = (set: SetName): SetView | null => {
     const live = now.sets[set];
+    if (desired.withholdsSets) return live;
     const choice = desired.templates?.[set];
     const templateHash = choice?.holdsProven ? choice.proven.hash : now.templateHashes[set];
     const snapshot = set === 'Voters' ? snapshotIn(now.cluster) : null;
