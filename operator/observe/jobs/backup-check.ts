@@ -29,11 +29,12 @@ export async function viewBackupCheck(
   if (jobs === null) return { kind: 'Pending', problem: BACKUP_KIND_MISSING };
   const location = locationDigest(backup);
   const pod = pods.find(
-    ({ metadata }) =>
+    ({ metadata, status }) =>
       metadata.labels?.[labels.task] === 'check-backups' &&
       metadata.annotations?.[annotations.ownerUid] === uid &&
       metadata.annotations[annotations.snapshot] === location &&
-      metadata.deletionTimestamp === undefined,
+      metadata.deletionTimestamp === undefined &&
+      status?.phase !== 'Failed',
   );
   const container = pod && findContainer(pod, commandContainer);
   if (container?.state?.terminated?.exitCode === 0) {

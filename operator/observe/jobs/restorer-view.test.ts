@@ -93,3 +93,9 @@ test('a startup problem is reported with the Kubernetes message', () => {
     kind: 'Starting',
   });
 });
+
+test('an evicted pod, which Kubernetes keeps, does not hide the successor that serves', () => {
+  const evicted = podWith({ phase: 'Failed', reason: 'Evicted' }, { name: 'db-restore-5d9-a' });
+  const successor = podWith({ podIP: '10.0.0.7', conditions: [{ type: 'Ready', status: 'True' }] });
+  assert.equal(restorerView([evicted, successor])?.kind, 'Serving');
+});

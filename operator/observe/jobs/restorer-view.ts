@@ -12,11 +12,20 @@ import { errorMessageIn } from './backup-runs.ts';
 
 const reportSchema = z.object({ timeline: z.int(), revision: z.int(), as_of: z.string() });
 
-/** @param pods all pods of the cluster */
+/**
+ * Kubernetes keeps an evicted pod beside its successor. Until that one serves, the evicted pod may explain the delay.
+ *
+ * @param pods all pods of the cluster
+ */
 export function restorerPod(pods: readonly Stored<Pod>[]): Stored<Pod> | undefined {
-  return pods.find(
+  const candidates = pods.filter(
     ({ metadata }) => metadata.labels?.[labels.task] === 'restore' && metadata.deletionTimestamp === undefined,
   );
+  return candidates.find(isReady) ?? candidates[0];
+}
+
+function isReady(pod: Pod): boolean {
+  return pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
 }
 
 /** @param pods all pods of the cluster */
@@ -27,7 +36,7 @@ export function restorerView(cluster: RaftCluster, pods: readonly Stored<Pod>[])
   const { podIP: ip, conditions = [] } = pod.status ?? {};
   const verifier = findContainer(pod, verifyContainer);
   const report = readReport(verifier, reportSchema);
-  if (ip !== undefined && conditions.some(({ type, status }) => type === 'Ready' && status === 'True')) {
+  if (ip !== undefined && isReady(pod)) {
     const { name } = pod.metadata;
     const state = report && { timeline: report.timeline, revision: report.revision, asOf: report.as_of, pod: name };
     return {
