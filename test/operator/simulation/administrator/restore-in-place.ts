@@ -4,6 +4,7 @@ import { REVISION_GAP, restoredRevision } from '../../../../node/formats/revisio
 import { annotations } from '../../../../operator/api/names.ts';
 import { encodeRestoreRequest, requestDigest } from '../../../../operator/api/restore-request.ts';
 import type { RestoreSource, RestoreStatus } from '../../../../operator/api/restore-status.ts';
+import { apiVersion } from '../../../../operator/api/types.ts';
 import { raftClusterKind } from '../../../../operator/observe/cluster-kind.ts';
 import { ModelBackups, type State } from '../model-backups.ts';
 import { memberPods } from '../pods.ts';
@@ -15,15 +16,15 @@ const backup = { destination: { s3: { bucket: 'backups' } } };
 const AHEAD = 100_000_000_000_000;
 const MAX_STEPS = 1500;
 
-type Mishap = 'none' | 'withdrawal' | 'lost restore pod' | 'failed backup' | 'missed target' | 'lost quorum';
-const mishaps: readonly Mishap[] = [
+const mishaps = [
   'none',
   'withdrawal',
   'lost restore pod',
+  'running backup',
   'failed backup',
   'missed target',
   'lost quorum',
-];
+] as const;
 
 export async function restoreInPlace(stage: AdminStage): Promise<void> {
   const { store, cluster, members, trace, pick, editSpec, settle } = stage;
@@ -42,6 +43,7 @@ export async function restoreInPlace(stage: AdminStage): Promise<void> {
   trace.push(`administrator: restores the cluster in place (${mishap})`);
   const watched = watchRestore(stage, destination, mishap === 'lost quorum');
   destination.failsBackups = mishap === 'failed backup';
+  if (mishap === 'running backup') runEarlierBackup(stage, () => raft.fence !== undefined);
   if (mishap === 'lost quorum') {
     for (const directory of members.directories.values()) directory.isDamaged = true;
     // The last known revision precedes a quorum recovery.
@@ -78,6 +80,19 @@ export async function restoreInPlace(stage: AdminStage): Promise<void> {
   }
   watched.end();
   await recoverFromDisaster(stage, destination);
+}
+
+/** The last backup would wait for this one, so writes must continue until it ends. */
+function runEarlierBackup({ store, onEveryStep }: AdminStage, isFenced: () => boolean): void {
+  const metadata = { namespace: NAMESPACE, name: 'earlier' };
+  const status = { conditions: [{ reason: 'Running', message: '' }] };
+  store.create({ apiVersion, kind: 'RaftBackup', metadata, spec: { clusterName: NAME }, status });
+  let remainingSteps = 100;
+  onEveryStep(() => {
+    if (remainingSteps === 0) return;
+    assert.ok(!isFenced(), 'writes stop while an earlier backup runs');
+    if (--remainingSteps === 0) store.delete('RaftBackup', NAMESPACE, metadata.name);
+  });
 }
 
 /** GitOps applies the manifest to an empty namespace. */
