@@ -13,17 +13,29 @@ const FLAG_PAGES: Readonly<Record<string, string>> = {
   'quorate etcd': '[etcd flags](etcd-flags.md)',
 };
 
+/** The subcommands whose description only restates their name. */
+const SELF_EXPLANATORY: ReadonlySet<string> = new Set(
+  [
+    'alarm list',
+    'auth status',
+    'lease list',
+    'limit remove',
+    'member list',
+    'member promote',
+    'role get',
+    'role list',
+    'user get',
+    'user grant-role',
+    'user list',
+    'user revoke-role',
+  ].map((name) => `quorate ${name}`),
+);
+
 const ERRORS_SECTION = `### Errors in scripts
 
 The exit code is 2 for a usage error, and 1 for any other error. With \`--json\`, the last line on standard error repeats the error as
-\`{"error":{"code":"key_not_found","message":"…"}}\`. Besides these codes, it can have those of the [HTTP API](http-api.md#errors) or the client.
-
-| Code | Meaning |
-|---|---|
-| \`key_not_found\` | The key does not exist. |
-| \`precondition_failed\` | A condition such as \`--if-absent\` is not met. |
-| \`unreachable\`, \`no_leader\`, \`timeout\` | The cluster is unavailable. A write may have been applied. |
-| \`usage\`, \`failed\` | A usage error; any other error |
+\`{"error":{"code":"key_not_found","message":"…"}}\`. The code is \`usage\`, \`failed\`, or one of those of the [HTTP API](http-api.md#errors) or the client, such as \`precondition_failed\` for \`--if-absent\`.
+After \`unreachable\`, \`no_leader\` or \`timeout\`, the cluster is unavailable, and a write may have been applied.
 
 A negative result, such as an unhealthy member in \`status\`, exits with 1 without an error.
 To read an optional key, use \`value=$(quorate get KEY --default VALUE) || exit\`, which still fails during an outage.
@@ -126,7 +138,9 @@ function section(command: Command, shared: readonly Option[], homes: Homes): str
   const nest = (title: string, users: string): string[] => [`- ${title}`, ...itemsOf(users).map((item) => `  ${item}`)];
   const severalUsers = [...byUsers.keys()].filter((users) => users.includes(','));
   const items = [
-    ...leaves.flatMap((leaf) => nest(synopsis(leaf), code(leaf.name()))),
+    ...leaves.flatMap((leaf) =>
+      nest(SELF_EXPLANATORY.has(pathOf(leaf)) ? code(usageOf(leaf)) : synopsis(leaf), code(leaf.name())),
+    ),
     ...severalUsers.flatMap((users) => nest(`Flags of ${users}:`, users)),
   ];
   return [heading, items.join('\n')];
@@ -142,8 +156,9 @@ function flagItems(options: readonly Option[], command: Command, homes: Homes): 
   );
 }
 
+const usageOf = (leaf: Command): string => sentences(leaf.name(), leaf.usage().replace('[options]', '').trim());
+
 function synopsis(leaf: Command): string {
-  const usage = sentences(leaf.name(), leaf.usage().replace('[options]', '').trim());
   const repeatsHeading = leaf.parent?.parent === null && leaf.registeredArguments.length === 0;
   const description = sentence(leaf.description());
   const choices = leaf.registeredArguments.flatMap((argument) =>
@@ -151,7 +166,7 @@ function synopsis(leaf: Command): string {
       ? `${code(argument.name())} is one of ${codeList(argument.argChoices)}.`
       : [],
   );
-  return sentences(repeatsHeading ? '' : `${code(usage)}:`, description, ...choices);
+  return sentences(repeatsHeading ? '' : `${code(usageOf(leaf))}:`, description, ...choices);
 }
 
 function defaultOf({ defaultValue, defaultValueDescription }: Option): string {

@@ -9,7 +9,7 @@ const spec = {
   required: ['name', 'size'],
   properties: {
     name: { type: 'string', description: 'Either a|b or <name>, as in 0 * * or `*`.' },
-    size: { type: 'integer', minimum: 0, maximum: 9, default: 3, description: 'Size. Defaults to 3.' },
+    size: { type: 'integer', minimum: 0, maximum: 9, default: 3, description: 'Size. It can grow. Defaults to 3.' },
     storage: {
       type: 'object',
       default: { mode: 'Retain' },
@@ -17,6 +17,12 @@ const spec = {
     },
     probe: { description: 'Probe, as in a Pod.', properties: { path: { type: 'string' } } },
     target: address,
+    secret: {
+      description: 'Secret.',
+      required: ['name'],
+      properties: { name: { description: 'Name.' }, key: { description: 'Key.', default: 'password' } },
+    },
+    retries: { minimum: 1, maximum: 5, default: 2, description: 'Number of retries.' },
     windows: {
       type: 'array',
       items: {
@@ -28,7 +34,10 @@ const spec = {
   },
 };
 const status = {
-  properties: { leader: { description: 'Leader.', properties: { address, role: { enum: ['A', 'B'] } } } },
+  properties: {
+    term: { description: 'Term.', minimum: 0 },
+    leader: { description: 'Leader.', properties: { address, role: { enum: ['A', 'B'] } } },
+  },
 };
 const crd = {
   spec: {
@@ -41,18 +50,21 @@ const crd = {
 test('the reference names every field, and lists a shared structure under its least nested field', () => {
   const lines = crdReferencePage([stringify(crd)]).split('\n');
   assert.deepEqual(
-    lines.filter((line) => line.startsWith('| `')),
+    lines.filter((line) => /^(?:\| `|Other fields)/.test(line)),
     [
       '| `spec.name` | Either a\\|b or \\<name>, as in 0 \\* \\* or `*`. Required. |',
-      '| `spec.size` | Size. Range: 0–9. Default: `3`. |',
+      '| `spec.size` | Size. It can grow. Range: 0–9. Default: `3`. |',
       '| `spec.storage.mode` | One of `Retain`, `Delete`. Default: `Retain`. |',
       '| `spec.storage.source` | Has the fields of `spec.target`. |',
       '| `spec.probe` | Probe, as in a Pod. Fields: `path`. |',
       '| `spec.target.host` |  |',
       '| `spec.target.port` |  |',
+      '| `spec.secret` | Fields: `name` (required), `key` (default: `password`). |',
       '| `spec.windows[]` |  |',
       '| `spec.windows[].start` | Required. |',
+      'Other fields: `spec.retries` (range: 1–5; default: `2`).',
       '| `status.leader` | Leader. Fields: `address`, `address.host`, `address.port`, `role` (A, B). |',
+      'Other fields: `status.term`.',
     ],
   );
 });

@@ -1,8 +1,9 @@
 /**
- * Generates the CRD reference from the CRDs themselves. It describes each spec field and each top-level status field once,
- * and only names the other fields, which `kubectl explain` describes.
+ * Generates the CRD reference from the CRDs themselves. It describes each field once, and only names those that explain
+ * themselves or are nested in the status. `kubectl explain` describes them all.
  */
 import { parse } from 'yaml';
+import { FIELD_GUIDES, type Guides, summary } from './guide-links.ts';
 import { code, codeList, prose, sentences, table } from './markdown.ts';
 
 type Schema = {
@@ -27,22 +28,30 @@ type Crd = {
 
 type Field = { readonly path: string; readonly schema: Schema; readonly isRequired: boolean };
 
-/** The status objects from which the operator resumes its work. Users have no need for their fields. */
+/** The status fields from which the operator resumes its work. Users have no need for their details. */
 const OPERATOR_STATE = [
+  'status.adoptedUID',
   'status.founding',
   'status.hibernation',
   'status.lastMove',
   'status.leaving',
   'status.members[].noContact',
   'status.operator.other',
+  'status.originalClaims',
   'status.replacing',
   'status.rollout.failedRepair',
   'status.rollout.trial',
   'status.target',
 ];
 
+/** The status fields that follow the conventions of Kubernetes. */
+const CONVENTIONAL = ['status.conditions[]', 'status.observedGeneration', 'status.selector'];
+
 /** The number of characters below which a description is short. */
 const SHORT = 50;
+
+/** Matches a description that only restates its field's name: one brief sentence, without an example. */
+const RESTATEMENT = /^(?!.*such as)[^.]{1,60}\.(?: Defaults to the default \w+\.)?$/;
 
 /** Matches the description of a field whose structure Kubernetes documents. */
 const KUBERNETES_TYPE = /\bas in an? [A-Z]/;
@@ -59,7 +68,7 @@ The operator has these custom resources: ${links.join(', ')}.
 \`kubectl explain\` gives the type and the description of every field, including those that this page only names. If you violate a validation rule, the API server quotes it.
 
 In a path, \`[]\` marks a list. A required field is required only if its parent is present.
-Times follow RFC 3339.
+Times follow RFC 3339. Conditions have the standard fields \`type\`, \`status\`, \`reason\`, \`message\` and \`lastTransitionTime\`, and except in a RaftBackup, \`observedGeneration\`.
 
 ${crds.map(section).join('\n')}`;
 }
@@ -68,13 +77,14 @@ function section({ spec: { group, names, versions } }: Crd): string {
   const [{ name: version, schema }] = versions;
   const root = schema.openAPIV3Schema;
   const shortNames = (names.shortNames ?? []).map((name) => ` Short name: ${code(name)}.`).join('');
+  const guides = FIELD_GUIDES[names.kind] ?? {};
   const parts = [
     `## ${names.kind}`,
     `${prose(root.description ?? '')} API version: ${code(`${group}/${version}`)}.${shortNames}`,
     `### ${names.kind} spec`,
-    table(['Field', 'Description'], specRows(root.properties!['spec']!)),
+    specTable(root.properties!['spec']!, guides),
     `### ${names.kind} status`,
-    table(['Field', 'Description'], childrenOf(root.properties!['status']!, 'status').map(statusRow)),
+    statusTable(root.properties!['status']!, guides),
   ];
   return `${parts.join('\n\n')}\n`;
 }
@@ -96,7 +106,7 @@ function fieldsBelow(parent: Schema, path: string, stopsAt: (field: Field) => bo
   ]);
 }
 
-function specRows(spec: Schema): string[][] {
+function specTable(spec: Schema, guides: Guides): string {
   // A structure or a description that repeats is stated at its least nested field.
   const depthOf = ({ path }: Field): number => path.split('.').length;
   const all = fieldsBelow(spec, 'spec', () => false).sort((a, b) => depthOf(a) - depthOf(b));
@@ -107,24 +117,65 @@ function specRows(spec: Schema): string[][] {
   };
   const isKubernetesType = ({ schema }: Field): boolean => KUBERNETES_TYPE.test(schema.description ?? '');
   const hasNoRowsBelow = (field: Field): boolean => originOf(field, structureOf) !== null || isKubernetesType(field);
+  const isEvident = (field: Field): boolean => restatesName(field) && childrenOf(field.schema, field.path).length === 0;
+  // An object whose fields all explain themselves names them in its own row.
+  const namesItsFields = (field: Field): boolean => {
+    const children = childrenOf(field.schema, field.path);
+    return !hasNoRowsBelow(field) && children.length > 0 && children.every(isEvident);
+  };
   // A short description of an object adds nothing to the rows of its fields.
   const isMereGroup = (field: Field): boolean => {
     const { properties, description = '' } = field.schema;
     return properties !== undefined && description.length < SHORT && !field.isRequired && !hasNoRowsBelow(field);
   };
-  const listed = fieldsBelow(spec, 'spec', hasNoRowsBelow).filter((field) => !isMereGroup(field));
-  return listed.map((field) => {
+  const listed = fieldsBelow(spec, 'spec', (field) => hasNoRowsBelow(field) || namesItsFields(field)).filter(
+    (field) => namesItsFields(field) || !isMereGroup(field),
+  );
+  const isOnlyNamed = (field: Field): boolean => isEvident(field) && !field.isRequired && !field.schema.enum;
+  const rowOf = (field: Field): string[] => {
     const [sameText, sameFields] = [originOf(field, longDescriptionOf), originOf(field, structureOf)];
+    const ownText = isMereGroup(field) ? '' : summary(descriptionOf(field.schema), guides[field.path]);
+    const text = sameText === null ? ownText : `See ${code(sameText)}.`;
     const description = sentences(
-      sameText === null ? descriptionOf(field.schema) : `See ${code(sameText)}.`,
+      text,
       sameFields === null || sameFields === sameText ? '' : `Has the fields of ${code(sameFields)}.`,
       sameFields === null && isKubernetesType(field) ? namesBelow(field) : '',
-      choicesOf(field.schema),
+      namesItsFields(field) ? `Fields: ${namesWithRules(childrenOf(field.schema, field.path), `${field.path}.`)}.` : '',
+      choicesOf(field.schema, sameText === null ? text : descriptionOf(field.schema)),
       rangeOf(field.schema),
       defaultOf(field),
     );
     return [code(field.path), description];
+  };
+  return fieldTable(listed, isOnlyNamed, rowOf);
+}
+
+function fieldTable(
+  fields: readonly Field[],
+  isOnlyNamed: (field: Field) => boolean,
+  rowOf: (field: Field) => string[],
+): string {
+  const described = table(['Field', 'Description'], fields.filter((field) => !isOnlyNamed(field)).map(rowOf));
+  const others = fields.filter(isOnlyNamed);
+  return others.length === 0 ? described : `${described}\n\nOther fields: ${namesWithRules(others, '')}.`;
+}
+
+function restatesName({ schema }: Field): boolean {
+  return RESTATEMENT.test(descriptionOf(schema));
+}
+
+/** The fields' paths without `prefix`, each with its choices, range and default. */
+function namesWithRules(fields: readonly Field[], prefix: string): string {
+  const names = fields.map((field) => {
+    // The rules of a status field bind only the operator.
+    const all = field.path.startsWith('status.')
+      ? []
+      : [choicesOf(field.schema, ''), rangeOf(field.schema), defaultOf(field)];
+    const rules = all.filter((rule) => rule !== '');
+    const aside = rules.map((rule) => rule[0]!.toLowerCase() + rule.slice(1, -1)).join('; ');
+    return sentences(code(field.path.slice(prefix.length)), aside && `(${aside})`);
   });
+  return names.join(', ');
 }
 
 function structureOf(schema: Schema): string | undefined {
@@ -138,12 +189,16 @@ function longDescriptionOf({ description = '' }: Schema): string | undefined {
   return description.length >= SHORT ? description : undefined;
 }
 
-function statusRow(field: Field): string[] {
-  return [code(field.path), sentences(descriptionOf(field.schema), namesBelow(field), choicesOf(field.schema))];
+function statusTable(status: Schema, guides: Guides): string {
+  const isOnlyNamed = (field: Field): boolean =>
+    [...CONVENTIONAL, ...OPERATOR_STATE].includes(field.path) || (restatesName(field) && namesBelow(field) === '');
+  return fieldTable(childrenOf(status, 'status'), isOnlyNamed, (field) => {
+    const text = summary(descriptionOf(field.schema), guides[field.path]);
+    return [code(field.path), sentences(text, namesBelow(field), choicesOf(field.schema, text))];
+  });
 }
 
 function namesBelow({ path, schema }: Field): string {
-  if (OPERATOR_STATE.includes(path)) return '';
   const hasFurtherFields = (schema.items ?? schema)['x-kubernetes-preserve-unknown-fields'] === true;
   const names = fieldsBelow(schema, path, (field) => OPERATOR_STATE.includes(field.path)).map((field) => {
     const values = field.schema.enum === undefined ? '' : ` (${field.schema.enum.join(', ')})`;
@@ -155,11 +210,13 @@ function namesBelow({ path, schema }: Field): string {
 function descriptionOf({ description = '', default: fallback }: Schema): string {
   const text = prose(description).replace(' (RFC 3339)', '');
   // The description repeats the default for `kubectl explain`.
-  return fallback === undefined ? text : text.replace(/ Defaults to \S+\.(?= |$)/, '');
+  return fallback === undefined || typeof fallback === 'object'
+    ? text
+    : text.replace(/ Defaults to (?:\S+|[^.]+)\.(?= |$)/, '');
 }
 
-/** The allowed values, unless the description already lists them. */
-function choicesOf({ enum: values = [], description = '' }: Schema): string {
+/** The allowed values, unless `description` already lists them. */
+function choicesOf({ enum: values = [] }: Schema, description: string): string {
   return values.every((value) => description.includes(value)) ? '' : `One of ${codeList(values)}.`;
 }
 

@@ -9,6 +9,9 @@ import { createMetrics } from '../node/metrics/metrics.ts';
 import { createOperatorMetrics } from '../operator/telemetry/metrics.ts';
 import { absentSeries } from './absent-etcd-series.ts';
 import { code, codeList, sentence, sentences, table } from './markdown.ts';
+import { SELF_EXPLANATORY_METRICS } from './self-explanatory-metrics.ts';
+
+const SEVERITIES: readonly Alert['severity'][] = ['critical', 'warning', 'info'];
 
 export async function metricsPage(): Promise<string> {
   const etcdRegistry = new Registry();
@@ -21,7 +24,7 @@ export async function metricsPage(): Promise<string> {
 export the standard Node.js metrics, \`process_…\` and \`nodejs_…\`.
 
 Labels follow a metric's name in parentheses. A metric is a counter if its name ends in \`_total\`, and otherwise a gauge, unless another type is given.
-Each alert links to its runbook.
+\`/metrics\` also describes the metrics that this page only names. Each alert links to its runbook.
 
 ## Member alerts
 
@@ -53,26 +56,44 @@ ${await metricTable(createOperatorMetrics().registry)}
 `;
 }
 
+/** Alerts with the same severity and delay share a row. */
 function alertTable(alerts: readonly Alert[]): string {
-  const rows = alerts.map(
-    (alert) =>
-      `| [${alert.name}](${path.posix.relative('docs/reference', runbookPath(alert))}) | ${alert.severity} | ${alert.for} |`,
+  const sorted = alerts.toSorted(
+    (a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity) || compareDelays(a.for, b.for),
   );
-  return ['| Alert | Severity | Fires after |', '|---|---|---|', ...rows].join('\n');
+  const linkTo = (alert: Alert): string =>
+    `[${alert.name}](${path.posix.relative('docs/reference', runbookPath(alert))})`;
+  const rows = [...Map.groupBy(sorted, (alert) => `${alert.severity} ${alert.for}`).values()].map((alike) => [
+    alike[0]!.severity,
+    alike[0]!.for,
+    alike.map(linkTo).join(', '),
+  ]);
+  return table(['Severity', 'Fires after', 'Alerts'], rows);
+}
+
+/** Compares delays such as `30m` and `1h`, first by unit and then by number. */
+function compareDelays(a: string, b: string): number {
+  const unitOf = (delay: string): number => 'smhd'.indexOf(delay.at(-1)!);
+  return unitOf(a) - unitOf(b) || Number.parseInt(a, 10) - Number.parseInt(b, 10);
 }
 
 async function metricTable(registry: Registry): Promise<string> {
-  const rows = (await registry.getMetricsAsJSON())
+  const metrics = (await registry.getMetricsAsJSON())
     .filter(({ name }) => name.startsWith('quorate_'))
     .map(({ name, type, help }) => {
       const { labelNames } = registry.getSingleMetric(name) as unknown as { labelNames: readonly string[] };
       const isImplied = String(type) === (name.endsWith('_total') ? 'counter' : 'gauge');
-      return [
-        sentences(code(name), labelNames.length === 0 ? '' : `(${labelNames.join(', ')})`),
-        sentences(isImplied ? '' : sentence(String(type)), help),
-      ];
+      return {
+        label: sentences(code(name), labelNames.length === 0 ? '' : `(${labelNames.join(', ')})`),
+        description: sentences(isImplied ? '' : sentence(String(type)), help),
+        list: SELF_EXPLANATORY_METRICS.has(name) ? `Other ${String(type)}s` : null,
+      };
     });
-  return table(['Metric', 'Description'], rows);
+  const rows = metrics.filter(({ list }) => list === null).map(({ label, description }) => [label, description]);
+  const lists = [...Map.groupBy(metrics, ({ list }) => list)].flatMap(([list, some]) =>
+    list === null ? [] : `${list}: ${some.map(({ label }) => label).join(', ')}.`,
+  );
+  return [table(['Metric', 'Description'], rows), ...lists].join('\n\n');
 }
 
 /** One line for each subsystem, such as `etcd_server`. */

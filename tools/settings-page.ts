@@ -1,5 +1,6 @@
 /** Generates the configuration reference from the members' settings schema. */
 import { type About, aboutSetting, configFile, settingNames, variableOf } from '../node/config/settings.ts';
+import { SETTING_GUIDES, summary } from './guide-links.ts';
 import { code, sentences, table } from './markdown.ts';
 
 export function settingsPage(): string {
@@ -47,7 +48,7 @@ RocksDB's buffers and cache take about 65 MiB. This table gives the upper bound 
 | Cache of the latest versions of other keys | 16 MiB |
 | Cache of large values and encoded lists | 1/16 of the memory budget, up to 6 MiB. It counts as used. |
 | Sizes of overwritten values, with a backend quota | 1/64 of the memory budget at startup, up to 4 MiB. It counts toward that budget. |
-| Keys of leases with up to four keys, each of up to 256 bytes | 1/64 of the memory budget at startup, up to 4 MiB. It counts toward that budget. |
+| Keys of leases with up to four keys, each of up to 256 bytes | The same |
 | Keys of other leases, if the cluster has users | 16 MiB |
 | Filter for missing keys | 2 bytes per key, up to 32 MiB |
 | Leases | About 200 bytes each, or 500 on the leader |
@@ -60,7 +61,7 @@ A member limits its JavaScript heap to about half of its memory limit. Outside a
 function section(group: string, rows: readonly About[]): string {
   const cells = rows.map(({ flag, placeholder, fallback, help }) => [
     `${code(sentences(`--${flag}`, placeholder ?? ''))}, ${code(variableOf(flag))}`,
-    sentences(help, fallback === null ? '' : `Default: ${code(fallback)}.`),
+    sentences(summary(help, SETTING_GUIDES[flag]), fallback === null ? '' : `Default: ${code(fallback)}.`),
   ]);
   return `## ${group}\n\n${table(['Flag and variable', 'Description'], cells)}\n`;
 }
