@@ -7,16 +7,14 @@ import { printJson } from '../../cli/terminal/output.ts';
 import { quoteForShell } from '../../cli/terminal/shell-words.ts';
 import { parsePositive } from '../../cli/terminal/values.ts';
 import { annotations } from '../../operator/api/names.ts';
-import { encodeRestoreRequest, requestDigest } from '../../operator/api/restore-request.ts';
-import { type RestoreStatus, restoreSource } from '../../operator/api/restore-status.ts';
+import { encodeRestoreRequest } from '../../operator/api/restore-request.ts';
+import { restoreSource } from '../../operator/api/restore-status.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { type ClusterView, viewOf } from '../../operator/decide/view/cluster-view.ts';
-import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { type Kubernetes, openKubernetes } from '../access/kubernetes.ts';
 import { openMembers } from '../access/members.ts';
 import { operatorPresence } from '../access/operator-presence.ts';
-import { ignoreTransient } from '../access/transient-errors.ts';
 import { chooseCluster } from '../clusters.ts';
 import { type CommonOptions, reportLine, targetFlags } from '../common-options.ts';
 import { confirm } from '../confirm.ts';
@@ -31,6 +29,7 @@ import {
   makeRequest,
   undoArguments,
 } from '../restore/describe-restore.ts';
+import { requestRestore } from '../restore/request-restore.ts';
 
 type Options = CommonOptions & Choice & { yes?: true };
 
@@ -78,7 +77,7 @@ async function restore(name: string, options: Options): Promise<void> {
   const kubernetes = await openKubernetes(options);
   try {
     const cluster = await chooseCluster(kubernetes, name);
-    const { namespace, uid } = cluster.metadata;
+    const { namespace } = cluster.metadata;
     const request = makeRequest(cluster, options, Date.now());
     const annotation = encodeRestoreRequest(request);
     const operator = await operatorPresence(kubernetes.api, namespace);
@@ -88,9 +87,7 @@ async function restore(name: string, options: Options): Promise<void> {
     if (refusal !== null) throw new UserError(refusal);
     for (const line of describeRequest(view, request)) reportLine(options, line);
     if (!options.yes) await confirm('Continue?');
-    const patch = { metadata: { annotations: { [annotations.restore]: annotation } } };
-    await kubernetes.api.patch(raftClusterKind, cluster.metadata, patch, { uid });
-    await followAndReport(kubernetes, cluster, annotation, options);
+    await requestAndReport(kubernetes, cluster, annotation, options);
   } finally {
     await kubernetes.close();
   }
@@ -115,7 +112,7 @@ async function viewAsRequested(kubernetes: Kubernetes, cluster: RaftCluster, ann
   }
 }
 
-async function followAndReport(
+async function requestAndReport(
   kubernetes: Kubernetes,
   cluster: RaftCluster,
   annotation: string,
@@ -129,7 +126,9 @@ async function followAndReport(
     shown.add(line);
   };
   const end = await untilInterrupted(async (signal) => {
-    for await (const [restore, now] of progressOf(kubernetes, cluster, annotation, signal)) {
+    for await (const [restore, now] of requestRestore(kubernetes.api, cluster, annotation, () =>
+      sleep(POLL_MS, undefined, { signal }),
+    )) {
       if (restore.step === 'Failed') throw new UserError(describeStep(restore));
       show(describeStep(restore));
       const undo = undoArguments(restore);
@@ -148,24 +147,4 @@ async function followAndReport(
   const { clusterID, restored, restore } = end;
   show(`Restored revision ${restored?.revision}, as of ${restored?.asOf}. The new cluster ID is ${clusterID}.`);
   if (options.output === 'json') printJson({ clusterID, restored, former: restore?.former ?? null });
-}
-
-/** Yields the status of this request, once the operator has seen it. */
-async function* progressOf(
-  kubernetes: Kubernetes,
-  { metadata: { name, uid } }: RaftCluster,
-  annotation: string,
-  signal: AbortSignal,
-): AsyncGenerator<readonly [RestoreStatus, RaftCluster], void> {
-  const digest = requestDigest(annotation);
-  for (;;) {
-    await sleep(POLL_MS, undefined, { signal });
-    const now = await chooseCluster(kubernetes, name).catch(ignoreTransient);
-    if (now === undefined) continue;
-    if (now.metadata.uid !== uid) throw new UserError(`RaftCluster ${name} was deleted`);
-    const { restore } = now.status;
-    if (restore?.request === digest) yield [restore, now];
-    else if (now.metadata.annotations?.[annotations.restore] !== annotation)
-      throw new UserError(`the annotation ${annotations.restore} was removed or replaced before the restore finished`);
-  }
 }
