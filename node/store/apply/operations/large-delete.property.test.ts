@@ -1,3 +1,5 @@
+// @test {"suite": "integration"}
+
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../../test/fast-check.ts';
