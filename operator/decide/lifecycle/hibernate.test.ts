@@ -41,3 +41,13 @@ test('a bootstrapped cluster has resumed only once it has a quorum', () => {
   const founding = { cluster_id: clusterId, founders: [] };
   assert.equal(kindOf({ hasFormed: false, founding }, unknown), 'Action', 'the bootstrap must continue first');
 });
+
+test('a hibernated cluster reports no blocker, and is not polled', () => {
+  const status = { hibernation: { replicas: 3, readReplicas: 0 } };
+  const sets = { Voters: { ...votersSet, replicas: 0 }, Readers: null };
+  const slots = [asleep(0), asleep(1), asleep(2)];
+  const { action, plan, requeueAfterMs } = decide(
+    viewOf(settledOf({ replicas: 0 }, status, { ...unknown, slots, sets })),
+  );
+  assert.deepEqual([action, plan.blockers, requeueAfterMs], [null, [], null]);
+});

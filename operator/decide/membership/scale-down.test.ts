@@ -92,3 +92,15 @@ test('a pod that has just missed a probe is drained, and one that has long been 
 test('the drain of an interrupted scale-down starts again', () => {
   assert.equal(nextAction({ isReady: true }, 60_000), 'Record');
 });
+
+test('a scale-down waits if the leader is lost right after it has confirmed the membership', () => {
+  const slots = [0, 1, 2, 3].map((ordinal) =>
+    slotOf(ordinal, {
+      report: { kind: 'Answered', status: reportedStatusOf(ordinal, { role: 'Follower', leader: 0 }) },
+    }),
+  );
+  const sets = { Voters: { ...votersSet, replicas: 4 }, Readers: null };
+  const { action, plan } = decide(viewOf(settledOf({}, {}, { slots, sets, configuration: configurationOf(4) })));
+  assert.equal(action, null);
+  assert.match(plan.blockers.join(), /db-3 is not removed yet/);
+});

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { ApiStatus } from '../../../client/api/status.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { decideBackups } from '../../backups/decide-backups.ts';
+import type { SetView } from '../../observe/types.ts';
 import { backupJob } from '../../resources/backup-job.ts';
 import { restorer } from '../../resources/restorer.ts';
 import {
@@ -187,6 +188,34 @@ test('nothing is deleted while a member runs, a StatefulSet may start one, or no
   assert.equal(stepWith({ restorer: null }), 'Stopping');
   const dispose = { kind: 'DisposeVolume', volume: volumeOf(0), ownerUid: 'cluster-uid' } as const;
   assert.match(checkSafety(requestedView({ step: 'Deleting' }), dispose)!, /is kept/);
+});
+
+test('a restore that waits for the members to stop names the pods that remain', () => {
+  const blockersWith = (...running: readonly number[]) => {
+    const slots = ledSlots().map((slot) => ({
+      ...slot,
+      pod: running.includes(slot.ordinal) ? slot.pod : null,
+      report: null,
+    }));
+    const sets = { Voters: { ...votersSet, replicas: 0, isObserved: false }, Readers: null };
+    return decide(requestedView({ step: 'Stopping', observed: { sets, slots, configuration: null } })).plan.blockers;
+  };
+  assert.deepEqual(blockersWith(0, 2), ['the members have not stopped: db-0, db-2']);
+  assert.deepEqual(blockersWith(), ['the members have not stopped']);
+});
+
+test('both StatefulSets are deleted before the volumes, so that none keeps its former claim template', () => {
+  const slots = ledSlots().map((slot) => ({ ...slot, pod: null, report: null }));
+  const stopped = { ...votersSet, replicas: 0 };
+  const deleted = (Voters: SetView | null, Readers: SetView | null) => {
+    const observed = { sets: { Voters, Readers }, slots, configuration: null };
+    const { action } = decide(requestedView({ step: 'Deleting', observed }));
+    return action?.kind === 'DeleteSet' ? action.set : action?.kind;
+  };
+  assert.deepEqual(
+    [deleted(stopped, stopped), deleted(null, stopped), deleted(null, null)],
+    ['Voters', 'Readers', 'DisposeVolume'],
+  );
 });
 
 test('after the deletion, the cluster never starts empty or from spec.bootstrap, and another target can be requested', () => {

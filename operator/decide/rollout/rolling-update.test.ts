@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../../api/types.ts';
+import { warnRefused } from '../../observe/testing/warnings.ts';
 import type { Observed, PodView, Slot } from '../../observe/types.ts';
 import {
   configurationOf,
@@ -170,4 +171,20 @@ test('kubectl rollout restart of the StatefulSet restarts its pods in order, eac
     'Steady',
     'a StatefulSet made anew has not heard of it',
   );
+});
+
+test('a rollout does not wait for the pods of new members that follow a rejected claim', () => {
+  const stepWith = (first: Partial<Slot>) => {
+    const missing = { pod: null, volume: null, report: null };
+    const members = ledSlots(...[0, 1, 2].map((n): [number, Partial<Slot>] => [n, { pod: podOf(n, before) }]));
+    const slots = [...members, slotOf(3, { ...missing, ...first }), slotOf(4, missing)];
+    const sets = { Voters: { ...votersSet, replicas: 5 }, Readers: null };
+    const target = { replicas: 5, readReplicas: 0, generation: 1 };
+    return stepOf(
+      decide(viewOf(settledOf({ replicas: 5 }, { target }, { slots, sets, configuration: configurationOf(3) }))),
+    );
+  };
+  assert.equal(stepWith({}), 'none');
+  const warning = warnRefused('persistentvolumeclaims "data-db-3" is forbidden: exceeded quota: storage');
+  assert.equal(stepWith({ warning }), 'EvictPod db-2');
 });

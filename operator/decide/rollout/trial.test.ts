@@ -776,3 +776,11 @@ test('a repair fails if its template leaves an additional pod without capacity, 
   });
   assert.equal(step, 'RepairFailed db');
 });
+
+test('a rejection of the pod counts against the new template only from the start of the trial', () => {
+  const slots = { 2: { pod: null, report: null, warning: warnRefused('pods "db-2" is forbidden: exceeded quota') } };
+  const failuresAfter = (seconds: number) =>
+    reconcile({ slots, rollout: { trial: { ...trial, since: ago(seconds) } }, set: holdingNew }).status.rollout
+      ?.failures;
+  assert.deepEqual([failuresAfter(1), failuresAfter(900)], [undefined, 1]);
+});

@@ -13,9 +13,10 @@ import {
   reportedStatusOf,
   settledOf,
   startMs,
+  volumeOf,
 } from '../../status/testing/healthy.ts';
 import { decide } from '../decide.ts';
-import { viewOf } from './cluster-view.ts';
+import { isMarkedEmpty, viewOf } from './cluster-view.ts';
 
 const stopping = { deletionDueMs: startMs + 30_000 };
 const reported = (ordinal: number, change: Parameters<typeof reportedStatusOf>[1]): Slot['report'] => ({
@@ -82,4 +83,16 @@ test('an unreachable leader is identified from the reports of the other members'
   const { action, plan } = decide(viewOf(withStoppingLeader({}, { slots: silent, configuration })));
   assert.equal(action, null);
   assert.match(plan.blockers.join('; '), /db-1 must catch up before promotion/);
+});
+
+test('an empty member counts as marked only while a lasting claim has its incarnation', () => {
+  const { cluster_id: _, ...status } = reportedStatusOf(2, { state: 'Parked', reason: 'NoData' });
+  const isMarked = (volume: Slot['volume']) => {
+    const slots = ledSlots([2, { volume, report: { kind: 'Answered', status } }]);
+    return isMarkedEmpty(viewOf(settledOf({}, {}, { slots })).instances[2]!);
+  };
+  assert.equal(isMarked(volumeOf(2)), true);
+  assert.equal(isMarked(volumeOf(2, { incarnation: 'another' })), false);
+  assert.equal(isMarked(volumeOf(2, { isTerminating: true })), false);
+  assert.equal(isMarked(null), false, 'the cache may have the pod before its claim');
 });

@@ -67,6 +67,12 @@ test('a refused read replica label blocks a rollout only if the budget counts th
   assert.equal(withReader('voter'), undefined);
 });
 
+test('a rollout waits for the label of a voter that the budget does not count yet', () => {
+  const pods = [outdated, { ...outdated, roleLabel: null }, outdated];
+  assert.equal(withPods(pods, []).action?.kind, 'EvictPod');
+  assert.equal(withPods(pods, [refusal('Pod', 'label', 'db-1')]).action, null);
+});
+
 test('a lost member is replaced regardless of refused writes', () => {
   const kinds = ['PodDisruptionBudget', 'Pod', 'Service', 'EndpointSlice', 'StatefulSet', 'Secret', 'PodMonitor'];
   const volume = volumeOf(2, { incarnation: 'another', memberId: null, clusterId: null });
