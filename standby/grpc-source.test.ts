@@ -112,3 +112,24 @@ test('a connection tries each endpoint once, and the next one starts with the en
   await assert.rejects(source.connect(), SourceUnavailable);
   assert.equal(open.mock.calls.map(({ arguments: [endpoint] }) => endpoint).join(''), ['abc', 'c', 'cab'].join(''));
 });
+
+test('a source is probed for a fence unless it is known to be an etcd', async (t) => {
+  const open = t.mock.method(GrpcConnection, 'open');
+  const credentials = async () => ({ tls: {}, adminToken: null });
+  const source = grpcSource({ endpoints: ['a'], credentials, user: null } as unknown as GrpcSourceOptions);
+  const probe = async (version: string | null) => {
+    const called = new Set<string>();
+    const call = async ({ path }: Method) => {
+      called.add(path.split('/')[1]!);
+      return REPLY;
+    };
+    open.mock.mockImplementation(async () => ({ call, get: async () => version }) as unknown as GrpcConnection);
+    const connection = await source.connect();
+    await connection.isQuorate();
+    assert.equal(await connection.isFenced(), false);
+    return called.has('LeaseKeepAlive');
+  };
+  assert.equal(await probe('{"etcdserver":"3.6.0"}'), false);
+  assert.equal(await probe('{"etcdserver":"3.6.0","quorate":"0.13.0"}'), true);
+  assert.equal(await probe(null), true, 'an address that serves only gRPC may belong to Quorate');
+});
