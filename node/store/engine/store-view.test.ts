@@ -1,5 +1,3 @@
-// @test {"suite": "integration"}
-
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
