@@ -680,6 +680,19 @@ test('idle clusters without metrics switch back and forth, and no old approval m
       assert.equal(await scene.errorOf(commands.follow(from, to, 'Switch')), 'none');
   }));
 
+test('after a failback, a standby recovers from a compaction without consent if its source has not restarted', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b } = scene;
+    await scene.put(a, 'base');
+    await scene.promote('switchover');
+    await scene.put(b, 'newest');
+    await scene.sync(b, a);
+    await b.apply(del('newest'));
+    await scene.putAndCompact(b, 'later');
+    await scene.sync(b, a);
+    assert.equal(a.now.keys, b.now.keys);
+  }));
+
 test('a second standby follows its source across the revision gap of a failover', () =>
   scenario('Quorate', async (scene) => {
     const { a, b, second, commands, world } = scene;
