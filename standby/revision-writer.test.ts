@@ -16,17 +16,29 @@ const putAt = (modRevision: number, key: string, lease = 0n, value = Buffer.from
 
 async function setUp(requestBytes = TUNING.requestBytes) {
   const replays: Replay[] = [];
+  const requestSizes: number[] = [];
   const staged: string[][] = [];
   const warnings: string[] = [];
   const session = await fakeSession({
     standby: {
-      replay: async (body: Buffer) => ({ revision: replays[replays.push(...decodeReplays(body)) - 1]!.revision }),
+      replay: async (body: Buffer) => {
+        const request = decodeReplays(body);
+        replays.push(...request);
+        requestSizes.push(request.length);
+        return { revision: request.at(-1)!.revision };
+      },
       changeReplication: async (change: ApiReplicationChange) =>
         change.kind === 'StageDeletes' && staged.push(change.keys.map(atob)),
     },
     context: { tuning: { ...TUNING, requestBytes }, warnings: new Warnings((text) => void warnings.push(text)) },
   });
-  return { replays, staged, warnings, writer: new RevisionWriter(session, async () => new Map([[7n, 60]])) };
+  return {
+    replays,
+    requestSizes,
+    staged,
+    warnings,
+    writer: new RevisionWriter(session, async () => new Map([[7n, 60]])),
+  };
 }
 
 test('a revision that arrives in parts is sent whole, and known revisions are skipped', async () => {
@@ -65,6 +77,32 @@ test('the deletes of a large revision are staged in pieces, except those that fo
     ['Put c', 'Delete c'],
   );
   assert.equal(replays[0]!.session?.hasStagedDeletes, true);
+});
+
+test('a request carries at most 500 revisions, and exceeds its size only for a single revision', async () => {
+  const many = await setUp();
+  await many.writer.add(Array.from({ length: 501 }, (_, n) => putAt(8 + n, 'k')));
+  await many.writer.flush();
+  assert.deepEqual(many.requestSizes, [500, 1]);
+
+  // With its overhead, a small put counts as 34 bytes.
+  const { requestSizes, writer } = await setUp(68);
+  await writer.add([
+    putAt(8, 'a'),
+    putAt(9, 'b'),
+    putAt(10, 'c'),
+    putAt(11, 'd', 0n, Buffer.alloc(100)),
+    putAt(12, 'e'),
+  ]);
+  await writer.flush();
+  assert.deepEqual(requestSizes, [2, 1, 1, 1]);
+});
+
+test('deletes that just fit into a request are not staged', async () => {
+  const { replays, staged, writer } = await setUp(66);
+  await writer.add(['a', 'b'].map((key) => deletionOf(Buffer.from(key), 8)));
+  await writer.flush();
+  assert.deepEqual([staged, replays[0]!.events.length], [[], 2]);
 });
 
 test('the user is warned once about negative lease IDs and about writes above the default limits', async () => {
