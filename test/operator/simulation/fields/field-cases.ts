@@ -168,6 +168,7 @@ export const fieldCases: Readonly<Record<string, FieldChange | 'Immutable'>> = {
   'backup.timeZone': { to: 'Europe/Berlin', given: s3, ...invisible },
   'backup.keep': { given: s3, ...invisible },
   'backup.continuous': { given: s3 },
+  'backup.ifBackupsExist': { given: s3, ...invisible },
   'quorumRecovery.mode': invisible,
   'quorumRecovery.acknowledge': { to: 'abcd', ...invisible },
   'quorumRecovery.survivor': { to: 'c-0', given: { quorumRecovery: { acknowledge: 'abcd' } }, ...invisible },
