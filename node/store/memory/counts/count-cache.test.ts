@@ -75,3 +75,11 @@ test('a large delete leaves only the counts of past revisions, and a read from b
   counts.setNewest(ALL, 1, 7);
   assert.deepEqual([counts.get(ALL, 1), counts.get(ALL, 2)], [7, null]);
 });
+
+test('many new keys in the batch of a large delete do not make earlier counts derivable', () => {
+  const counts = new CountCache(1);
+  counts.forgetNewest(5000);
+  counts.changed(Array.from({ length: 2100 }, (_, n) => put(`c${n}`, 2 + n)));
+  counts.setNewest(ALL, 5000, 6);
+  assert.deepEqual([counts.get(ALL, 4999), counts.get(ALL, 5000)], [null, 6]);
+});

@@ -93,7 +93,8 @@ export class CountCache {
     for (; this.#changedBytes > MAX_CHANGED_BYTES / 2; forgotten += 1) {
       this.#changedBytes -= this.#changes[forgotten]!.keyText.length;
     }
-    this.#forgottenRevision = this.#changes[forgotten - 1]!.revision;
+    // The changes can precede the unknown ones of the same batch.
+    this.#forgottenRevision = Math.max(this.#forgottenRevision, this.#changes[forgotten - 1]!.revision);
     this.#changes = this.#changes.slice(forgotten);
   }
 
