@@ -82,6 +82,28 @@ test('entries of many terms use no more memory than their accounted size', () =>
 });
 
 const KIB = 1024;
+
+test('large entries that fill one buffer together are not copied', () => {
+  const message = Buffer.alloc(400 * KIB);
+  const held = holding(
+    range(0, 3).map((n) => entryOf(n + 1, { data: message.subarray(n * 100 * KIB, (n + 1) * 100 * KIB) })),
+  );
+  for (const index of range(1, 4)) {
+    held.pack(index);
+    assert.ok(held.at(index)!.data.buffer === message.buffer, `entry ${index} was copied`);
+  }
+});
+
+test('a large entry does not pin the small entries of its buffer, which are copied', () => {
+  const message = Buffer.alloc(400 * KIB);
+  const small = range(2, 7).map((index) =>
+    entryOf(index, { data: message.subarray(index * 50 * KIB, (index + 1) * 50 * KIB) }),
+  );
+  const held = holding([entryOf(1, { data: message.subarray(0, 100 * KIB) }), ...small]);
+  held.pack(7);
+  assert.equal(held.at(1)!.data.buffer.byteLength, 100 * KIB);
+});
+
 const wasteful: Readonly<Record<string, (index: number) => Uint8Array>> = {
   'entries that each fill a block': (index) => Buffer.alloc(33 * KIB, index),
   'small entries between large ones': (index) => Buffer.alloc(index % 2 === 0 ? 65 * KIB : 10, index),

@@ -95,10 +95,23 @@ export class LogEntries {
     const last = this.#packed.at(-1);
     if (last?.add(entry)) return;
     last?.trim();
-    const isLarge = entry.data.length > BLOCK_BYTES;
-    const block = isLarge ? new Block(ownMemoryOf(entry.data)) : (this.#free.pop() ?? new Block());
+    const block = isLarge(entry.data) ? new Block(this.#retained(entry.data, last)) : (this.#free.pop() ?? new Block());
     block.begin(entry);
     this.#packed.push(block);
+  }
+
+  /**
+   * Returns `data`, or a copy if it would pin a much larger buffer. Large entries that arrived in one message fill their
+   * buffer together, and are dropped at about the same time.
+   */
+  #retained(data: Uint8Array, previous: Block | undefined): Uint8Array {
+    const { buffer } = data;
+    if (previous?.buffer === buffer) return data;
+    let usedBytes = 0;
+    for (const other of this.#recent) {
+      if (isLarge(other.data) && other.data.buffer === buffer) usedBytes += other.data.length;
+    }
+    return usedBytes >= MIN_UTILIZATION * buffer.byteLength ? data : new Uint8Array(data);
   }
 
   #blockOf(index: number): Block | undefined {
@@ -130,9 +143,8 @@ const MAX_FREE_BLOCKS = 256;
  */
 const MIN_UTILIZATION = 2 / 3;
 
-/** Returns `data`, or a copy if it would pin a much larger buffer. Note that `Buffer.slice` does not copy. */
-function ownMemoryOf(data: Uint8Array): Uint8Array {
-  return data.length >= MIN_UTILIZATION * data.buffer.byteLength ? data : new Uint8Array(data);
+function isLarge(data: Uint8Array): boolean {
+  return data.length > BLOCK_BYTES;
 }
 
 /** The data of consecutive entries, stored contiguously. */
@@ -152,6 +164,10 @@ class Block {
     this.#data = large ?? new Uint8Array(BLOCK_BYTES);
     this.#isSingleEntry = large !== null;
     this.#ends = new Uint32Array(this.#isSingleEntry ? 1 : ENTRIES_PER_BLOCK);
+  }
+
+  get buffer(): ArrayBufferLike {
+    return this.#data.buffer;
   }
 
   get capacityBytes(): number {
