@@ -48,6 +48,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'platform/process/disk-size.ts',
       'platform/process/out-of-files.ts',
       'platform/process/sync-file.ts',
+      'platform/runtime/free-buffer.ts',
       'platform/runtime/mutex.ts',
       'node/store/',
       'node/raft/types.ts',

@@ -17,7 +17,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import RocksDB from 'rocksdb-native';
 import { spinUntil } from '../../test/harness/spin-until.ts';
+import { INITIAL_FORMAT } from '../formats/data-formats.ts';
+import { rangeOf } from '../store/commands/range-of.ts';
 import type { Engine } from '../store/engine/engine.ts';
+import { bootstrapRows } from '../store/engine/initial-state.ts';
+import { Store } from '../store/store.ts';
+import { applyAll, entry, INITIAL_MEMBERS, put, STORE_OPTIONS } from '../store/testing/store-under-test.ts';
 import { allRows } from './all-rows.ts';
 import { DataDamaged } from './errors.ts';
 import { openRocksDbEngine } from './rocksdb-engine.ts';
@@ -39,6 +44,32 @@ test('the backlog counts a flushed file', async (t) => {
     isStallingWrites: false,
     backgroundErrors: 0,
   });
+});
+
+test('a store on RocksDB frees the rows of large values, and keeps the values', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-rocksdb-'));
+  const engine = await openRocksDbEngine(directory);
+  t.after(() => engine.close().then(() => rm(directory, { recursive: true })));
+  await engine.write(bootstrapRows({ clusterId: 'c1', format: INITIAL_FORMAT, membership: INITIAL_MEMBERS }));
+  const write = t.mock.method(engine, 'write');
+  const store = await Store.open(engine, STORE_OPTIONS);
+  const sizes = [100, 8000, 9000, 100, 300_000, 8000];
+  const values = () => sizes.map((size, n) => Buffer.alloc(size, n + 1));
+  const first = store.appliedIndex + 1;
+  await applyAll(
+    store,
+    values().map((value, n) => entry(first + n, { ...put(`k${n}`, ''), value })),
+  );
+  await store.writeBack();
+  const rows = write.mock.calls.flatMap((call) => call.arguments[0]);
+  assert.equal(rows.filter((row) => row.kind === 'Put' && (row.value.buffer as ArrayBuffer).detached).length, 2);
+  for (const reader of [store, await Store.open(engine, STORE_OPTIONS)]) {
+    const { items } = await reader.reads.range(rangeOf({ key: Buffer.from('k'), rangeEnd: Buffer.from('l') }));
+    assert.deepEqual(
+      items.map(({ value }) => Buffer.from(value)),
+      values(),
+    );
+  }
 });
 
 async function inThisProcess(): Promise<EngineHarness> {

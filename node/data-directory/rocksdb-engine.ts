@@ -7,6 +7,7 @@
 
 import { join } from 'node:path';
 import RocksDB from 'rocksdb-native';
+import { freeBuffer } from '../../platform/runtime/free-buffer.ts';
 import { CompactionsStopped } from '../store/commands/index.ts';
 import type {
   Engine,
@@ -238,6 +239,9 @@ class RocksDbEngine extends RocksDbReader implements Engine {
       else if (Buffer.compare(operation.from, operation.to) < 0) batch.tryDeleteRange(operation.from, operation.to);
     }
     await withDatabaseErrors(this.directory, batch.flush());
+    for (const operation of operations) {
+      if (operation.kind === 'Put' && operation.isDisposable) freeBuffer(operation.value);
+    }
   }
 
   snapshot(): EngineSnapshot {

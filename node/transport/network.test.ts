@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { freePorts } from '../../test/harness/free-ports.ts';
 import { until } from '../../test/harness/until.ts';
 import { allLinked, call, callsFrom, linkAll, startMember, timing } from './testing/members.ts';
+import { FrameReader } from './wire/frame-reader.ts';
 
 test('frames arrive in the order in which they were sent, in both directions', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
@@ -32,6 +33,21 @@ test('large payloads between small frames arrive intact and in order', async (t)
   for (const { frame } of two.frames) {
     if (frame.kind === 'ForwardedProposals') assert.ok(data.equals(frame.proposals[0]!.data));
   }
+});
+
+test('payloads outlive the chunks that they arrived in, which are freed', async (t) => {
+  const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
+  await linkAll([one, two]);
+  const push = t.mock.method(FrameReader.prototype, 'push');
+  const payloads = Array.from({ length: 60 }, (_, n) => Buffer.alloc([10, 4000, 20_000, 100_000][n % 4]!, n));
+  for (const [sequence, data] of payloads.entries()) {
+    one.network.send(2, { kind: 'ForwardedProposals', term: 1, proposals: [{ sequence, data }] });
+  }
+  await until(() => two.frames.length === payloads.length);
+  for (const [n, { frame }] of two.frames.entries()) {
+    assert.ok(frame.kind === 'ForwardedProposals' && payloads[n]!.equals(frame.proposals[0]!.data), `payload ${n}`);
+  }
+  assert.ok(push.mock.calls.some((call) => (call.arguments[0].buffer as ArrayBuffer).detached));
 });
 
 test('peers() counts messages and bytes, and measures the round-trip time', async (t) => {

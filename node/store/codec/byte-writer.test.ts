@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import { ByteWriter, Slab } from './byte-writer.ts';
+import { ByteWriter, hasOwnMemory, Slab } from './byte-writer.ts';
 
 test("interleaved writers do not corrupt each other's records, whatever their size estimates", async () => {
   const records = fc.record({ guess: fc.nat(20_000), sizes: fc.array(fc.nat(9000), { maxLength: 4 }) });
@@ -23,6 +23,10 @@ test("interleaved writers do not corrupt each other's records, whatever their si
       }
       while (open.length > 0) finishOne(0);
       for (const { record, expected } of written) assert.ok(record.equals(expected));
+      for (const { record } of written.filter((one) => hasOwnMemory(one.record))) {
+        assert.notEqual(record.buffer, slab.bytes.buffer);
+        assert.equal(written.filter((other) => other.record.buffer === record.buffer).length, 1);
+      }
     }),
   );
 });

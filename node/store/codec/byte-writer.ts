@@ -16,6 +16,11 @@ export class Slab {
 
 const shortLived = new Slab();
 
+/** Whether a record from `ByteWriter` is too large to share its memory with others. */
+export function hasOwnMemory(record: Buffer): boolean {
+  return record.length > MAX_SHARED_BYTES;
+}
+
 export class ByteWriter {
   readonly #slab: Slab;
   #buffer: Buffer;

@@ -95,7 +95,13 @@ export interface EngineSnapshot extends EngineReader {
 
 /** An operation of an atomic batch. Later operations override earlier ones. */
 export type EngineOperation =
-  | { readonly kind: 'Put'; readonly key: Uint8Array; readonly value: Uint8Array }
+  | {
+      readonly kind: 'Put';
+      readonly key: Uint8Array;
+      readonly value: Uint8Array;
+      /** Whether nothing else uses the memory behind `value`, so that the engine may free it after the write. */
+      readonly isDisposable?: boolean;
+    }
   | { readonly kind: 'Delete'; readonly key: Uint8Array }
   | { readonly kind: 'DeleteRange'; readonly from: Uint8Array; readonly to: Uint8Array };
 

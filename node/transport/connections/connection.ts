@@ -6,6 +6,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Clock } from '../../../platform/runtime/clock.ts';
+import { freeBuffer } from '../../../platform/runtime/free-buffer.ts';
 import { formatAddress } from '../address.ts';
 import type { RefusedHandshake } from '../types.ts';
 import { BodyReader } from '../wire/body-reader.ts';
@@ -24,7 +25,10 @@ export type ConnectionEnd = {
 };
 
 export interface ConnectionHandler {
-  /** Handles a frame, whose type is `body[0]`. Not called for Goodbye, Ping or Pong. May throw `ProtocolError`. */
+  /**
+   * Handles a frame, whose type is `body[0]`. Not called for Goodbye, Ping or Pong. May throw `ProtocolError`.
+   * @param isOwned whether the handler may keep `body`. Otherwise it is valid only during the call.
+   */
   frame(body: Buffer, isOwned: boolean): void;
   /** Called when part of a frame has arrived. */
   receiving?(): void;
@@ -43,6 +47,8 @@ const LINGER_MS = 500;
 const PORTION_BYTES = 256 * 1024;
 /** A write of this size occupies a link of 10 Mbit/s for 50 ms. */
 const BULK_BYTES = 64 * 1024;
+/** A smaller chunk costs less to collect than to free. */
+const MIN_FREED_BYTES = 8 * 1024;
 /** A ping this slow suggests that smaller writes have accumulated in the kernel's buffer. */
 const CONGESTED_ROUND_TRIP_MS = 250;
 /** The next pong may respond to a ping from before the congestion, so only the one after it shows the end. */
@@ -215,6 +221,8 @@ export class Connection {
       if (!(error instanceof ProtocolError)) throw error;
       this.#fail(error.message);
     }
+    // Node.js may put other reads in the rest of a chunk's buffer.
+    if (chunk.length >= MIN_FREED_BYTES && chunk.length === chunk.buffer.byteLength) freeBuffer(chunk);
   }
 
   readonly #onFrame = (body: Buffer, isOwned: boolean): boolean => {

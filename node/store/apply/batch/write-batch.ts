@@ -3,6 +3,7 @@
  * and watchers see nothing until the store publishes the whole batch.
  */
 
+import { hasOwnMemory } from '../../codec/byte-writer.ts';
 import { invariant } from '../../commands/errors.ts';
 import type { Authorship, CommittedEntry } from '../../commands/types.ts';
 import type { AppliedBatch, NewestVersion } from '../../engine/applied-batch.ts';
@@ -314,11 +315,9 @@ export class WriteBatch extends ReadSet {
   }
 
   #historyRow(event: StoredEvent): EngineOperation {
-    return {
-      kind: 'Put',
-      key: historyKey(event.item.modRevision, event.sub),
-      value: encodeEvent(event, this.authorship),
-    };
+    const key = historyKey(event.item.modRevision, event.sub);
+    const value = encodeEvent(event, this.authorship);
+    return hasOwnMemory(value) ? { kind: 'Put', key, value, isDisposable: true } : { kind: 'Put', key, value };
   }
 
   #index(event: StoredEvent, previous: Version | null): void {
