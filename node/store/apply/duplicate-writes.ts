@@ -9,7 +9,6 @@ import { flattenTxn } from '../commands/flatten-txn.ts';
 import type { Put, Txn, TxnOperation } from '../commands/types.ts';
 import { includes } from '../keys/key-range.ts';
 import { partitionPoint } from '../keys/partition-point.ts';
-import { firstAtOrAfter } from './batch/key-index.ts';
 
 type Write = {
   /** The ranks of the written keys. The end is exclusive. */
@@ -22,7 +21,7 @@ type Writes = { readonly puts: Write[]; readonly deletes: Write[] };
 type KeyOrder = { readonly sorted: readonly Put[]; readonly ranks: ReadonlyMap<Put, number> };
 
 export function findDuplicateWrite(txn: Txn): Buffer | null {
-  if (isSingleStep(txn.success) && isSingleStep(txn.failure)) return null;
+  if (isPlainlyDistinct(txn.success) && isPlainlyDistinct(txn.failure)) return null;
   const sorted = flattenTxn(txn)
     .filter((operation) => operation.kind === 'Put')
     .sort((a, b) => a.key.compare(b.key));
@@ -36,8 +35,11 @@ export function findDuplicateWrite(txn: Txn): Buffer | null {
   return duplicate === null ? null : sorted[duplicate.rank]!.key;
 }
 
-function isSingleStep(branch: readonly TxnOperation[]): boolean {
-  return branch.length < 2 && branch[0]?.kind !== 'Txn';
+/** Recognizes the usual branches without sorting: one operation, or puts of different keys. */
+function isPlainlyDistinct(branch: readonly TxnOperation[]): boolean {
+  if (branch.length < 2) return branch[0]?.kind !== 'Txn';
+  if (!branch.every((operation) => operation.kind === 'Put')) return false;
+  return new Set(branch.map(({ key }) => key.toString('latin1'))).size === branch.length;
 }
 
 /** Finds a duplicate within the operation, or adds the operation's writes to those of its branch. */
@@ -46,7 +48,7 @@ function findIn(operation: TxnOperation, position: number, order: KeyOrder, writ
     const rank = order.ranks.get(operation)!;
     writes.puts.push({ rank, endRank: rank + 1, position });
   } else if (operation.kind === 'DeleteRange') {
-    const rank = firstAtOrAfter(order.sorted, operation.key);
+    const rank = partitionPoint(order.sorted, ({ key }) => key.compare(operation.key) < 0);
     const endRank = partitionPoint(
       order.sorted,
       ({ key }) => key.compare(operation.key) < 0 || includes(operation, key),

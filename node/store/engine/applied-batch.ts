@@ -23,8 +23,8 @@ export type AppliedBatch = {
   /** The metadata after the batch. */
   readonly meta: Meta;
   readonly events: readonly AppliedEvent[];
-  /** The final version of each key in `events`. */
-  readonly versions: readonly NewestVersion[];
+  /** The final version of each key in `events`, and whether the key existed before the batch. */
+  readonly versions: readonly (NewestVersion & { readonly wasStored: boolean })[];
   /** The changes of the last entry that were too large for `events`, if any. A cache must then start again. */
   readonly unlisted: UnlistedChanges | null;
   readonly leases: LeaseChanges;

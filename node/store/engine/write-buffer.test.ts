@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { MemoryEngine } from '../testing/memory-engine.ts';
-import { bootstrappedEngine, copyOf, isolatedEngine } from '../testing/store-under-test.ts';
+import { bootstrappedEngine, copyOf, del, isolatedEngine, put, StoreUnderTest } from '../testing/store-under-test.ts';
 import { BlockCounts } from './block-counts.ts';
 import type { IsolatedEngine } from './isolated-engine.ts';
 import { type Applied, appliedRowKey, decodeApplied, readMeta } from './layout/meta.ts';
@@ -48,7 +48,7 @@ class Stalled {
   }
 
   add(index: number, ...changed: readonly (readonly [string, Version | null])[]): void {
-    const versions = changed.map(([keyText, version]) => ({ keyText, version }));
+    const versions = changed.map(([keyText, version]) => ({ keyText, version, wasStored: true }));
     this.writeBuffer.applied({
       entries: [],
       meta: { ...META, applied: appliedAt(index) },
@@ -159,4 +159,19 @@ test('after a failed write, nothing more is written and every caller gets the er
   await assert.rejects(writeBuffer.holdView(), /no space/);
   assert.equal(stalled.writes, 1);
   assert.equal(writeBuffer.find('a')?.modRevision, 1);
+});
+
+test('a deleted key needs a write only if the engine has its row', async (t) => {
+  const subject = await StoreUnderTest.create();
+  await subject.apply(put('old', '1'));
+  await subject.store.writeBack();
+  const write = t.mock.method(subject.engine, 'write');
+  for (const command of [del('old'), put('old', '2'), del('old'), put('new', '1'), put('new', '2'), del('new')]) {
+    await subject.apply(command);
+  }
+  await subject.store.writeBack();
+  const operations = write.mock.calls.flatMap(({ arguments: [batch] }) => batch);
+  const deleted = operations.flatMap((operation) => (operation.kind === 'Delete' ? [operation.key] : []));
+  const isDeleted = (key: string): boolean => deleted.some((row) => currentKey(Buffer.from(key)).equals(row));
+  assert.deepEqual([isDeleted('old'), isDeleted('new')], [true, false]);
 });

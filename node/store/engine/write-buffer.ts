@@ -1,7 +1,7 @@
 /**
  * Buffers changes that are applied but not yet written to the engine. They are durable in the log on a quorum, so
  * responses and watchers need not wait for the engine. Their rows (RocksDB key-value pairs) are written together a few
- * times per second, or when a read needs them. A row that is overwritten in the meantime is never written.
+ * times per second, or when a read needs them. A row that is overwritten or deleted in the meantime is never written.
  *
  * 1. `applied` adds each batch of entries to the *pending* changes.
  * 2. `write` waits for the previous write, and then commits all pending changes in one transaction. They are *in flight*
@@ -44,6 +44,8 @@ type Changes = {
   readonly operations: EngineOperation[];
   /** The newest version of each changed key, or null if it is deleted. Keys are latin1 strings. */
   readonly versions: Map<string, Version | null>;
+  /** The keys of `versions` that did not exist before these changes. Deleting one again needs no write. */
+  readonly created: Set<string>;
   /** The results of idempotent writes, by row key. `operations` has the same rows. */
   readonly storedResults: Map<string, Buffer>;
   readonly tombstones: RangeTombstone[];
@@ -97,7 +99,8 @@ export class WriteBuffer {
       pending.operations.push(operation);
       pending.bytes += operationBytes(operation);
     }
-    for (const { keyText, version } of versions) {
+    for (const { keyText, version, wasStored } of versions) {
+      if (!wasStored && !pending.versions.has(keyText)) pending.created.add(keyText);
       pending.versions.set(keyText, version);
       pending.bytes += OPERATION_OVERHEAD_BYTES + (version?.value?.length ?? 0);
     }
@@ -193,6 +196,7 @@ function emptyChanges(): Changes {
   return {
     operations: [],
     versions: new Map(),
+    created: new Set(),
     storedResults: new Map(),
     tombstones: [],
     bytes: 0,
@@ -200,11 +204,10 @@ function emptyChanges(): Changes {
   };
 }
 
-function operationsOf({ operations, versions }: Changes): EngineOperation[] {
+function operationsOf({ operations, versions, created }: Changes): EngineOperation[] {
   versions.forEach((version, keyText) => {
-    const key = currentKeyOf(keyText);
-    if (version === null) operations.push({ kind: 'Delete', key });
-    else operations.push({ kind: 'Put', key, value: encodeCurrent(version) });
+    if (version !== null) operations.push({ kind: 'Put', key: currentKeyOf(keyText), value: encodeCurrent(version) });
+    else if (!created.has(keyText)) operations.push({ kind: 'Delete', key: currentKeyOf(keyText) });
   });
   return operations;
 }

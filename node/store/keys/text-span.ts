@@ -8,10 +8,11 @@ export type TextSpan = {
   readonly to: string | null;
 };
 
-/** @param keys the range to convert, which must not be a single key */
+export const ALL_KEYS: TextSpan = { from: '', to: null };
+
 export function textSpan(keys: Keys): TextSpan {
-  const to = isOpenEnded(keys) ? null : keys.rangeEnd!.toString('latin1');
-  return { from: keys.key.toString('latin1'), to };
+  const from = keys.key.toString('latin1');
+  return { from, to: isOpenEnded(keys) ? null : (keys.rangeEnd?.toString('latin1') ?? `${from}\0`) };
 }
 
 export function isInSpan({ from, to }: TextSpan, keyText: string): boolean {

@@ -1,9 +1,10 @@
 /** Finds items by key range. It sorts them only when a range is requested, which most batches never do. */
-import { includes } from '../../keys/key-range.ts';
 import { partitionPoint } from '../../keys/partition-point.ts';
+import { textSpan } from '../../keys/text-span.ts';
 import type { Keys } from '../../keys/types.ts';
 
-type Keyed = { readonly key: Buffer };
+/** The key as a latin1 string, because each comparison of two buffers is a native call. */
+type Keyed = { readonly keyText: string };
 
 /** Up to this many new items are inserted one by one, which is cheaper than sorting everything again. */
 const MAX_INSERTIONS = 64;
@@ -27,22 +28,22 @@ export class KeyIndex<T extends Keyed> {
 
   #positionsOf(keys: Keys): [from: number, to: number] {
     this.#sort();
-    const to = partitionPoint(this.#sorted, ({ key }) => key.compare(keys.key) < 0 || includes(keys, key));
-    return [firstAtOrAfter(this.#sorted, keys.key), to];
+    const { from, to } = textSpan(keys);
+    const start = this.#firstAtOrAfter(from);
+    return [start, to === null ? this.#sorted.length : Math.max(start, this.#firstAtOrAfter(to))];
   }
 
   #sort(): void {
     if (this.#added.length > MAX_INSERTIONS) {
       for (const item of this.#added) this.#sorted.push(item);
-      this.#sorted.sort((a, b) => a.key.compare(b.key));
+      this.#sorted.sort((a, b) => (a.keyText < b.keyText ? -1 : Number(a.keyText > b.keyText)));
     } else {
-      for (const item of this.#added) this.#sorted.splice(firstAtOrAfter(this.#sorted, item.key), 0, item);
+      for (const item of this.#added) this.#sorted.splice(this.#firstAtOrAfter(item.keyText), 0, item);
     }
     this.#added = [];
   }
-}
 
-/** The position of the first item whose key is not below `key`; the length if there is none. */
-export function firstAtOrAfter(sorted: readonly Keyed[], key: Buffer): number {
-  return partitionPoint(sorted, (item) => item.key.compare(key) < 0);
+  #firstAtOrAfter(keyText: string): number {
+    return partitionPoint(this.#sorted, (item) => item.keyText < keyText);
+  }
 }

@@ -11,8 +11,8 @@ import { withoutRanges } from '../../engine/sources/masked-source.ts';
 import type { ChangedKey, RowSource } from '../../engine/sources/row-source.ts';
 import { includes } from '../../keys/key-range.ts';
 import { KeyRanges } from '../../keys/key-ranges.ts';
+import { partitionPoint } from '../../keys/partition-point.ts';
 import type { Keys } from '../../keys/types.ts';
-import { firstAtOrAfter } from './key-index.ts';
 import type { ReadSet } from './read-set.ts';
 
 export type OperationResult = TxnResult['results'][number];
@@ -96,7 +96,8 @@ function isVisible({ revision, sub }: Position, { nextEvent }: BatchPoint): bool
 /** The keys of a read's range that its batch has changed before the read, except those under a range tombstone. */
 export function changedBefore({ range, at }: PlannedRead, { byKey }: BatchChanges): ChangedKey[] {
   const changed: { key: Buffer; row: Version | null; wasStored: boolean }[] = [];
-  for (let n = firstAtOrAfter(byKey, range.key); n < byKey.length && includes(range, byKey[n]!.key); n += 1) {
+  const first = partitionPoint(byKey, ({ key }) => key.compare(range.key) < 0);
+  for (let n = first; n < byKey.length && includes(range, byKey[n]!.key); n += 1) {
     const { key, row, existed } = byKey[n]!;
     if (!isVisible(byKey[n]!, at)) continue;
     const last = changed.at(-1);

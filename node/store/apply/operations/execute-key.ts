@@ -98,14 +98,30 @@ function runRange(batch: WriteBatch, range: Range): RangeResult | PlannedRead {
   return { kind: 'PlannedRead', range, at: batch.point, revision: batch.readRevision, isDelete: false };
 }
 
-async function deleteRange(batch: WriteBatch, command: DeleteRange): Promise<DeleteRangeResult | PlannedRead> {
+function deleteRange(batch: WriteBatch, command: DeleteRange): Outcome | Promise<Outcome> {
   const at = batch.point;
-  const { found, areFew } = await firstVersions(batch, command);
-  if (areFew) for (const version of found) batch.delete(version.key, version);
-  const deleted = areFew ? found.length : await tombstoneRange(batch, command, found);
-  const revision = batch.readRevision;
-  if (!command.returnPrevious || deleted === 0) return { kind: 'DeleteRange', revision, deleted, previous: [] };
-  return { kind: 'PlannedRead', range: rangeOf(command), at, revision, isDelete: true };
+  const resultOf = (deleted: number): Outcome => {
+    const revision = batch.readRevision;
+    if (!command.returnPrevious || deleted === 0) return { kind: 'DeleteRange', revision, deleted, previous: [] };
+    return { kind: 'PlannedRead', range: rangeOf(command), at, revision, isDelete: true };
+  };
+  const deleteEach = (versions: readonly Version[]): Outcome => {
+    for (const version of versions) batch.delete(version.key, version);
+    return resultOf(versions.length);
+  };
+  const listed = fewListedVersions(batch, command);
+  if (listed !== null) return deleteEach(listed);
+  return firstVersions(batch, command).then(({ found, areFew }) =>
+    areFew ? deleteEach(found) : tombstoneRange(batch, command, found).then(resultOf),
+  );
+}
+
+/** The versions in a range, if they were read ahead, are unchanged since, and their delete events fit in memory. */
+function fewListedVersions(batch: WriteBatch, keys: DeleteRange): readonly Version[] | null {
+  const listed = batch.listed(keys);
+  if (listed === null || batch.countChangedIn(keys) > 0 || exceedsHeldEvents(batch, listed.length)) return null;
+  const keyBytes = listed.reduce((bytes, { key }) => bytes + key.length, batch.deletedKeyBytes);
+  return keyBytes <= MAX_DELETED_KEY_BYTES ? listed : null;
 }
 
 /** Reads the versions in a range, but stops once their delete events would not fit in memory. */

@@ -11,7 +11,7 @@ import { resultBytes } from '../../commands/result-bytes.ts';
 import type { Command, DeleteRange, Failed, Put, Range, RangeResult } from '../../commands/types.ts';
 import { visitSelected } from '../../read/sorted-selection.ts';
 import { KeyIndex } from '../batch/key-index.ts';
-import type { ReadSet } from '../batch/read-set.ts';
+import { keyTextOf, type ReadSet } from '../batch/read-set.ts';
 
 /** The reads of ranges, and the range deletes with previous values, in all branches. */
 export function rangeReadsOf(command: Command): Range[] {
@@ -34,7 +34,7 @@ export class ResultBudget {
   readonly #readSet: ReadSet;
   readonly #command: Command;
   /** The puts so far, which later reads in the command will see. */
-  readonly #puts = new KeyIndex<Put>();
+  readonly #puts = new KeyIndex<{ readonly keyText: string; readonly bytes: number }>();
   readonly #unmeasured: { readonly range: Range; readonly mostBytes: number }[] = [];
   #unmeasuredBytes = 0;
   /** A bound on all ranges of the command together. It is computed only if the sum of their bounds is too large. */
@@ -51,11 +51,11 @@ export class ResultBudget {
   async refuse(operation: Put | DeleteRange | Range): Promise<Failed | null> {
     if (operation.kind === 'Put') {
       if (operation.returnPrevious) this.#takeKey(operation.key);
-      this.#puts.add(operation);
+      this.#puts.add({ keyText: keyTextOf(operation.key), bytes: operation.key.length + operation.value.length });
     } else if (operation.kind === 'Range' ? !operation.countOnly : operation.returnPrevious) {
       if (operation.rangeEnd === null) this.#takeKey(operation.key);
       else await this.#takeRange(asRange(operation));
-      for (const { key, value } of this.#puts.within(operation)) this.#left -= key.length + value.length;
+      for (const { bytes } of this.#puts.within(operation)) this.#left -= bytes;
     }
     while (this.#left >= 0 && !this.#doUnmeasuredFit()) {
       const { range, mostBytes } = this.#unmeasured.pop()!;
