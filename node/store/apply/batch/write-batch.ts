@@ -6,7 +6,7 @@
 import { hasOwnMemory } from '../../codec/byte-writer.ts';
 import { invariant } from '../../commands/errors.ts';
 import type { Authorship, CommittedEntry } from '../../commands/types.ts';
-import type { AppliedBatch, NewestVersion } from '../../engine/applied-batch.ts';
+import type { AppliedBatch } from '../../engine/applied-batch.ts';
 import type { Listing } from '../../engine/concurrent-scans.ts';
 import type { EngineOperation } from '../../engine/engine.ts';
 import { type PrewriteKind, putPrewrittenRows } from '../../engine/large-deletes/prewritten-rows.ts';
@@ -26,8 +26,10 @@ import { withListing } from '../../engine/sources/listed-source.ts';
 import { withoutRanges } from '../../engine/sources/masked-source.ts';
 import { type ChangedKey, loadValues, type RowSource } from '../../engine/sources/row-source.ts';
 import type { StoreView } from '../../engine/store-view.ts';
+import { overlap } from '../../keys/key-range.ts';
 import { KeyRanges } from '../../keys/key-ranges.ts';
 import type { Keys, KeyValue, LeaseId } from '../../keys/types.ts';
+import type { RangeCache } from '../../memory/ranges/range-cache.ts';
 import type { SmallLeases } from '../../memory/small-leases.ts';
 import { RESULT_LIMITS } from './idempotency.ts';
 import { IdempotentResults } from './idempotent-results.ts';
@@ -40,8 +42,13 @@ type Past = Pick<KeyValue, 'createRevision' | 'version'>;
 /** Writes rows of the batch before it is applied (engine/large-deletes/prewritten-rows.ts). The batch's view then includes them. */
 export type Prewrite = (kind: PrewriteKind, operations: readonly EngineOperation[]) => Promise<void>;
 
-/** A key's version before the batch: null if it does not exist, undefined if the engine must be read. */
-type CachedVersion = (keyText: string, key: Buffer) => Version | null | undefined;
+/** What memory has of the state before the batch. */
+export type BatchCaches = {
+  /** Null if the key does not exist, undefined if the engine must be read. */
+  readonly version: (keyText: string, key: Buffer) => Version | null | undefined;
+  readonly ranges: Pick<RangeCache, 'count' | 'firstGapIn' | 'hold'>;
+  readonly smallLeases: SmallLeases;
+};
 
 /** A batch ends when its loaded values, new rows and stored results reach this size. */
 export const MAX_HELD_BYTES: number = 16 << 20;
@@ -53,13 +60,12 @@ export class WriteBatch extends ReadSet {
   /** The rows to write. Commands add those that belong to no key, lease or metadata. */
   readonly rows: EngineOperation[] = [];
   readonly prewrite: Prewrite;
-  readonly cachedVersion: CachedVersion;
+  readonly caches: BatchCaches;
   /** The keys of leases before the batch, or their first keys, as latin1 strings. `prefetch` reads them. */
   readonly storedLeaseKeys: Map<LeaseId, Listing<string>> = new Map();
   /** The author of the current command's changes, or null if unknown. */
   authorship: Authorship | null = null;
   readonly #base: BaseState;
-  readonly #smallLeases: SmallLeases;
   readonly #changed = new KeyIndex<LoadedKey>();
   #meta: Omit<Meta, 'applied'>;
   #timeMs: number;
@@ -70,14 +76,13 @@ export class WriteBatch extends ReadSet {
   /** The number of keys that the current command has changed, which is the position of its next event. */
   #sub = 0;
 
-  constructor(base: BaseState, smallLeases: SmallLeases, prewrite: Prewrite, cachedVersion: CachedVersion) {
+  constructor(base: BaseState, caches: BatchCaches, prewrite: Prewrite) {
     super(base);
     const { applied } = base.meta;
     this.storedResults = new IdempotentResults(applied, RESULT_LIMITS);
     this.prewrite = prewrite;
-    this.cachedVersion = cachedVersion;
+    this.caches = caches;
     this.#base = base;
-    this.#smallLeases = smallLeases;
     this.#meta = base.meta;
     this.#timeMs = applied.timeMs;
     this.#keyCount = applied.keyCount;
@@ -157,7 +162,7 @@ export class WriteBatch extends ReadSet {
   knownLeaseKeys(id: LeaseId): readonly string[] | null {
     if (!this.unlisted.isEmpty) return null;
     const stored = this.storedLeaseKeys.get(id);
-    return this.leases.keysOf(id, stored?.isComplete ? stored.items : this.#smallLeases.keysOf(id));
+    return this.leases.keysOf(id, stored?.isComplete ? stored.items : this.caches.smallLeases.keysOf(id));
   }
 
   /** Call before the next command executes. */
@@ -174,7 +179,7 @@ export class WriteBatch extends ReadSet {
   }
 
   override listed(keys: Keys): readonly Version[] | null {
-    return this.unlisted.tombstonedKeys.overlaps(keys) ? null : super.listed(keys);
+    return this.unlisted.tombstoned.some((range) => overlap(range.keys, keys)) ? null : super.listed(keys);
   }
 
   override changedIn(keys: Keys): readonly ChangedKey[] {
@@ -252,7 +257,7 @@ export class WriteBatch extends ReadSet {
     leases.addOperations(operations);
     for (const operation of this.storedResults.operations) operations.push(operation);
     if (this.#meta !== this.#base.meta) operations.push(...changedMetaRows(this.#base.meta, meta));
-    const versions: NewestVersion[] = [];
+    const versions: LoadedKey[] = [];
     this.keys.forEach((entry) => {
       if (entry.isChanged) versions.push(entry);
     });

@@ -7,6 +7,7 @@
 import { blockAt } from '../../engine/block-counts.ts';
 import { currentRange, keyOfCurrent } from '../../engine/layout/row-keys.ts';
 import { keyAfter } from '../../keys/key-range.ts';
+import { textSpan } from '../../keys/text-span.ts';
 import type { Keys } from '../../keys/types.ts';
 import { keyTextOf } from '../batch/read-set.ts';
 import type { WriteBatch } from '../batch/write-batch.ts';
@@ -81,18 +82,31 @@ async function adjacencyBySample(batch: WriteBatch, keyTexts: readonly string[])
   return adjacencyByScan(batch, keyTexts, SCAN.limit);
 }
 
-/** For each pair of neighbors, whether a scan shows that it is contiguous. */
+/** For each pair of neighbors, whether the range cache or a scan shows that it is contiguous. */
 async function adjacencyByScan(batch: WriteBatch, keyTexts: readonly string[], limit: number): Promise<boolean[]> {
   const keys = rangeAround(keyTexts);
+  const { ranges } = batch.caches;
+  const wereAdjacent: Adjacency =
+    ranges.firstGapIn(textSpan(keys)) === null
+      ? (from, to) => ranges.count({ from, to }) === 1
+      : await storedAdjacency(batch, keys, limit);
+  const hasChanges = batch.countChangedIn(keys) > 0;
+  return keyTexts.slice(1).map((next, n) => {
+    const keyText = keyTexts[n]!;
+    return wereAdjacent(keyText, next) && !(hasChanges && batch.countChangedIn(rangeAround([keyText, next])) > 0);
+  });
+}
+
+/** Whether no key lay between two keys before the batch. Calls must be in key order. */
+type Adjacency = (keyText: string, next: string) => boolean;
+
+async function storedAdjacency(batch: WriteBatch, keys: Keys, limit: number): Promise<Adjacency> {
   const scanner = await openKeyScanner(batch);
   const rows = await scanner.scan(currentRange(keys), { ...SCAN, limit });
   const stored = rows.map(({ key }) => keyTextOf(keyOfCurrent(key)));
-  const hasChanges = batch.countChangedIn(keys) > 0;
   let at = 0;
-  return keyTexts.slice(1).map((next, n) => {
-    const keyText = keyTexts[n]!;
+  return (keyText, next) => {
     while (at < stored.length && stored[at]! < keyText) at += 1;
-    if (stored[at] !== keyText || stored[at + 1] !== next) return false;
-    return !(hasChanges && batch.countChangedIn(rangeAround([keyText, next])) > 0);
-  });
+    return stored[at] === keyText && stored[at + 1] === next;
+  };
 }

@@ -13,7 +13,7 @@ import type { KeyEvent, LeaseId } from '../../keys/types.ts';
 import { keyTextOf } from '../batch/read-set.ts';
 import type { WriteBatch } from '../batch/write-batch.ts';
 import { splitIntoRuns } from './contiguous-keys.ts';
-import { attachedKeys } from './execute-lease.ts';
+import { keysOfLeases } from './keys-of-leases.ts';
 import { buffersOf, deleteRuns, KEYS_PER_CHUNK } from './large-delete.ts';
 
 /** How many staged deletes are held in memory at a time. Each group of adjacent keys becomes one range tombstone. */
@@ -167,6 +167,6 @@ async function deleteIfPresent(batch: WriteBatch, keyTexts: readonly string[]): 
 /** Removes a lease unless it still has keys, which happens if the source has granted the same lease ID again. */
 async function endIfUnused(batch: WriteBatch, id: LeaseId): Promise<void> {
   if (batch.leases.get(id) === null) return;
-  if (!(await attachedKeys(batch, [id]).next()).done) return;
+  for await (const _ of keysOfLeases(batch, [id])) return;
   batch.leases.remove(id);
 }

@@ -3,6 +3,7 @@ import test from 'node:test';
 import type { EngineOperation } from '../../engine/engine.ts';
 import { appliedRowKey } from '../../engine/layout/meta.ts';
 import { THRESHOLDS } from '../../engine/thresholds.ts';
+import { Leaf } from '../../memory/ranges/leaf.ts';
 import { Store } from '../../store.ts';
 import type { MemoryEngine } from '../../testing/memory-engine.ts';
 import {
@@ -206,7 +207,7 @@ test('a few other keys among those of a large lease do not make its end wait for
 
 for (const leaseCount of [1, 50]) {
   test(`the expiry of ${leaseCount} lease(s) with contiguous keys reads each key only a few times`, async (t) => {
-    const subject = await StoreUnderTest.create({ ...OPTIONS, blockSizes: THRESHOLDS.blockSizes });
+    const subject = await StoreUnderTest.create({ ...OPTIONS, rangeCacheBytes: 0, blockSizes: THRESHOLDS.blockSizes });
     const { engine, store } = subject;
     await attachInOrder(subject, leaseCount, 500);
     const scan = t.mock.method(engine, 'scan');
@@ -219,7 +220,7 @@ for (const leaseCount of [1, 50]) {
 
 test('the end of a lease reads its keys once, and again only in blocks that have other keys', async (t) => {
   const blockSizes = { split: 10, full: 10, max: 20 };
-  const subject = await StoreUnderTest.create({ ...OPTIONS, maxHeldEvents: 500, blockSizes });
+  const subject = await StoreUnderTest.create({ ...OPTIONS, maxHeldEvents: 500, rangeCacheBytes: 0, blockSizes });
   const { engine, store } = subject;
   const keys = await attachInOrder(subject, 1, 4000);
   await subject.applyAll([505, 525, 2505, 3505].map((n) => put(keys[n]!, 'y')));
@@ -289,7 +290,7 @@ test('the expiry of many leases with scattered keys does not write once per key'
   assert.equal(store.keyCount, 500);
 });
 
-test('the end of a cached lease reads one row and writes three for each scattered key', async (t) => {
+test('the end of a lease in a cached store reads only its first keys, and writes three rows for each scattered key', async (t) => {
   const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 500 });
   const { engine, store } = subject;
   const keys = await attachInOrder(subject, 1, 4000);
@@ -301,11 +302,25 @@ test('the end of a cached lease reads one row and writes three for each scattere
   const readRows = (await Promise.all(reads.flatMap(({ mock }) => mock.calls.map(async ({ result }) => result)))).flat()
     .length;
   const writtenRows = write.mock.calls.flatMap(({ arguments: [operations] }) => operations).length;
-  assert.ok(
-    readRows >= 4000 && readRows < 4600 && writtenRows < 12_400,
-    `${readRows} rows read, ${writtenRows} written`,
-  );
+  assert.ok(readRows <= 500 && writtenRows < 12_400, `${readRows} rows read, ${writtenRows} written`);
   assert.deepEqual([store.keyCount, await store.reads.leaseKeys(1n)], [4000, []]);
+});
+
+test('the end of a lease with few keys makes no pass over a cached store', async (t) => {
+  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 5 });
+  await attachInOrder(subject, 200, 2000);
+  const leaseAt = t.mock.method(Leaf.prototype, 'leaseAt');
+  await subject.apply({ kind: 'LeaseRevoke', id: 1n });
+  assert.ok(leaseAt.mock.callCount() < 100, `${leaseAt.mock.callCount()} cached keys were read`);
+  assert.equal(subject.store.keyCount, 1990);
+});
+
+test('a pass over a cached store holds no leaves afterward', async () => {
+  const subject = await StoreUnderTest.create(OPTIONS);
+  await attachInOrder(subject, 1, 500);
+  await subject.apply({ kind: 'LeaseRevoke', id: 1n });
+  subject.store.resizeCache(0);
+  assert.deepEqual(subject.store.cacheStats(), { bytes: 0, keyCount: 0 });
 });
 
 /** Gives each lease an equal range of keys, and returns all keys. */

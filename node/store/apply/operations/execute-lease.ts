@@ -13,7 +13,7 @@ import type {
 import type { LeaseId } from '../../keys/types.ts';
 import type { WriteBatch } from '../batch/write-batch.ts';
 import { rangeAround, splitIntoRuns } from './contiguous-keys.ts';
-import { openKeyScanner } from './key-scanner.ts';
+import { keysOfLeases } from './keys-of-leases.ts';
 import { buffersOf, deleteRuns, exceedsHeldEvents, KEYS_PER_CHUNK, tombstoneRange } from './large-delete.ts';
 
 export function executeLeaseGrant(
@@ -54,37 +54,10 @@ async function drop(batch: WriteBatch, ids: readonly LeaseId[]): Promise<LeasesR
   return { kind: 'Leases', revision: batch.readRevision, affected: ids };
 }
 
-/** The existing keys of these leases as latin1 strings, in order and in groups. The caller may delete each group. */
-export async function* attachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): AsyncGenerator<string[]> {
-  const keysOfEach = ids.map((id) => batch.knownLeaseKeys(id));
-  const known = keysOfEach.flatMap((keyTexts) => keyTexts ?? []);
-  const others = ids.filter((_, n) => keysOfEach[n] === null);
-  if (others.length === 0) {
-    if (known.length > 0) yield known.sort();
-    return;
-  }
-  const { tombstones } = await batch.view();
-  const scanner = await openKeyScanner(batch);
-  // The scans continue after the keys that were prefetched, unless the batch has prewritten rows since.
-  const firstKeysOf = (id: LeaseId) =>
-    batch.unlisted.hasPrewritten ? [] : (batch.storedLeaseKeys.get(id)?.items ?? []);
-  const firstKeys = new Map(others.map((id) => [id, firstKeysOf(id)]));
-  // A key takes much less memory than its event.
-  const groupKeys = 4 * batch.thresholds.maxHeldEvents;
-  for await (const group of batch.leases.keyGroupsOf(scanner, firstKeys, known, groupKeys, tombstones.keys)) {
-    if (group.length === 0) continue;
-    const deleted = [tombstones.keys, batch.unlisted.tombstonedKeys].filter((keys) =>
-      keys.overlaps(rangeAround(group)),
-    );
-    const keyTexts = group.filter((keyText) => !deleted.some((keys) => keys.includes(Buffer.from(keyText, 'latin1'))));
-    if (keyTexts.length > 0) yield keyTexts;
-  }
-}
-
 async function deleteAttachedKeys(batch: WriteBatch, ids: readonly LeaseId[]): Promise<void> {
   // The first and last key of contiguous groups, which share one range tombstone.
   let ends: readonly [] | readonly [string, string] = [];
-  for await (const group of attachedKeys(batch, ids)) {
+  for await (const group of keysOfLeases(batch, ids)) {
     if (!batch.hasWritten && ends.length === 0 && !exceedsHeldEvents(batch, group.length)) {
       await deleteFew(batch, group, new Set(ids));
       continue;

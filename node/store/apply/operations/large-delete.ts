@@ -142,13 +142,18 @@ async function deleteChunk(
 ): Promise<EngineOperation[]> {
   // The previous chunk reaches the engine during this turn.
   await view.reader.yieldTurn();
-  const keys = buffersOf(keyTexts);
-  const cached = keyTexts.map((keyText, n) => batch.cachedVersion(keyText, keys[n]!));
-  const read = (await view.newest(keys.filter((_, n) => cached[n] === undefined))).values();
-  for (const [n, keyText] of keyTexts.entries()) {
-    const stored = cached[n] === undefined ? read.next().value : cached[n];
+  // The versions from the first key on that memory lacks. Collecting the cached ones would make V8 promote them.
+  let read: Iterator<Version | null> | undefined;
+  for (let n = 0; n < keyTexts.length; n += 1) {
+    const keyText = keyTexts[n]!;
+    const key = Buffer.from(keyText, 'latin1');
+    let stored = read === undefined ? batch.caches.version(keyText, key) : undefined;
+    if (stored === undefined) {
+      read ??= (await view.newest(buffersOf(keyTexts.slice(n)))).values();
+      stored = read.next().value;
+    }
     if (batch.isLoaded(keyText)) {
-      batch.delete(keys[n]!);
+      batch.delete(key);
     } else {
       invariant(stored != null, 'only an existing key can be deleted');
       deletes.add(stored, keyText, batch.point.nextEvent);

@@ -10,7 +10,7 @@ import type { BlockCounts } from '../block-counts.ts';
 import type { EngineOperation } from '../engine.ts';
 import { attachmentKey, attachmentRange, currentKey, historyKey, indexKey } from '../layout/row-keys.ts';
 import { deleteEvent, encodeEvent, encodeIndex, type Position, type Version } from '../layout/row-values.ts';
-import { type PrewrittenRows, putPrewrittenRows, spanning } from './prewritten-rows.ts';
+import { type PrewrittenRows, putPrewrittenRows } from './prewritten-rows.ts';
 import { RemovalCounts } from './removal-counts.ts';
 
 export class PrewrittenDeletes {
@@ -40,7 +40,7 @@ export class PrewrittenDeletes {
     return this.#written && { key: this.#written.first, rangeEnd: keyAfter(this.#written.last) };
   }
 
-  /** Creates the rows that delete a key, which `takeRows` then returns. */
+  /** Creates the rows that delete a key, which `takeRows` then returns. Keys must be added in ascending order. */
   add(version: Version, keyText: string, { revision, sub }: Position): void {
     const { key, lease } = version;
     const { attachments, history, index, current } = this.#rows;
@@ -54,7 +54,7 @@ export class PrewrittenDeletes {
     index.push({ kind: 'Put', key: indexKey(key, revision), value: encodeIndex(event, version) });
     current.push({ kind: 'Delete', key: currentKey(key) });
     this.removal.add([keyText]);
-    this.#written = spanning(this.#written, { revision, first: key, last: key });
+    this.#written = { revision, first: this.#written?.first ?? key, last: key };
   }
 
   /** The rows created since the last call. They must be written before the batch. */

@@ -44,16 +44,6 @@ export function putPrewrittenRows({ revision, first, last }: PrewrittenRows): En
   return { kind: 'Put', key: ROW, value: writer.finish() };
 }
 
-/** The smallest range that covers both. */
-export function spanning(earlier: PrewrittenRows | null, later: PrewrittenRows): PrewrittenRows {
-  if (earlier === null) return later;
-  return {
-    revision: later.revision,
-    first: earlier.first.compare(later.first) <= 0 ? earlier.first : later.first,
-    last: earlier.last.compare(later.last) >= 0 ? earlier.last : later.last,
-  };
-}
-
 async function restoreDeletedKeys(engine: Engine, revision: number): Promise<void> {
   for await (const events of eventsAt(engine, revision)) {
     const positions = events.map(({ previous }) => previous!);

@@ -16,7 +16,8 @@ import { attachmentKey, attachmentRange, keyOfAttachment, leaseOfKey } from '../
 const SWEEP = { minLeases: 4, maxLeases: 64, rowsPerLease: 2 };
 const COUNT_PAGE_ROWS = 128;
 const PAGE_ROWS = 1000;
-const GROUP_BYTES = 4 << 20;
+/** A group of keys ends at about this size. */
+export const GROUP_BYTES: number = 4 << 20;
 /** The memory of a row's objects. */
 const ROW_OVERHEAD_BYTES = 128;
 

@@ -5,9 +5,11 @@
  * The buffer is append-only, so the views that a leaf returns never change. When it is full, the live records move to a
  * new one. Each larger value has its own buffer: it is never moved, and a response that refers to it pins nothing else.
  */
+
 import { invariant } from '../../commands/errors.ts';
 import { MAX_KEPT_VALUE_BYTES, type Version } from '../../engine/layout/row-values.ts';
 import type { TextSpan } from '../../keys/text-span.ts';
+import type { LeaseId } from '../../keys/types.ts';
 
 /** Larger values stay in the engine, where the round trip costs little compared with the copy. */
 export const MAX_CACHED_VALUE_BYTES: number = 64 << 10;
@@ -144,6 +146,10 @@ export class Leaf implements TextSpan {
 
   valueBytesAt(n: number): number {
     return this.#fields.getUint32(this.#offsets[n]! + VALUE_BYTES, true);
+  }
+
+  leaseAt(n: number): LeaseId {
+    return this.#fields.getBigUint64(this.#offsets[n]! + LEASE, true);
   }
 
   /** The key and a small value are views, which pin the leaf's buffer. */
@@ -285,7 +291,7 @@ export class Leaf implements TextSpan {
       modRevision: fields.getFloat64(offset + MOD_REVISION, true),
       sub: fields.getUint32(offset + SUB, true),
       version: fields.getFloat64(offset + VERSION, true),
-      lease: fields.getBigUint64(offset + LEASE, true),
+      lease: this.leaseAt(n),
     };
   }
 }

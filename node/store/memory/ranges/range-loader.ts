@@ -10,7 +10,7 @@ import type { AppliedBatch } from '../../engine/applied-batch.ts';
 import type { Version } from '../../engine/layout/row-values.ts';
 import { loadValues } from '../../engine/sources/row-source.ts';
 import type { ReadView, StoreView } from '../../engine/store-view.ts';
-import { type TextSpan, textSpan } from '../../keys/text-span.ts';
+import { ALL_KEYS, type TextSpan, textSpan } from '../../keys/text-span.ts';
 import type { Keys } from '../../keys/types.ts';
 import { pageOf, readPage, type VersionPage } from '../fill.ts';
 import { hashText } from '../text-hash.ts';
@@ -18,7 +18,6 @@ import { cachedBytes, MAX_CACHED_VALUE_BYTES } from './leaf.ts';
 import type { Eviction, RangeCache } from './range-cache.ts';
 import { StoreSize } from './store-size.ts';
 
-const ALL_KEYS: TextSpan = { from: '', to: null };
 const STEP_BYTES = 1 << 20;
 const MAX_MISSES = 4096;
 const MAX_QUEUED = 256;
