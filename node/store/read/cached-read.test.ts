@@ -241,19 +241,18 @@ test('a store that overflows the cache only with the overhead of its leaves is l
   await assertLoadsWhole(subject);
 });
 
-test('a store that has overflowed the cache during a long list is loaded again afterward', async (t) => {
+test('a store stays cached while all of its keys are overwritten during a long list', async (t) => {
   const subject = await storeWith(2000, 300, SMALL_CACHE);
   const { store } = subject;
   const pace = t.mock.fn(async () => {
     if (pace.mock.callCount() !== 1) return;
     await subject.applyAll(Array.from({ length: 2000 }, (_, n) => put(`k/${n}`, 'w'.repeat(300))));
-    await subject.loadCache();
   });
   const request = { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd: () => () => {} };
   await assertLoadsWhole(subject);
   await store.reads.range(under('k'), { request });
-  assert.ok(store.cacheStats().keyCount < store.keyCount);
-  await assertLoadsWhole(subject);
+  assert.ok(pace.mock.callCount() > 0);
+  assert.equal(store.cacheStats().keyCount, store.keyCount);
 });
 
 test('a budget of 0 turns the cache off', async (t) => {

@@ -7,7 +7,7 @@
  * Unchanged, with all it needs     The held leaves. No view is opened, because that writes the buffer.
  * Unchanged, without some values   The held leaves, and a view for the values
  * Changed since the revision       The held leaves, and a view for the earlier versions of changed keys
- * Not at all                       A view
+ * Not at all, or too much is held  A view
  */
 
 import type { Range } from '../commands/types.ts';

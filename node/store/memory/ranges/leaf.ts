@@ -97,8 +97,13 @@ export class Leaf implements TextSpan {
     return this.#liveBytes;
   }
 
+  /** The memory of the values that have their own buffers. */
   get separateBytes(): number {
     return this.#separateBytes;
+  }
+
+  get sizeBytes(): number {
+    return this.#ownBytes + this.#separateBytes;
   }
 
   get hasAllValues(): boolean {
@@ -252,10 +257,11 @@ export class Leaf implements TextSpan {
     if (this.valueBytesAt(n) > MAX_CACHED_VALUE_BYTES) this.#absentValues += change;
     const value = this.#values[n];
     if (value == null) return;
-    this.#separateBytes += change * value.bytes.length;
+    const addedBytes = change * (OVERHEAD_BYTES.value + value.bytes.length);
+    this.#separateBytes += addedBytes;
     const wasHeld = value.leaves > 0;
     value.leaves += change;
-    if (!wasHeld || value.leaves === 0) this.#meter.bytes += change * (OVERHEAD_BYTES.value + value.bytes.length);
+    if (!wasHeld || value.leaves === 0) this.#meter.bytes += addedBytes;
   }
 
   /** The memory without the separate values. */

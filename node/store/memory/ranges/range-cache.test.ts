@@ -118,7 +118,7 @@ class Pair {
   finish(): void {
     while (this.#holds.length > 0) this.#release(0);
     this.cache.resize(0);
-    assert.equal(this.cache.sizeBytes, 0);
+    assert.deepEqual([this.cache.sizeBytes, this.cache.pinnedBytes], [0, 0]);
     for (const [actual, expected] of this.#results) assertSame(actual, expected);
   }
 
@@ -132,7 +132,8 @@ class Pair {
       if (version != null) keyCount += 1;
     }
     assert.equal(cache.keyCount, keyCount);
-    if (keyCount > 0 || this.#holds.length === 0) assert.ok(cache.sizeBytes <= cache.maxBytes);
+    assert.ok(cache.sizeBytes <= cache.maxBytes);
+    if (this.#holds.length === 0) assert.equal(cache.pinnedBytes, 0);
   }
 
   #expected(span: TextSpan): Version[] {
@@ -167,7 +168,7 @@ class Pair {
 
   #hold(span: TextSpan, firstKeys: number): void {
     const held = this.cache.hold(span, firstKeys);
-    if (held === null) return assert.notEqual(this.cache.firstGapIn(span), null);
+    if (held === null) return assert.ok(this.cache.firstGapIn(span) !== null || this.cache.pinnedBytes > 0);
     const expected = this.#expected(span).slice(0, firstKeys);
     this.#holds.push({ held, span, expected });
     if (held.hasAllValues) assert.ok(expected.every(({ value }) => value !== null));
@@ -245,14 +246,35 @@ test('a value pins no other memory', () => {
   assert.notEqual(cache.get(nameOf(1), small!.key)!.value!.buffer, small!.value!.buffer);
 });
 
-test('the budget includes the values that only a reader holds, and counts shared values once', () => {
+test('the values that only a reader holds are counted apart, and shared values once', () => {
   const cache = cacheWith(10 << 20, 1000, () => 4000);
   const { sizeBytes } = cache;
   const held = cache.hold(ALL)!;
   overwrite(cache, 500, () => 4000);
-  assert.ok(Math.abs(cache.sizeBytes / sizeBytes - 1.5) < 0.02, `${cache.sizeBytes} after ${sizeBytes}`);
-  held.release();
   assert.ok(Math.abs(cache.sizeBytes / sizeBytes - 1) < 0.02, `${cache.sizeBytes} after ${sizeBytes}`);
+  assert.ok(Math.abs(cache.pinnedBytes / sizeBytes - 0.5) < 0.02, `${cache.pinnedBytes} of ${sizeBytes}`);
+  held.release();
+  assert.equal(cache.pinnedBytes, 0);
+});
+
+test('writes during a slow list evict nothing from a nearly full cache', () => {
+  const cache = cacheWith(5 << 20, 1000, () => 4000);
+  cache.hold(ALL);
+  overwrite(cache, 1000, () => 4000);
+  assert.equal(cache.keyCount, 1000);
+});
+
+test('lists that overlap writes cannot pin ever more memory', () => {
+  const cache = cacheWith(5 << 20, 1000, () => 4000);
+  const holds = Array.from({ length: 20 }, () => {
+    const held = cache.hold(ALL);
+    overwrite(cache, 100, () => 4000);
+    return held;
+  });
+  assert.notEqual(holds[1], null);
+  assert.ok(cache.pinnedBytes < cache.maxBytes / 2, `${cache.pinnedBytes} bytes`);
+  for (const held of holds) held?.release();
+  assert.notEqual(cache.hold(ALL), null);
 });
 
 test('a put moves only a few records on average', (t) => {

@@ -5,7 +5,7 @@
  * batch becomes visible to readers.
  *
  * Keys are latin1 strings, which sort in byte order. A reader that holds leaves has a snapshot, because a change
- * replaces a held leaf with a copy. The budget includes such leaves until they are released.
+ * replaces a held leaf with a copy. The replaced leaves are outside the budget, because no eviction could free them.
  */
 
 import { invariant } from '../../commands/errors.ts';
@@ -30,9 +30,11 @@ const DETACHED_KEYS = { maxBytes: 1 << 20, keysOnly: true };
 const MAX_REPLAYED_BYTES = 8 << 20;
 /** An eviction frees more than necessary, because it sorts all leaves. */
 const EVICTION_TARGET = 0.9;
+/** While readers pin more than this part of the budget, further lists read the engine. */
+const MAX_PINNED_SHARE = 1 / 4;
 
-/** The budget that was exceeded, and the memory that was still in use afterward. */
-export type Eviction = { readonly maxBytes: number; readonly keptBytes: number };
+/** The budget that was exceeded. */
+export type Eviction = { readonly maxBytes: number };
 
 /** The limits of a synchronous read. */
 export type FindLimits = {
@@ -53,6 +55,7 @@ export class RangeCache {
   #leaves: Leaf[] = [];
   #maxBytes: number;
   #revision: number;
+  #sizeBytes = 0;
   #keyCount = 0;
   #readCount = 0;
   #lastEviction: Eviction | null = null;
@@ -69,7 +72,12 @@ export class RangeCache {
   }
 
   get sizeBytes(): number {
-    return this.#meter.bytes;
+    return this.#sizeBytes;
+  }
+
+  /** The memory that only readers still hold. */
+  get pinnedBytes(): number {
+    return this.#meter.bytes - this.#sizeBytes;
   }
 
   get keyCount(): number {
@@ -124,8 +132,9 @@ export class RangeCache {
     return this.#partsWithin(span, {})?.reduce((count, { start, end }) => count + end - start, 0) ?? null;
   }
 
-  /** A snapshot of a range or of its first keys, or null unless they are cached. The caller must release it. */
+  /** A snapshot of a range or of its first keys, or null if the engine must serve them. The caller must release it. */
   hold(span: TextSpan, firstKeys?: number): HeldRange | null {
+    if (this.pinnedBytes > MAX_PINNED_SHARE * this.#maxBytes) return null;
     const parts = this.#read(span, firstKeys);
     return parts && new HeldRange(parts);
   }
@@ -231,10 +240,10 @@ export class RangeCache {
       leaf = new Leaf(leaf, this.#meter, [whole(leaf)]);
       this.#replace(at, 1, leaf);
     }
-    this.#keyCount -= leaf.count;
+    this.#count(leaf, -1);
     leaf.set(keyText, version);
     leaf.changedAt = this.#revision;
-    this.#keyCount += leaf.count;
+    this.#count(leaf, 1);
     if (version === null) this.#joinNeighbors(at);
     else if (leaf.count > 1 && this.#fullness(leaf) > 1) this.#split(at);
     return true;
@@ -271,12 +280,17 @@ export class RangeCache {
   }
 
   #replace(at: number, count: number, ...leaves: Leaf[]): void {
-    for (const leaf of leaves) this.#keyCount += leaf.count;
+    for (const leaf of leaves) this.#count(leaf, 1);
     for (const leaf of this.#leaves.splice(at, count, ...leaves)) this.#retire(leaf);
   }
 
+  #count(leaf: Leaf, change: 1 | -1): void {
+    this.#keyCount += change * leaf.count;
+    this.#sizeBytes += change * leaf.sizeBytes;
+  }
+
   #retire(leaf: Leaf): void {
-    this.#keyCount -= leaf.count;
+    this.#count(leaf, -1);
     this.#forgetDecoded(leaf);
     leaf.release();
   }
@@ -296,7 +310,7 @@ export class RangeCache {
       this.#retire(leaf);
     }
     this.#leaves = this.#leaves.filter((leaf) => !evicted.has(leaf));
-    this.#lastEviction = { maxBytes: this.#maxBytes, keptBytes: this.sizeBytes };
+    this.#lastEviction = { maxBytes: this.#maxBytes };
   }
 
   /** The index of the leaf that covers the key, or -1. */

@@ -46,8 +46,8 @@ export class RangeLoader {
   #spentBytes = 0;
   #notedEviction: Eviction | null = null;
   /**
-   * A store that seems to fit can still overflow, because leaves have spare capacity and reads hold old ones. This is
-   * the demand at that time. It keeps the same data from being loaded and evicted forever.
+   * A store that seems to fit can still overflow, because leaves have spare capacity. This is its size at that time,
+   * as a part of the budget. It keeps the same data from being loaded and evicted forever.
    */
   #overflowDemand: number | null = null;
 
@@ -109,11 +109,11 @@ export class RangeLoader {
   }
 
   async #loadStore(readView: ReadView, keyCount: number, maxRows: number): Promise<boolean> {
-    const { maxBytes, sizeBytes } = this.#ranges;
+    const { maxBytes } = this.#ranges;
     const gap = keyCount * cachedBytes(0, 0) < maxBytes ? this.#ranges.firstGapIn(ALL_KEYS) : null;
     if (gap === null) return false;
     this.#noteOverflow();
-    if (this.#overflowDemand !== null && this.#demand(sizeBytes, maxBytes) < RELOAD_DEMAND * this.#overflowDemand)
+    if (this.#overflowDemand !== null && this.#size.bytes / maxBytes < RELOAD_DEMAND * this.#overflowDemand)
       this.#overflowDemand = null;
     if (this.#overflowDemand !== null || this.#size.bytes >= maxBytes)
       return this.#size.step(readView, maxBytes, maxRows);
@@ -124,13 +124,7 @@ export class RangeLoader {
     const eviction = this.#ranges.lastEviction;
     if (eviction === null || eviction === this.#notedEviction) return;
     this.#notedEviction = eviction;
-    const { keptBytes, maxBytes } = eviction;
-    if (this.#size.bytes < maxBytes) this.#overflowDemand = this.#demand(keptBytes, maxBytes);
-  }
-
-  /** Drops if the store shrinks, if reads release their leaves, or if the budget grows. */
-  #demand(usedBytes: number, maxBytes: number): number {
-    return (this.#size.bytes + usedBytes) / maxBytes;
+    if (this.#size.bytes < eviction.maxBytes) this.#overflowDemand = this.#size.bytes / eviction.maxBytes;
   }
 
   /** Loads the start of a gap. Returns where it has stopped, or null if the cache has refused the result. */
