@@ -5,21 +5,23 @@ import { watchMemoryPressure } from './memory-pressure.ts';
 
 function watch() {
   const clock = new ManualClock();
-  const state = { limitMiB: 512, socketMiB: 0, liveMiB: 200, garbageMiB: 0, reclaims: 0, isUnderPressure: false };
+  const state = { limitMiB: 512, socketMiB: 0, liveMiB: 200, cacheMiB: 0, garbageMiB: 0 };
+  const seen = { reclaims: 0, isUnderPressure: false };
   const memory = {
-    residentBytes: () => (state.liveMiB + state.garbageMiB) * 2 ** 20,
+    residentBytes: () => (state.liveMiB + state.cacheMiB + state.garbageMiB) * 2 ** 20,
+    cacheBytes: () => state.cacheMiB * 2 ** 20,
     reclaim() {
       state.garbageMiB = 0;
-      state.reclaims += 1;
+      seen.reclaims += 1;
       clock.sleepThrough(100);
     },
   };
   const readLimit = () => ({ bytes: state.limitMiB * 2 ** 20, socketBytes: state.socketMiB * 2 ** 20 });
-  watchMemoryPressure(memory, readLimit, clock, (isUnderPressure) => Object.assign(state, { isUnderPressure }));
+  watchMemoryPressure(memory, readLimit, clock, (isUnderPressure) => Object.assign(seen, { isUnderPressure }));
   return (change: Partial<typeof state>, afterMs = 500) => {
     Object.assign(state, change);
     clock.advance(afterMs);
-    return [state.reclaims, state.isUnderPressure];
+    return [seen.reclaims, seen.isUnderPressure];
   };
 }
 
@@ -35,6 +37,15 @@ test('live memory near the limit is pressure, and only growth repeats the collec
   assert.deepEqual(after({ garbageMiB: 10 }), [1, true]);
   assert.deepEqual(after({ garbageMiB: 20 }), [2, true]);
   assert.deepEqual(after({ liveMiB: 300 }), [2, false]);
+});
+
+test('a large eviction is reclaimed once, and one that follows soon waits', () => {
+  const after = watch();
+  after({ cacheMiB: 128 });
+  assert.deepEqual(after({ cacheMiB: 115, garbageMiB: 13 }), [0, false]);
+  assert.deepEqual(after({ cacheMiB: 60, garbageMiB: 68 }), [1, false]);
+  assert.deepEqual(after({ cacheMiB: 0, garbageMiB: 60 }), [1, false]);
+  assert.deepEqual(after({}, 60_000), [2, false]);
 });
 
 test('a lowered limit and socket buffers cause pressure', () => {

@@ -1,11 +1,15 @@
 /**
  * Compares the process's resident memory with its limit. The budget counts only what clients hold. It sees neither the
  * garbage that they leave behind nor fragmentation, and V8 does not know the limit when it schedules collections.
+ *
+ * Memory is also reclaimed after the range cache has shrunk by much. A quiet member would never collect the evicted
+ * data, and glibc would keep its pages.
  */
 import type { Clock, Timer } from '../../platform/runtime/clock.ts';
 
 export type ProcessMemory = {
   residentBytes(): number;
+  cacheBytes(): number;
   /** Collects garbage, and returns free pages to the system. It blocks the event loop. */
   reclaim(): void;
 };
@@ -16,6 +20,8 @@ type Limit = { readonly bytes: number; readonly socketBytes: number };
 const PRESSURE_SHARE = 0.8;
 /** Reclaiming again is worthwhile only after the process has grown by this share of its limit, or after some time. */
 const GROWTH_SHARE = 1 / 32;
+/** A cache that has shrunk by this much is worth a collection. */
+const FREED_CACHE_BYTES = 32 << 20;
 /** Without growth, reclaiming takes at most this share of the time. */
 const STEADY_TIME_SHARE = 1 / 50;
 /** The fastest growth to expect. Checks are rare while the limit is far away, because each one wakes an idle member. */
@@ -36,6 +42,7 @@ export function watchMemoryPressure(
   let limit = readLimit();
   let limitReadMs = clock.nowMs();
   let lowestBytes = 0;
+  let highestCacheBytes = 0;
   let steadyDueMs = 0;
   const check = (): void => {
     let bytes = memory.residentBytes();
@@ -43,10 +50,15 @@ export function watchMemoryPressure(
     if (startMs - limitReadMs >= LIMIT_INTERVAL_MS) [limit, limitReadMs] = [readLimit(), startMs];
     const pressureBytes = limit.bytes * PRESSURE_SHARE - limit.socketBytes;
     lowestBytes = Math.min(lowestBytes, bytes);
-    if (bytes > pressureBytes && (bytes > lowestBytes + limit.bytes * GROWTH_SHARE || startMs > steadyDueMs)) {
+    const cacheBytes = memory.cacheBytes();
+    highestCacheBytes = Math.max(highestCacheBytes, cacheBytes);
+    const isUrgent = bytes > pressureBytes && bytes > lowestBytes + limit.bytes * GROWTH_SHARE;
+    const isUseful = bytes > pressureBytes || highestCacheBytes - cacheBytes >= FREED_CACHE_BYTES;
+    if (isUrgent || (isUseful && startMs > steadyDueMs)) {
       memory.reclaim();
       bytes = memory.residentBytes();
       lowestBytes = bytes;
+      highestCacheBytes = cacheBytes;
       steadyDueMs = startMs + (clock.nowMs() - startMs) / STEADY_TIME_SHARE;
     }
     report(bytes > pressureBytes);

@@ -5,7 +5,7 @@ import type { ProcessMemory } from '../admission/memory-pressure.ts';
 
 let steps: readonly (() => void)[] | null = null;
 
-export const processMemory: ProcessMemory = {
+export const processMemory: Omit<ProcessMemory, 'cacheBytes'> = {
   residentBytes: () => process.memoryUsage.rss(),
   reclaim(): void {
     steps ??= [garbageCollector(), mallocTrim()];

@@ -18,7 +18,7 @@ test('the budgets follow a resized container, and each limit is logged once with
   const logged: unknown[] = [];
   const log = (_level: string, event: string, fields: Record<string, unknown> = {}): void =>
     void logged.push([event, fields['limit_bytes'], fields['origin']]);
-  trackMemoryLimit({ memoryLimitBytes: null, clientTls: null }, admission, log, root);
+  trackMemoryLimit({ memoryLimitBytes: null, clientTls: null }, admission, () => 0, log, root);
   assert.deepEqual([admission.memory.limitBytes, admission.cacheLimitBytes], [128 << 20, 128 << 20]);
   writeFileSync(origin, `${512 << 20}\n`);
   clock.advance(5000);
@@ -43,7 +43,7 @@ test('a member without free file descriptors keeps running, and keeps its limit'
     const clock = new ManualClock();
     const limits = [];
     const log = (level, event, fields) => limits.push(fields.limit_bytes);
-    trackMemoryLimit({ memoryLimitBytes: null, clientTls: null }, testAdmission({}, clock), log, root);
+    trackMemoryLimit({ memoryLimitBytes: null, clientTls: null }, testAdmission({}, clock), () => 0, log, root);
     const files = [];
     try {
       for (;;) files.push(openSync('/dev/null'));

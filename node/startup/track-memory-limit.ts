@@ -17,6 +17,7 @@ import { processResources } from './process-resources.ts';
 export function trackMemoryLimit(
   config: Pick<Config, 'memoryLimitBytes' | 'clientTls'>,
   admission: Admission,
+  cacheBytes: () => number,
   log: Log,
   root?: string,
 ): Timer {
@@ -37,7 +38,7 @@ export function trackMemoryLimit(
     knownBytes = limit.bytes;
     return limit;
   };
-  const memory = { ...processMemory, residentBytes: keepingLast(processMemory.residentBytes) };
+  const memory = { ...processMemory, cacheBytes, residentBytes: keepingLast(processMemory.residentBytes) };
   const cache = new CacheBudget();
   const report = (isUnderPressure: boolean): void => {
     admission.memory.isUnderPressure = isUnderPressure;
