@@ -3,7 +3,8 @@
  * 1,000 bytes, so the leaf packs its keys and small values into one buffer of records.
  *
  * The buffer is append-only, so the views that a leaf returns never change. When it is full, the live records move to a
- * new one. Each larger value has its own buffer: it is never moved, and a response that refers to it pins nothing else.
+ * new one. A buffer without views is reused instead, because only a full collection would free it. Each larger value has
+ * its own buffer: it is never moved, and a response that refers to it pins nothing else.
  */
 
 import { invariant } from '../../commands/errors.ts';
@@ -27,6 +28,10 @@ const KEY = 44;
 /** A new buffer has this much capacity per live byte, so that a put moves four records on average. */
 const CAPACITY_RATIO = 1.25;
 const MIN_CAPACITY_BYTES = 256;
+/** A buffer is reused only if it has about the size of a new one. */
+const REUSED_RATIO = { min: 1.15, max: 1.4 };
+/** Holds the records of a leaf while it repacks them into the same buffer. */
+const scratch = Buffer.allocUnsafeSlow(128 << 10);
 
 /** The memory of the objects and native allocations behind a leaf, a key's array slots, and a separate value. */
 const OVERHEAD_BYTES = { leaf: 800, key: 24, value: 300 };
@@ -56,6 +61,7 @@ export class Leaf implements TextSpan {
   readonly #meter: Meter;
   #records: Buffer;
   #fields: DataView;
+  #hasViews = false;
   #usedBytes = 0;
   #liveBytes = 0;
   #separateBytes = 0;
@@ -159,6 +165,7 @@ export class Leaf implements TextSpan {
 
   /** The key and a small value are views, which pin the leaf's buffer. */
   versionAt(n: number): Version {
+    this.#hasViews = true;
     const start = this.#offsets[n]! + KEY;
     const end = start + this.keyBytesAt(n);
     const valueBytes = this.valueBytesAt(n);
@@ -238,13 +245,24 @@ export class Leaf implements TextSpan {
 
   #repack(): void {
     const records = this.#records;
-    this.#records = allocate(this.#liveBytes);
+    this.#records = this.#canReuseBuffer ? scratch : allocate(this.#liveBytes);
+    this.#hasViews = false;
     this.#usedBytes = 0;
     for (let n = 0; n < this.count; n += 1)
       this.#offsets[n] = this.#append(records, this.#offsets[n]!, this.#recordBytesAt(n));
+    if (this.#records === scratch) {
+      scratch.copy(records, 0, 0, this.#usedBytes);
+      this.#records = records;
+    }
     this.#fields = new DataView(this.#records.buffer);
     // They would pin the old buffer.
     this.#decoded = null;
+  }
+
+  get #canReuseBuffer(): boolean {
+    const { length } = this.#records;
+    const ratio = length / this.#liveBytes;
+    return !this.#hasViews && length <= scratch.length && ratio >= REUSED_RATIO.min && ratio <= REUSED_RATIO.max;
   }
 
   #append(records: Buffer, offset: number, bytes: number): number {

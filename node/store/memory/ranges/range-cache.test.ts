@@ -284,6 +284,20 @@ test('a put moves only a few records on average', (t) => {
   assert.ok(copies.mock.callCount() < 6000, `${copies.mock.callCount()} copies`);
 });
 
+test('overwrites reuse the buffer of a leaf, unless a reader has a view of it', (t) => {
+  const cache = cacheWith(10 << 20, 100, () => 256);
+  const [viewed] = cache.find(ALL)!;
+  overwrite(cache, 100, () => 255);
+  const allocations = t.mock.method(Buffer, 'allocUnsafeSlow');
+  overwrite(cache, 100, () => 254);
+  assert.equal(allocations.mock.callCount(), 0);
+  assertSame(viewed, versionOf(nameOf(0), 256, 2));
+  assertSame(
+    cache.find(ALL),
+    Array.from({ length: 100 }, (_, n) => versionOf(nameOf(n), 254, 2)),
+  );
+});
+
 test('deleted keys free their memory', () => {
   const cache = cacheWith(10 << 20, 2000, () => 256);
   for (let n = 1; n < 2000; n += 1) cache.set(nameOf(n), null);
