@@ -3,13 +3,14 @@ import test from 'node:test';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
 import { watchMemoryPressure } from './memory-pressure.ts';
 
-function watch() {
+function watch(trim = () => {}) {
   const clock = new ManualClock();
   const state = { limitMiB: 512, socketMiB: 0, liveMiB: 200, cacheMiB: 0, garbageMiB: 0 };
   const seen = { reclaims: 0, isUnderPressure: false };
   const memory = {
     residentBytes: () => (state.liveMiB + state.cacheMiB + state.garbageMiB) * 2 ** 20,
     cacheBytes: () => state.cacheMiB * 2 ** 20,
+    trim,
     reclaim() {
       state.garbageMiB = 0;
       seen.reclaims += 1;
@@ -46,6 +47,12 @@ test('a large eviction is reclaimed once, and one that follows soon waits', () =
   assert.deepEqual(after({ cacheMiB: 60, garbageMiB: 68 }), [1, false]);
   assert.deepEqual(after({ cacheMiB: 0, garbageMiB: 60 }), [1, false]);
   assert.deepEqual(after({}, 60_000), [2, false]);
+});
+
+test('far from the limit, free pages are trimmed every ten seconds, without a collection', (t) => {
+  const trim = t.mock.fn();
+  assert.deepEqual(watch(trim)({}, 35_000), [0, false]);
+  assert.equal(trim.mock.callCount(), 3);
 });
 
 test('a lowered limit and socket buffers cause pressure', () => {

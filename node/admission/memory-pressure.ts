@@ -2,15 +2,17 @@
  * Compares the process's resident memory with its limit. The budget counts only what clients hold. It sees neither the
  * garbage that they leave behind nor fragmentation, and V8 does not know the limit when it schedules collections.
  *
- * Memory is also reclaimed after the range cache has shrunk by much. A quiet member would never collect the evicted
- * data, and glibc would keep its pages.
+ * Far from the limit, free pages still return to the system regularly, and garbage is collected after the range cache
+ * has shrunk by much. A quiet member would otherwise keep its peak.
  */
 import type { Clock, Timer } from '../../platform/runtime/clock.ts';
 
 export type ProcessMemory = {
   residentBytes(): number;
   cacheBytes(): number;
-  /** Collects garbage, and returns free pages to the system. It blocks the event loop. */
+  /** Returns free pages to the system. It blocks the event loop briefly. */
+  trim(): void;
+  /** Collects garbage, and then trims. It blocks the event loop. */
   reclaim(): void;
 };
 
@@ -28,6 +30,8 @@ const STEADY_TIME_SHARE = 1 / 50;
 const GROWTH_BYTES_PER_MS = 1 << 20;
 const CHECK_INTERVAL_MS = { min: 10, max: 1000 };
 const LIMIT_INTERVAL_MS = 900;
+/** A busy member needs many of the trimmed pages again, and each costs a page fault. */
+const TRIM_INTERVAL_MS = 10_000;
 
 /**
  * @param readLimit called about once per second, because a container can be resized
@@ -44,6 +48,7 @@ export function watchMemoryPressure(
   let lowestBytes = 0;
   let highestCacheBytes = 0;
   let steadyDueMs = 0;
+  let trimDueMs = limitReadMs + TRIM_INTERVAL_MS;
   const check = (): void => {
     let bytes = memory.residentBytes();
     const startMs = clock.nowMs();
@@ -60,6 +65,9 @@ export function watchMemoryPressure(
       lowestBytes = bytes;
       highestCacheBytes = cacheBytes;
       steadyDueMs = startMs + (clock.nowMs() - startMs) / STEADY_TIME_SHARE;
+    } else if (startMs >= trimDueMs) {
+      memory.trim();
+      trimDueMs = startMs + TRIM_INTERVAL_MS;
     }
     report(bytes > pressureBytes);
     const safeMs = (pressureBytes - bytes) / GROWTH_BYTES_PER_MS;

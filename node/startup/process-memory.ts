@@ -3,23 +3,29 @@ import { runInNewContext } from 'node:vm';
 import { loadFfi } from '../../platform/process/ffi.ts';
 import type { ProcessMemory } from '../admission/memory-pressure.ts';
 
-let steps: readonly (() => void)[] | null = null;
+let collect: (() => void) | null = null;
+let trim: (() => void) | null = null;
 
 export const processMemory: Omit<ProcessMemory, 'cacheBytes'> = {
   residentBytes: () => process.memoryUsage.rss(),
+  trim(): void {
+    trim ??= mallocTrim();
+    trim();
+  },
   reclaim(): void {
-    steps ??= [garbageCollector(), mallocTrim()];
-    for (const step of steps) step();
+    collect ??= garbageCollector();
+    collect();
+    processMemory.trim();
   },
 };
 
 function garbageCollector(): () => void {
   setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc') as NodeJS.GCFunction;
+  const gc = runInNewContext('gc') as NodeJS.GCFunction;
   return () => {
-    collect();
+    gc();
     // V8 frees buffers in the background, and finishes that before its next collection.
-    collect({ type: 'minor' });
+    gc({ type: 'minor' });
   };
 }
 
