@@ -94,7 +94,7 @@ export class RaftLoop implements ComponentEvents {
 
   /** Runs one iteration synchronously. */
   iterate(): void {
-    const { raft, writes, reads } = this.components;
+    const { raft, writes, reads, deferred } = this.components;
     const mayHoldCommit = this.#commitNotifier.mayWait;
     try {
       for (;;) {
@@ -104,6 +104,7 @@ export class RaftLoop implements ComponentEvents {
         if (output === null) break;
         this.#handleOutput(output);
       }
+      deferred.releaseIfDue();
       this.#commitNotifier.iterationEnded(raft.isCommitHeld);
     } catch (error) {
       this.fatal(error);
@@ -111,13 +112,14 @@ export class RaftLoop implements ComponentEvents {
   }
 
   #handleOutput(output: Output): void {
-    const { peers, log, state, timings, writes, reads, snapshots } = this.components;
+    const { peers, log, state, deferred, timings, writes, reads, snapshots } = this.components;
     const { append, committed } = output;
     this.#deliveredIndex = deliveredIndexAfter(this.#deliveredIndex, output);
     for (const event of output.events) this.#observe(event);
     peers.send(output.messages);
     if (append !== null) {
       if (append.snapshot !== null) {
+        deferred.release();
         state.snapshotAccepted();
         snapshots.accepted();
       }
@@ -127,7 +129,7 @@ export class RaftLoop implements ComponentEvents {
       const { index } = committed.at(-1) as Entry;
       timings.committed(index);
       writes.committed(index);
-      state.apply(committed);
+      deferred.add(committed);
     }
     for (const { requestId, index } of output.reads) reads.confirmed(requestId, index);
     for (const requestId of output.droppedReads) reads.dropped(requestId);
@@ -218,12 +220,13 @@ export class RaftLoop implements ComponentEvents {
   }
 
   #tick(nowMs: number): void {
-    const { raft, state, writes, leader, log, handover } = this.components;
+    const { raft, state, deferred, writes, leader, log, handover } = this.components;
     const { options } = this.#deps;
     log.stall.tick(options.timing.tickMs, diskStallMs(options));
     const isReleased = writes.release();
     const isDue = raft.tick(state.tick(stateStallTicks(options)));
     leader.notice();
+    deferred.releaseIfDue();
     handover.tick();
     const isHousekeepingDue = nowMs - this.#lastHousekeepingMs >= HOUSEKEEPING_MS;
     if (isHousekeepingDue) this.#runHousekeeping(nowMs);
@@ -273,12 +276,13 @@ export class RaftLoop implements ComponentEvents {
   }
 
   entriesApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[], bytes: number): void {
-    const { raft, writes, reads, leadership, truncator } = this.components;
+    const { raft, writes, reads, deferred, leadership, truncator } = this.components;
     const { index } = entries.at(-1) as CommittedEntry;
     invariant(index <= this.#deliveredIndex, () => `entry ${index} was applied before it was committed`);
     writes.completeApplied(entries, results);
     raft.appliedTo(index);
     reads.completeThrough(index);
+    deferred.entriesApplied();
     leadership.entriesApplied(entries, results);
     truncator.noteApplied(index, entries.length, bytes);
     this.#events.changed();

@@ -39,6 +39,10 @@ export class ReadPath {
     this.#appliedIndex = dependencies.appliedIndex;
   }
 
+  get pendingCount(): number {
+    return this.#pending.count;
+  }
+
   /**
    * Resolves once this member has applied everything that was committed at the time of the call.
    * @param applyGraceMs additional time for applying, once a quorum has confirmed the leader
