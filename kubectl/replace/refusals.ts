@@ -1,5 +1,5 @@
 /** The reasons not to replace members now. Each says what to do. Pure. */
-import { isReplacingCluster } from '../../operator/api/phase.ts';
+import { isRecoveringQuorum, isReplacingCluster } from '../../operator/api/phase.ts';
 import { listed, verb } from '../../operator/api/sentence.ts';
 import {
   describeUndependable,
@@ -92,8 +92,7 @@ function findOperation(situation: Situation, targets: readonly Instance[]): stri
   if (status.hasFormed !== true) return 'the bootstrap is in progress';
   if (isReplacingCluster(status)) return 'a restore is in progress';
   if (status.hibernation !== undefined) return 'the cluster is hibernating or resuming';
-  if (status.quorumRecovery !== undefined && !['Offered', 'Done'].includes(status.quorumRecovery.step))
-    return 'a quorum recovery is in progress';
+  if (isRecoveringQuorum(status)) return 'a quorum recovery is in progress';
   const replaced = isReplacing(view) ? status.replacing : undefined;
   // The member whose old claim is already gone is the one that this command is finishing.
   const isOwn = (one: Instance): boolean =>

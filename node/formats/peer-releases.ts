@@ -3,7 +3,11 @@
 /** The oldest release that can be a member beside this one. Raise it only when a change requires that. */
 export const OLDEST_PEER_RELEASE = '0.12.0';
 
-/** A version that is not a release number, such as that of a custom build, is never too old. */
 export function isReleaseTooOld(version: string): boolean {
-  return /^\d+\.\d+\.\d+/.test(version) && version.localeCompare(OLDEST_PEER_RELEASE, 'en', { numeric: true }) < 0;
+  return isReleaseBefore(version, OLDEST_PEER_RELEASE);
+}
+
+/** False for a version that is not a release number, such as that of a custom build. */
+export function isReleaseBefore(version: string, release: string): boolean {
+  return /^\d+\.\d+\.\d+/.test(version) && version.localeCompare(release, 'en', { numeric: true }) < 0;
 }

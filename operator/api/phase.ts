@@ -19,3 +19,13 @@ export function phaseOf({ hasFormed, founding, restore }: RaftClusterStatus): Ph
 export function isReplacingCluster({ restore }: RaftClusterStatus): boolean {
   return restore !== undefined && !['Bootstrapping', 'Done', 'Failed'].includes(restore.step);
 }
+
+/** Whether an acknowledged quorum recovery has not ended yet. */
+export function isRecoveringQuorum({ quorumRecovery }: RaftClusterStatus): boolean {
+  return quorumRecovery !== undefined && quorumRecovery.step !== 'Offered' && quorumRecovery.step !== 'Done';
+}
+
+/** Whether a quorum recovery keeps the other members stopped. */
+export function isStoppedForRecovery(status: RaftClusterStatus): boolean {
+  return isRecoveringQuorum(status) && status.quorumRecovery?.step !== 'Withdrawing';
+}

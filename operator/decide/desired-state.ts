@@ -5,7 +5,7 @@
 
 import { isLeaving } from '../api/deletion.ts';
 import type { SetName } from '../api/names.ts';
-import { phaseOf } from '../api/phase.ts';
+import { isStoppedForRecovery, phaseOf } from '../api/phase.ts';
 import { chooseNext } from './rollout/rolling-update.ts';
 import type { DesiredState } from './types.ts';
 import { chooseDefaultAccess, listIsolatingSelectors, withholdsExternalService } from './view/access.ts';
@@ -106,9 +106,8 @@ function roleLabels(view: ClusterView): DesiredState['roleLabels'] {
  */
 function replicasOf(view: ClusterView, set: SetName): number {
   const { status, spec } = view;
-  const { hibernation, quorumRecovery } = status;
-  if (quorumRecovery !== undefined && ['StoppingOthers', 'Recovering', 'WipingOthers'].includes(quorumRecovery.step))
-    return 0;
+  const { hibernation } = status;
+  if (isStoppedForRecovery(status)) return 0;
   const hasMembers = phaseOf(status) !== 'New';
   if (hasMembers && spec.replicas === 0) return 0;
   if (hibernation !== undefined) return set === 'Voters' ? hibernation.replicas : hibernation.readReplicas;

@@ -1,7 +1,7 @@
 /** Decides whether a pod may stop. The StatefulSet recreates it from its current template, if the volume still exists. */
 
 import { isLeaving } from '../../api/deletion.ts';
-import { phaseOf } from '../../api/phase.ts';
+import { isStoppedForRecovery, phaseOf } from '../../api/phase.ts';
 import type { Action } from '../types.ts';
 import { type ClusterView, healthyVotersExcept, type Instance, instancesOf, quorumOf } from '../view/cluster-view.ts';
 import { hasCertificateError, isElectionStuck, presumeVoters } from '../view/connectivity.ts';
@@ -88,9 +88,7 @@ export function scalingRefusal(
   { set, start, replicas }: Extract<Action, { kind: 'ScaleSet' }>,
 ): string | null {
   const { cluster, spec, status, configuration, sets } = view;
-  const step = status.quorumRecovery?.step;
-  if (isLeaving(cluster) || phaseOf(status) === 'Retiring') return null;
-  if (step === 'StoppingOthers' || step === 'Recovering' || step === 'WipingOthers') return null;
+  if (isLeaving(cluster) || phaseOf(status) === 'Retiring' || isStoppedForRecovery(status)) return null;
   const live = sets[set]!;
   const stopped = instancesOf(view, set).filter(
     ({ ordinal }) =>

@@ -2,8 +2,9 @@
  * The reasons not to restore a cluster in place. `kubectl quorate restore` checks them before it asks, and the operator
  * at every step until it deletes the first object.
  */
+import { isReleaseBefore } from '../../../node/formats/peer-releases.ts';
 import { isLeaving } from '../../api/deletion.ts';
-import { phaseOf } from '../../api/phase.ts';
+import { isRecoveringQuorum, phaseOf } from '../../api/phase.ts';
 import { bytesText, quantityValue } from '../../api/quantity.ts';
 import type { RestoreRequest } from '../../api/restore-request.ts';
 import { listClusterIdConflicts } from '../lifecycle/cluster-id.ts';
@@ -46,13 +47,12 @@ function isStandbyCluster({ spec, status, instances }: ClusterView): boolean {
 }
 
 function findNewMemberObstacle({ status, observed }: ClusterView): string | null {
-  const { currentVersion = FIRST_RELEASE, failedTemplate, quorumRecovery } = status;
-  if (currentVersion.localeCompare(FIRST_RELEASE, 'en', { numeric: true }) < 0)
+  const { currentVersion = FIRST_RELEASE, failedTemplate } = status;
+  if (isReleaseBefore(currentVersion, FIRST_RELEASE))
     return `the members run ${currentVersion}: upgrade them to ${FIRST_RELEASE} or later, or restore into a new RaftCluster`;
   if (failedTemplate !== undefined)
     return `the new members would get a pod template that has failed (${failedTemplate.message}): revert or fix the spec`;
-  if (!['Offered', 'Done', undefined].includes(quorumRecovery?.step))
-    return 'a quorum recovery is in progress: wait until it has finished';
+  if (isRecoveringQuorum(status)) return 'a quorum recovery is in progress: wait until it has finished';
   return observed.volumeObstacle ?? null;
 }
 
