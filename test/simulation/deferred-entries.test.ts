@@ -66,7 +66,8 @@ const revisionSeenBy: Readonly<Record<string, (member: LocalMember) => Promise<n
   'a hash': async (member) => (await member.hash(0)).revision,
   'a snapshot': async (member) => (await member.openSnapshot()).header.revision,
   'a status request': (member) => member.status().then(() => member.position().revision),
-  'a forwarded write': (member) => member.propose(putOf('k', 'v', 0n), OPTIONS).then(({ revision }) => revision - 1),
+  'a forwarded write': (member) =>
+    member.propose(putOf('k', 'v', 0n), OPTIONS).then(() => member.position().revision - 1),
 };
 
 for (const [request, ask] of Object.entries(revisionSeenBy)) {
