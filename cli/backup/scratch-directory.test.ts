@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, readdirSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
@@ -18,7 +19,11 @@ const OWNER = `
 
 test("the next command removes a killed command's files, but not those of a running one", async (t) => {
   const root = createTestDirectory(t);
+  const original = tmpdir();
   process.env['TMPDIR'] = root;
+  t.after(() => {
+    process.env['TMPDIR'] = original;
+  });
   const owner = spawn(process.execPath, ['--input-type=module', '--eval', OWNER], {
     stdio: ['pipe', 'pipe', 'inherit'],
   });
@@ -35,4 +40,20 @@ test("the next command removes a killed command's files, but not those of a runn
   await once(owner, 'exit');
   await inScratchDirectory(async () => assert.ok(!existsSync(file)));
   assert.deepEqual(readdirSync(root), []);
+});
+
+test('TMPDIR may be a shared directory that its users cannot list', (t) => {
+  const root = createTestDirectory(t);
+  const command = `
+    import { inScratchDirectory } from ${JSON.stringify(import.meta.resolve('./scratch-directory.ts'))};
+    // The tests may run as root, which bypasses permissions.
+    if (process.getuid() === 0) process.setuid(65534);
+    await inScratchDirectory(async (directory) => process.stdout.write(directory));`;
+  chmodSync(root, 0o1333);
+  try {
+    const used = execFileSync(process.execPath, ['--input-type=module', '--eval', command], { env: { TMPDIR: root } });
+    assert.ok(String(used).startsWith(root));
+  } finally {
+    chmodSync(root, 0o700);
+  }
 });

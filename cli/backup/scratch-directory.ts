@@ -14,7 +14,8 @@ export async function inScratchDirectory<T>(
   use: (directory: string) => Promise<T>,
   exitSignals?: readonly NodeJS.Signals[],
 ): Promise<T> {
-  for (const name of await readdir(tmpdir())) {
+  // A shared TMPDIR may be writable but not listable.
+  for (const name of await readdir(tmpdir()).catch(() => [])) {
     // The directory may be in use, or disappear meanwhile. Neither concerns this command.
     if (name.startsWith(`${PREFIX}-`)) await removeAbandoned(join(tmpdir(), name)).catch(() => undefined);
   }
