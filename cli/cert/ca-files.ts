@@ -14,13 +14,14 @@ import type { CaName } from './ledger.ts';
 import type { Lineage } from './lineage.ts';
 import { writePrivate } from './write-private.ts';
 
-const BEFORE_EACH_KEY = /(?=-----BEGIN [A-Z ]*PRIVATE KEY-----)/;
+/** Any text before the first key, such as OpenSSL's attributes, stays with that key. */
+const BETWEEN_KEYS = /(?=-----BEGIN [A-Z ]*PRIVATE KEY-----)(?<=PRIVATE KEY-----.*)/s;
 
 /** @throws TlsFileError */
 export function readLineage(directory: string, name: CaName): Lineage {
   const keyFile = join(directory, `${name}-ca.key`);
   const trusted = readTrusted(directory, name);
-  const parts = readPem('key', keyFile).split(BEFORE_EACH_KEY);
+  const parts = readPem('key', keyFile).split(BETWEEN_KEYS);
   const owned = checked('key', keyFile, () =>
     parts.flatMap((part) => {
       const key = privateKeyIn(Buffer.from(part));

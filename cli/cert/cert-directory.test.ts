@@ -252,6 +252,14 @@ test('the CAs of 0.12.0, whose key files have no certificates, can be replaced',
   assert.ok(isListed('ca/peer.crl', old));
 });
 
+test("a CA's key file may start with other text, as after an export from PKCS #12", async (t) => {
+  const { root, read, certificate, isTrusted, change } = await initialized(t, 'm1=db');
+  await change((directory) => directory.replaceCas('trust'));
+  writeFileSync(join(root, 'ca/client-ca.key'), `Key Attributes: <No Attributes>\n${read('ca/client-ca.key')}`);
+  for (const stage of ['issue', 'finish'] as const) await change((directory) => directory.replaceCas(stage));
+  assert.ok(isTrusted('members/m1', certificate('users/admin/client.crt')));
+});
+
 test('external CAs are trusted until the last stage, and their lists stay', async (t) => {
   const { root, read, certificate, isListed, isTrusted, change } = await initialized(t, 'm1=db');
   const ca = await makeCa('external');
