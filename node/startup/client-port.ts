@@ -163,7 +163,7 @@ export async function startClientPort({
   };
   const browserAccess = {
     allowedNames: config.browserHosts ?? [],
-    flag: '--browser-hosts',
+    howToAllow: (name: string) => `restart with --browser-hosts ${name}`,
     advertisedUrls,
     appliesTo: () => config.browserHosts !== null || (clientTls === null && !member.auth().isEnabled),
   };

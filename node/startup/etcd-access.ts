@@ -36,7 +36,8 @@ export function etcdRules(
   const browserAccess = {
     // A whitelist is checked for every caller, below.
     allowedNames: hosts.length > 0 ? ['*'] : [],
-    flag: '--host-whitelist',
+    howToAllow: (name: string) =>
+      `restart with --host-whitelist ${name}, and list there every other name and address that HTTP clients and probes use`,
     advertisedUrls,
     appliesTo: (request: IncomingMessage) =>
       !isOverTls(request) && !member.auth().isEnabled && allowedOrigin(request.headers) === undefined,

@@ -15,7 +15,7 @@ function isServed(headers: IncomingHttpHeaders, allowedNames = ['dev.example.com
   const response = { writeHead: () => {}, end: () => {} } as unknown as ServerResponse;
   const access = {
     allowedNames,
-    flag: '--flag',
+    howToAllow: () => 'allow it',
     advertisedUrls: ['http://m1.example.net:2379'],
     appliesTo: () => true,
   };

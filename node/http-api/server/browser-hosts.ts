@@ -18,15 +18,15 @@ const PROBE_URL = /^\/(?:health|(?:livez|readyz)(?:\/\w+)?)(?:\?|$)/;
 export type BrowserAccess = {
   /** The names that the user has allowed, or `*` for all. */
   readonly allowedNames: readonly string[];
-  /** The flag that sets `allowedNames`. */
-  readonly flag: string;
+  /** The advice for adding a name to `allowedNames`. */
+  readonly howToAllow: (name: string) => string;
   readonly advertisedUrls: readonly string[];
   /** Whether the names are restricted for this request. */
   readonly appliesTo: (request: IncomingMessage) => boolean;
 };
 
 export function restrictBrowserHosts(
-  { allowedNames, flag, advertisedUrls, appliesTo }: BrowserAccess,
+  { allowedNames, howToAllow, advertisedUrls, appliesTo }: BrowserAccess,
   serve: RequestListener,
 ): RequestListener {
   if (allowedNames.includes('*')) return serve;
@@ -37,7 +37,7 @@ export function restrictBrowserHosts(
     const name = findRebindableName(request.headers);
     if (name === null || trustedNames.includes(name) || PROBE_URL.test(request.url!) || !appliesTo(request))
       return serve(request, response);
-    const message = `browsers may not use the host name '${name}': use an IP address, or if you control that name, restart with ${flag} ${name}`;
+    const message = `browsers may not use the host name '${name}': use an IP address, or if you control that name, ${howToAllow(name)}`;
     response.writeHead(403, { 'Content-Type': 'application/json', 'X-Content-Type-Options': 'nosniff' });
     response.end(JSON.stringify({ error: { code: 'permission_denied', message } }));
   };
