@@ -1,8 +1,7 @@
-// @test {"releaseOnly": true}
+// @test {"needs": ["lsof"], "releaseOnly": true}
 
 /** Runs the walkthrough of the local tutorial in a terminal, against a cluster like that of `npm start` on other ports. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
 import { start } from '../cli/testing/program.ts';
@@ -47,9 +46,9 @@ test('the walkthrough of the local tutorial works after the commands of the READ
   let blamedRevision = '';
   for (const line of linesOf(PAGE, 'Walkthrough')) {
     const text = exchange(line.text).replace('REVISION', blamedRevision);
-    if (text.startsWith('pkill ')) {
-      // Kill only this cluster's member; pkill could match other processes.
-      process.kill(processWith(`--data-dir=${data}/m1`), 'SIGKILL');
+    if (text.startsWith('kill -9 ')) {
+      await terminal.type(text);
+      await cluster.printed('m1 was killed by SIGKILL');
     } else if (text.startsWith('quorate watch')) {
       // The later revisions include the background writes.
       await terminal.type('wait');
@@ -91,16 +90,4 @@ async function isWatched(endpoints: readonly string[]): Promise<true | null> {
     endpoints.map(async (url) => (await fetch(`${url}/metrics`).catch(() => null))?.text() ?? ''),
   );
   return metrics.some((text) => /^quorate_watchers [1-9]/m.test(text)) ? true : null;
-}
-
-function processWith(argument: string): number {
-  const found = readdirSync('/proc').find((id) => {
-    try {
-      return /^\d+$/.test(id) && readFileSync(`/proc/${id}/cmdline`, 'utf8').split('\0').includes(argument);
-    } catch {
-      return false;
-    }
-  });
-  assert.ok(found !== undefined, `no process has ${argument}`);
-  return Number(found);
 }

@@ -43,6 +43,7 @@ export const prerequisites = {
     remedy: fromApt('chromium'),
   },
   curl: programs(['curl'], fromApt('curl')),
+  lsof: programs(['lsof'], fromApt('lsof')),
   iproute2: programs(['ip'], fromApt('iproute2')),
   jq: programs(['jq'], fromApt('jq')),
   mmdebstrap: programs(['mmdebstrap', 'ip', 'newuidmap'], fromApt('mmdebstrap iproute2 uidmap')),
