@@ -40,7 +40,7 @@ export type LoadedKey = {
   isChanged: boolean;
 };
 
-const OPERATIONS_PER_SLICE = 4096;
+const ITEMS_PER_SLICE = 16_384;
 /** Passing this many versions or events in memory takes about as long as one operation. */
 const ITEMS_PER_OPERATION = 4;
 const BYTES_PER_OPERATION = 1024;
@@ -59,7 +59,8 @@ export class ReadSet {
   prescan: Prescan | null = null;
   protected readonly keys: Map<string, LoadedKey> = new Map();
   protected loadedBytes = 0;
-  #operationCount = 0;
+  /** An integer, because a first fraction would change the hidden class, and deoptimize all code that applies entries. */
+  #itemCount = 0;
 
   constructor({ meta, leases, blocks, largestItem, thresholds, view }: BaseState) {
     this.thresholds = thresholds;
@@ -72,22 +73,22 @@ export class ReadSet {
 
   /** Returns true if it is time to call `yieldTurn`. */
   countOperation(weight = 1): boolean {
-    this.#operationCount += weight;
-    if (this.#operationCount < OPERATIONS_PER_SLICE) return false;
-    this.#operationCount = 0;
-    return true;
+    return this.countItems(weight * ITEMS_PER_OPERATION);
   }
 
   /** Like `countOperation`, for a pass over items in memory. Thousands of operations can pass the same items. */
   countItems(count: number): boolean {
-    return this.countOperation(count / ITEMS_PER_OPERATION);
+    this.#itemCount += count;
+    if (this.#itemCount < ITEMS_PER_SLICE) return false;
+    this.#itemCount = 0;
+    return true;
   }
 
   /** Like `countItems`, for a read that may also encode the values. */
   countListed(listing: Listing<Version> | undefined): boolean {
     const items = listing?.items ?? [];
     const bytes = items.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
-    return this.countOperation(items.length + bytes / BYTES_PER_OPERATION);
+    return this.countOperation(items.length + Math.ceil(bytes / BYTES_PER_OPERATION));
   }
 
   async yieldTurn(): Promise<void> {

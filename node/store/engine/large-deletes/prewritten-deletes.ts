@@ -48,11 +48,11 @@ export class PrewrittenDeletes {
     const earlierKeys = this.#keysOfEnded.get(lease);
     if (earlierKeys !== undefined) this.#keysOfEnded.set(lease, earlierKeys + 1);
     if (lease !== 0n && (earlierKeys ?? 0) < this.#minRunKeys) {
-      attachments.push({ kind: 'Delete', key: attachmentKey(lease, key) });
+      attachments.push(new Delete(attachmentKey(lease, key)));
     }
-    history.push({ kind: 'Put', key: historyKey(revision, sub), value: encodeEvent(event, this.#authorship) });
-    index.push({ kind: 'Put', key: indexKey(key, revision), value: encodeIndex(event, version) });
-    current.push({ kind: 'Delete', key: currentKey(key) });
+    history.push(new Put(historyKey(revision, sub), encodeEvent(event, this.#authorship)));
+    index.push(new Put(indexKey(key, revision), encodeIndex(event, version)));
+    current.push(new Delete(currentKey(key)));
     this.removal.add([keyText]);
     this.#written = { revision, first: this.#written?.first ?? key, last: key };
   }
@@ -69,6 +69,30 @@ export class PrewrittenDeletes {
     return [...this.#keysOfEnded]
       .filter(([, keyCount]) => keyCount > this.#minRunKeys)
       .map(([id]) => ({ kind: 'DeleteRange', ...attachmentRange(id) }));
+  }
+}
+
+/**
+ * Classes instead of object literals. If a collection finds the whole first chunk alive, V8 allocates a literal in the
+ * old generation from then on. Each one would keep its buffers until a full collection, about 300 bytes per key.
+ */
+class Put {
+  readonly kind = 'Put';
+  readonly key: Buffer;
+  readonly value: Buffer;
+
+  constructor(key: Buffer, value: Buffer) {
+    this.key = key;
+    this.value = value;
+  }
+}
+
+class Delete {
+  readonly kind = 'Delete';
+  readonly key: Buffer;
+
+  constructor(key: Buffer) {
+    this.key = key;
   }
 }
 
