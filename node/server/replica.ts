@@ -101,13 +101,14 @@ class RunningReplica {
   async stop(timeoutMs: number): Promise<void> {
     const { clock, options } = this.#deps;
     const deadlineMs = clock.nowMs() + timeoutMs;
-    const { raft, peers, writes, leader, leadership, handover } = this.#loop.components;
+    const { raft, peers, writes, deferred, leader, leadership, handover } = this.#loop.components;
     handover.stop();
     const isBusy = (): boolean => writes.pendingCount > 0 || (leader.isSelf && raft.status().transferee !== NO_MEMBER);
     if (leader.isSelf) await leadership.transfer(mostUpToDateVoter(raft.status(), peers.states()));
     while (isBusy() && clock.nowMs() < deadlineMs) {
       await new Promise<void>((resolve) => void clock.after(options.timing.tickMs, resolve));
     }
+    deferred.release();
     await this.halt();
   }
 

@@ -118,6 +118,36 @@ test('an entry that is not a key operation is applied at once, after the deferre
     assert.equal(countUnapplied(scene, follower), 0);
   }));
 
+test('a slow revocation does not keep the deferred entries from a serializable read', (t) =>
+  scenario(SIZE, async (scene) => {
+    await scene.propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
+    const follower = await findDeferringFollower(scene);
+    const store = follower.member!.replica!.state.servingStore();
+    const apply = store.apply.bind(store);
+    const revocation = Promise.withResolvers<void>();
+    t.mock.method(store, 'apply', async (...batch: Parameters<typeof apply>) => {
+      if (batch[0].some(({ proposal }) => proposal?.command.kind === 'LeaseRevoke')) await revocation.promise;
+      return apply(...batch);
+    });
+    await scene.propose({ kind: 'LeaseRevoke', id: 7n });
+    await scene.sleep(PROMPT_MS);
+    const startedMs = scene.cluster.world.nowMs;
+    const seen = await scene.ask(follower, revisionSeenBy['a serializable read']!);
+    revocation.resolve();
+    assert.deepEqual(seen, { response: revisionOf(scene.leader()!) });
+    assert.ok(scene.cluster.world.nowMs - startedMs < PROMPT_MS);
+  }));
+
+test('a follower applies the deferred entries before it stops', () =>
+  scenario(SIZE, async (scene) => {
+    const follower = await findDeferringFollower(scene);
+    const { state } = follower.member!.replica!;
+    const expected = scene.leader()!.member!.replica!.state.appliedIndex;
+    void follower.stop();
+    await scene.sleep(MAX_WAIT_MS);
+    assert.equal(state.appliedIndex, expected);
+  }));
+
 test('a follower applies the deferred entries when an election begins', () =>
   scenario(SIZE, async (scene) => {
     const follower = await findDeferringFollower(scene);

@@ -1,6 +1,6 @@
 /**
- * Lets a follower without clients apply committed entries in batches, because each batch has a fixed cost. Clients do
- * not notice: a request first applies the deferred entries, and nothing is deferred while a client waits or watches.
+ * Lets a follower without clients apply committed entries in batches, because each batch has a fixed cost. A request
+ * first applies the deferred entries, and nothing is deferred while a client waits or watches.
  */
 
 import type { Clock } from '../../../platform/runtime/clock.ts';
@@ -43,16 +43,16 @@ export class DeferredEntries {
   /** Applies newly committed entries, now or with a later batch. */
   add(entries: readonly Entry[]): void {
     // A busy state machine already forms batches, and requests must not wait for its backlog.
-    if (this.#mayDefer && !this.#deps.state.isApplying && entries.every(isKeyOperation)) {
+    const mayDefer = this.#mayDefer && !this.#deps.state.isApplying;
+    if ((mayDefer || this.#entries.length > 0) && entries.every(isKeyOperation)) {
       for (const entry of entries) {
         this.#entries.push(entry);
         this.#bytes += entry.data.length;
       }
-      if (this.#bytes >= MAX_DEFERRED_BYTES) this.release();
-    } else if (this.#entries.length > 0) {
-      this.#entries = this.#entries.concat(entries);
-      this.release();
+      if (!mayDefer || this.#bytes >= MAX_DEFERRED_BYTES) this.release();
     } else {
+      // Two batches, so that the deferred entries do not wait for a slow one, such as a large revocation.
+      this.release();
       this.#apply(entries);
     }
   }
