@@ -3,14 +3,14 @@ import test from 'node:test';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
 import { watchMemoryPressure } from './memory-pressure.ts';
 
-function watch(trim = () => {}) {
+function watch(trim: (clock: ManualClock) => void = () => {}) {
   const clock = new ManualClock();
   const state = { limitMiB: 512, socketMiB: 0, liveMiB: 200, cacheMiB: 0, garbageMiB: 0 };
   const seen = { reclaims: 0, isUnderPressure: false };
   const memory = {
     residentBytes: () => (state.liveMiB + state.cacheMiB + state.garbageMiB) * 2 ** 20,
     cacheBytes: () => state.cacheMiB * 2 ** 20,
-    trim,
+    trim: () => trim(clock),
     reclaim() {
       state.garbageMiB = 0;
       seen.reclaims += 1;
@@ -53,6 +53,12 @@ test('far from the limit, free pages are trimmed every ten seconds, without a co
   const trim = t.mock.fn();
   assert.deepEqual(watch(trim)({}, 35_000), [0, false]);
   assert.equal(trim.mock.callCount(), 3);
+});
+
+test('slow trims of a fragmented heap are rare', (t) => {
+  const trim = t.mock.fn((clock: ManualClock) => clock.sleepThrough(50));
+  watch(trim)({}, 100_000);
+  assert.equal(trim.mock.callCount(), 2);
 });
 
 test('a lowered limit and socket buffers cause pressure', () => {

@@ -32,6 +32,8 @@ const CHECK_INTERVAL_MS = { min: 10, max: 1000 };
 const LIMIT_INTERVAL_MS = 900;
 /** A busy member needs many of the trimmed pages again, and each costs a page fault. */
 const TRIM_INTERVAL_MS = 10_000;
+/** A trim visits every free chunk, also those that it has trimmed before, so it is slow if the heap is fragmented. */
+const TRIM_TIME_SHARE = 1 / 1000;
 
 /**
  * @param readLimit called about once per second, because a container can be resized
@@ -67,7 +69,7 @@ export function watchMemoryPressure(
       steadyDueMs = startMs + (clock.nowMs() - startMs) / STEADY_TIME_SHARE;
     } else if (startMs >= trimDueMs) {
       memory.trim();
-      trimDueMs = startMs + TRIM_INTERVAL_MS;
+      trimDueMs = startMs + Math.max(TRIM_INTERVAL_MS, (clock.nowMs() - startMs) / TRIM_TIME_SHARE);
     }
     report(bytes > pressureBytes);
     const safeMs = (pressureBytes - bytes) / GROWTH_BYTES_PER_MS;
