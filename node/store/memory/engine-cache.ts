@@ -167,7 +167,7 @@ export class EngineCache {
     }
     this.loader.applied(batch);
     this.counts.changed(events);
-    this.leaseKeys.changed(leases.withOtherKeys);
+    this.leaseKeys.changed(leases.withChangedKeys);
     this.smallLeases.applied(batch);
   }
 }

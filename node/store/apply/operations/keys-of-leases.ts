@@ -30,7 +30,7 @@ export async function* keysOfLeases(batch: WriteBatch, ids: readonly LeaseId[]):
 
 /** Whether a pass over the cached store would be correct, because the batch has not changed these leases' keys, and cheap. */
 function prefersCache(batch: WriteBatch, ids: readonly LeaseId[]): boolean {
-  if (!batch.unlisted.isEmpty || ids.some((id) => batch.leases.hasOtherKeys(id))) return false;
+  if (!batch.unlisted.isEmpty || ids.some((id) => batch.leases.hasChangedKeys(id))) return false;
   const prefetched = ids.reduce((sum, id) => sum + (batch.storedLeaseKeys.get(id)?.items.length ?? 0), 0);
   return batch.point.keyCount <= prefetched * CACHED_KEYS_PER_ROW;
 }

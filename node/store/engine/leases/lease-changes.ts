@@ -100,12 +100,12 @@ export class LeaseChanges {
     return new Set([...this.#changed.keys(), ...this.#attachments.keys()]);
   }
 
-  hasOtherKeys(id: LeaseId): boolean {
+  hasChangedKeys(id: LeaseId): boolean {
     return this.#attachments.has(id);
   }
 
   /** The leases whose set of keys changed in this batch. */
-  get withOtherKeys(): Iterable<LeaseId> {
+  get withChangedKeys(): Iterable<LeaseId> {
     return this.#attachments.keys();
   }
 

@@ -3,7 +3,7 @@ import { partitionPoint } from '../../keys/partition-point.ts';
 import type { TextSpan } from '../../keys/text-span.ts';
 import type { Leaf, LeafPart } from './leaf.ts';
 
-/** The versions of a range as of one applied state. They stay in the cache's budget until `release`. */
+/** The versions of a range as of one applied state. They stay in memory until `release`. */
 export class HeldRange {
   /** The versions are those of every revision from this one to the revision at which they were taken. */
   readonly changedAt: number = 0;
