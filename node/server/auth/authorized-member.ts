@@ -201,17 +201,28 @@ class Caller {
       this.#check(before, invocation);
     } catch (error) {
       const options = optionsOf(invocation) as ReadOptions | undefined;
-      if (!isDenial(error) || options?.consistency !== 'linearizable') throw error;
-      // etcd confirms its quorum before it denies a read, so health checks count a denial as healthy.
-      await this.#member.readBarrier(options);
-      before = this.#member.servingAuth();
-      this.#check(before, invocation);
+      if (options?.consistency !== 'linearizable') throw error;
+      before = await this.#recheckDenial(error, invocation);
     }
     const result = await this.#run(invocation);
     // The applied state is now at least as new as the state that was read.
     const after = this.#member.servingAuth();
     if (after !== before) this.#check(after, invocation);
     return result;
+  }
+
+  /**
+   * Repeats a denied check in the newest state, because a lagging member may lack a grant and clients do not retry a
+   * denial. etcd also confirms its quorum first, so health checks count a denial as healthy.
+   *
+   * @returns the state in which the check has passed
+   */
+  async #recheckDenial(error: unknown, invocation: Invocation): Promise<AuthState> {
+    if (!isDenial(error)) throw error;
+    await this.#member.readBarrier(optionsOf(invocation));
+    const state = this.#member.servingAuth();
+    this.#check(state, invocation);
+    return state;
   }
 
   async #open(invocation: Invocation): Promise<unknown> {
@@ -287,22 +298,27 @@ class Caller {
       // Administration is rare, so it can afford to start from the newest state.
       if (attempt > 1 || needs.rank === 'Root') await this.#member.readBarrier(optionsOf(invocation));
       const isLast = attempt === MAX_LEADER_ATTEMPTS;
-      const state = this.#member.auth();
       // A burst of changes to other users must not let a lease expire. The member then vouches for the renewal, having
       // checked it in a state that was current during the request.
-      const proposer = isLast && needs.rank === 'User' ? BY_MEMBER : clientIn(state);
+      const proposerIn = isLast && needs.rank === 'User' ? () => BY_MEMBER : clientIn;
       try {
-        return await this.#runAuthorized(state, invocation, proposer);
+        return await this.#runAuthorized(this.#member.auth(), invocation, proposerIn);
       } catch (error) {
         if (isLast || !(error instanceof RequestError && error.code === 'auth_outdated')) throw error;
       }
     }
   }
 
-  /** The proposer is fixed before any wait, so that it names the state in which the caller was checked. */
-  async #runAuthorized(state: AuthState, invocation: Invocation, proposer = clientIn(state)): Promise<unknown> {
+  /** The proposer names the state in which the caller was checked, whatever changes while its leases are checked. */
+  async #runAuthorized(state: AuthState, invocation: Invocation, proposerIn = clientIn): Promise<unknown> {
     const needs = needsOf(invocation);
-    this.#check(state, needs);
+    let checkedIn = state;
+    try {
+      this.#check(state, needs);
+    } catch (error) {
+      checkedIn = await this.#recheckDenial(error, invocation);
+    }
+    const proposer = proposerIn(checkedIn);
     for (const lease of needs.leases) if (!this.#mayDoAll) await this.#checkLease(lease, invocation);
     return this.#runAs(proposer, this.#verified?.user.name ?? null, invocation);
   }
