@@ -134,7 +134,10 @@ test("fan-out to one client's watches is deferred, while another client's watch 
 });
 
 test("a watch does not wait for another client's long scan of history", async () => {
-  const [subject, admission] = [await StoreUnderTest.create(), testAdmission()];
+  // The scheduler charges by this clock. A real one would also charge the short watch for a pause of the process.
+  let nowMs = 0;
+  const admission = testAdmission({}, { ...fastClock, nowMs: () => (nowMs += 0.25) });
+  const subject = await StoreUnderTest.create();
   await subject.applyAll(Array.from({ length: 20_000 }, () => put('k', 'v')));
   await subject.reopen();
   const long = pull(streamOf(subject, admission)({ startRevision: 2, skipPuts: true }), { through: 20_001 });
