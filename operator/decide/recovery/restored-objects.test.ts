@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../../api/types.ts';
 import type { Observed } from '../../observe/types.ts';
 import { clusterOf, ledSlots, observedOf, slotOf } from '../../status/testing/healthy.ts';
-import { viewOf } from '../view/cluster-view.ts';
-import { awaitRestoredData, awaitRestoredObjects } from './restored-objects.ts';
+import { type ConfiguredView, viewOf } from '../view/cluster-view.ts';
+import { awaitRestoredData, awaitRestoredObjects, markCluster } from './restored-objects.ts';
 
 const createdMs = Date.parse(clusterOf().metadata.creationTimestamp);
 
@@ -41,4 +41,10 @@ test('a restored RaftCluster without data never bootstraps, and starts pods only
   const slots = [empty, slotOf(1, { pod: null, report: null })];
   assert.partialDeepStrictEqual(awaitRestoredData(restored({ slots })), { kind: 'Wait', mayApply: true });
   assert.equal(awaitRestoredData(restored({ origin: { kind: 'Unmarked' } })).kind, 'Skip');
+});
+
+test('the status of a new cluster mentions no restore while the operator marks it', () => {
+  const outcome = markCluster(viewOf(observedOf({ origin: { kind: 'Unmarked' } })) as ConfiguredView);
+  assert.partialDeepStrictEqual(outcome, { action: { kind: 'MarkCluster' } });
+  assert.doesNotMatch(JSON.stringify(outcome), /restore/i);
 });

@@ -13,7 +13,7 @@ const RESTORE_TIMEOUT_MS = 300_000;
 export const markCluster: Rule<ConfiguredView> = ({ observed, cluster }) =>
   observed.origin.kind === 'Marked'
     ? skip
-    : action({ kind: 'MarkCluster' }, cluster.metadata.name, 'a restored copy of it will wait for its data');
+    : action({ kind: 'MarkCluster' }, cluster.metadata.name, 'the bootstrap has finished and must not be repeated');
 
 export const awaitRestoredObjects: Rule = (view) => {
   const { origin } = view.observed;
