@@ -27,9 +27,11 @@ export type Cost = Omit<BenchmarkReport, 'perSecond'> & {
 export async function runLoad(cluster: RunningCluster, load: Load): Promise<Cost> {
   const members = await leaderFirst(cluster);
   const [leader] = members;
+  // From etcd 3.7, each client of `benchmark` spreads its requests over all endpoints.
+  const targets = load.clients === 1 ? [leader] : members;
   const [command, ...options] = load.command as [string, ...string[]];
   const flags = [
-    `--endpoints=${members.map(({ endpoint }) => endpoint).join(',')}`,
+    `--endpoints=${targets.map(({ endpoint }) => endpoint).join(',')}`,
     `--clients=${load.clients}`,
     `--conns=${load.connections}`,
     '--precise',
