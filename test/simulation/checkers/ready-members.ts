@@ -44,7 +44,8 @@ export class ReadyMembers {
       const isBehind = advancingLeaders.some(
         ({ clusterId, state }) => clusterId === replica.clusterId && state.appliedIndex > appliedIndex,
       );
-      const addedMs = isBehind && !process!.life.isPaused && member.readiness().ready ? electionTimeoutMs : 0;
+      const isReady = !process!.life.isPaused && !process!.isDraining && member.readiness().ready;
+      const addedMs = isBehind && isReady ? electionTimeoutMs : 0;
       const standstillMs = last?.appliedIndex === appliedIndex ? last.standstillMs + addedMs : 0;
       this.#samples.set(replica, { appliedIndex, standstillMs });
       const boundMs = maxStandstillMs(this.#plan) + Math.min(batchAgeMs, APPLY_ELECTION_TIMEOUTS * electionTimeoutMs);

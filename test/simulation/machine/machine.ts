@@ -31,6 +31,8 @@ export type ProcessState = {
   readonly number: number;
   member: LocalMember | null;
   directory: DataDirectory | null;
+  /** A real process fails its probes from SIGTERM on, whatever its member reports. */
+  isDraining: boolean;
   /** The index of the membership that the process started with. */
   firstConfigIndex: number | null;
   /** The number of engine batches already checked. */
@@ -129,6 +131,7 @@ export class Machine {
       number: ++this.#processCount,
       member: null,
       directory: null,
+      isDraining: false,
       firstConfigIndex: null,
       seenWriteCount: -1,
       seenStore: null,
@@ -175,6 +178,7 @@ export class Machine {
     const process = this.#process;
     if (process?.member == null) return;
     this.#note('is told to stop');
+    process.isDraining = true;
     process.member.replica?.leadership.leaseTime.freeze();
     await process.member.stop();
     if (this.#process === process) this.kill();
