@@ -41,7 +41,7 @@ function blockOutput({ address }: Machine, scene: Scenario): void {
 /** A stalled engine blocks its member only once the write buffer is full. */
 async function stallEngines(scene: Scenario, machines: readonly Machine[]): Promise<void> {
   for (const { disk } of machines) disk.stallEngine(2 * STALL_MS);
-  for (let n = 0; machines[0]!.member!.replica!.state.batchAgeMs < 20; n++) {
+  for (let n = 0; machines.some(({ member }) => member!.replica!.state.batchAgeMs < 20); n++) {
     write(scene, `${n}`.padEnd(20_000));
     await scene.sleep(10);
   }
