@@ -99,6 +99,8 @@ export class Host {
 
   /** Follows the steps in FENCED.txt. The result is also the layout that 0.2.0 left after an import. */
   async unfence(): Promise<void> {
+    // A running member repairs the fence.
+    await this.stop();
     for (const name of ['db', 'FENCED.txt']) await rm(this.path(`member/snap/${name}`), { recursive: true });
     const fenced = this.path('member/snap/db.before-quorate');
     if (existsSync(fenced)) await rename(fenced, this.path('member/snap/db'));
