@@ -2,12 +2,14 @@
  * Chooses where a list reads its rows. Every list that is too large for cached-read.ts comes here, also one in a
  * read-only transaction and a page that is read again.
  *
- * The range cache has the range    Source
+ * The range in the range cache     Source
  * -------------------------------  ---------------------------------------------------------------------
  * Unchanged, with all it needs     The held leaves. No view is opened, because that writes the buffer.
  * Unchanged, without some values   The held leaves, and a view for the values
  * Changed since the revision       The held leaves, and a view for the earlier versions of changed keys
- * Not at all, or too much is held  A view
+ * Missing                          A view
+ *
+ * A list also reads a view while other lists pin too much of the cache.
  */
 
 import type { Range } from '../commands/types.ts';
