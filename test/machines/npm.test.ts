@@ -1,6 +1,9 @@
 // @test {"needs": ["machines", "systemd", "curl", "openssl", "git-history", "system-node"], "releaseOnly": true}
 
-/** A cluster that was installed from the last release's npm package moves to the Debian package. The tests run in order. */
+/**
+ * A cluster that was installed from the last release's npm package is upgraded, rolled back, and moved to the Debian package.
+ * The tests run in order.
+ */
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
@@ -34,12 +37,21 @@ async function readVersion(member: Machine): Promise<string> {
   return JSON.parse(await admin.run(`${CURL} https://${member.address}:2379/version`)).quorate;
 }
 
+const releasedPackage = shareTree(released, 'released');
+const currentNpmPackage = shareTree(root, 'current');
+
+/** Follows the guide to rolling upgrades for one member. */
+async function install(member: Machine, npmPackage: string, version: string): Promise<void> {
+  await member.run(`sudo npm install --global ${npmPackage}`);
+  await member.follow(new Section('docs/guides/upgrading.md', 'Rolling upgrade on machines').step(2));
+  assert.equal(await readVersion(member), version);
+}
+
 before(async () => {
-  const source = shareTree(released, 'released');
   const lines = new Section(DEPLOYMENT_GUIDE, 'Install with npm').lines();
   for (const member of members) {
     await member.receive(path.join(released, 'examples/machines/quorate.service'));
-    await member.follow(lines.map((line) => ({ ...line, text: line.text.replace(/\S+\.tgz/, source) })));
+    await member.follow(lines.map((line) => ({ ...line, text: line.text.replace(/\S+\.tgz/, releasedPackage) })));
   }
   // The release runs with its own member.yaml.
   const guide = new Section(DEPLOYMENT_GUIDE, 'Create the cluster');
@@ -55,14 +67,16 @@ before(async () => {
     quorate put greeting hello --timeout 1m`);
 });
 
-test("the last release's unit runs this version unchanged", async () => {
+test("with the last release's unit, a rolling upgrade and its rollback fail no write", async (t) => {
   assert.equal(await readVersion(m2), lastRelease.version);
-  await m2.run(`sudo npm install --global ${shareTree(root, 'current')}; sudo systemctl restart quorate`);
-  await untilReady([m2]);
-  assert.equal(await readVersion(m2), VERSION.quorate);
+  await underLoad(t, admin, members, async () => {
+    for (const member of members) await install(member, currentNpmPackage, VERSION.quorate);
+    for (const member of members) await install(member, releasedPackage, lastRelease.version);
+  });
 });
 
 test('with the npm package, the current unit also waits for the member, and reports a failed start', async () => {
+  await install(m2, currentNpmPackage, VERSION.quorate);
   await m2.receive(path.join(root, 'examples/machines/quorate.service'));
   await m2.run('sudo cp quorate.service /etc/systemd/system/; sudo systemctl daemon-reload');
   await m2.run("echo 'log-levle: debug' | sudo tee --append /etc/quorate/member.yaml");
