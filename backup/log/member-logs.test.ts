@@ -45,3 +45,14 @@ test('members that always truncate their log too early cause an error that names
     [2, 2, 10, 10],
   );
 });
+
+test('a member that is down does not hide that the cluster was replaced', async (t) => {
+  const at = (code: 'replaced' | 'unreachable') => ({ log: () => Promise.reject(new QuorateError(code, code)) });
+  for (const endpoints of [
+    ['replaced', 'unreachable'],
+    ['unreachable', 'replaced'],
+  ]) {
+    const cluster = { endpoints, at } as unknown as ArchivedCluster;
+    await assert.rejects(memberLogs(cluster, [1], t.signal).next(), { code: 'replaced' });
+  }
+});

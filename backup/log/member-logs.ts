@@ -46,8 +46,9 @@ export async function* memberLogs(
         yield log;
         failure = new QuorateError('unreachable', `${endpoint} is behind the archive, at entry ${log.lineage.index}`);
       } catch (error) {
-        if (isTruncated(error)) continue;
-        failure = error;
+        if (hasCode(error, 'entries_gone')) continue;
+        // A member that is down must not hide why the others refuse.
+        if (!(hasCode(failure, 'replaced') && hasCode(error, 'unreachable'))) failure = error;
       } finally {
         ending.abort();
       }
@@ -84,7 +85,7 @@ async function entryAt(member: ArchivedMember, index: number, signal: AbortSigna
   try {
     for await (const [entry = null] of readLogChunks((await streamLog(member, index, signal)).chunks)) return entry;
   } catch (error) {
-    if (!isTruncated(error)) throw error;
+    if (!hasCode(error, 'entries_gone')) throw error;
   }
   return null;
 }
@@ -110,6 +111,6 @@ async function streamLog(member: ArchivedMember, from: number, signal: AbortSign
   return { ...stream, chunks: chunks() };
 }
 
-function isTruncated(error: unknown): boolean {
-  return error instanceof QuorateError && error.code === 'entries_gone';
+function hasCode(error: unknown, code: QuorateError['code']): boolean {
+  return error instanceof QuorateError && error.code === code;
 }
