@@ -28,7 +28,6 @@ const VALUES = [
   'm1=http://10.0.0.1:2379,m2=http://10.0.0.2:2379',
 ];
 
-/** Candidate paths. The release accepted any text as a path, even a mistake. */
 const PATHS = ['data', 'data/here', '/var/lib/quorate', '/with a space/tls.crt'];
 
 test(`settings of ${lastRelease.version} are accepted with the same meaning`, async () => {
@@ -39,7 +38,7 @@ test(`settings of ${lastRelease.version} are accepted with the same meaning`, as
   const { settingNames, aboutSetting } = (await import(new URL('settings.ts', directory).href)) as ReleasedSettings;
   let taken = 0;
   for (const { flag, placeholder } of settingNames.map((name) => aboutSetting(name))) {
-    for (const value of placeholder === 'FOLDER' || placeholder === 'FILE' ? PATHS : VALUES) {
+    for (const value of placeholder === 'DIR' || placeholder === 'FILE' ? PATHS : VALUES) {
       const ways: readonly [Flags, Environment, string][] = [
         [{ [flag]: value }, {}, ''],
         [{}, { [variableOf(flag)]: value }, ''],
@@ -51,17 +50,16 @@ test(`settings of ${lastRelease.version} are accepted with the same meaning`, as
         if (before === null) continue;
         taken++;
         const reported = JSON.stringify({ ...flags, ...env, file });
-        assert.partialDeepStrictEqual(inReleasedShape(parseConfig(flags, env, () => file)), before, reported);
+        assert.partialDeepStrictEqual(
+          parseConfig(flags, env, () => file),
+          before,
+          reported,
+        );
       }
     }
   }
   assert.ok(taken > settingNames.length);
 });
-
-function inReleasedShape(config: Config): object {
-  // The default was `auto`, which now means `root`.
-  return { ...config, adminCertificates: config.adminCertificates === 'root' ? 'auto' : config.adminCertificates };
-}
 
 /** The parsed settings; null if they are rejected. */
 function outcome(parse: Parse, flags: Flags, env: Environment, file: string): Config | null {
