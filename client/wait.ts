@@ -4,13 +4,10 @@
 export function waitMs(delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) return reject(signal.reason);
-    const timer = setTimeout(
-      () => {
-        signal?.removeEventListener('abort', abort);
-        resolve();
-      },
-      Math.min(LONGEST_TIMER_MS, delayMs),
-    );
+    const timer = startTimer(delayMs, () => {
+      signal?.removeEventListener('abort', abort);
+      resolve();
+    });
     const abort = () => {
       clearTimeout(timer);
       reject(signal!.reason);
@@ -21,6 +18,11 @@ export function waitMs(delayMs: number, signal?: AbortSignal): Promise<void> {
 
 /** The maximum timer delay. A timer with a longer delay, such as Infinity, would fire immediately. */
 export const LONGEST_TIMER_MS = 2 ** 31 - 1;
+
+/** `setTimeout` for a computed delay. Node.js prints a warning for a negative one, as when a deadline has passed. */
+export function startTimer(delayMs: number, callback: () => void): ReturnType<typeof setTimeout> {
+  return setTimeout(callback, Math.min(LONGEST_TIMER_MS, Math.max(0, delayMs)));
+}
 
 /** Waits for a shared promise. Rejects if `signal` is aborted, or with the result of `tooLate` after `limitMs`. */
 export function waitFor<T>(
@@ -39,7 +41,7 @@ export function waitFor<T>(
       stopWaiting();
       reject(error);
     };
-    const timer = setTimeout(() => fail(tooLate()), Math.min(LONGEST_TIMER_MS, limitMs));
+    const timer = startTimer(limitMs, () => fail(tooLate()));
     const abort = () => fail(signal!.reason);
     signal?.addEventListener('abort', abort, { once: true });
     promise.then(resolve, reject).finally(stopWaiting);

@@ -1,7 +1,7 @@
 /** Aborts one attempt of a call when it has made no progress for too long. */
 
 import { readClocks } from '../instant.ts';
-import { LONGEST_TIMER_MS } from '../wait.ts';
+import { startTimer } from '../wait.ts';
 import type { AttemptLimits, AttemptReport } from './call-budget.ts';
 
 /** A member ends an idempotent upload after a minute without a poll. */
@@ -74,7 +74,7 @@ export class AttemptTimer {
   }
 
   #set(delayMs: number, why: string): ReturnType<typeof setTimeout> {
-    return setTimeout(() => this.#expire(why), Math.min(LONGEST_TIMER_MS, delayMs));
+    return startTimer(delayMs, () => this.#expire(why));
   }
 
   #expire(why: string): void {

@@ -4,7 +4,7 @@
  */
 
 import { QuorateError } from '../errors.ts';
-import { LONGEST_TIMER_MS } from '../wait.ts';
+import { startTimer } from '../wait.ts';
 import type { CallOptions } from './caller.ts';
 import { isTransientError } from './retry.ts';
 
@@ -96,7 +96,7 @@ function waitIn(waiting: Set<() => void>, { signal, timeoutMs }: CallOptions): P
     const expire = leaveWith(() =>
       reject(new QuorateError('timeout', `the request was still queued in the client after ${timeoutMs} ms`)),
     );
-    const timer = typeof timeoutMs === 'number' ? setTimeout(expire, Math.min(LONGEST_TIMER_MS, timeoutMs)) : undefined;
+    const timer = typeof timeoutMs === 'number' ? startTimer(timeoutMs, expire) : undefined;
     signal?.addEventListener('abort', abort);
     waiting.add(admit);
   });

@@ -18,3 +18,9 @@ test('a fractional delay is rounded up', (t) => {
   systemClock.after(1.2, () => {}).cancel();
   assert.equal(mock.calls[0]?.arguments[1], 2);
 });
+
+test('a timer whose deadline has already passed fires without a process warning', async (t) => {
+  const emitWarning = t.mock.method(process, 'emitWarning', () => {});
+  await new Promise<void>((resolve) => systemClock.after(-1, resolve));
+  assert.equal(emitWarning.mock.callCount(), 0);
+});

@@ -27,8 +27,8 @@ function timers(mode: 'ref' | 'unref'): Clock['after'] {
       const next = leftMs > LONGEST_TIMER_MS ? () => wait(leftMs - LONGEST_TIMER_MS) : callback;
       timer = setTimeout(next, Math.min(leftMs, LONGEST_TIMER_MS))[mode]();
     };
-    // Rounded up, because setTimeout truncates fractions and would call back too early.
-    wait(Math.ceil(delayMs));
+    // Rounded up, because setTimeout truncates fractions and would call back too early. It warns about a negative delay.
+    wait(Math.max(0, Math.ceil(delayMs)));
     return { cancel: () => clearTimeout(timer) };
   };
 }
