@@ -69,8 +69,12 @@ const steps: Readonly<Record<string, Example | ((context: Context) => Promise<vo
       return stdout.includes('yellow');
     });
   },
-  follow: async ({ expect, cluster, startCluster }) =>
-    expect(`${cluster.urls[0]} --switchover --writers-stopped --endpoints=${await startCluster()}`, /taken over/),
+  follow: async ({ expect, startCluster }) => {
+    // A switchover retires its source, so the other steps' cluster cannot be the source.
+    const [source, target] = await Promise.all([startCluster(), startCluster()]);
+    await createClient({ endpoints: [source], timeoutMs: 60_000 }).put('a/1', 'green');
+    await expect(`${source} --switchover --writers-stopped --endpoints=${target}`, /taken over/);
+  },
   'limit set': ['a/ --keys=50', /a\//],
   'limit list': ['', /a\/.*50/],
   'limit remove': ['a/', /a\//],
