@@ -15,9 +15,12 @@ const extraArguments: Readonly<Record<string, (directory: string) => string[]>> 
   get: () => ['key'],
   del: () => ['key'],
   watch: () => ['key'],
+  blame: () => ['key'],
   revert: () => ['key'],
   rewind: () => ['key', '--to=1'],
   'limit set': () => ['--keys=1'],
+  'role grant-permission': () => ['key'],
+  'role revoke-permission': () => ['key'],
   'backup run': (directory) => [`--to=${directory}/backups`],
   'backup follow': (directory) => [`--to=${directory}/backups`],
 };
