@@ -55,7 +55,7 @@ export const bugs: readonly Bug[] = [
     find: 'vote: hardState.term >= base.term ? hardState.vote : NO_MEMBER,',
     replace: 'vote: NO_MEMBER,',
     seeds: 400,
-    lastFoundBy: 43,
+    lastFoundBy: 14,
   },
   {
     name: "commits an old term's entry directly",
@@ -64,7 +64,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (index <= log.committed || log.termAt(index) !== core.term) return;',
     replace: 'if (index <= log.committed) return;',
     seeds: 200,
-    lastFoundBy: 10,
+    lastFoundBy: 13,
   },
   {
     name: 'counts a learner',
@@ -74,7 +74,7 @@ export const bugs: readonly Bug[] = [
     replace:
       'const { log } = core;\n  const configuration = { ...core.configuration, voters: [...core.configuration.voters, ...core.configuration.learners] };\n  const acknowledged',
     seeds: 200,
-    lastFoundBy: 10,
+    lastFoundBy: 3,
   },
   {
     name: 'forgets the old half of a joint configuration',
@@ -83,7 +83,7 @@ export const bugs: readonly Bug[] = [
     find: 'return quorum.leaving === null ? current : Math.min(current, majorityIndex(quorum.leaving, acknowledged));',
     replace: 'return current;',
     seeds: 200,
-    lastFoundBy: 1,
+    lastFoundBy: 28,
   },
   {
     name: 'acknowledges entries before they are durable',
@@ -110,7 +110,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (tornEnd > end) {',
     replace: 'if (tornEnd < end) {',
     seeds: 400,
-    lastFoundBy: 95,
+    lastFoundBy: 164,
   },
   {
     name: 'reads the truncation index after the flush',
@@ -147,7 +147,7 @@ export const bugs: readonly Bug[] = [
     find: '      await engine.flush();\n',
     replace: '',
     seeds: 1000,
-    lastFoundBy: 254,
+    lastFoundBy: 125,
   },
   {
     name: 'reports its incarnation before it is durable',
@@ -174,7 +174,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#waiting.push(read);',
     replace: '    ((this.#rounds.at(-1)?.reads as Read[]) ?? this.#waiting).push(read);',
     seeds: 400,
-    lastFoundBy: 113,
+    lastFoundBy: 68,
   },
   {
     name: 'serves linearizable reads before it has committed in its term',
@@ -201,7 +201,7 @@ export const bugs: readonly Bug[] = [
     find: '  if (known !== null) return known;\n',
     replace: '',
     seeds: 50,
-    lastFoundBy: 2,
+    lastFoundBy: 1,
   },
   {
     name: 'retries a write whose outcome is unknown',
@@ -210,7 +210,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (pending.isIdempotent) again.push(pending);',
     replace: 'if (pending.sequence > 0) again.push(pending);',
     seeds: 1000,
-    lastFoundBy: 2,
+    lastFoundBy: 27,
   },
   {
     name: 'sends followers a commit index beyond their match index',
@@ -346,7 +346,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (lease === undefined || lease.isExpiring) return false;',
     replace: 'if (lease === undefined) return false;',
     seeds: 200,
-    lastFoundBy: 26,
+    lastFoundBy: 155,
   },
   {
     name: 'counts a pause against leases',
@@ -391,7 +391,7 @@ export const bugs: readonly Bug[] = [
     find: 'nextSub: numbered % HAS_AUTHOR,',
     replace: 'nextSub: 0,',
     seeds: 200,
-    lastFoundBy: 6,
+    lastFoundBy: 36,
   },
   {
     name: 'puts a key into a range that is still being deleted',
@@ -409,7 +409,7 @@ export const bugs: readonly Bug[] = [
     find: 'sub: blockSub + rowsInBlock + hole.sub',
     replace: 'sub: tombstone.nextSub + hole.sub',
     seeds: 200,
-    lastFoundBy: 61,
+    lastFoundBy: 6,
   },
   {
     name: 'skips the events of a large delete that it has created early for a narrow watch',
@@ -506,7 +506,7 @@ export const bugs: readonly Bug[] = [
         async *pages(range, options) { yield* (await live()).pages(range, options); },
       }));`,
     seeds: 400,
-    lastFoundBy: 30,
+    lastFoundBy: 36,
   },
   {
     name: 'lets a watch join a scan that lacks the events of a large delete',
@@ -515,7 +515,7 @@ export const bugs: readonly Bug[] = [
     find: '(this.#view === null || hasEventsFor(this.#view, watcher))',
     replace: 'true',
     seeds: 3000,
-    lastFoundBy: 821,
+    lastFoundBy: 8,
   },
   {
     name: 'checks permissions only before it has caught up',
@@ -569,7 +569,7 @@ export const bugs: readonly Bug[] = [
     find: '[...stored, ...changes]',
     replace: 'stored',
     seeds: 400,
-    lastFoundBy: 5,
+    lastFoundBy: 17,
   },
   {
     name: 'changes a cached leaf that a list still holds',
@@ -577,8 +577,8 @@ export const bugs: readonly Bug[] = [
     file: 'node/store/memory/ranges/range-cache.ts',
     find: 'if (leaf.isShared) {',
     replace: 'if (false) {',
-    seeds: 200,
-    lastFoundBy: 54,
+    seeds: 1000,
+    lastFoundBy: 305,
   },
   {
     name: 'caches what a read has found, although a batch has changed the key since',
