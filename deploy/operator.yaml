@@ -19,7 +19,7 @@ metadata:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
 spec:
   maxUnavailable: 1
   # An operator pod that never becomes ready must not block a drain.
@@ -40,7 +40,7 @@ metadata:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
 automountServiceAccountToken: false
 ---
 # Source: quorate/templates/rbac.yaml
@@ -53,7 +53,7 @@ metadata:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
 rules:
   # Detect whether a member's node is deleted, out of service or cordoned.
   - apiGroups: ['']
@@ -175,7 +175,7 @@ metadata:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     rbac.authorization.k8s.io/aggregate-to-admin: 'true'
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
 rules:
@@ -193,7 +193,7 @@ metadata:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
   - apiGroups: [quorate.dev]
@@ -218,7 +218,7 @@ metadata:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -238,7 +238,7 @@ metadata:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
 rules:
   # Leader election.
   - apiGroups: [coordination.k8s.io]
@@ -255,7 +255,7 @@ metadata:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -275,7 +275,7 @@ metadata:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
 spec:
   type: ClusterIP
   selector:
@@ -297,7 +297,7 @@ metadata:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
 spec:
   replicas: 2
   selector:
@@ -325,12 +325,12 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: quorate:0.13.0
+          image: quorate:0.14.0
           imagePullPolicy: IfNotPresent
           args:
             - operator
             - --listen=[::]:8080
-            - --image=quorate:0.13.0
+            - --image=quorate:0.14.0
             - --lease-name=quorate-operator
             - --log-level=info
           env:

@@ -11,7 +11,7 @@ metadata:
 spec:
   replicas: 3
   # Pin the image. Otherwise the cluster is upgraded whenever the operator is.
-  # image: REGISTRY/quorate:0.13.0
+  # image: REGISTRY/quorate:0.14.0
   # An accidental delete waits until this is false, and even then the volumes are kept.
   deletionProtection: true
   storage:

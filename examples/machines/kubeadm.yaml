@@ -15,7 +15,7 @@ spec:
   securityContext: { runAsUser: 0, runAsGroup: 0, seccompProfile: { type: RuntimeDefault } }
   containers:
     - name: quorate
-      image: REGISTRY/quorate:0.13.0
+      image: REGISTRY/quorate:0.14.0
       args:
         - node
         - --name=NAME

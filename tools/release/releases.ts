@@ -27,6 +27,7 @@ export const releases: readonly Release[] = [
   { version: '0.10.0', commit: '0286dd62f799d9de5edc2a7b124047927b332be5', newestFormat: 7 },
   { version: '0.11.0', commit: '2fae867d44087c5b75b172007e72b2ae5f517e80', newestFormat: 7 },
   { version: '0.12.0', commit: 'b709e2bd255236b53701d43e6694a71e81029aa7', newestFormat: 8, initialFormat: 4 },
+  { version: '0.13.0', commit: 'c25c367a7e324ffcdad6145fd3b467f87ad48ff1', newestFormat: 8, initialFormat: 4 },
 ];
 
 export const lastRelease: Release = releases.at(-1)!;
