@@ -15,7 +15,8 @@ const spec = {
       default: { mode: 'Retain' },
       properties: { mode: { type: 'string', enum: ['Retain', 'Delete'], default: 'Retain' }, source: address },
     },
-    probe: { description: 'Probe, as in a Pod.', properties: { path: { type: 'string' } } },
+    probe: { description: 'Probe, as in a Pod. It runs last.', properties: { path: { type: 'string' } } },
+    volumes: { description: 'Additional volumes, as in a Pod.', items: { properties: { name: {} } } },
     target: address,
     secret: {
       description: 'Secret.',
@@ -50,20 +51,20 @@ const crd = {
 test('the reference names every field, and lists a shared structure under its least nested field', () => {
   const lines = crdReferencePage([stringify(crd)]).split('\n');
   assert.deepEqual(
-    lines.filter((line) => /^(?:\| `|Other fields)/.test(line)),
+    lines.filter((line) => /^(?:- `|Other fields)/.test(line)),
     [
-      '| `spec.name` | Either a\\|b or \\<name>, as in 0 \\* \\* or `*`. Required. |',
-      '| `spec.size` | Size. It can grow. Range: 0–9. Default: `3`. |',
-      '| `spec.storage.mode` | One of `Retain`, `Delete`. Default: `Retain`. |',
-      '| `spec.storage.source` | Has the fields of `spec.target`. |',
-      '| `spec.probe` | Probe, as in a Pod. Fields: `path`. |',
-      '| `spec.target.host` |  |',
-      '| `spec.target.port` |  |',
-      '| `spec.secret` | Fields: `name` (required), `key` (default: `password`). |',
-      '| `spec.windows[]` |  |',
-      '| `spec.windows[].start` | Required. |',
-      'Other fields: `spec.retries` (range: 1–5; default: `2`).',
-      '| `status.leader` | Leader. Fields: `address`, `address.host`, `address.port`, `role` (A, B). |',
+      '- `spec.name`: Either a|b or \\<name>, as in 0 \\* \\* or `*`. Required.',
+      '- `spec.size`: Size. It can grow. Range: 0–9. Default: `3`.',
+      '- `spec.storage.mode`: One of `Retain`, `Delete`. Default: `Retain`.',
+      '- `spec.storage.source`: Has the fields of `spec.target`.',
+      '- `spec.probe`: Probe, as in a Pod. It runs last. Fields: `path`.',
+      '- `spec.target.host`',
+      '- `spec.target.port`',
+      '- `spec.secret`: Fields: `name` (required), `key` (default: `password`).',
+      '- `spec.windows[]`',
+      '- `spec.windows[].start`: Required.',
+      'Other fields: `spec.volumes[]`, `spec.retries` (range: 1–5; default: `2`).',
+      '- `status.leader`: Leader. Fields: `address`, `address.host`, `address.port`, `role` (A, B).',
       'Other fields: `status.term`.',
     ],
   );

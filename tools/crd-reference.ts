@@ -4,7 +4,7 @@
  */
 import { parse } from 'yaml';
 import { FIELD_GUIDES, type Guides, summary } from './guide-links.ts';
-import { code, codeList, prose, sentences, table } from './markdown.ts';
+import { code, codeList, definitions, prose, sentences } from './markdown.ts';
 
 type Schema = {
   readonly description?: string;
@@ -39,8 +39,10 @@ const OPERATOR_STATE = [
   'status.operator.other',
   'status.originalClaims',
   'status.replacing',
-  'status.rollout.failedRepair',
-  'status.rollout.trial',
+  'status.restore.former',
+  'status.restore.source',
+  'status.restore.target',
+  'status.rollout',
   'status.target',
 ];
 
@@ -52,6 +54,9 @@ const SHORT = 50;
 
 /** Matches a description that only restates its field's name: one brief sentence, without an example. */
 const RESTATEMENT = /^(?!.*such as)[^.]{1,60}\.(?: Defaults to the default \w+\.)?$/;
+
+/** Matches a description that only refers to the Kubernetes field of the same name. */
+const AS_IN_KUBERNETES = /^[^.]+, as in an? [A-Z][\w ]+\.$/;
 
 /** Matches the description of a field whose structure Kubernetes documents. */
 const KUBERNETES_TYPE = /\bas in an? [A-Z]/;
@@ -82,9 +87,9 @@ function section({ spec: { group, names, versions } }: Crd): string {
     `## ${names.kind}`,
     `${prose(root.description ?? '')} API version: ${code(`${group}/${version}`)}.${shortNames}`,
     `### ${names.kind} spec`,
-    specTable(root.properties!['spec']!, guides),
+    specList(root.properties!['spec']!, guides),
     `### ${names.kind} status`,
-    statusTable(root.properties!['status']!, guides),
+    statusList(root.properties!['status']!, guides),
   ];
   return `${parts.join('\n\n')}\n`;
 }
@@ -106,7 +111,7 @@ function fieldsBelow(parent: Schema, path: string, stopsAt: (field: Field) => bo
   ]);
 }
 
-function specTable(spec: Schema, guides: Guides): string {
+function specList(spec: Schema, guides: Guides): string {
   // A structure or a description that repeats is stated at its least nested field.
   const depthOf = ({ path }: Field): number => path.split('.').length;
   const all = fieldsBelow(spec, 'spec', () => false).sort((a, b) => depthOf(a) - depthOf(b));
@@ -116,23 +121,25 @@ function specTable(spec: Schema, guides: Guides): string {
     return path === field.path ? null : path;
   };
   const isKubernetesType = ({ schema }: Field): boolean => KUBERNETES_TYPE.test(schema.description ?? '');
-  const hasNoRowsBelow = (field: Field): boolean => originOf(field, structureOf) !== null || isKubernetesType(field);
+  const hasNoItemsBelow = (field: Field): boolean => originOf(field, structureOf) !== null || isKubernetesType(field);
   const isEvident = (field: Field): boolean => restatesName(field) && childrenOf(field.schema, field.path).length === 0;
-  // An object whose fields all explain themselves names them in its own row.
+  // An object whose fields all explain themselves names them in its own item.
   const namesItsFields = (field: Field): boolean => {
     const children = childrenOf(field.schema, field.path);
-    return !hasNoRowsBelow(field) && children.length > 0 && children.every(isEvident);
+    return !hasNoItemsBelow(field) && children.length > 0 && children.every(isEvident);
   };
-  // A short description of an object adds nothing to the rows of its fields.
+  // A short description of an object adds nothing to the items of its fields.
   const isMereGroup = (field: Field): boolean => {
     const { properties, description = '' } = field.schema;
-    return properties !== undefined && description.length < SHORT && !field.isRequired && !hasNoRowsBelow(field);
+    return properties !== undefined && description.length < SHORT && !field.isRequired && !hasNoItemsBelow(field);
   };
-  const listed = fieldsBelow(spec, 'spec', (field) => hasNoRowsBelow(field) || namesItsFields(field)).filter(
+  const listed = fieldsBelow(spec, 'spec', (field) => hasNoItemsBelow(field) || namesItsFields(field)).filter(
     (field) => namesItsFields(field) || !isMereGroup(field),
   );
-  const isOnlyNamed = (field: Field): boolean => isEvident(field) && !field.isRequired && !field.schema.enum;
-  const rowOf = (field: Field): string[] => {
+  const isOnlyNamed = (field: Field): boolean =>
+    !field.isRequired &&
+    ((isEvident(field) && !field.schema.enum) || AS_IN_KUBERNETES.test(descriptionOf(field.schema)));
+  const itemOf = (field: Field): string[] => {
     const [sameText, sameFields] = [originOf(field, longDescriptionOf), originOf(field, structureOf)];
     const ownText = isMereGroup(field) ? '' : summary(descriptionOf(field.schema), guides[field.path]);
     const text = sameText === null ? ownText : `See ${code(sameText)}.`;
@@ -147,15 +154,15 @@ function specTable(spec: Schema, guides: Guides): string {
     );
     return [code(field.path), description];
   };
-  return fieldTable(listed, isOnlyNamed, rowOf);
+  return fieldList(listed, isOnlyNamed, itemOf);
 }
 
-function fieldTable(
+function fieldList(
   fields: readonly Field[],
   isOnlyNamed: (field: Field) => boolean,
-  rowOf: (field: Field) => string[],
+  itemOf: (field: Field) => string[],
 ): string {
-  const described = table(['Field', 'Description'], fields.filter((field) => !isOnlyNamed(field)).map(rowOf));
+  const described = definitions(fields.filter((field) => !isOnlyNamed(field)).map(itemOf));
   const others = fields.filter(isOnlyNamed);
   return others.length === 0 ? described : `${described}\n\nOther fields: ${namesWithRules(others, '')}.`;
 }
@@ -184,15 +191,15 @@ function structureOf(schema: Schema): string | undefined {
   return Object.keys(properties).length > 1 ? JSON.stringify([properties, required]) : undefined;
 }
 
-/** A description that is worth a reference to another row. */
+/** A description that is worth a reference to another item. */
 function longDescriptionOf({ description = '' }: Schema): string | undefined {
   return description.length >= SHORT ? description : undefined;
 }
 
-function statusTable(status: Schema, guides: Guides): string {
+function statusList(status: Schema, guides: Guides): string {
   const isOnlyNamed = (field: Field): boolean =>
     [...CONVENTIONAL, ...OPERATOR_STATE].includes(field.path) || (restatesName(field) && namesBelow(field) === '');
-  return fieldTable(childrenOf(status, 'status'), isOnlyNamed, (field) => {
+  return fieldList(childrenOf(status, 'status'), isOnlyNamed, (field) => {
     const text = summary(descriptionOf(field.schema), guides[field.path]);
     return [code(field.path), sentences(text, namesBelow(field), choicesOf(field.schema, text))];
   });
@@ -227,7 +234,7 @@ function rangeOf({ minimum, maximum }: Schema): string {
 
 function defaultOf({ schema: { default: value }, isRequired }: Field): string {
   if (value === undefined) return isRequired ? 'Required.' : '';
-  // An object's default is stated in its description, or in the rows of its fields.
+  // An object's default is stated in its description, or in the items of its fields.
   if (typeof value === 'object') return '';
   return `Default: ${code(typeof value === 'string' ? value : JSON.stringify(value))}.`;
 }

@@ -4,7 +4,7 @@ import { flagsHandled, usageOf } from '../cli/etcd/help.ts';
 import { nestedKeys } from '../node/config/etcd/config-file.ts';
 import { etcdFlags, type FlagName, onceExperimental } from '../node/config/etcd/flag-table.ts';
 import { ownVariables } from '../node/config/etcd/own-settings.ts';
-import { code, codeList, sentences, table } from './markdown.ts';
+import { code, codeList, definitions, sentences } from './markdown.ts';
 
 /** The mapped flags whose help text adds nothing to etcd's documentation. */
 const AS_IN_ETCD: readonly FlagName[] = [
@@ -97,7 +97,7 @@ The peer port does not serve HTTP, so that etcd never mistakes a Quorate member 
   Setting both a flag and its variable is an error.
 - **A configuration file**, named by \`--config-file\` or \`ETCD_CONFIG_FILE\`, replaces all flags and \`ETCD_*\` variables. Its keys are the flag
   names, except for the [nested keys](#nested-keys). A duration without a unit is in nanoseconds. An unknown key is logged.
-- **The prefix \`experimental-\`** is accepted on every flag that had it in etcd 3.5 or 3.6. The tables mark these flags with †.
+- **The prefix \`experimental-\`** is accepted on every flag that had it in etcd 3.5 or 3.6. The lists mark these flags with †.
 
 These variables of [\`quorate node\`](configuration.md) also apply, because etcd has no flags for them:
 ${codeList(ownVariables)}.
@@ -108,7 +108,7 @@ ${codeList(ownVariables)}.
 
 ## Mapped flags
 
-${table(['Flag', 'Effect'], described.map(mappedRow))}
+${definitions(described.map(mappedRow))}
 
 The following flags have etcd's meaning, and \`quorate etcd --help\` describes them. See also the [access rules](security.md#access-rules-of-quorate-etcd).
 
@@ -119,13 +119,13 @@ ${markedList(AS_IN_ETCD)}
 Any value other than the default prevents the start. The subcommands \`gateway\` and \`grpc-proxy\` are refused too.
 As in etcd 3.6, discovery and proxy settings cause only a warning if the member has data, and so do v2 settings in variables or the file.
 
-${reasonTable(flagsHandled('Refused'))}
+${reasonList(flagsHandled('Refused'))}
 
 ## Ignored flags
 
 The member logs one \`etcd_flag_ignored\` warning for each of these flags that is set.
 
-${reasonTable(flagsHandled('Ignored'))}
+${reasonList(flagsHandled('Ignored'))}
 
 ## Nested keys
 
@@ -141,12 +141,12 @@ function mappedRow(name: FlagName): string[] {
   return [marked(name, usageOf(name)), sentences(help, isOffByDefault ? '' : `Default: ${code(fallback)}.`)];
 }
 
-function reasonTable(flags: readonly FlagName[]): string {
+function reasonList(flags: readonly FlagName[]): string {
   const rows = [...Map.groupBy(flags, (name) => etcdFlags[name].help)].map(([reason, names]) => [
     markedList(names),
     reason,
   ]);
-  return table(['Flags', 'Reason'], rows);
+  return definitions(rows);
 }
 
 function nestedKeyList(): string {

@@ -13,6 +13,7 @@ export function summary(description: string, guide: string | undefined): string 
 }
 
 export const SETTING_GUIDES: Guides = {
+  'admin-certificates': '[Admin access](../guides/users.md#admin-access)',
   'browser-hosts': '[DNS rebinding](security.md#dns-rebinding)',
   'client-tls-ca': '[Admin access](../guides/users.md#admin-access)',
   'client-tls-crl': '[Revocation lists](security.md#revocation-lists)',
@@ -25,7 +26,12 @@ export const FIELD_GUIDES: Readonly<Record<string, Guides>> = {
   RaftCluster: {
     'spec.authentication': '[Who can connect](../kubernetes/security.md#who-can-connect)',
     'spec.backup.ifBackupsExist': '[Recover from a disaster](../kubernetes/backup-restore.md#recover-from-a-disaster)',
+    'spec.backup.continuous': '[Schedule backups](../kubernetes/backup-restore.md#schedule-backups)',
+    'spec.backup.encryptionSecretName': '[Encryption](../guides/backup-restore.md#encryption)',
+    'spec.backup.keep': '[Schedule backups](../kubernetes/backup-restore.md#schedule-backups)',
+    'spec.bootstrap.etcd': '[Take over the volumes](../migration/operator-takeover.md#take-over-the-volumes)',
     'spec.bootstrap.restore.url': '[Restore from a snapshot](../kubernetes/backup-restore.md#restore-from-a-snapshot)',
+    'spec.commonMetadata': '[Labels and annotations](../kubernetes/configure.md#labels-and-annotations)',
     'spec.config.maxLogSize': '[`--max-log-size`](configuration.md#disk)',
     'spec.config.snapshotTransfer': '[`--snapshot-transfer`](configuration.md#limits)',
     'spec.healing.deadNodeAfterSeconds': '[Dead nodes](operator-rules.md#dead-nodes)',
@@ -35,11 +41,14 @@ export const FIELD_GUIDES: Readonly<Record<string, Guides>> = {
     'spec.monitoring.labels': '[Monitoring](../kubernetes/operator.md#monitoring)',
     'spec.networkPolicy':
       '[Network policies](../kubernetes/security.md#network-policies), and with Linkerd, [Service meshes](../kubernetes/security.md#service-meshes)',
+    'spec.paused': '[Hibernation and pause](../kubernetes/scaling-and-healing.md#hibernation-and-pause)',
     'spec.scheduling.defaults':
       '[Initial placement](../kubernetes/scaling-and-healing.md#initial-placement) and [Bare metal](../kubernetes/scaling-and-healing.md#bare-metal)',
+    'spec.services.client.type': '[Authentication](../kubernetes/security.md#authentication)',
     'spec.storage.claimLabels': '[Labels and annotations](../kubernetes/configure.md#labels-and-annotations)',
     'spec.storage.growTo': '[Automatic expansion](../kubernetes/storage.md#automatic-expansion)',
     'spec.storage.storageClassName': '[Change the StorageClass](../kubernetes/storage.md#change-the-storageclass)',
+    'spec.storage.size': '[Volume expansion](../kubernetes/storage.md#volume-expansion)',
     'status.failedTemplate': '[Failed templates](../kubernetes/rolling-updates.md#failed-templates)',
   },
   RaftUser: {

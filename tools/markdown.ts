@@ -12,6 +12,11 @@ export function table(header: readonly string[], rows: readonly (readonly string
   return [line(header), `|${'---|'.repeat(header.length)}`, ...rows.map(line)].join('\n');
 }
 
+/** A list of names with their descriptions, which are too long for the cells of a table. */
+export function definitions(items: readonly (readonly string[])[]): string {
+  return items.map((item) => `- ${item.filter((part) => part !== '').join(': ')}`).join('\n');
+}
+
 /** Escapes plain text, in which Markdown would misread a cron expression or a `<placeholder>`. */
 export function prose(text: string): string {
   return text.replaceAll(/\s+/g, ' ').replaceAll(/`[^`]*`|[*<]/g, (found) => (found.length > 1 ? found : `\\${found}`));

@@ -8,7 +8,7 @@ import { declareEtcdMetrics } from '../node/metrics/etcd/metrics.ts';
 import { createMetrics } from '../node/metrics/metrics.ts';
 import { createOperatorMetrics } from '../operator/telemetry/metrics.ts';
 import { absentSeries } from './absent-etcd-series.ts';
-import { code, codeList, sentence, sentences, table } from './markdown.ts';
+import { code, codeList, definitions, sentence, sentences, table } from './markdown.ts';
 import { SELF_EXPLANATORY_METRICS } from './self-explanatory-metrics.ts';
 
 const SEVERITIES: readonly Alert['severity'][] = ['critical', 'warning', 'info'];
@@ -36,7 +36,7 @@ ${alertTable(operatorAlerts)}
 
 ## Member metrics
 
-${await metricTable(createMetrics(false).registry)}
+${await metricList(createMetrics(false).registry)}
 
 ## etcd metrics
 
@@ -52,7 +52,7 @@ ${absentTable()}
 
 ## Operator metrics
 
-${await metricTable(createOperatorMetrics().registry)}
+${await metricList(createOperatorMetrics().registry)}
 `;
 }
 
@@ -77,7 +77,7 @@ function compareDelays(a: string, b: string): number {
   return unitOf(a) - unitOf(b) || Number.parseInt(a, 10) - Number.parseInt(b, 10);
 }
 
-async function metricTable(registry: Registry): Promise<string> {
+async function metricList(registry: Registry): Promise<string> {
   const metrics = (await registry.getMetricsAsJSON())
     .filter(({ name }) => name.startsWith('quorate_'))
     .map(({ name, type, help }) => {
@@ -93,7 +93,7 @@ async function metricTable(registry: Registry): Promise<string> {
   const lists = [...Map.groupBy(metrics, ({ list }) => list)].flatMap(([list, some]) =>
     list === null ? [] : `${list}: ${some.map(({ label }) => label).join(', ')}.`,
   );
-  return [table(['Metric', 'Description'], rows), ...lists].join('\n\n');
+  return [definitions(rows), ...lists].join('\n\n');
 }
 
 /** One line for each subsystem, such as `etcd_server`. */

@@ -4,8 +4,6 @@
  */
 
 export const memberMeanings: Readonly<Record<string, string>> = {
-  api_admin_token_unreadable: 'The admin token file cannot be read, so the member rejects the token.',
-  certificate_revoked: 'The member closed the connections of a certificate that the revocation list names.',
   certificate_user_unknown: 'A request without a token was refused, because its client certificate names no user.',
   client_connection_failed:
     "The member closed a client's connection after an internal error. Report a bug with this line.",
@@ -15,17 +13,12 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   data_directory_deleted:
     'The data directory was deleted. The member rejects writes, and stays up so that you can save a snapshot.',
   disk_low: 'Free space is below the minimum, so the member rejects writes that add data.',
-  disk_stalled: 'A write to the Raft log has not completed in time.',
   etcd_fenced: 'etcd can no longer start on this data directory.',
   etcd_flag_capped: "A limit is above Quorate's maximum, which applies instead.",
   etcd_flag_ignored: "One of etcd's flags, variables or keys has no effect.",
   etcd_import_probe_failed: 'A caller requested `/health`, which fails during the import.',
-  etcd_import_waits: 'The import waits for other members. The message names them.',
-  etcd_keys_imported_without_lease:
-    'Some keys referred to leases that no longer exist, and were imported without a lease.',
   etcd_member_moved: "This member's peer address differs from the one in etcd's membership.",
   etcd_unfenced: 'etcd can start again after an interrupted import.',
-  etcd_variable_ignored: '`quorate node` does not read this `ETCD_*` variable.',
   fatal: 'The member exits because of a disk failure or an internal error.',
   force_new_cluster_ignored: '`--force-new-cluster` has already taken effect: remove the flag.',
   forming_waits: 'The bootstrap of the cluster is waiting. The message gives the reason.',
@@ -37,20 +30,13 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   log_lines_dropped: 'A log output works again, after it lost lines because it failed or was too slow.',
   login_failed: 'A login was rejected. Fields: client, user, method, reason.',
   member_removed: 'The member has been permanently removed from the cluster. The message says how to join again.',
-  members_differ: "The leader found that these members' data differs from the others'.",
-  new_cluster_forced: '`--force-new-cluster` made this member the only voter.',
-  own_address_differs: 'The membership lists another peer address than this member advertises.',
   parking_not_saved: 'The member stopped participating, but could not record that on disk.',
-  peer_address_differs: 'The membership lists another address for a peer than that peer advertises.',
   peer_certificate_invalid: "The member's peer certificate is unusable, or fails the member's own checks.",
   peer_is_etcd: 'An etcd member connected to the peer port.',
   peer_refused: 'This member or a peer refused the handshake. The code gives the reason.',
-  quota_exceeded: 'The backend quota is exceeded, and the member raised the `NOSPACE` alarm.',
   revisions_differ: 'Members have different revisions at the same log index, and no majority agrees.',
   revocation_issuer_differs:
     "A certificate stays valid, because only another CA's revocation list has its serial number.",
-  revocation_list_unusable:
-    'A revocation list is unreadable, so the member rejects new connections with a certificate.',
   signing_key_replaced: 'The member replaced the [key that signs tokens](etcd-api.md#tokens), so clients log in again.',
   slow_apply:
     'A batch of entries was [slow to apply](../guides/diagnose-load.md). Fields: duration_ms, first_index, entries, command, user.',
@@ -58,24 +44,17 @@ export const memberMeanings: Readonly<Record<string, string>> = {
     'A request was [slow](../guides/diagnose-load.md). Fields: client, user, method, duration_ms, queued_ms, rows_scanned, request_bytes, response_bytes, outcome.',
   snapshot_withheld:
     'A member needs a snapshot, but the CORRUPT alarm names the leader or has ID 0. Resolve the alarm.',
-  space_not_reclaimed: 'A RocksDB compaction could not free the space of deleted data.',
-  state_resumed: 'The member applies entries again after a stall.',
   state_stalled: 'A RocksDB write is blocking the member from applying entries.',
   systemd_not_notified: 'The member could not notify systemd. It tries again every second.',
-  tls_files_not_reloaded:
-    'The changed TLS files are unusable, or the new certificate fails a check. The member keeps the previous one.',
   token_rejected: 'A request had an invalid or expired token. It has the fields of `login_failed`.',
   torn_batch_discarded: 'At startup, the member discarded an incomplete write at the end of the Raft log.',
-  writes_throttled: 'The leader slows down writes, because a member is lagging.',
 };
 
 export const operatorMeanings: Readonly<Record<string, string>> = {
   act: 'The operator starts an action on a cluster.',
   act_superseded: 'An action was dropped, because the cluster changed after the decision, or the decision is too old.',
-  api_server_not_answering: 'The API server does not respond at startup. The operator retries.',
   cache_failed: 'A list or watch of Kubernetes objects failed. The operator retries.',
   leading: 'This replica holds the leader election Lease, and starts to reconcile.',
-  lease_lost: 'This replica lost the leader election Lease, and exits.',
   pass_failed: 'A reconciliation failed.',
   problem_not_shown: "A problem could not be written to the RaftCluster's status.",
   reconcile_stale: 'A reconciliation used outdated objects, and is repeated.',

@@ -1,6 +1,6 @@
 /** Generates the list of log events from the calls that write them. */
 import { globSync, readFileSync } from 'node:fs';
-import { code, sentence, table } from '../markdown.ts';
+import { code, definitions, sentence } from '../markdown.ts';
 import { findEvents, LEVELS, type LogEvent } from './find-events.ts';
 import { memberMeanings, operatorMeanings } from './meanings.ts';
 
@@ -13,16 +13,16 @@ export function logEventsPage(): string {
 # Log events
 
 Members and the operator write one JSON object per line. Each line has \`time\`, \`level\` and \`event\`, and a member adds its name as \`member\`.
-An event's main fields follow its name in parentheses. Many events also have a \`message\`.
+The main fields of a warning or an error follow its name in parentheses. Many events also have a \`message\`.
 Frequent warnings are rate-limited, and \`suppressed\` counts the omitted lines. An event with several levels is listed under the highest.
 
 ## Members
 
-${tables(eventsIn('{node,platform,cli}'), memberMeanings)}
+${eventLists(eventsIn('{node,platform,cli}'), memberMeanings)}
 
 ## Operator
 
-${tables(eventsIn('operator', 'platform/process/heap-size.ts'), operatorMeanings)}
+${eventLists(eventsIn('operator', 'platform/process/heap-size.ts'), operatorMeanings)}
 
 ## Other programs
 
@@ -42,11 +42,11 @@ function eventsIn(directories: string, ...sharedFiles: readonly string[]): LogEv
 function otherPrograms(events: readonly LogEvent[]): string {
   const plain =
     'The other commands, including `quorate backup`, `quorate follow` and `kubectl quorate`, print plain text';
-  return events.length === 0 ? `${plain}.` : `${plain}, except for these events.\n\n${tables(events, {})}`;
+  return events.length === 0 ? `${plain}.` : `${plain}, except for these events.\n\n${eventLists(events, {})}`;
 }
 
-/** One table for each level, starting with the errors. */
-function tables(events: readonly LogEvent[], meanings: Readonly<Record<string, string>>): string {
+/** One list for each level, starting with the errors. */
+function eventLists(events: readonly LogEvent[], meanings: Readonly<Record<string, string>>): string {
   const byName = Map.groupBy(events, ({ name }) => name);
   const levelOf = (name: string) =>
     LEVELS.findLast((level) => byName.get(name)!.some((call) => call.levels.includes(level)));
@@ -56,7 +56,8 @@ function tables(events: readonly LogEvent[], meanings: Readonly<Record<string, s
   };
   const labelOf = (name: string): string => {
     const fields = new Set(byName.get(name)!.flatMap((call) => call.fields)).difference(MESSAGE_FIELDS);
-    return fields.size === 0 ? code(name) : `${code(name)} (${[...fields].join(', ')})`;
+    const isProblem = levelOf(name) === 'warn' || levelOf(name) === 'error';
+    return fields.size === 0 || !isProblem ? code(name) : `${code(name)} (${[...fields].join(', ')})`;
   };
   const byLevel = Map.groupBy([...byName.keys()].sort(), levelOf);
   return LEVELS.toReversed()
@@ -67,7 +68,7 @@ function tables(events: readonly LogEvent[], meanings: Readonly<Record<string, s
       const others = names.filter((name) => meaningOf(name) === null);
       return [
         `### Level ${level}`,
-        ...(rows.length === 0 ? [] : [table(['Event', 'Meaning'], rows)]),
+        ...(rows.length === 0 ? [] : [definitions(rows)]),
         ...(others.length === 0 ? [] : [`Other events: ${others.map(labelOf).join(', ')}.`]),
       ];
     })
