@@ -1,14 +1,11 @@
 /** Reads many single keys with few requests. */
 import type { ApiTxn } from '../../client/api/keys.ts';
 import { jsonField } from '../../client/bytes.ts';
-import { isTransientError } from '../../client/calls/retry.ts';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import type { KeyValue } from '../../client/keys/key-value.ts';
 import type { TxnResult } from '../../client/keys/transaction.ts';
 import { MAX_OPERATIONS } from './steps.ts';
-
-const ATTEMPTS = 3;
 
 /** Revision 0 is the newest. */
 export type Read = { readonly key: Uint8Array; readonly revision: number };
@@ -61,15 +58,12 @@ export async function* queryInParts<T>(
   client: Client,
   items: readonly T[],
   query: Query<T>,
-  attempt = 1,
 ): AsyncGenerator<TxnResult, void, void> {
   if (items.length === 0) return;
   try {
-    // Without an idempotency key, a read needs no log entry. The client then does not retry a lost response.
-    yield* (await client.txn(query.build(items), { idempotencyKey: null })).results;
+    yield* (await client.txn(query.build(items))).results;
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
-    if (isTransientError(error) && attempt < ATTEMPTS) return yield* queryInParts(client, items, query, attempt + 1);
     const mayHalfPass =
       error.code === 'invalid_request' || error.code === 'too_large' || error.code === 'permission_denied';
     if (items.length === 1 || !mayHalfPass) throw query.failure?.(items[0]!, error) ?? error;

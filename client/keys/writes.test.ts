@@ -76,6 +76,24 @@ for (const [name, write] of Object.entries(writes)) {
   });
 }
 
+test('a transaction without writes has no idempotency key, and is retried like any read', async (t) => {
+  const { scenario, link, client } = await start(t);
+  const get = operation.get(KEY);
+  const keysSent = () => link.sent.splice(0).map(({ init }) => new Headers(init.headers).get('idempotency-key'));
+  for (const idempotencyKey of [undefined, null, 'mine']) {
+    link.intercept = (_, send) => (link.sent.length === 1 ? refusal(504, 'timeout') : send());
+    await scenario.finish(client.txn({ then: [get], else: [{ txn: { then: [get] } }] }, { idempotencyKey }));
+    assert.deepEqual(keysSent(), [null, null]);
+  }
+  link.intercept = () => (link.sent.length === 1 ? refusal(504, 'timeout') : refusal(403, 'permission_denied'));
+  await assert.rejects(scenario.finish(client.txn({ then: [get] })), { code: 'permission_denied' });
+  keysSent();
+
+  link.intercept = (_, send) => send();
+  await client.txn({ then: [get], else: [{ txn: { else: [operation.delete(KEY)] } }] }, { idempotencyKey: 'mine' });
+  assert.deepEqual(keysSent(), ['mine']);
+});
+
 test('an update whose response was lost counts once', async (t) => {
   const { scenario, direct, link, client } = await start(t);
   link.intercept = losingFirstResponses();

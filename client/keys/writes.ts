@@ -15,6 +15,7 @@ import {
   type PutOptions,
   putOptions,
   type WriteOptions,
+  writeOptions,
 } from '../options.ts';
 import { type LeaseStore, putWithTtl } from './expiry.ts';
 import type { OwnDeletions } from './own-deletions.ts';
@@ -110,9 +111,22 @@ export async function txn(
 ): Promise<TxnResponse> {
   checkConditions(transaction);
   const request = { method: 'POST', path: '/v1/txn', body: transaction } as const;
+  if (isReadOnly(transaction)) {
+    const read = { ...request, isReadOnly: true, isRepeatable: true, mayWait: true, takes: writeOptions };
+    return txnResponse(await caller.json(read, options));
+  }
   const response = write<ApiTxnResponse>(caller, request, options);
   deletions.noteTxn(transaction, response);
   return txnResponse(await response);
+}
+
+/** Anything but a `get` counts as a write, so that an operation that this client does not know keeps its idempotency key. */
+function isReadOnly(transaction: ApiTxn): boolean {
+  return [transaction?.then ?? [], transaction?.else ?? []].flat().every((operation) => {
+    const { get, txn: nested } = Object(operation) as { get?: unknown; txn?: ApiTxn };
+    // The member rejects an operation of several kinds.
+    return nested ? isReadOnly(nested) : Boolean(get);
+  });
 }
 
 /** JSON omits an undefined `if`, so the member cannot refuse it. The member reports all other mistakes. */

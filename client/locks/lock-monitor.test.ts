@@ -166,15 +166,11 @@ test('polls also shrink if a member finds them too large', async (t) => {
   assert.deepEqual((await pollsIn(1_000)).map(countKeys), [2, 2]);
 });
 
-for (const [lockOutageTimeoutMs, expectedCount] of [
-  [Number.POSITIVE_INFINITY, 0],
-  [60_000, 10],
-] as const) {
-  test(`with a lockOutageTimeoutMs of ${lockOutageTimeoutMs}, a failed poll is repeated ${expectedCount} times in a second`, async (t) => {
-    const { scenario, link, wait, pollsIn } = await start(t);
-    link.intercept = ({ route }, send) => (route === POLL ? refusal(504, 'timeout') : send());
-    const { outcome } = await wait('a', { ...LONG, lockOutageTimeoutMs });
-    await scenario.pass(200);
-    assert.deepEqual([(await pollsIn(1_000)).length, outcome()], [expectedCount, 'pending']);
-  });
-}
+test('a poll whose response is lost is retried, so that one failed member does not look like an outage', async (t) => {
+  const { scenario, link, wait } = await start(t);
+  let pollCount = 0;
+  link.intercept = ({ route }, send) => (route === POLL && ++pollCount === 1 ? refusal(504, 'timeout') : send());
+  const { outcome } = await wait('a', { ...LONG, lockOutageTimeoutMs: 500 });
+  await scenario.pass(1_000);
+  assert.deepEqual([pollCount, outcome()], [2, 'pending']);
+});

@@ -144,8 +144,7 @@ class LockMonitor {
     };
     try {
       const reads = batch.map(({ entry }) => ({ get: { key: entry.key, keys_only: true } }));
-      // Without an idempotency key, a read-only transaction is a linearizable read, and writes no log entry.
-      const options = { signal, idempotencyKey: null, [ON_FAILURE]: recordFailure, [IS_ESTABLISHED]: true };
+      const options = { signal, [ON_FAILURE]: recordFailure, [IS_ESTABLISHED]: true };
       const { results } = await this.#client.txn({ then: reads }, options);
       this.#blockedSinceMs = null;
       for (const outage of this.#outageTimers()) outage.reset();
@@ -155,11 +154,7 @@ class LockMonitor {
       }
     } catch (error) {
       if (signal.aborted) return;
-      if (error instanceof QuorateError && isOutage(error, true)) {
-        // A poll is not retried after a lost response. Repeat it soon, or one failed member would look like an outage.
-        if (this.#outageTimers().length > 0) this.#pollWithin(FIRST_POLL_MS);
-        return recordFailure(error);
-      }
+      if (error instanceof QuorateError && isOutage(error, true)) return recordFailure(error);
       if (batch.length === 1) return batch[0]!.reject(error);
       // Bisect, so that neither a forbidden key nor a member's lower limit ends the other locks.
       const half = Math.ceil(batch.length / 2);

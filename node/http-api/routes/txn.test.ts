@@ -124,7 +124,7 @@ test('the total size of keys and values is limited', () => {
   });
 });
 
-test('a read-only transaction needs no log entry unless it has an idempotency key', async (t) => {
+test('a read-only transaction needs no log entry, even with an idempotency key', async (t) => {
   const { request, put, member } = await startTestApi(t);
   await put('/v1/kv/a', '1');
   const ask = async (body: object, headers: Record<string, string> = {}) => {
@@ -135,8 +135,7 @@ test('a read-only transaction needs no log entry unless it has an idempotency ke
   const get = { if: [{ key: 'a', exists: true }], then: [{ get: { key: 'a' } }] };
   const read = await ask(get);
   assert.deepEqual([read.status, read.calls], [200, ['read']]);
-  const logged = await ask(get, { 'idempotency-key': 'k' });
-  assert.deepEqual([logged.body, logged.calls], [read.body, ['propose']]);
+  assert.deepEqual(await ask(get, { 'idempotency-key': 'k' }), read);
   assert.deepEqual((await ask({ then: [{ get: { key: 'a' } }, { put: { key: 'a', value: '2' } }] })).calls, [
     'propose',
   ]);

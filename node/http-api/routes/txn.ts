@@ -34,19 +34,19 @@ export async function txn(exchange: Exchange): Promise<void> {
   exchange.pagedJson(txnToJson(result, command));
 }
 
-/** Executes a transaction. A read-only transaction needs no log entry unless it has an idempotency key. */
+/** A read-only transaction ignores its idempotency key: a repeated read is harmless, and its stored response is not. */
 async function proposeOrRead(
   exchange: Exchange,
   command: Txn,
   query: Query,
   body: Buffer,
 ): Promise<Exclude<Result, Failed>> {
-  const { api, request } = exchange;
+  const { api } = exchange;
   // `decodeTxn` has already enforced the configured limit. `validate` counts operations differently, as etcd does, so a
   // low limit could make it reject a transaction that `decodeTxn` accepted. Give it at least the default limit.
   const refusal = validate(command, Math.max(DEFAULT_TXN_OPERATIONS, api.limits.maxTxnOperations));
   if (refusal !== null) throw refusalOf(refusal);
-  if (!isReadOnly(command) || request.headers['idempotency-key'] !== undefined) {
+  if (!isReadOnly(command)) {
     const written = await propose(exchange, command, query, body, itemsToJson);
     return written.kind === 'Txn' ? encodeWriteResult(written, command, exchange.clientRequest, itemsToJson) : written;
   }
