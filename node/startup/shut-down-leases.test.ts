@@ -32,6 +32,10 @@ async function beginStop(member: LocalMember): Promise<{ finish(): Promise<void>
   };
 }
 
+function isLeading({ member }: TestMachine): boolean {
+  return member.replica !== null && member.replica.leadership.duties !== null;
+}
+
 function grant(member: LocalMember, id: LeaseId, hours: number): Promise<unknown> {
   return member.propose({ kind: 'LeaseGrant', id, ttlSeconds: hours * 3600 }, OPTIONS);
 }
@@ -58,7 +62,7 @@ test('after a restart, a lease has the time that it had when the client port clo
 
 test('after a failed handover, the leader expires nothing and serves forwarded renewals', async (t) => {
   const { machines } = await startTestCluster(t, 3);
-  const leader = await until(() => machines.find(({ member }) => member.replica!.leadership.duties !== null));
+  const leader = await until(() => machines.find(isLeading));
   const { member: follower } = machines.find((machine) => machine !== leader)!;
   for (const machine of machines) machine.stopClock();
   for (const id of [RENEWED, IDLE]) await grant(leader.member, id, 5);
@@ -70,14 +74,14 @@ test('after a failed handover, the leader expires nothing and serves forwarded r
   skipHours(leader, 10);
   assert.deepEqual([await hoursLeft(follower, RENEWED), await hoursLeft(follower, IDLE)], [5, 3]);
   await stop.finish();
-  const checkpointed = (id: LeaseId) => follower.replica!.state.servingStore().lease(id)?.remainingSeconds;
-  await until('the last checkpoint', () => checkpointed(IDLE) === 3 * 3600);
-  assert.equal(checkpointed(RENEWED), 5 * 3600);
+  // The followers have the last checkpoint, but may only learn from the next leader that it is committed.
+  for (const machine of machines) machine.resumeClock();
+  const { member: successor } = await until('the next leader', () => machines.find(isLeading));
+  assert.deepEqual([await hoursLeft(successor, RENEWED), await hoursLeft(successor, IDLE)], [5, 3]);
 });
 
 test('a member that becomes the leader during its stop freezes leases, and its successor counts them down', async (t) => {
   const { machines } = await startTestCluster(t, 3);
-  const isLeading = ({ member }: TestMachine): boolean => member.replica!.leadership.duties !== null;
   const first = await until(() => machines.find(isLeading));
   const stopping = machines.find((machine) => machine !== first)!;
   for (const machine of machines) machine.stopClock();

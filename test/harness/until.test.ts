@@ -30,3 +30,12 @@ test('a timeout reports the condition, the last error and the current state', as
     { message: 'timed out after 0 s waiting for: a leader\nLast error: Error: refused\nm1: Candidate' },
   );
 });
+
+test('the timeout also holds in a test that has stopped the clock', async (t) => {
+  t.mock.method(performance, 'now', () => 0);
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  await assert.rejects(
+    until('nothing', () => false, { timeoutMs: 5 }),
+    /timed out/,
+  );
+});

@@ -33,9 +33,9 @@ async function poll<T>(
   check: Check<T>,
   { timeoutMs = 60_000, maxIntervalMs = 200, retryOnError = false, describeState }: UntilOptions,
 ): Promise<T> {
-  const startMs = performance.now();
+  const startMs = readRealMs();
   for (;;) {
-    const checkStartMs = performance.now();
+    const checkStartMs = readRealMs();
     let lastError = '';
     try {
       const result = await check();
@@ -44,7 +44,7 @@ async function poll<T>(
       if (!retryOnError || error instanceof AssertionError) throw error;
       lastError = `Last error: ${String(error)}`;
     }
-    const nowMs = performance.now();
+    const nowMs = readRealMs();
     if (nowMs - startMs >= timeoutMs) {
       const state = await describeState?.().catch(String);
       const lines = [`timed out after ${timeoutMs / 1000} s waiting for: ${what}`, lastError, state];
@@ -53,4 +53,9 @@ async function poll<T>(
     // Expensive checks and long waits back off, so that polling leaves the CPU to the processes under test.
     await sleep(Math.min(maxIntervalMs, Math.max(1, 10 * (nowMs - checkStartMs), (nowMs - startMs) / 50)));
   }
+}
+
+/** Tests mock `Date.now` and `performance.now`. */
+function readRealMs(): number {
+  return process.uptime() * 1000;
 }
