@@ -11,6 +11,8 @@ import {
 import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https';
 import { type AddressInfo, Server as Listener, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+// Unlike the globals, these stay real in a test that stops the timers, so that its server can still close.
+import { clearTimeout, setTimeout } from 'node:timers';
 import type { TlsOptions } from 'node:tls';
 import type { ApiErrorCode } from '../../../client/api/errors.ts';
 import type { Admission } from '../../admission/admission.ts';
