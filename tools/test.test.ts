@@ -1,53 +1,10 @@
-// @test {"needs": ["git-history"]}
+// @test {"suite": "integration"}
 
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
-import os from 'node:os';
+import { chmodSync, existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-
-type Outcome = { readonly status: number | null; readonly lines: readonly string[]; readonly last: string };
-
-/** Creates a tree that contains these files. */
-function makeTree(files: Record<string, string>) {
-  const tree = mkdtempDisposableSync(path.join(os.tmpdir(), 'quorate-tests-'));
-  for (const [file, content] of Object.entries(files)) {
-    mkdirSync(path.join(tree.path, path.dirname(file)), { recursive: true });
-    const imports = file.endsWith('.ts') ? `import { test, describe } from 'node:test';\n` : '';
-    writeFileSync(path.join(tree.path, file), imports + content);
-  }
-  return tree;
-}
-
-function runIn(cwd: string, env: Record<string, string>, args: readonly string[]): Outcome {
-  // Remove NODE_TEST_CONTEXT, which would make the inner run act as part of this one.
-  const { NODE_TEST_CONTEXT: _, CI: __, ...outer } = process.env;
-  const { status, stdout, stderr } = spawnSync(process.execPath, [path.join(import.meta.dirname, 'test.ts'), ...args], {
-    cwd,
-    encoding: 'utf8',
-    env: { ...outer, ...env },
-  });
-  const lines = `${stdout}${stderr}`.trimEnd().split('\n');
-  return { status, lines, last: lines.at(-1)! };
-}
-
-/** Returns the output of `npm test -- node` in a tree that contains these files. */
-function runTestsOf(files: Record<string, string>, env: Record<string, string> = {}, args = ['node']): Outcome {
-  using tree = makeTree(files);
-  return runIn(tree.path, env, args);
-}
-
-function commitAll(cwd: string): void {
-  const git = (...args: string[]) => assert.equal(spawnSync('git', args, { cwd }).status, 0);
-  git('init');
-  git('add', '.');
-  git('-c', 'user.name=a', '-c', 'user.email=a@example.com', 'commit', '--no-gpg-sign', '-m', 'a');
-}
-
-function listFilesRun(lines: readonly string[]): string[] {
-  return lines.flatMap((line) => /^\[.* node\/(\w+)/.exec(line)?.[1] ?? []).sort();
-}
+import { makeTree, runIn, runTestsOf } from './test-runner/testing/run-in-tree.ts';
 
 test('passed tests of all files are totaled in one plain line', () => {
   const { status, last } = runTestsOf({
@@ -176,7 +133,7 @@ test('a run says how many files it leaves out, except with --list', () => {
     'node/b.test.ts': '// @test {"suite": "integration"}',
     'node/c.test.ts': '// @test {"suite": "integration", "releaseOnly": true}',
   };
-  assert.deepEqual(runTestsOf(files, {}, ['--quick']).lines.slice(1), [
+  assert.deepEqual(runTestsOf(files, {}, []).lines.slice(1), [
     'Test files left out of this run: 2, of which 1 are releaseOnly.',
     '1 passed, 0 failed, 0 skipped',
   ]);
@@ -282,13 +239,6 @@ test('a file is compiled in advance, runs once, and loads no system CAs', () => 
   assert.equal(last, '2 passed, 0 failed, 0 skipped', lines.join('\n'));
 });
 
-test('a failed static check fails the run, and the tests still run', () => {
-  const { status, lines, last } = runTestsOf({ 'node/a.test.ts': `test('one', () => {});` }, {}, []);
-  assert.ok(lines.includes('FAILED check: types'));
-  assert.match(last, /^1 passed, [1-9]\d* failed/);
-  assert.equal(status, 1);
-});
-
 test("a file's declaration overrides its directory's, and a mistyped one is named", () => {
   const files = {
     'a/tests.json': '{ "suite": "compat" }',
@@ -299,42 +249,6 @@ test("a file's declaration overrides its directory's, and a mistyped one is name
   const { status, last } = runTestsOf({ 'node/a.test.ts': '// @test {"need": []}' });
   assert.match(last, /invalid test declaration in node\/a\.test\.ts.*"need"/);
   assert.equal(status, 1);
-});
-
-test('--resume continues a killed run, but only on the same code and with the same seed', () => {
-  using cache = makeTree({});
-  using tree = makeTree({
-    'node/tests.json': '{ "runsAlone": true }',
-    'node/a.test.ts': `test('passes', () => {});`,
-    'node/b.test.ts': `test('fails', () => { if (process.env.FAULT) throw new Error('no'); });`,
-    'node/c.test.ts': `test('kills', () => { if (process.env.FAULT) process.kill(process.ppid, 'SIGKILL'); });`,
-  });
-  const resume = (env = {}) => runIn(tree.path, { XDG_CACHE_HOME: cache.path, ...env }, ['node', '--resume']);
-  commitAll(tree.path);
-  assert.equal(resume({ FAULT: '1' }).status, null);
-
-  const { lines, last } = resume();
-  assert.deepEqual(listFilesRun(lines), ['b', 'c']);
-  assert.equal(last, '3 passed, 0 failed, 0 skipped');
-
-  assert.match(resume({ QUORATE_SEED: 'another' }).lines[0]!, /^0 of 3 files/);
-  writeFileSync(path.join(tree.path, 'new.txt'), '');
-  assert.match(resume().last, /needs a Git checkout without changes/);
-  commitAll(tree.path);
-  assert.match(resume().lines[0]!, /^0 of 3 files/);
-});
-
-test('--resume does not trust a file that passed after an edit during the run', () => {
-  using cache = makeTree({});
-  using tree = makeTree({
-    'data.txt': 'committed',
-    'node/a.test.ts': `import fs from 'node:fs'; test('edits', () => fs.writeFileSync('data.txt', 'edited'));`,
-  });
-  const resume = () => runIn(tree.path, { XDG_CACHE_HOME: cache.path }, ['node', '--resume']);
-  commitAll(tree.path);
-  assert.equal(resume().status, 0);
-  writeFileSync(path.join(tree.path, 'data.txt'), 'committed');
-  assert.deepEqual(listFilesRun(resume().lines), ['a']);
 });
 
 test('--record replaces only the durations of passed files, and drops deleted files', () => {
@@ -367,5 +281,44 @@ test('a file that exits with code 0 before its last test fails the run', () => {
       test('three', () => {});`,
   });
   assert.ok(lines.some((line) => line.startsWith('FAILED node/a.test.ts')));
+  assert.equal(status, 1);
+});
+
+/** Makes each timer of about two minutes fire as soon as a test reports that it hangs. */
+const FAST_FORWARD = `
+  const fs = require('node:fs');
+  const { setTimeout } = globalThis;
+  const whenHanging = (fire) => setInterval(() => fs.existsSync('hanging') && (fs.rmSync('hanging'), fire()), 10);
+  globalThis.setTimeout = (fire, ms, ...rest) =>
+    ms > 60_000 && ms <= 120_000 ? whenHanging(fire) : setTimeout(fire, ms, ...rest);`;
+
+test('a core test, hook or import that hangs fails by name within two minutes, and the run goes on', () => {
+  const prelude = `
+    import fs from 'node:fs';
+    process.on('SIGTERM', () => {});
+    const report = () => fs.writeFileSync('hanging', '');
+    const wait = () => new Promise(() => { report(); setInterval(() => {}, 1_000); });`;
+  const { status, lines } = runTestsOf(
+    {
+      ...SHARED,
+      'fast-forward.cjs': FAST_FORWARD,
+      'node/x/a.test.ts': `${prelude} test('waits', (t) => { t.mock.timers.enable({ apis: ['setTimeout'] }); return wait(); });`,
+      'node/x/b.test.ts': `${prelude} test('cleans up', (t) => t.after(wait));`,
+      'node/x/c.test.ts': `${prelude} describe('suite', () => { test('loops', () => { report(); for (;;); }); });`,
+      'node/x/d.test.ts': `${prelude} await wait();`,
+      'node/x/e.test.ts': `test('still runs', () => { throw new Error('no'); });`,
+    },
+    { NODE_OPTIONS: '--require=./fast-forward.cjs' },
+  );
+  assert.deepEqual(
+    lines.filter((line) => line.startsWith('FAILED')),
+    [
+      'FAILED node/x/a.test.ts: waits',
+      'FAILED node/x/b.test.ts: cleans up',
+      'FAILED node/x/c.test.ts: loops',
+      'FAILED node/x/d.test.ts: the process hung, and was stopped',
+      'FAILED node/x/e.test.ts: still runs',
+    ],
+  );
   assert.equal(status, 1);
 });

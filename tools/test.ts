@@ -1,33 +1,34 @@
 /** The test runner behind `npm test` and the named suites. `npm test -- --help` lists its options. */
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { compileCacheDirectory } from '../cli/compile-cache.ts';
-import { checks, runChecks } from './checks.ts';
 import { countWorkers, readCapacity } from './machine-capacity.ts';
-import { installTemporaryProgram } from './package/install-program.ts';
 import { recordDurations } from './test-runner/durations.ts';
 import { findTests } from './test-runner/find-tests.ts';
+import { groupOf } from './test-runner/groups.ts';
+import { Inputs } from './test-runner/inputs.ts';
 import { groupIntoJobs, type Job, jobOf } from './test-runner/jobs.ts';
 import { findMissingPrerequisites } from './test-runner/missing-prerequisites.ts';
 import { precompile } from './test-runner/precompile.ts';
 import { programDirectories } from './test-runner/prerequisites.ts';
-import { bundleVariables } from './test-runner/programs-under-test.ts';
 import {
   addUp,
   describeLeftOut,
   describeProgress,
+  describeReused,
   describeSlowest,
   describeTime,
   type Part,
   summarize,
 } from './test-runner/report.ts';
 import { ResultLog } from './test-runner/result-log.ts';
-import { type FileResult, formatError, hasPassed, runJob, type Totals, withSetup } from './test-runner/run-files.ts';
+import { type FileResult, hasPassed, runJob, type Totals, withSetup } from './test-runner/run-files.ts';
 import { type Schedule, schedule } from './test-runner/schedule.ts';
 import { type Selection, select, USAGE } from './test-runner/selection.ts';
-import type { TestFile } from './test-runner/suites.ts';
 import { listTestVariables } from './test-runner/test-variables.ts';
+import { prepareWorkspaces } from './test-runner/workspace.ts';
 
 /** Installs the operator before the first end-to-end test and removes it after the last. */
 const OPERATOR_SETUP = 'test/e2e/operator.ts';
@@ -45,30 +46,29 @@ process.env['NODE_USE_SYSTEM_CA'] ??= '1';
 process.env['PATH'] = [...programDirectories, process.env['PATH']].join(path.delimiter);
 
 const selection = readSelection(process.argv.slice(2));
+const inputs = selection.mode === 'Checkout' ? null : openInputs();
+const resultLog = inputs === null ? null : new ResultLog(inputs, selection.files);
+const reused = selection.mode === 'Reuse' ? selection.files.filter((file) => resultLog?.hasPassed(file)) : [];
+const files = selection.files.filter((file) => !reused.includes(file));
 if (selection.shouldList) {
-  await new Promise((resolve) =>
-    process.stdout.write(selection.files.map((file) => `${file.path}\n`).join(''), resolve),
-  );
+  await new Promise((resolve) => process.stdout.write(files.map((file) => `${file.path}\n`).join(''), resolve));
   process.exit(0);
 }
 
 // A duration can be recorded only for a file that has its own process.
-const jobs = selection.shouldRecord ? selection.files.map(jobOf) : groupIntoJobs(selection.files, selection.leftOut);
-const resultLog = ResultLog.open();
-const results = selection.shouldResume ? readPassedResults() : [];
-const remaining = jobs.filter((job) => !results.some((result) => result.file === job.path));
-const missing = findMissingPrerequisites(remaining, selection.shouldInstall);
+const jobs = selection.shouldRecord ? files.map(jobOf) : groupIntoJobs(files, selection.leftOut);
+const missing = findMissingPrerequisites(jobs, selection.shouldInstall);
 if (missing.length > 0) fail(`${missing.join('\n')}\nNo test was run. Add --install to run the install commands.`);
 
-const bundleDirectory = remaining.some(usesBundle) ? buildBundle() : null;
-// The checks start first, because compiling uses only one core.
-const checking = runChecks(selection.checks === 'Static' ? checks : []);
-const paths = remaining.flatMap((job) => job.files);
-if (paths.length > 1) precompile(paths);
-const failedChecks = await checking;
+const workspaceOf = await prepareWorkspaces(files, inputs).catch((error: Error) =>
+  fail(`The program could not be bundled or copied, so no test was run: ${error.message}`),
+);
+const inCheckout = files.filter((file) => workspaceOf(file).root === process.cwd());
+if (inCheckout.length > 1) precompile(inCheckout.map((file) => file.path));
+const results: FileResult[] = [];
 const setupTotals: Totals = { passed: 0, failed: [], skipped: [] };
 
-await runSchedule(schedule(remaining));
+await runSchedule(schedule(jobs));
 if (selection.shouldRecord) recordDurations(results.filter(hasPassed));
 const isSuccess = report();
 // Exit explicitly. A killed test file may leave a process behind that keeps pipes open, and Node would wait for them.
@@ -86,35 +86,19 @@ function readSelection(args: readonly string[]): Selection {
   }
 }
 
-function readPassedResults(): FileResult[] {
-  if (resultLog === null)
-    fail('--resume needs a Git checkout without changes, because results are recorded by commit.');
-  const passed = jobs.flatMap((job) => resultLog.read(job.path) ?? []).filter(hasPassed);
-  const files = jobs.filter((job) => passed.some(({ file }) => file === job.path)).flatMap((job) => job.files);
-  console.log(`${files.length} of ${selection.files.length} files have already passed on this code.`);
-  return passed;
-}
-
-/** The core suite starts the sources, as `npm start` does. Bundles save the other suites a third of their CPU time. */
-function usesBundle(file: TestFile): boolean {
-  return file.suite !== 'core' && file.path.startsWith('test/');
-}
-
-/** Every run builds into its own directory, so a bundle cannot be stale. */
-function buildBundle(): string {
-  try {
-    return path.join(installTemporaryProgram(), '../..');
-  } catch {
-    return fail('The program could not be bundled, so no test was run. Fix the errors above.');
-  }
+function openInputs(): Inputs {
+  if (!existsSync('.git')) fail('--isolate and --reuse need a Git checkout, to tell its files from ignored ones.');
+  const absent = selection.inputDirectories.find((directory) => !existsSync(directory));
+  if (absent !== undefined) fail(`--input ${absent} does not exist.`);
+  return new Inputs([...selection.files, ...selection.leftOut], selection.inputDirectories);
 }
 
 /** Runs jobs from the queue one at a time until it is empty. Several workers may share the queue. */
 async function runQueue(queue: Job[]): Promise<void> {
   for (let job = queue.shift(); job !== undefined; job = queue.shift()) {
-    const { result, output } = await runJob(job, bundleVariables(usesBundle(job) ? bundleDirectory : null));
+    const { result, output } = await runJob(job, workspaceOf(job));
     results.push(result);
-    resultLog?.write(result);
+    resultLog?.write(job, hasPassed(result));
     if (selection.isVerbose) process.stdout.write(`${describeTime(result)}\n${output}`);
     else console.log(describeProgress(result, results.length, jobs.length));
   }
@@ -140,12 +124,15 @@ async function runSchedule({ local, sharedCluster, exclusiveCluster, apiServer, 
   await runWorkers(alone, 1);
   const sharedQueueDrained = Promise.withResolvers<void>();
   const runEndToEnd = async (): Promise<void> => {
-    if (sharedCluster.length + exclusiveCluster.length === 0) return;
-    await withSetup(OPERATOR_SETUP, setupTotals, async () => {
+    const clusterJobs = [...sharedCluster, ...exclusiveCluster];
+    if (clusterJobs.length === 0) return;
+    await withSetup(OPERATOR_SETUP, workspaceOf(clusterJobs[0]!).root, setupTotals, async () => {
       const runShared = (): Promise<void> => runQueue(sharedCluster).then(sharedQueueDrained.resolve);
       await Promise.all(Array.from({ length: SHARED_CLUSTER_WORKERS }, runShared));
       await runWorkers(exclusiveCluster, 1);
     });
+    // The setup runs only with these files, so reusing them would hide its failure.
+    if (setupTotals.failed.length > 0) for (const job of clusterJobs) resultLog?.write(job, false);
   };
   const endToEnd = runEndToEnd().finally(sharedQueueDrained.resolve);
   await Promise.all([
@@ -171,17 +158,17 @@ async function stopCluster(): Promise<void> {
 function report(): boolean {
   const npmTest = [...listTestVariables(process.env), 'npm test --'].join(' ');
   const parts: Part[] = [
-    ...results.map((result) => ({ ...result, repeatCommand: `${npmTest} ${result.file}` })),
-    ...failedChecks.map(({ name, output }) => ({
-      passed: 0,
-      failed: [{ file: 'check', name, errorText: formatError(output) }],
-      skipped: [],
-      repeatCommand: 'npm run check',
-    })),
+    ...results.map((result): Part => {
+      const job = jobs.find(({ path }) => path === result.file)!;
+      if (workspaceOf(job).root === process.cwd()) return { ...result, repeatCommand: `${npmTest} ${job.path}` };
+      const advice = `If it passes without --isolate, it needs a path that tools/test-runner/groups.ts lists as irrelevant to '${groupOf(job)?.name}'.`;
+      return { ...result, advice, repeatCommand: `${npmTest} --isolate ${job.path}` };
+    }),
     { ...setupTotals, repeatCommand: `${npmTest} ${process.argv.slice(2).join(' ')}` },
   ];
   if (selection.isVerbose && results.length > 1) console.log(describeSlowest(results));
   if (selection.leftOut.length > 0) console.log(describeLeftOut(selection.leftOut));
+  if (reused.length > 0) console.log(describeReused(reused));
   console.log(summarize(parts));
-  return hasPassed(addUp(parts));
+  return jobs.length === 0 || hasPassed(addUp(parts));
 }

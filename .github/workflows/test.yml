@@ -27,6 +27,7 @@ jobs:
         with:
           node-version-file: package.json
       - run: npm ci
+      - run: npm run check
       - run: npm test
 
   macos:

@@ -2,10 +2,9 @@
 
 /** Runs the README's commands as an ordinary user, on a Debian system that has only the README's prerequisites. */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
-import { TYPES_CACHE } from '../../tools/checks.ts';
 import { SHIPPED_NODE_VERSION } from '../../tools/package/shipped-node.ts';
 import { BareRoot } from './bare-root.ts';
 
@@ -47,9 +46,6 @@ test('npm ci succeeds without warnings', () => {
 });
 
 test('the whole of npm test passes', () => {
-  // Reuse the incremental type check cache. The compiler still reads every file.
-  const checked = path.join(workTree, TYPES_CACHE);
-  if (existsSync(checked)) root.copyFile(checked, `quorate/${TYPES_CACHE}`);
   assert.match(type('npm test', 'loopback', 14 * minutes), /^\d+ passed, 0 failed, 0 skipped$/m);
 });
 

@@ -1,7 +1,7 @@
 /** Bundles the program, because resolving and reading a thousand modules would take most of a member's startup time. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { build, type Metafile, type Plugin } from 'esbuild';
+import { type BuildResult, build, type Metafile, type Plugin } from 'esbuild';
 import { packagesIn } from './bundled-packages.ts';
 import { externalPackages } from './external-packages.ts';
 import { trimClientNode } from './trim-client-node.ts';
@@ -39,10 +39,28 @@ export async function bundleProgram(directory: string): Promise<readonly string[
   return packagesIn(inputs.flat());
 }
 
+/** @returns the sources of each bundle, by its path in the compiled program */
+export async function listBundledFiles(): Promise<Map<string, readonly string[]>> {
+  const list = async (entryPoint: string): Promise<[string, string[]]> => {
+    const { metafile } = await buildBundle(entryPoint);
+    return [compiledName(entryPoint), Object.keys(metafile.inputs)];
+  };
+  return new Map(await Promise.all(entryPoints.map(list)));
+}
+
 /** @returns the bundled files */
 async function writeBundle(entryPoint: string, directory: string): Promise<readonly string[]> {
+  const { outputFiles, metafile } = await buildBundle(entryPoint);
+  assertNoZodTranslations(entryPoint, metafile);
+  const file = path.join(directory, compiledName(entryPoint));
+  await mkdir(path.dirname(file), { recursive: true });
+  await writeFile(file, toAscii(outputFiles[0]!.text));
+  return Object.keys(metafile.inputs);
+}
+
+function buildBundle(entryPoint: string): Promise<BuildResult<{ write: false; metafile: true }>> {
   // The output is not minified, so that stack traces name the functions and point to readable lines.
-  const { outputFiles, metafile } = await build({
+  return build({
     absWorkingDir: root,
     entryPoints: [entryPoint],
     bundle: true,
@@ -59,11 +77,6 @@ async function writeBundle(entryPoint: string, directory: string): Promise<reado
     logLevel: 'error',
     logOverride: { 'empty-import-meta': 'error' },
   });
-  assertNoZodTranslations(entryPoint, metafile);
-  const file = path.join(directory, compiledName(entryPoint));
-  await mkdir(path.dirname(file), { recursive: true });
-  await writeFile(file, toAscii(outputFiles[0]!.text));
-  return Object.keys(metafile.inputs);
 }
 
 /** The named import `z` defeats tree shaking, and adds 600 KB that each start would load. */

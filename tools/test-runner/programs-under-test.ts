@@ -8,9 +8,9 @@ export const SOURCE_CLI: string = path.join(root, 'cli/main.ts');
 export const CLI: string = locate('cli/main');
 export const KUBECTL_PLUGIN: string = locate('kubectl/main');
 
-/** The variables that make a test file start the bundles in `directory`, or the sources if it is null. */
-export function bundleVariables(directory: string | null): NodeJS.ProcessEnv {
-  return { TEST_BUNDLE_DIRECTORY: directory ?? undefined, TEST_BUNDLE_SOURCE: root };
+/** The variables that make a test file of `tree` start the bundles in `directory`, or the sources if it is null. */
+export function bundleVariables(directory: string | null, tree: string = root): NodeJS.ProcessEnv {
+  return { TEST_BUNDLE_DIRECTORY: directory ?? undefined, TEST_BUNDLE_SOURCE: tree };
 }
 
 function locate(entryPoint: string): string {

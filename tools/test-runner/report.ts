@@ -1,11 +1,12 @@
 /** Formats the progress and the summary of a run. */
+import { groupOf } from './groups.ts';
 import { type FileResult, hasPassed, type Totals } from './run-files.ts';
 import type { TestFile } from './suites.ts';
 
 const SLOWEST_FILES_LISTED = 20;
 
-/** The results of a test file, of the static checks or of a setup step. */
-export type Part = Totals & { readonly repeatCommand: string };
+/** The results of a test file or of a setup step. */
+export type Part = Totals & { readonly repeatCommand: string; readonly advice?: string | undefined };
 
 export function describeProgress(result: FileResult, finishedCount: number, fileCount: number): string {
   const position = String(finishedCount).padStart(String(fileCount).length);
@@ -30,6 +31,13 @@ export function describeLeftOut(leftOut: readonly TestFile[]): string {
   return `Test files left out of this run: ${leftOut.length}, of which ${releaseOnlyCount} are releaseOnly.`;
 }
 
+/** Reused results are not part of the totals, because those tests did not run. */
+export function describeReused(reused: readonly TestFile[]): string {
+  const groups = Map.groupBy(reused, (file) => groupOf(file)?.name);
+  const counts = [...groups].map(([name, files]) => `${name} (${files.length})`).sort();
+  return `Test files reused, because they have passed on the same inputs: ${reused.length}, in ${counts.join(', ')}.`;
+}
+
 export function addUp(parts: readonly Totals[]): Totals {
   return {
     passed: parts.reduce((sum, { passed }) => sum + passed, 0),
@@ -49,10 +57,11 @@ export function summarize(parts: readonly Part[]): string {
   ].join('\n');
 }
 
-function describeFailures({ failed, repeatCommand }: Part): string[] {
+function describeFailures({ failed, repeatCommand, advice }: Part): string[] {
   return failed.flatMap(({ name, file, errorText }) => [
     `FAILED ${file}: ${name}`,
     ...(errorText === '' ? [] : [errorText.replaceAll(/^/gm, '  ')]),
+    ...(advice === undefined ? [] : [`  ${advice}`]),
     `  To repeat: ${repeatCommand}`,
     '',
   ]);

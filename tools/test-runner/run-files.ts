@@ -7,7 +7,9 @@ import { inspect } from 'node:util';
 import { cpuSecondsOfChildren } from './cpu-time.ts';
 import type { Duration } from './durations.ts';
 import type { Job } from './jobs.ts';
-import { stopWhenStuck } from './stuck-file.ts';
+import { type RunningTest, RunningTestNote } from './running-test.ts';
+import { LONG_TIMEOUT_MS, SHORT_TIMEOUT_MS, stopWhenStuck } from './stuck-file.ts';
+import type { Workspace } from './workspace.ts';
 
 export type FileResult = Totals & Duration & { readonly file: string };
 
@@ -42,34 +44,61 @@ type Event = {
   };
 };
 
-/** @param variables added to the environment of the job's process */
-export async function runJob(
-  { path: file, files, needs }: Job,
-  variables: NodeJS.ProcessEnv,
-): Promise<{ readonly result: FileResult; readonly output: string }> {
+export type JobOutcome = { readonly result: FileResult; readonly output: string };
+
+export async function runJob(job: Job, workspace: Workspace): Promise<JobOutcome> {
   const totals: Totals = { passed: 0, failed: [], skipped: [] };
   const beganMs = performance.now();
-  // Take a baseline, so that the CPU time of the static checks does not count toward the first file.
+  // Take a baseline, so that the CPU time of the preparation does not count toward the first file.
   countedCpuSeconds ??= cpuSecondsOfChildren();
+  let output = '';
+  for (let { files } = job; files.length > 0;) {
+    const outcome = await runProcess({ ...job, files }, workspace, totals);
+    output += outcome.output;
+    files = outcome.unstartedFiles;
+  }
+  const seconds = (performance.now() - beganMs) / 1000;
+  return { result: { file: job.path, seconds, cpuSeconds: countCpuSeconds(), ...totals }, output };
+}
+
+/** Adds the results to `totals`. If a file hangs, the files after it are left for another process. */
+async function runProcess(
+  { path: jobPath, files, needs, suite }: Job,
+  { root, variables }: Workspace,
+  totals: Totals,
+): Promise<{ readonly output: string; readonly unstartedFiles: readonly string[] }> {
+  // The other suites have a timeout inside the process, so that their hooks still remove clusters and mounts.
+  using note = suite === 'core' ? new RunningTestNote() : null;
+  const timeoutMs = note === null ? LONG_TIMEOUT_MS : SHORT_TIMEOUT_MS;
   // A file without prerequisites downloads nothing, so its processes need not parse the machine's CA certificates.
   const trust = needs.length > 0 ? {} : { NODE_USE_SYSTEM_CA: '0', NODE_EXTRA_CA_CERTS: undefined };
-  const env = { ...process.env, ...trust, ...variables };
   const stuck = new AbortController();
   const isShared = files.length > 1;
-  const entry = isShared ? relative(SHARED_PROCESS) : file;
+  const entry = isShared ? path.relative(root, SHARED_PROCESS) : files[0]!;
   const stream = run({
+    cwd: root,
     files: [entry],
     argv: isShared ? files : [],
-    env,
+    execArgv: note?.execArgv ?? [],
+    env: { ...process.env, ...trust, ...variables, ...note?.variables },
     timeout: TEST_TIMEOUT_MS,
     signal: stuck.signal,
   });
-  stopWhenStuck(stream, entry, () => stuck.abort(new Error('the process neither exited nor finished another test')));
-  const lastOutput = new LastOutput();
+  let unstartedFiles: readonly string[] = [];
+  stopWhenStuck(stream, entry, timeoutMs, () => {
+    const running = note?.killProcess();
+    const file = (isShared ? running?.outermost : null) ?? files[0]!;
+    totals.failed.push(describeHang(file, running));
+    unstartedFiles = files.slice(files.indexOf(file) + 1);
+    stuck.abort();
+  });
+  const lastOutput = new LastOutput(root);
   stream.on('test:stdout', (event) => lastOutput.add(event));
   stream.on('test:stderr', (event) => lastOutput.add(event));
-  stream.on('test:pass', (event) => countPassed(event as Event, totals));
-  stream.on('test:fail', (event) => countFailed(event as Event, totals, lastOutput));
+  stream.on('test:pass', (event) => countPassed(event as Event, root, totals));
+  stream.on('test:fail', (event) => {
+    if (!stuck.signal.aborted) countFailed(event as Event, root, totals, lastOutput);
+  });
   if (isShared) failEmptySuites(stream, totals);
   let hasFinished = false;
   stream.on('test:summary', (summary) => {
@@ -81,12 +110,18 @@ export async function runJob(
   if (!hasFinished && totals.failed.length === 0) {
     totals.failed.push({
       name: 'process exited before its last test; last output:',
-      file,
+      file: jobPath,
       errorText: lastOutput.of(entry),
     });
   }
-  const seconds = (performance.now() - beganMs) / 1000;
-  return { result: { file, seconds, cpuSeconds: countCpuSeconds(), ...totals }, output };
+  return { output, unstartedFiles };
+}
+
+function describeHang(file: string, running: RunningTest | undefined): Totals['failed'][number] {
+  const test = running?.innermost ?? file;
+  if (test === file) return { file, name: 'the process hung, and was stopped', errorText: '' };
+  const errorText = 'The process hung in this test or in a later hook, or did not exit. It was killed.';
+  return { file, name: test, errorText };
 }
 
 export function hasPassed({ passed, failed, skipped }: Totals): boolean {
@@ -117,8 +152,8 @@ async function* withoutSummaries(events: AsyncIterable<TestEvent>): AsyncGenerat
  * Runs a module's `globalSetup`, then the tests, then its `globalTeardown`. If either hook throws, it counts as a
  * failed test, and the other results are still reported.
  */
-export async function withSetup(file: string, totals: Totals, tests: () => Promise<void>): Promise<void> {
-  const { globalSetup, globalTeardown } = (await import(pathToFileURL(path.resolve(file)).href)) as Setup;
+export async function withSetup(file: string, root: string, totals: Totals, tests: () => Promise<void>): Promise<void> {
+  const { globalSetup, globalTeardown } = (await import(pathToFileURL(path.resolve(root, file)).href)) as Setup;
   if (await succeeds('globalSetup', globalSetup, file, totals)) await tests();
   await succeeds('globalTeardown', globalTeardown, file, totals);
 }
@@ -145,9 +180,9 @@ function failEmptySuites(stream: TestsStream, totals: Totals): void {
   });
 }
 
-function countPassed(event: Event, totals: Totals): void {
+function countPassed(event: Event, root: string, totals: Totals): void {
   // The runner reports a file under its own name only if it contains no tests.
-  if (event.name === fileOf(event)) {
+  if (event.name === fileOf(event, root)) {
     totals.failed.push({ name: 'contains no tests', file: event.name, errorText: '' });
     return;
   }
@@ -155,7 +190,7 @@ function countPassed(event: Event, totals: Totals): void {
   if (reason !== undefined && reason !== false) {
     totals.skipped.push({
       name: event.name,
-      file: fileOf(event),
+      file: fileOf(event, root),
       reason: typeof reason === 'string' && reason !== '' ? reason : 'no reason given',
     });
   } else if (event.details.type !== 'suite') {
@@ -163,11 +198,11 @@ function countPassed(event: Event, totals: Totals): void {
   }
 }
 
-function countFailed(event: Event, totals: Totals, lastOutput: LastOutput): void {
+function countFailed(event: Event, root: string, totals: Totals, lastOutput: LastOutput): void {
   // A parent test fails with its subtests. Count only the subtests.
   const { error } = event.details;
   if (error?.failureType === 'subtestsFailed') return;
-  const file = fileOf(event);
+  const file = fileOf(event, root);
   const exitMessage = describeExit(error);
   if (event.name === file && exitMessage !== null) {
     totals.failed.push({ name: exitMessage, file, errorText: lastOutput.of(file) });
@@ -199,9 +234,14 @@ export function formatError(error: unknown): string {
 /** Keeps the tail of each file's output. */
 class LastOutput {
   readonly #tails = new Map<string, string>();
+  readonly #root: string;
+
+  constructor(root: string) {
+    this.#root = root;
+  }
 
   add({ file = '', message }: { readonly file?: string; readonly message: string }): void {
-    const name = relative(file);
+    const name = relative(file, this.#root);
     this.#tails.set(name, `${this.#tails.get(name) ?? ''}${message}`.slice(-MAX_ERROR_CHARACTERS));
   }
 
@@ -211,10 +251,10 @@ class LastOutput {
   }
 }
 
-function fileOf(event: Event): string {
-  return event.file === undefined ? '' : relative(event.file);
+function fileOf(event: Event, root: string): string {
+  return event.file === undefined ? '' : relative(event.file, root);
 }
 
-function relative(file: string): string {
-  return path.relative(process.cwd(), file);
+function relative(file: string, root: string): string {
+  return path.relative(root, path.resolve(root, file));
 }

@@ -16,17 +16,12 @@ const all = [
 ];
 
 function selected(...args: readonly string[]) {
-  const { checks, files } = select(args, all);
-  return [checks, ...files.map(({ path }) => path)];
+  return select(args, all).files.map(({ path }) => path);
 }
 
-test('without arguments, the checks and the core suite run', () => {
-  assert.deepEqual(selected(), ['Static', unit, simulation]);
-  assert.deepEqual(selected('--no-e2e'), ['Static', unit, simulation]);
-});
-
-test('--quick skips only the checks', () => {
-  assert.deepEqual(selected('--quick'), ['None', unit, simulation]);
+test('without arguments, the core suite runs', () => {
+  assert.deepEqual(selected(), [unit, simulation]);
+  assert.deepEqual(selected('--no-e2e'), [unit, simulation]);
 });
 
 test('npm test, CI and the three release commands together run every file once', () => {
@@ -48,9 +43,9 @@ test('npm test, CI and the three release commands together run every file once',
 });
 
 test('a named suite runs its own files, and all runs everything', () => {
-  assert.deepEqual(selected('--suite', 'integration'), ['None', injectedBugs]);
-  assert.deepEqual(selected('--suite', 'all'), ['Static', unit, simulation, injectedBugs, endToEnd]);
-  assert.deepEqual(selected('--suite', 'all', '--no-e2e'), ['Static', unit, simulation, injectedBugs]);
+  assert.deepEqual(selected('--suite', 'integration'), [injectedBugs]);
+  assert.deepEqual(selected('--suite', 'all'), [unit, simulation, injectedBugs, endToEnd]);
+  assert.deepEqual(selected('--suite', 'all', '--no-e2e'), [unit, simulation, injectedBugs]);
 });
 
 for (const suite of ['docker', 'machines'] as const) {
@@ -64,12 +59,12 @@ for (const suite of ['docker', 'machines'] as const) {
 }
 
 test('paths select files from any suite, each once', () => {
-  assert.deepEqual(selected('./test/simulation/', simulation), ['None', simulation, injectedBugs]);
+  assert.deepEqual(selected('./test/simulation/', simulation), [simulation, injectedBugs]);
 });
 
-test('shards divide the files by duration, and the checks run once', () => {
-  assert.deepEqual(selected('--suite', 'all', '--shard', '1/2'), ['Static', unit, injectedBugs]);
-  assert.deepEqual(selected('--suite', 'all', '--shard', '2/2'), ['None', simulation, endToEnd]);
+test('shards divide the files by duration', () => {
+  assert.deepEqual(selected('--suite', 'all', '--shard', '1/2'), [unit, injectedBugs]);
+  assert.deepEqual(selected('--suite', 'all', '--shard', '2/2'), [simulation, endToEnd]);
   for (const shard of ['0/2', '3/2', '2', '1/0']) assert.throws(() => selected('--shard', shard), /invalid --shard/);
   assert.throws(() => selected('--shard', '3/3'), /select no test file/);
 });

@@ -1,4 +1,4 @@
-/** Turns the runner's command line into the checks and test files to run. */
+/** Turns the runner's command line into the test files to run. */
 import { parseArgs } from 'node:util';
 import { SUITES } from './declarations.ts';
 import { takeShard } from './schedule.ts';
@@ -6,19 +6,21 @@ import { RELEASE_PARTS, releasePartOf, type TestFile } from './suites.ts';
 
 export const USAGE = `Usage: npm test -- [OPTION]... [PATH]...
 
-Without arguments, runs the static checks and the core suite.
+Without arguments, runs the core suite. \`npm run check\` runs the static checks.
 
-  PATH          run only the test files under this path, from any suite, without the checks
+  PATH          run only the test files under this path, from any suite
   --suite NAME  run a suite: ${SUITES.join(', ')}, all, or ci (what .ci/run adds to core)
   --release PART
                 run a part of the releaseOnly files: ${RELEASE_PARTS.join(', ')}
-  --quick       skip the static checks
   --no-e2e      leave out the tests that need a Kubernetes cluster
   --no-docker   leave out the tests that need a Docker engine
   --no-machines leave out the tests that need machines with systemd
   --install     install missing prerequisites instead of failing
-  --resume      skip the files that have already passed on this code
-  --shard I/N   run part I of N; only part 1 runs the checks
+  --isolate     run each slower group without its irrelevant paths, and record its results
+  --reuse       like --isolate, but skip the files that have passed on the same inputs
+  --input DIRECTORY
+                count this directory as an input of every group
+  --shard I/N   run part I of N
   --record      write the durations of the passed files to test/durations.json
   --verbose     print every test, its output, and the slowest files
   --list        print the selected files, and run nothing
@@ -28,9 +30,9 @@ Without arguments, runs the static checks and the core suite.
 export type Selection = {
   readonly files: readonly TestFile[];
   readonly leftOut: readonly TestFile[];
-  readonly checks: 'None' | 'Static';
   readonly shouldInstall: boolean;
-  readonly shouldResume: boolean;
+  readonly mode: 'Checkout' | 'Isolate' | 'Reuse';
+  readonly inputDirectories: readonly string[];
   readonly shouldRecord: boolean;
   readonly shouldList: boolean;
   readonly isVerbose: boolean;
@@ -45,12 +47,13 @@ export function select(args: readonly string[], all: readonly TestFile[]): Selec
     options: {
       suite: { type: 'string' },
       release: { type: 'string' },
-      quick: { type: 'boolean', default: false },
       'no-e2e': { type: 'boolean', default: false },
       'no-docker': { type: 'boolean', default: false },
       'no-machines': { type: 'boolean', default: false },
       install: { type: 'boolean', default: false },
-      resume: { type: 'boolean', default: false },
+      isolate: { type: 'boolean', default: false },
+      reuse: { type: 'boolean', default: false },
+      input: { type: 'string', multiple: true, default: [] },
       record: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
       verbose: { type: 'boolean', default: false },
@@ -65,19 +68,20 @@ export function select(args: readonly string[], all: readonly TestFile[]): Selec
   const [shard = 0, shardCount = 0] = /^(\d+)\/(\d+)$/.exec(values.shard)?.slice(1).map(Number) ?? [];
   if (shard < 1 || shard > shardCount) throw new Error(`invalid --shard '${values.shard}': use I/N, such as 1/4`);
 
-  let scope: Scope;
+  let scope: readonly TestFile[];
   if (release !== undefined) scope = selectReleasePart(release, all);
   else scope = positionals.length > 0 ? selectPaths(positionals, all) : selectSuite(suite, all);
   const omitted: readonly string[] = (['e2e', 'docker', 'machines'] as const).filter((name) => values[`no-${name}`]);
-  const included = scope.files.filter((file) => !omitted.includes(file.suite));
+  const included = scope.filter((file) => !omitted.includes(file.suite));
   const files = takeShard(included, shard, shardCount);
   if (files.length === 0) throw new Error('these options select no test file');
+  const modeWithoutReuse = values.isolate ? 'Isolate' : 'Checkout';
   return {
     files,
     leftOut: all.filter((file) => !files.includes(file)),
-    checks: shard === 1 && !values.quick ? scope.checks : 'None',
     shouldInstall: values.install,
-    shouldResume: values.resume,
+    mode: values.reuse ? 'Reuse' : modeWithoutReuse,
+    inputDirectories: values.input,
     shouldRecord: values.record,
     shouldList: values.list,
     isVerbose: values.verbose,
@@ -85,23 +89,20 @@ export function select(args: readonly string[], all: readonly TestFile[]): Selec
   };
 }
 
-type Scope = Pick<Selection, 'files' | 'checks'>;
-
-function selectPaths(paths: readonly string[], all: readonly TestFile[]): Scope {
-  return { files: [...new Set(paths.flatMap((path) => filesUnder(path, all)))], checks: 'None' };
+function selectPaths(paths: readonly string[], all: readonly TestFile[]): TestFile[] {
+  return [...new Set(paths.flatMap((path) => filesUnder(path, all)))];
 }
 
-function selectSuite(suite: string, all: readonly TestFile[]): Scope {
-  if (suite === 'all') return { files: all, checks: 'Static' };
-  if (suite === 'ci')
-    return { files: all.filter((file) => file.suite !== 'core' && !file.releaseOnly), checks: 'None' };
-  return { files: all.filter((file) => file.suite === suite), checks: suite === 'core' ? 'Static' : 'None' };
+function selectSuite(suite: string, all: readonly TestFile[]): readonly TestFile[] {
+  if (suite === 'all') return all;
+  if (suite === 'ci') return all.filter((file) => file.suite !== 'core' && !file.releaseOnly);
+  return all.filter((file) => file.suite === suite);
 }
 
-function selectReleasePart(part: string, all: readonly TestFile[]): Scope {
+function selectReleasePart(part: string, all: readonly TestFile[]): TestFile[] {
   if (!RELEASE_PARTS.some((known) => known === part))
     throw new Error(`unknown --release '${part}': use ${RELEASE_PARTS.join(', ')}`);
-  return { files: all.filter((file) => releasePartOf(file) === part), checks: 'None' };
+  return all.filter((file) => releasePartOf(file) === part);
 }
 
 function filesUnder(typedPath: string, all: readonly TestFile[]): TestFile[] {

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
-import { EXIT_TIMEOUT_MS, PROGRESS_TIMEOUT_MS, stopWhenStuck } from './stuck-file.ts';
+import { LONG_TIMEOUT_MS, SHORT_TIMEOUT_MS, stopWhenStuck } from './stuck-file.ts';
 
 test('a file is stopped early only after a failure, and never during a later test', (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const events = new EventEmitter();
   const stop = t.mock.fn();
-  stopWhenStuck(events, 'a.test.ts', stop);
+  stopWhenStuck(events, 'a.test.ts', LONG_TIMEOUT_MS, stop);
   const isStoppedAfter = (...steps: string[]): boolean => {
     for (const [type, name] of steps.map((step) => step.split(' '))) events.emit(`test:${type}`, { name, nesting: 0 });
-    t.mock.timers.tick(EXIT_TIMEOUT_MS);
+    t.mock.timers.tick(SHORT_TIMEOUT_MS);
     return stop.mock.callCount() > 0;
   };
   assert.equal(isStoppedAfter('dequeue a.test.ts', 'dequeue one', 'pass one'), false);
@@ -23,14 +23,14 @@ for (const testCount of [0, 10]) {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const events = new EventEmitter();
     const stop = t.mock.fn();
-    stopWhenStuck(events, 'a.test.ts', stop);
+    stopWhenStuck(events, 'a.test.ts', LONG_TIMEOUT_MS, stop);
     for (let count = 0; count < testCount; count++) {
       events.emit('test:dequeue', { name: 'slow', nesting: 0 });
-      t.mock.timers.tick(PROGRESS_TIMEOUT_MS - 1);
+      t.mock.timers.tick(LONG_TIMEOUT_MS - 1);
       events.emit('test:pass', { name: 'slow', nesting: 0 });
     }
     assert.equal(stop.mock.callCount(), 0);
-    t.mock.timers.tick(PROGRESS_TIMEOUT_MS);
+    t.mock.timers.tick(LONG_TIMEOUT_MS);
     assert.equal(stop.mock.callCount(), 1);
   });
 }
