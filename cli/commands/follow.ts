@@ -72,7 +72,7 @@ export function define(command: Command): void {
     `
 Examples:
   quorate follow http://10.0.1.1:2379 --endpoints http://10.0.0.1:2379                 copy the source and stay up to date
-  quorate follow http://10.0.1.1:2379 --endpoints http://10.0.0.1:2379 --switchover    switch over; writes pause for about a second
+  quorate follow http://10.0.1.1:2379 --endpoints http://10.0.0.1:2379 --switchover    switch over; writes pause briefly
 
 The cluster at --endpoints must be empty. It refuses writes until it is promoted. If you interrupt the command, run it again to resume.
 To copy the source, the command needs enough free space in TMPDIR for a snapshot of it.`,
