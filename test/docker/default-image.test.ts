@@ -43,7 +43,8 @@ test('without flags, the member and the client point to the listen address', asy
   const project = await Project.create(t, image);
   await project.run('docker run --detach --name my-quorate -p 127.0.0.1:2379:2379 quorate:dev');
   const [advice] = await until(async () => /no data: .*/.exec(await project.run('docker logs my-quorate 2>&1')));
-  for (const flag of quickStart[0]!.text.split(' node ')[1]!.split(/ (?=--)/)) assert.ok(advice.includes(flag), advice);
+  const startsMember = quickStart.find(({ text }) => text.startsWith('docker run '))!;
+  for (const flag of startsMember.text.split(' node ')[1]!.split(/ (?=--)/)) assert.ok(advice.includes(flag), advice);
   await assert.rejects(
     project.run(`${root}/bin/quorate get greeting --endpoints 127.0.0.1:2379`),
     /published port has no listener/,

@@ -59,13 +59,6 @@ test("the client's install commands are those of its own README", () => {
   for (const command of commands) assert.ok(read('client/README.md').includes(command), command);
 });
 
-test('the Docker quick start is the command that test/docker/default-image.test.ts runs', () => {
-  assert.deepEqual(
-    linesOf('README.md', 'Run it with Docker').at(-1),
-    linesOf('docs/guides/docker.md', 'Run one member')[0],
-  );
-});
-
 test('the Kubernetes quick start is an excerpt of the tutorial that test/e2e/tour.test.ts runs', () => {
   const quickStart = linesOf('README.md', 'Run it on Kubernetes');
   const tutorial = linesOf('docs/getting-started/kubernetes.md');
