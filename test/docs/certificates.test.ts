@@ -21,7 +21,7 @@ test('a cluster with the example member.yaml accepts writes after every step of 
   await shell.run('cp -r pki/users/admin old-admin');
   const guide = new Section(CERTIFICATES, 'Replace the CAs');
   const renewal = new Section(CERTIFICATES, 'Renew certificates');
-  const distribution = [2, 3, 5].map((number) => renewal.step(number));
+  const distribution = [renewal.step(1).slice(-1), ...[2, 3, 5].map((number) => renewal.step(number))];
   for (const line of [
     guide.step(1),
     guide.step(2),

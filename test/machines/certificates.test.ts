@@ -122,7 +122,7 @@ test('the CAs are replaced under load, backups continue, and no revoked certific
     await onEachMember(guide.step(2));
     await assertAccess([shop, ...leaky], revoked);
 
-    await admin.follow([...guide.step(3), ...updateBackups]);
+    await admin.follow([...guide.step(3), ...renewal.step(1).slice(-1), ...updateBackups]);
     await assertAccess([shop, 'old-shop', ...leaky], revoked);
     await distributeCertificates();
     await assertAccess([shop, 'old-shop', ...leaky], revoked);
