@@ -208,6 +208,8 @@ export type RestorerView =
 export type BackupCheckView =
   /** `problem`: why the last attempt failed, or why the pod does not start. */
   | { readonly kind: 'Pending'; readonly problem: string | null }
+  /** The command has succeeded, but its report is missing or unparsable, so backups may exist. */
+  | { readonly kind: 'Unreported' }
   | { readonly kind: 'Done'; readonly found: BackupCheckStatus };
 
 export type TemplateTest =

@@ -44,6 +44,15 @@ test('nothing starts before the check has passed, and its cause is shown', () =>
   assert.ok(kinds.includes('Service') && !kinds.includes('StatefulSet') && !kinds.includes('Deployment'));
 });
 
+test('a check without a report starts nothing, and the status names the causes and the ways forward', () => {
+  const view = newCluster({}, undefined, { backupCheck: { kind: 'Unreported' } });
+  const decision = decide(view);
+  assert.deepEqual([decision.action, decision.desired.checksBackups], [null, true]);
+  const { plan, existingBackups } = statusOf(view, decision, view.status);
+  assert.equal(existingBackups, undefined);
+  assert.match(plan!.blockers[0]!, /no readable report: .*spec\.image.*runtimeClassName.*ifBackupsExist to Ignore$/);
+});
+
 test('backups of the same name stall a new cluster, and the message names their time and the ways forward', () => {
   const view = newCluster({}, found);
   const { conditions } = statusOf(view, decide(view), view.status);

@@ -1,8 +1,10 @@
 /** Looks for the RaftCluster's own backups before its bootstrap, and acts on the verdict of view/existing-backups.ts. */
 import { isDeepStrictEqual } from 'node:util';
+import type { BackupCheckView } from '../../observe/types.ts';
 import { type Outcome, type Rule, record, skip, wait } from '../rule.ts';
 import type { ClusterView } from '../view/cluster-view.ts';
 import { judgeExistingBackups } from '../view/existing-backups.ts';
+import { LOST_REPORT_ADVICE } from '../view/lost-report.ts';
 import { enterStep } from './steps.ts';
 
 export const checkBackups: Rule = (view) => {
@@ -20,14 +22,24 @@ export const checkBackups: Rule = (view) => {
         recordResult(view) ??
         wait('backups of this RaftCluster exist', [verdict.advice], { requeueAfterMs: null, mayTakeAnyTime: true })
       );
-    case 'Unknown': {
-      const check = view.observed.backupCheck;
-      const problem = check?.kind === 'Pending' ? check.problem : null;
-      const blockers = problem === null ? [] : [`the destination cannot be read yet: ${problem}`];
-      return recordResult(view) ?? wait('checking the backup destination for backups of this RaftCluster', blockers);
-    }
+    case 'Unknown':
+      return (
+        recordResult(view) ??
+        wait('checking the backup destination for backups of this RaftCluster', listBlockers(view.observed.backupCheck))
+      );
   }
 };
+
+function listBlockers(check: BackupCheckView | undefined): readonly string[] {
+  if (check?.kind === 'Unreported') {
+    return [
+      `the check left no readable report: ${LOST_REPORT_ADVICE}. To bootstrap without the check, set spec.backup.ifBackupsExist to Ignore`,
+    ];
+  }
+  return check?.kind === 'Pending' && check.problem !== null
+    ? [`the destination cannot be read yet: ${check.problem}`]
+    : [];
+}
 
 /** The status keeps the result, because the pod that reports it is deleted. */
 function recordResult({ cluster, status, observed: { backupCheck } }: ClusterView): Outcome | null {

@@ -6,13 +6,26 @@ import { backupCheckJob } from '../../resources/backup-check-job.ts';
 import { clusterOf } from '../../status/testing/healthy.ts';
 import { viewBackupCheck } from './backup-check.ts';
 
-test('an evicted pod, which Kubernetes keeps, does not hide the result of its successor', async () => {
-  const cluster = clusterOf({ backup: { destination: { s3: { bucket: 'backups' } } } });
+const cluster = clusterOf({ backup: { destination: { s3: { bucket: 'backups' } } } });
+const NO_BACKUPS = '{"clusters":[],"overlap":false}';
+
+const succeeded = (message?: string) => ({
+  phase: 'Succeeded',
+  containerStatuses: [{ name: 'command', state: { terminated: { exitCode: 0, message } } }],
+});
+
+async function viewPods(...statuses: readonly object[]): Promise<string> {
   const { metadata } = backupCheckJob(cluster, { image: 'i', checksBackups: true })!.spec!.template;
-  const containerStatuses = [{ name: 'command', state: { terminated: { exitCode: 0 } } }];
-  const pods = [{ phase: 'Failed' }, { phase: 'Succeeded', containerStatuses }].map(
-    (status) => ({ metadata, status }) as unknown as Stored<Pod>,
-  );
+  const pods = statuses.map((status) => ({ metadata, status }) as unknown as Stored<Pod>);
   const view = await viewBackupCheck(cluster.metadata, cluster.spec.backup!, pods, { get: () => null }, async () => []);
-  assert.equal(view.kind, 'Done');
+  return view.kind;
+}
+
+test('an evicted pod, which Kubernetes keeps, does not hide the result of its successor', async () => {
+  assert.equal(await viewPods({ phase: 'Failed' }, succeeded(NO_BACKUPS)), 'Done');
+});
+
+test('a missing or unparsable report does not count as an empty destination', async () => {
+  for (const message of [undefined, '', '{}', NO_BACKUPS.slice(1), 'ID  TAKEN AT'])
+    assert.equal(await viewPods(succeeded(message)), 'Unreported', message);
 });

@@ -38,8 +38,9 @@ export async function viewBackupCheck(
   );
   const container = pod && findContainer(pod, commandContainer);
   if (container?.state?.terminated?.exitCode === 0) {
-    // An image before 0.13.0 writes no report, and its backups have no names.
-    const { clusters, overlap } = readReport(container, reportSchema) ?? { clusters: [], overlap: false };
+    const report = readReport(container, reportSchema);
+    if (report === null) return { kind: 'Unreported' };
+    const { clusters, overlap } = report;
     const spans = clusters.map(({ cluster_id: clusterID, from, until }) => ({ clusterID, from, until }));
     return { kind: 'Done', found: { location, clusters: spans, overlap } };
   }

@@ -1,4 +1,5 @@
 /** Models the kubelets: mounts, image pulls, init containers and crash loops. */
+import { labels } from '../../../operator/api/names.ts';
 import { missingSecretWarning } from './certificates.ts';
 import { BROKEN, CRASHING, SLOW, SLOW_PULL_MS } from './images.ts';
 import type { Directory } from './model-members.ts';
@@ -14,6 +15,8 @@ export const RESTORING = 'restoring';
 
 /** The output of `quorate snapshot fetch` for the snapshot that the initial members restore. */
 const fetched = JSON.stringify({ cluster_id: 'ff', revision: 7, backup: 'b', as_of: '2029-12-24T00:00:00Z' });
+/** The report of the check for backups, unless model-backups.ts replaces it. */
+const noBackups = JSON.stringify({ clusters: [], overlap: false });
 
 type Exit = { readonly reason: string; readonly exitCode: number; readonly message?: string };
 
@@ -113,7 +116,8 @@ export class Kubelet {
   }
 
   #finish(pod: Live): void {
-    const terminated = this.findCrash(pod) ?? { reason: 'Completed', exitCode: 0 };
+    const report = pod.metadata.labels?.[labels.task] === 'check-backups' ? { message: noBackups } : {};
+    const terminated = this.findCrash(pod) ?? { reason: 'Completed', exitCode: 0, ...report };
     this.#report(pod, {
       phase: terminated.exitCode === 0 ? 'Succeeded' : 'Failed',
       containerStatuses: [{ name: podSpec(pod).containers[0]!.name, state: { terminated }, restartCount: 0 }],
