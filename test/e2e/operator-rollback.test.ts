@@ -1,6 +1,6 @@
 // @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder", "image-loader", "git-history"], "runsAlone": true, "releaseOnly": true}
 
-/** Upgrades the operator from the last release, uses the fields that the release lacks, and rolls back under writes. */
+/** Upgrades the operator from the last release, changes the spec, and rolls back under writes. */
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';

@@ -51,7 +51,7 @@ async function runPresentMembers(tree: string): Promise<void> {
 async function runTest(tree: string, file: string): Promise<{ readonly code: number | null; readonly output: string }> {
   // Remove this variable, or the child would report to this test's runner instead of printing text.
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-  const child = spawn(process.execPath, ['tools/run.cjs', file], { cwd: tree, env });
+  const child = spawn(process.execPath, [file], { cwd: tree, env });
   const texts = [text(child.stdout), text(child.stderr)];
   const [code] = (await once(child, 'close')) as [number | null];
   return { code, output: (await Promise.all(texts)).join('') };

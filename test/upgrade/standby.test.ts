@@ -31,7 +31,7 @@ test(`a standby of ${lastRelease.version} is upgraded, and takes over from a sou
   assert.equal(switched.code, 0, switched.stderr);
   assert.equal(await standby.client().count(), 3);
   await standby.client().put('promoted', 'x');
-  await assert.rejects(source.client().put('stale', 'x'), { code: 'follower' });
+  await assert.rejects(source.client().put('stale', 'x'), { code: 'replaced' });
 });
 
 test(`switchovers and failbacks work between this tree and ${lastRelease.version}, with either command`, async (t) => {
@@ -59,8 +59,7 @@ test(`switchovers and failbacks work between this tree and ${lastRelease.version
     const { code, stderr } = await switching.ended;
     assert.equal(code, 0, `step ${step}: ${stderr}`);
     assert.equal((await standby.client().get('step'))?.value, String(step));
-    // In the odd steps, the former source runs this tree.
-    await assert.rejects(primary.client().put('stale', 'x'), { code: step % 2 === 1 ? 'replaced' : 'follower' });
+    await assert.rejects(primary.client().put('stale', 'x'), { code: 'replaced' });
     await assert.rejects(primary.client().get('step'), { code: 'replaced' });
     [primary, standby] = [standby, primary];
   }
