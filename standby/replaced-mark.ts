@@ -17,10 +17,9 @@ export async function markReplaced(former: ClusterAdmin, successor: ClusterAdmin
     const { state, epoch, attempt, source_process: note } = replicationOf(fenced);
     if (state !== 'Fenced' || isFailbackApproved(fenced)) return;
     const [id, own] = await Promise.all([clusterIdOf(successor), successor.followed()]);
-    const { state: ownState, promotion } = replicationOf(own);
+    const { state: ownState } = replicationOf(own);
     if (fenced.source !== id || (ownState !== 'Promoted' && ownState !== 'Primary')) return;
-    // Members before release 0.12.0 do not report the attempt. It equals the promotion's, except after a rollback.
-    const mark = replacementNote(id, attempt ?? promotion?.epoch ?? 0);
+    const mark = replacementNote(id, attempt ?? 0);
     if (note === mark) return;
     try {
       await former.changeReplication({ kind: 'TrustProcess', epoch, process: mark });

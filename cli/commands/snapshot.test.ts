@@ -41,12 +41,3 @@ test('parses --initial-cluster into names and peer addresses', () => {
     assert.throws(() => parseInitialCluster(wrong), message);
   }
 });
-
-test("fetch accepts the --go-on of the 0.12.0 operator's pods, and the help omits it", () => {
-  const root = new Command().exitOverride();
-  define(root);
-  const fetch = root.commands.find((one) => one.name() === 'fetch')!.action(() => {});
-  root.parse(['fetch', 'URL', 'FILE', '--go-on'], { from: 'user' });
-  assert.equal(fetch.opts()['preserveRevisions'], true);
-  assert.doesNotMatch(fetch.helpInformation(), /--go-on/);
-});

@@ -82,8 +82,6 @@ status, fetch and restore also accept snapshots from etcdctl snapshot save, and 
       ),
     )
     .option('--preserve-revisions', PRESERVE_REVISIONS)
-    // The pods of the 0.12.0 operator pass this name.
-    .addOption(new Option('--go-on').hideHelp().implies({ preserveRevisions: true }))
     // The operator sets it, because it erases the URL once the cluster has formed.
     .addOption(new Option('--source <NAME>').env('QUORATE_SNAPSHOT_SOURCE').hideHelp())
     .action(async (url: string, file: string, options: FetchOptions) =>

@@ -165,10 +165,7 @@ function newPod({ sets, cluster, nowMs }: Observed, set: SetName, name: string):
     node: null,
     roleLabel: null,
     snapshot: snapshotIn(cluster),
-    fetched:
-      archiveToRestore(cluster) === null
-        ? null
-        : { cluster_id: RESTORED, revision: 1, backup: RESTORED, is_target: true },
+    fetched: archiveToRestore(cluster) === null ? null : { cluster_id: RESTORED, revision: 1, backup: RESTORED },
   };
 }
 

@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import type { InitialMember } from '../data-directory/types.ts';
 
-/** Release 0.12.0 rejects a status inquiry without `format`, the caller's newest data format. */
-export type Question = { readonly kind: 'Status'; readonly format: number } | JoinQuestion;
+/** Nothing reads the `format` of a status inquiry, but release 0.13.0 rejects an inquiry without it. */
+export type Question = { readonly kind: 'Status'; readonly format?: number } | JoinQuestion;
 
 /** Asks for the current membership. */
 export type JoinQuestion = {
@@ -71,7 +71,7 @@ export const members: z.ZodType<readonly InitialMember[]> = z.array(
 );
 
 export const questionSchema: z.ZodType<Question> = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('Status'), format: z.int() }),
+  z.object({ kind: z.literal('Status') }),
   z.object({
     kind: z.literal('Join'),
     name: z.string(),

@@ -24,7 +24,6 @@ import { fenceEtcd } from './etcd-directory/fence.ts';
 import { type Fingerprint, fingerprintOf, isUnchanged } from './etcd-directory/fingerprint.ts';
 import { ImportRefused, REPLACE_OR_RESTORE } from './etcd-directory/import-refused.ts';
 import { type EtcdFiles, findEtcdFiles } from './etcd-directory/source.ts';
-import { removeTemporaryFiles } from './import/convert.ts';
 import { importSpaceBytes, importSpaceProblem } from './import/cost.ts';
 import { Importer } from './import/importer.ts';
 import { type EtcdData, inspectEtcdData } from './import/inspect.ts';
@@ -43,7 +42,6 @@ const MARKER_PATH = 'member/quorate.imported';
 export async function importEtcdData(options: ImportOptions): Promise<void> {
   const { dataDirectory, directory } = options;
   try {
-    await removeTemporaryFiles(directory);
     const files = await findEtcdFiles(dataDirectory, options.walDirectory);
     await importUnlessDone(files, options);
     // A directory of `quorate node` was never meant for etcd.

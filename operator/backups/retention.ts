@@ -23,7 +23,7 @@ export function isOnDemand({ dueMs }: BackupRun): boolean {
 export function notingRemovals(runs: readonly EvaluatedRun[], nowMs: number): readonly EvaluatedRun[] {
   const missing = new Set(runs.flatMap(({ job }) => job?.report?.missing ?? []));
   const latest = runs.toSorted(oldestFirst).findLast(({ next }) => next.oldestTakenAt !== undefined)?.next;
-  // An older image reports no IDs, and a newer one only a limited number.
+  // A report lists only a limited number of IDs.
   const isBeforeOldest = ({ clusterID, takenAt }: RaftBackupStatus): boolean =>
     clusterID === latest?.clusterID && takenAt !== undefined && takenAt < (latest?.oldestTakenAt ?? '');
   return runs.map((run) => {

@@ -22,7 +22,7 @@ export type QuorateCommand = {
   readonly mounts: NonNullable<Container['volumeMounts']>;
 };
 
-/** The operator reads a command's report from the termination message. An older image ignores the variable. */
+/** The operator reads a command's report from the termination message. */
 export const reportVariable: Variables[number] = { name: 'QUORATE_REPORT_FILE', value: '/dev/termination-log' };
 
 /** The `backoffLimit` of a Job that retries until the operator deletes it. */

@@ -63,8 +63,7 @@ export function restorer(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
     annotations: { [annotations.snapshot]: archiveText(archive) },
     spec: serviceAccountName === undefined ? spec : { ...spec, serviceAccountName },
     // The pod starts listening once the snapshot is ready. The probe uses HTTP, because a TCP probe would pass too
-    // early with Linkerd, whose proxy accepts connections on every port. Older images have no /readyz, but respond to
-    // any path with the snapshot, so they pass too.
+    // early with Linkerd, whose proxy accepts connections on every port.
     probes: { readinessProbe: { httpGet: { path: '/readyz', port: ports.peer }, periodSeconds: 1, timeoutSeconds: 5 } },
   });
 }

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { cpSync, existsSync, readdirSync } from 'node:fs';
-import { copyFile, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { openDirectory } from '../../node/bootstrap/open-data-directory.ts';
@@ -187,14 +187,12 @@ test('an import that is killed at any point is repeated or complete', async (t) 
     assert.ok(copies.length > 5);
     for (const copy of copies) {
       await rm(host.path('member/quorate.imported'));
-      await writeFile(`${copy}/import.snapshot`, 'left by version 0.2.0');
       await importEtcdData(importOptions(host, copy));
       const opened = await openDirectory(copy, 0);
       const store = await Store.open(opened.engine!, { maxQueuedBytesPerWatch: 0 });
       assert.deepEqual([store.revision, store.stats().keyCount], [3, 2], copy);
       store.close();
       await opened.close();
-      assert.ok(!existsSync(`${copy}/import.snapshot`));
     }
   });
 

@@ -153,7 +153,7 @@ test('a certificate is issued only for a supported version, and is renewed for a
   await world.settle();
   assert.equal(world.readiness('orders')?.reason, 'CertificateNotTaken');
   assert.deepEqual(world.secret('orders-quorate'), {});
-  world.patch('RaftCluster', NAME, { status: { currentVersion: '0.12.0' } });
+  world.patch('RaftCluster', NAME, { status: { currentVersion: '0.13.0' } });
   await world.settle();
   assert.equal(world.readiness('orders')?.reason, 'Ready');
   const first = new X509Certificate(world.secret('orders-quorate')['tls.crt']!);

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import type { RaftCluster, RaftClusterStatus } from '../../operator/api/types.ts';
 import { KubeError } from '../../operator/kube/errors.ts';
 import { Reconciler, type ReconcilerParts } from '../../operator/reconcile/reconciler.ts';
-import { lastRelease, type Release, releases } from '../../tools/release/releases.ts';
+import { lastRelease } from '../../tools/release/releases.ts';
 import { type AdminStage, deleteCluster, LONG_MS, readyReason } from '../operator/simulation/administrator/stage.ts';
 import { BROKEN, CRASHING, OLD_RELEASE } from '../operator/simulation/images.ts';
 import type { Fields, Live } from '../operator/simulation/object-store.ts';
@@ -15,8 +15,8 @@ import { createStage } from '../operator/simulation/run.ts';
 import { NAME, NAMESPACE } from '../operator/simulation/stored-cluster.ts';
 import { releasedTree } from './released-tree.ts';
 
-async function loadOperator(release: Release) {
-  const tree = await releasedTree(release);
+async function loadOperator() {
+  const tree = await releasedTree(lastRelease);
   const load = (file: string) => import(pathToFileURL(join(tree, 'operator', file)).href);
   return {
     ...(await load('decide/decide.ts')),
@@ -28,14 +28,11 @@ async function loadOperator(release: Release) {
   };
 }
 
-const lastOperator = await loadOperator(lastRelease);
-/** The last one that creates no default NetworkPolicy. */
-const oldOperator = await loadOperator(releases.find(({ version }) => version === '0.11.0')!);
+const released = await loadOperator();
 // The simulated API server throws this tree's errors.
-Object.setPrototypeOf(KubeError.prototype, lastOperator.KubeError.prototype);
-Object.setPrototypeOf(lastOperator.KubeError.prototype, oldOperator.KubeError.prototype);
+Object.setPrototypeOf(KubeError.prototype, released.KubeError.prototype);
 
-function createReleasedReconciler(released: typeof lastOperator, parts: ReconcilerParts): Reconciler {
+function createReleasedReconciler(parts: ReconcilerParts): Reconciler {
   const templateHashes = (cluster: RaftCluster) => {
     const desired = { image: cluster.status.image ?? cluster.spec.image };
     return Object.fromEntries(['Voters', 'Readers'].map((set) => [set, released.templateHash(cluster, desired, set)]));
@@ -50,14 +47,10 @@ function createReleasedReconciler(released: typeof lastOperator, parts: Reconcil
 }
 
 /** Creates a cluster with a pinned image. The release reconciles it until `isUpgradeDue` returns true. */
-async function startCluster(
-  spec: Fields,
-  isUpgradeDue: (status: RaftClusterStatus) => boolean,
-  released = lastOperator,
-) {
+async function startCluster(spec: Fields, isUpgradeDue: (status: RaftClusterStatus) => boolean) {
   const seen = { isUpgraded: false, podUids: new Set<string>() };
   const stage = createStage((parts) => {
-    const [before, after] = [createReleasedReconciler(released, parts), new Reconciler(parts)];
+    const [before, after] = [createReleasedReconciler(parts), new Reconciler(parts)];
     return {
       reconcile: (key) => {
         seen.isUpgraded ||= isUpgradeDue(stage.cluster.status());
@@ -232,18 +225,9 @@ for (const authentication of [undefined, 'Disabled']) {
   });
 }
 
-test('an upgrade from 0.11.0 adds the default policy, and a rollback deletes it', async () => {
-  const { stage, seen } = await startCluster({}, () => false, oldOperator);
-  for (const isUpgraded of [true, false]) {
-    seen.isUpgraded = isUpgraded;
-    await stage.settle();
-    assert.deepEqual([stage.store.list('NetworkPolicy').length, seen.podUids.size], [isUpgraded ? 1 : 0, 3]);
-  }
-});
-
 const podsOf = ({ store }: AdminStage) => memberPods(store).map((pod) => [pod.metadata.uid, podImage(pod)]);
 
-/** The last release bootstraps a cluster whose members run 0.11.0, and applies `lastEdit` before it is upgraded. */
+/** The last release bootstraps a cluster whose members run 0.12.0, and applies `lastEdit` before it is upgraded. */
 async function upgradeBesideOldMembers(lastEdit: Fields = {}): Promise<AdminStage> {
   const { stage, seen } = await startCluster({ image: OLD_RELEASE }, () => false);
   stage.editSpec(lastEdit);
@@ -252,7 +236,7 @@ async function upgradeBesideOldMembers(lastEdit: Fields = {}): Promise<AdminStag
   return stage;
 }
 
-test('members of 0.11.0 keep their pods whatever the spec asks for, and the cluster can be deleted', async () => {
+test('members of 0.12.0 keep their pods whatever the spec asks for, and the cluster can be deleted', async () => {
   const stage = await upgradeBesideOldMembers();
   const before = podsOf(stage);
   for (const edit of [{}, { image: 'b' }, { replicas: 5 }, { replicas: 1 }]) {
@@ -261,7 +245,7 @@ test('members of 0.11.0 keep their pods whatever the spec asks for, and the clus
     assert.deepEqual([readyReason(stage), podsOf(stage)], ['UnsupportedVersion', before]);
   }
   const stalled = stage.cluster.status().conditions!.find(({ type }) => type === 'Stalled')!;
-  assert.match(stalled.message, /run version 0\.11\.0, but .* operator 0\.12\.0 first, or set spec\.replicas to 0/);
+  assert.match(stalled.message, /run version 0\.12\.0, but .* operator 0\.13\.0 first, or set spec\.replicas to 0/);
 
   const [{ metadata }] = memberPods(stage.store) as [Live];
   stage.store.delete('Pod', NAMESPACE, metadata.name);
@@ -281,13 +265,13 @@ for (const [what, edit, image] of [
   ["the operator's image", { image: null }, undefined],
 ] as const) {
   for (const hibernatesFirst of [true, false]) {
-    test(`members of 0.11.0 that hibernate ${hibernatesFirst ? 'before' : 'after'} the upgrade wake with ${what}`, async () => {
+    test(`members of 0.12.0 that hibernate ${hibernatesFirst ? 'before' : 'after'} the upgrade wake with ${what}`, async () => {
       const stage = await upgradeBesideOldMembers(hibernatesFirst ? { replicas: 0 } : {});
       if (!hibernatesFirst) {
         stage.editSpec({ replicas: 0 });
         await stage.settle();
       }
-      assert.deepEqual([podsOf(stage), stage.cluster.status().currentVersion], [[], '0.11.0']);
+      assert.deepEqual([podsOf(stage), stage.cluster.status().currentVersion], [[], '0.12.0']);
       stage.editSpec({ ...edit, replicas: 3 });
       await stage.settle();
       const status = stage.cluster.status();
@@ -300,7 +284,7 @@ for (const [what, edit, image] of [
 }
 
 for (const replicas of [1, 3]) {
-  test(`a cluster of ${replicas} that gets the image of 0.11.0 by mistake returns to its former one`, async () => {
+  test(`a cluster of ${replicas} that gets the image of 0.12.0 by mistake returns to its former one`, async () => {
     const { stage, seen } = await startCluster({ replicas }, () => false);
     seen.isUpgraded = true;
     stage.editSpec({ image: OLD_RELEASE });
@@ -316,7 +300,7 @@ for (const replicas of [1, 3]) {
   });
 }
 
-test('a new cluster with the image of 0.11.0 is bootstrapped once it has a newer one', async () => {
+test('a new cluster with the image of 0.12.0 is bootstrapped once it has a newer one', async () => {
   const stage = createStage((parts) => new Reconciler(parts));
   stage.editSpec({ image: OLD_RELEASE });
   await stage.settle();
@@ -331,7 +315,7 @@ for (const [what, spec] of [
   ['manual updates', { updateStrategy: { type: 'Manual' } }],
   ['a read replica', { readReplicas: 1 }],
 ] as const) {
-  test(`members of 0.11.0 with ${what} wake with a newer image`, async () => {
+  test(`members of 0.12.0 with ${what} wake with a newer image`, async () => {
     const stage = await upgradeBesideOldMembers(spec);
     for (const edit of [{ replicas: 0 }, { image: 'b', replicas: 3 }]) {
       stage.editSpec(edit);
@@ -342,7 +326,7 @@ for (const [what, spec] of [
 }
 
 for (const image of [BROKEN, CRASHING]) {
-  test(`members of 0.11.0 that wake with the image ${image} start once it is corrected`, async () => {
+  test(`members of 0.12.0 that wake with the image ${image} start once it is corrected`, async () => {
     const stage = await upgradeBesideOldMembers();
     for (const edit of [{ replicas: 0 }, { image, replicas: 3 }, { image: 'b' }]) {
       stage.editSpec(edit);
@@ -352,7 +336,7 @@ for (const image of [BROKEN, CRASHING]) {
   });
 }
 
-test('members of 0.11.0 that wake with their old image are refused again, and keep their way out', async () => {
+test('members of 0.12.0 that wake with their old image are refused again, and keep their way out', async () => {
   const stage = await upgradeBesideOldMembers();
   const reasons = [];
   for (const edit of [{ replicas: 0 }, { replicas: 3 }, { image: 'b' }, { replicas: 0 }, { replicas: 3 }]) {
@@ -363,7 +347,7 @@ test('members of 0.11.0 that wake with their old image are refused again, and ke
   assert.deepEqual(reasons, ['Hibernating', 'UnsupportedVersion', 'UnsupportedVersion', 'Hibernating', 'Healthy']);
 });
 
-test('members of 0.11.0 get no newer peer when all their pods are deleted at once', async () => {
+test('members of 0.12.0 get no newer peer when all their pods are deleted at once', async () => {
   const stage = await upgradeBesideOldMembers();
   stage.editSpec({ image: 'b' });
   await stage.settle();

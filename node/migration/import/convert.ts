@@ -1,7 +1,5 @@
 /** Converts etcd's database and the WAL entries that follow it into a staged state. It only reads etcd's files. */
 import { randomBytes } from 'node:crypto';
-import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
 import { randomTokenKey } from '../../store/cluster/index.ts';
 import { type Engine, putAuth, readAuth } from '../../store/engine/index.ts';
 import { type Backend, withBuckets } from '../etcd-directory/backend.ts';
@@ -59,10 +57,4 @@ async function convertDatabase(
     loadEtcdDatabase({ buckets, sha256 }, engine, { keepsRevisions: true, omitsValues: false, signal, onProgress }),
   );
   if (moved.keysOfGoneLeases > 0) log('warn', 'etcd_keys_imported_without_lease', { keys: moved.keysOfGoneLeases });
-}
-
-/** Removes the files that an interrupted import of version 0.2.0 leaves behind. */
-export async function removeTemporaryFiles(directory: string): Promise<void> {
-  for (const name of ['import.snapshot', 'import-scratch'])
-    await rm(join(directory, name), { recursive: true, force: true });
 }

@@ -93,12 +93,10 @@ test('a member that becomes the leader replaces the key without waiting for a lo
   assert.deepEqual([hasPrivateKey(member.auth()), member.auth().users], [true, before.users]);
 });
 
-test('a rejected token makes a follower replace the key', async (t) => {
+test('a follower rejects the tokens of a key that is not private, and replaces the key at a login', async (t) => {
   const { member, before, oldToken, tokensWith } = await startWithKey(t, UNMARKED);
-  const { mock } = t.mock.method(member, 'propose');
   const tokens = tokensWith({ isLeader: () => false });
   assert.throws(() => tokens.userOf(before, oldToken, 0, true), { code: 'unauthenticated' });
-  assert.equal(mock.callCount(), 1);
   await tokens.prepare();
   assert.ok(hasPrivateKey(member.auth()));
 });

@@ -38,7 +38,8 @@ export class RekeyingTokens implements Tokens {
   replaceWhenDue(signal: AbortSignal): void {
     const { clock, isLeader } = this.#dependencies;
     if (signal.aborted) return;
-    if (isLeader()) this.#prepareInBackground();
+    // After a failure, the next check or login starts a retry.
+    if (isLeader() && this.#replacing === null) this.prepare().catch(() => undefined);
     clock.after(CHECK_INTERVAL_MS, () => this.replaceWhenDue(signal));
   }
 
@@ -57,15 +58,8 @@ export class RekeyingTokens implements Tokens {
   }
 
   userOf(state: AuthState, token: string, nowMs: number, concernsKeys: boolean): User {
-    if (hasPrivateKey(state)) return this.#inner.userOf(state, token, nowMs, concernsKeys);
-    // The client may log in again on a member of release 0.12.0, which keeps an unmarked key while a member is down.
-    this.#prepareInBackground();
-    throw invalidToken();
-  }
-
-  /** After a failure, the next check, login or token starts a retry. */
-  #prepareInBackground(): void {
-    if (this.#replacing === null) this.prepare().catch(() => undefined);
+    if (!hasPrivateKey(state)) throw invalidToken();
+    return this.#inner.userOf(state, token, nowMs, concernsKeys);
   }
 
   async #replaceKey(state: AuthState): Promise<void> {

@@ -26,12 +26,12 @@ test('a caller from another cluster is refused, and the message names both clust
 });
 
 test('a member of a release that is too old is refused in both directions, with the remedy', () => {
-  const old = { ...helloOf(2), version: '0.11.0' };
+  const old = { ...helloOf(2), version: '0.12.0' };
   for (const refusal of [refused(old), refuseResponder(OWN, { id: 2, incarnation: old.incarnation }, old)]) {
     assert.equal(refusal?.code, 'FormatTooNew');
-    assert.match(refusal.message, /member 2 runs 0\.11\.0.*upgrade all members to 0\.12\.0 first/);
+    assert.match(refusal.message, /member 2 runs 0\.12\.0.*upgrade all members to 0\.13\.0 first/);
   }
-  assert.equal(refused({ ...helloOf(2), version: '0.12.0' }), null);
+  assert.equal(refused({ ...helloOf(2), version: '0.13.0' }), null);
 });
 
 test('a caller that expects another member is refused, and the message names both IDs', () => {

@@ -16,7 +16,7 @@ export type ArchiverHealth = Pick<z.output<typeof readiness>, 'timeline'> & { re
 
 const DEADLINE_MS = 2000;
 
-/** Null if the archiver does not respond, or runs an earlier release that reports no reason. */
+/** Null if the archiver does not respond. */
 export async function archiverHealth(
   ip: string,
   port: number,

@@ -12,7 +12,6 @@ const fetched: FetchedSnapshot = {
   revision: 4711,
   backup: 'b',
   as_of: '2026-12-24T06:47:43Z',
-  is_target: true,
 };
 
 function noted(restore: Restore | null, reported: FetchedSnapshot | null, status: RaftClusterStatus = {}) {
@@ -53,7 +52,7 @@ test('a warning of the restore is part of the event', () => {
   assert.match(message, /quorate\. Leases may be older\.$/);
 });
 
-test('a URL is reported without credentials, and fields that an earlier release omits are left out', () => {
+test('a URL is reported without credentials, and without a revision if no pod has reported one', () => {
   const { restored } = noted({ url: 'https://me:secret@backups/1?signature=abc' }, null)!.status;
   assert.deepEqual(restored, { from: 'https://backups/1' });
 });

@@ -5,8 +5,9 @@ import { needsArchive } from '../../api/restore.ts';
 import { wholeSentence } from '../../api/sentence.ts';
 import type { RaftCluster, RaftClusterStatus } from '../../api/types.ts';
 import type { PodView } from '../../observe/types.ts';
-import { action, type Outcome, record, SOON_MS, skip, wait } from '../rule.ts';
-import { type ClusterView, type Instance, ref } from '../view/cluster-view.ts';
+import { type Outcome, record, SOON_MS, skip, wait } from '../rule.ts';
+import type { ClusterView, Instance } from '../view/cluster-view.ts';
+import { LOST_REPORT_ADVICE } from '../view/lost-report.ts';
 
 type Restored = NonNullable<RaftClusterStatus['restored']>;
 
@@ -18,10 +19,8 @@ export function recordRestore({ cluster, status }: ClusterView, initialMembers: 
     return record({ restored: undefined }, 'Normal', 'Restored', message, cluster.metadata.name);
   }
   const pods = initialMembers.flatMap(({ pod }) => pod ?? []);
-  const reports = pods.flatMap(({ fetched }) => fetched ?? []);
-  const isArchive = needsArchive(cluster);
-  const fetched = reports.find(({ backup }) => !isArchive || backup !== undefined);
-  if (isArchive && fetched === undefined) return awaitReport(pods);
+  const [fetched] = pods.flatMap((pod) => pod.fetched ?? []);
+  if (needsArchive(cluster) && fetched === undefined) return awaitReport(pods);
   const restored: Restored = {
     from,
     ...(fetched === undefined ? {} : { clusterID: fetched.cluster_id, revision: fetched.revision }),
@@ -34,18 +33,10 @@ export function recordRestore({ cluster, status }: ClusterView, initialMembers: 
   return record({ restored }, warning === undefined ? 'Normal' : 'Warning', 'Restored', message, cluster.metadata.name);
 }
 
-/** Only the report of a download says whether an archive was restored to its target. */
+/** Only the report of a download says which state of an archive was restored. */
 function awaitReport(pods: readonly PodView[]): Outcome {
-  // The init container of an image before 0.12.0 drops that part of its report when it restarts.
-  const restarted = pods.find(({ fetched }) => fetched !== null);
-  if (restarted !== undefined)
-    return action(
-      { kind: 'DeletePod', pod: ref(restarted) },
-      restarted.name,
-      'the pod has lost its report of the restore',
-    );
   const hasNoReport = pods.every(({ phase }) => phase === 'Running');
-  const blockers = hasNoReport ? ['the image reports nothing: set spec.image to a later version'] : [];
+  const blockers = hasNoReport ? [`the download left no report: ${LOST_REPORT_ADVICE}`] : [];
   return wait('waiting for an initial member to report the restored revision', blockers, { requeueAfterMs: SOON_MS });
 }
 

@@ -83,7 +83,7 @@ test('an initial member that fetched the snapshot from another restorer pod star
       pod: podOf(ordinal, {
         isReady: false,
         snapshot,
-        fetched: { cluster_id: 'aa', revision: 4711, backup: 'b', is_target: true },
+        fetched: { cluster_id: 'aa', revision: 4711, backup: 'b' },
       }),
       volume: volumeOf(ordinal, { clusterId: null, memberId: null }),
       report: { kind: 'Answered', status: { ...checkClusterId, state: 'Parked', reason: 'NoData' } },

@@ -1,19 +1,16 @@
 /**
  * Waits until the backup archive in `spec.bootstrap` is restored. The initial members do not start before then, because
- * they would have no snapshot to fetch. A restore that missed its target never bootstraps a cluster.
+ * they would have no snapshot to fetch. A restore that misses its target fails in the restore pod.
  */
 import { needsArchive } from '../../api/restore.ts';
 import { type Rule, skip, wait } from '../rule.ts';
-import { missedTarget } from '../view/missed-target.ts';
 
 export const restoreArchive: Rule = (view) => {
   if (!needsArchive(view.cluster)) return skip;
   const { restorer } = view.observed;
   switch (restorer?.kind) {
-    case 'Serving': {
-      const miss = missedTarget(view);
-      return miss === null ? skip : wait('the restore missed its target', [miss], { requeueAfterMs: null });
-    }
+    case 'Serving':
+      return skip;
     case 'Failed':
       return waitFor([restorer.problem], false);
     case 'Restoring':

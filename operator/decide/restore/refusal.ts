@@ -2,7 +2,7 @@
  * The reasons not to restore a cluster in place. `kubectl quorate restore` checks them before it asks, and the operator
  * at every step until it deletes the first object.
  */
-import { isReleaseBefore } from '../../../node/formats/peer-releases.ts';
+import { isReleaseTooOld, OLDEST_PEER_RELEASE } from '../../../node/formats/peer-releases.ts';
 import { isLeaving } from '../../api/deletion.ts';
 import { isRecoveringQuorum, phaseOf } from '../../api/phase.ts';
 import { bytesText, quantityValue } from '../../api/quantity.ts';
@@ -11,9 +11,6 @@ import { listClusterIdConflicts } from '../lifecycle/cluster-id.ts';
 import { isStandby } from '../view/access.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { isFencedForRestore } from './fence.ts';
-
-/** The first release whose restore pod reports the state that it has restored. */
-const FIRST_RELEASE = '0.13.0';
 
 /** Says what to do; null if the restore may proceed. */
 export function findRestoreRefusal(
@@ -47,9 +44,9 @@ function isStandbyCluster({ spec, status, instances }: ClusterView): boolean {
 }
 
 function findNewMemberObstacle({ status, observed }: ClusterView): string | null {
-  const { currentVersion = FIRST_RELEASE, failedTemplate } = status;
-  if (isReleaseBefore(currentVersion, FIRST_RELEASE))
-    return `the members run ${currentVersion}: upgrade them to ${FIRST_RELEASE} or later, or restore into a new RaftCluster`;
+  const { currentVersion = '', failedTemplate } = status;
+  if (isReleaseTooOld(currentVersion))
+    return `the members run ${currentVersion}: upgrade them to ${OLDEST_PEER_RELEASE} or later, or restore into a new RaftCluster`;
   if (failedTemplate !== undefined)
     return `the new members would get a pod template that has failed (${failedTemplate.message}): revert or fix the spec`;
   if (isRecoveringQuorum(status)) return 'a quorum recovery is in progress: wait until it has finished';

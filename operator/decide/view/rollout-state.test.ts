@@ -12,9 +12,8 @@ function readReason(failure: { readonly reason?: string; readonly message: strin
   return readRollout(viewOf(settledOf({}, { rollout }, { sets }))).history.failedRepair?.reason;
 }
 
-test("a failed repair's message is interpreted only if the status has no reason", () => {
+test('a failed repair is read with or without a stored reason', () => {
   const message = 'pod db-2 does not exist yet: exceeded quota';
   assert.equal(readReason({ reason: 'Unschedulable', message }), 'Unschedulable');
-  assert.equal(readReason({ message }), 'PodRefused');
-  assert.equal(readReason({ message: 'pod db-2 cannot start' }), 'Unknown');
+  assert.equal(readReason({ message }), 'Unknown');
 });

@@ -131,9 +131,7 @@ function decodeHistory({ testingSince, failures = 0, retryAt, nextTrialAt, faile
 }
 
 function decodeBackoff(retryAt: string, nextTrialAt = retryAt): Backoff {
-  const retryAtMs = Date.parse(retryAt);
-  // Operator 0.5.0 advances `retryAt`, but leaves `nextTrialAt` behind.
-  return { retryAtMs, nextTrialAtMs: Math.max(retryAtMs, Date.parse(nextTrialAt)) };
+  return { retryAtMs: Date.parse(retryAt), nextTrialAtMs: Date.parse(nextTrialAt) };
 }
 
 type StoredAttempt = NonNullable<Rollout['trial']>;
@@ -153,12 +151,8 @@ function encodeAttempt(attempt: Attempt): StoredAttempt {
 
 type StoredFailedRepair = NonNullable<Rollout['failedRepair']>;
 
-/** Version 0.5.0 stores no reason, and reports a rejected pod in these words. */
-const RELEASED_POD_REFUSAL = /^pod \S+ does not exist yet: /;
-
 function decodeFailedRepair(stored: StoredFailedRepair): FailedRepair {
-  const { failures, retryAt, message, wasOutage = false } = stored;
-  const reason = stored.reason ?? (RELEASED_POD_REFUSAL.test(message) ? 'PodRefused' : 'Unknown');
+  const { failures, retryAt, reason = 'Unknown', message, wasOutage = false } = stored;
   return { failures, retryAtMs: Date.parse(retryAt), reason, message, wasOutage };
 }
 

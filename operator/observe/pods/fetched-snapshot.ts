@@ -11,15 +11,13 @@ const schema = z.object({
   /** Present only for a restored archive. */
   backup: z.string().optional(),
   as_of: z.string().optional(),
-  /** Only an image before 0.12.0 serves a state other than the target. */
-  is_target: z.boolean().default(true),
   /** What may be older than the restored revision. */
   warning: z.string().optional(),
 });
 
 export type FetchedSnapshot = z.output<typeof schema>;
 
-/** Null if nothing was fetched, or if an earlier release fetched it without a report. */
+/** Null if nothing was fetched, or if the container left no report. */
 export function fetchedSnapshot(pod: Pod): FetchedSnapshot | null {
   return readReport(findContainer(pod, fetchContainer), schema);
 }

@@ -59,15 +59,13 @@ for (const restore of [{ url }, { archive: { destination: { volume: { claimName:
 }
 
 const destination = { volume: { claimName: 'backups' } };
-const reached = { cluster_id: 'aa', revision: 41, backup: 'b', as_of: '2026-12-24T06:47:43Z', is_target: true };
-const missed = { ...reached, is_target: false };
+const reached = { cluster_id: 'aa', revision: 41, backup: 'b', as_of: '2026-12-24T06:47:43Z' };
 
 /** Reconciles a cluster whose initial members wait for the bootstrap, after fetching from `url`. */
 function afterFetch(target: object, reports: readonly (FetchedSnapshot | null)[], servedUrl = url) {
   const slots = reports.map((fetched, ordinal) => {
     const { name, incarnation, peer_address, client_url } = reportedStatusOf(ordinal);
-    // The operator refuses an old release by its number, but not a custom build of it.
-    const identity = { name, incarnation, peer_address, client_url, version: 'custom', format: 7, uptime_seconds: 1 };
+    const identity = { name, incarnation, peer_address, client_url, version: '1.0.0', format: 7, uptime_seconds: 1 };
     return slotOf(ordinal, {
       pod: podOf(ordinal, { isReady: false, snapshot: url, fetched }),
       volume: volumeOf(ordinal, { clusterId: null, memberId: null }),
@@ -90,29 +88,17 @@ function afterFetch(target: object, reports: readonly (FetchedSnapshot | null)[]
   return { action: decision.action, status: statusOf(view, decision, view.status) };
 }
 
-test('a restore that an older image reports as missed stops, and names the closest revision and its time', () => {
-  for (const target of [{}, { time: '2026-12-25T00:00:00Z' }]) {
-    const { action, status } = afterFetch(target, [null, missed, missed]);
-    assert.equal(action, null);
-    for (const type of ['Ready', 'Degraded', 'Stalled']) {
-      const { reason, message } = findCondition(status, type)!;
-      assert.equal(reason, 'RestoreFailed');
-      assert.match(message, /revision 41, as of 2026-12-24T06:47:43Z\. To restore it, set revision: 41 in spec/);
-    }
-  }
-});
-
-test('the named revision then restores, with new pods', () => {
-  const corrected = afterFetch({ revision: 41 }, [missed, missed, missed], `${url}-again`);
+test('another restore pod gets new member pods, whose report is recorded', () => {
+  const corrected = afterFetch({ revision: 41 }, [reached, reached, reached], `${url}-again`);
   assert.equal(corrected.action?.kind, 'DeletePod');
   assert.equal(findCondition(corrected.status, 'Ready')?.reason, 'Forming');
   const { action } = afterFetch({ revision: 41 }, [reached, reached, reached]);
   assert.partialDeepStrictEqual(action, { kind: 'Record', status: { restored: { revision: 41 } } });
 });
 
-test('an archive is not bootstrapped before a pod has reported whether it reached its target', () => {
-  assert.equal(afterFetch({}, [null, null, null]).action, null);
-  const restarted = { cluster_id: 'aa', revision: 41, is_target: true };
-  assert.equal(afterFetch({}, [restarted, restarted, restarted]).action?.kind, 'DeletePod');
-  assert.equal(afterFetch({}, [restarted, restarted, reached]).action?.kind, 'Record');
+test('an archive is not bootstrapped before a pod has reported the restored state', () => {
+  const { action, status } = afterFetch({}, [null, null, null]);
+  assert.equal(action, null);
+  assert.match(status.plan!.blockers[0]!, /left no report: .*spec\.image.*runtimeClassName/);
+  assert.equal(afterFetch({}, [null, null, reached]).action?.kind, 'Record');
 });

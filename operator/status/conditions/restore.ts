@@ -4,7 +4,6 @@ import { reasonOf } from '../../api/plan-text.ts';
 import { needsArchive } from '../../api/restore.ts';
 import { sentence, wholeSentence } from '../../api/sentence.ts';
 import { judgeExistingBackups } from '../../decide/view/existing-backups.ts';
-import { missedTarget } from '../../decide/view/missed-target.ts';
 import type { Facts } from '../facts.ts';
 import { type Finding, no, yes } from './finding.ts';
 
@@ -24,9 +23,7 @@ export function restoreFailed(facts: Facts): Finding | null {
 }
 
 /** The restore missed its target, or its pod keeps failing, for example due to a wrong key or bucket. */
-export function archiveFailed({ cluster: { spec }, previous, view, observed: { restorer } }: Facts): Finding | null {
-  const miss = missedTarget(view);
-  if (miss !== null) return yes('RestoreFailed', wholeSentence(miss));
+export function archiveFailed({ cluster: { spec }, previous, observed: { restorer } }: Facts): Finding | null {
   if (restorer?.kind !== 'Failed' || !needsArchive({ spec, status: previous })) return null;
   const { problem } = restorer;
   return yes(

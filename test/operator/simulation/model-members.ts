@@ -178,7 +178,7 @@ export class ModelMembers {
       incarnation: directory.incarnation,
       peer_address: addressOf(name),
       client_url: '',
-      version: this.withOldRelease.has(name) ? '0.11.0' : '1.0.0',
+      version: this.withOldRelease.has(name) ? '0.12.0' : '1.0.0',
       format: this.withOldImage.has(name) ? 1 : this.reportedFormat,
       state: 'Parked',
       uptime_seconds: 1,

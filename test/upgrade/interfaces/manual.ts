@@ -15,7 +15,7 @@ export function wordsOfManual(tree: string): ReadonlySet<string> {
   return new Set(files.flatMap((file) => wordsOf(readFileSync(join(tree, file), 'utf8'))));
 }
 
-/** A flag also counts whole, because the manual uses the words of an undocumented one, such as `--go-on`, in sentences. */
+/** A flag also counts whole, because the manual uses the words of an undocumented one, such as `--source`, in sentences. */
 export function wordsOf(text: string): readonly string[] {
   return [...(text.match(/\w+/g) ?? []), ...(text.match(/--[\w-]+/g) ?? [])];
 }
