@@ -44,7 +44,8 @@ async function runPresentMembers(tree: string): Promise<void> {
     const [command] = process.argv.slice(2);
     const args = [process.execPath, ${JSON.stringify(PRESENT)}, ...process.argv.slice(2)];
     if (command === 'up' || command === 'node') process.execve(process.execPath, args, process.env);
-    await import('./released-main.ts');`;
+    // The launcher may load this file with require(), which allows no top-level await.
+    void import('./released-main.ts');`;
   await writeFile(join(tree, 'cli/main.ts'), choice);
 }
 
