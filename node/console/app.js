@@ -1,6 +1,7 @@
 /** The console's entry point: tabs for the keys, the live status of all members, and this member's load. */
 
 import { allowStaleReads, areReadsStale } from './api/keys-api.js';
+import { enforcePermissions } from './api/permissions.js';
 import { Connection } from './cluster/connection.js';
 import { EventList } from './cluster/event-list.js';
 import { healthOf } from './cluster/health.js';
@@ -13,6 +14,7 @@ import { Tiles } from './cluster/tiles.js';
 import { KeyList } from './keys/key-list.js';
 import { Load } from './load/load.js';
 import { LogIn } from './login/login.js';
+import { ignoreUnaimedClicks } from './page/aim.js';
 import { ignoreKeyRepeats } from './page/confirmation.js';
 import { byId } from './page/dom.js';
 import { clusterHash, loadHash } from './page/location.js';
@@ -36,6 +38,7 @@ let access;
 offerThemes();
 trackPresses();
 ignoreKeyRepeats();
+ignoreUnaimedClicks();
 showTab();
 addEventListener('hashchange', showTab);
 const logIn = new LogIn();
@@ -43,13 +46,15 @@ const keys = new KeyList(
   () => storeRevision,
   () => logIn.ask(),
 );
-const load = new Load(() => logIn.offer());
+const load = new Load((isOffered) => logIn.offer(isOffered));
 new Connection({
   view: (next) => {
     events.addView(view, next);
     view = next;
     show(next);
-    otherConsoles.hide();
+    otherConsoles.show(next, { isLost: false });
+    load.nameMember(next);
+    enforcePermissions(ownStatusOf(next)?.auth_enabled !== false);
     followAccess(ownStatusOf(next)?.auth_revision ?? access);
     // Without authentication, an edit would wait forever for its user's next login.
     if (ownStatusOf(next)?.auth_enabled === false) keys.resumeEdit();
@@ -66,7 +71,7 @@ new Connection({
   lost: () => {
     if (view === null) return;
     show(forget(view));
-    otherConsoles.show(view);
+    otherConsoles.show(view, { isLost: true });
   },
 });
 refreshTiles();

@@ -207,11 +207,15 @@ test("a browser's EventSource resumes without gaps or duplicates", inBrowser, as
   );
 });
 
-test('when its member is down, the page links to the same place on the others', inBrowser, async (t) => {
+test('the page links to the other members on the load tab, and when its member is down', inBrowser, async (t) => {
   const { apis, url } = await startThree(t);
   const page = await openPage(t, url);
   await page.locator('#connection.live').waitFor();
-  assert.equal(await page.isVisible('#other-consoles'), false);
+  await page.click('#load-tab');
+  await page.getByRole('heading', { name: 'Load of m1' }).waitFor();
+  assert.equal(await page.getByRole('link', { name: 'm2' }).getAttribute('href'), `${apis[1]!.url}/ui#load`);
+  await page.click('#keys-tab');
+  await page.locator('#other-consoles').waitFor({ state: 'hidden' });
   await apis[0]!.server.close(0);
   const links = page.locator('#other-consoles a');
   await links.first().waitFor();

@@ -5,7 +5,15 @@ import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
 import { createClient } from '../../client/index.ts';
-import { changedLines, editorErrorOf, noticeOf, openKey, startWith, waitForClosedEditor } from './keys-page.ts';
+import {
+  changedLines,
+  editorErrorOf,
+  editorNoteOf,
+  noticeOf,
+  openKey,
+  startWith,
+  waitForClosedEditor,
+} from './keys-page.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
 async function start(t: TestContext) {
@@ -25,16 +33,16 @@ async function openLock(t: TestContext) {
 }
 
 const choices = (page: Page) => page.locator('#conflict button.bad:visible').allTextContents();
-/** Uses the keyboard, because the panel ignores a click at the position of the previous one. */
+/** Uses the keyboard, because a button that changes under a resting pointer ignores clicks. */
 const choose = (page: Page, name: string) => page.locator('#conflict button:enabled', { hasText: name }).press('Enter');
 
 test('a lock that was released meanwhile keeps its lease', inBrowser, async (t) => {
   const { client, lease, lock, page } = await openLock(t);
   await page.click('#editor-delete');
-  await page.getByText('revoke the lease').waitFor();
+  await editorNoteOf(page, 'Release this lock?');
   await client.delete(lock);
   for (const key of [`locks/B/${lease}`, 'services/w1']) await client.put(key, 'x', { lease });
-  await choose(page, 'revoke the lease');
+  await choose(page, 'release');
   await editorErrorOf(page, 'this lock was already released');
   assert.deepEqual([await choices(page), await client.count()], [[], 2]);
 });
@@ -45,24 +53,24 @@ test("a release lists the lease's keys, and asks again if they change or cannot 
   await page.click('#editor-delete');
   assert.equal(await page.textContent('#conflict-keys pre'), `${lock}\nservices/w1`);
   await client.put(Uint8Array.of(255), 'x', { lease });
-  await choose(page, 'revoke the lease');
+  await choose(page, 'release');
   await editorErrorOf(page, "the lease's keys have changed");
   assert.equal(await page.textContent('#conflict-keys pre'), `${lock}\nservices/w1\n\\xff`);
 
   await page.route(/keys=true/, (route) => route.abort(), { times: 1 });
-  await choose(page, 'revoke the lease');
-  await editorErrorOf(page, 'Not deleted: no response');
+  await choose(page, 'release');
+  await editorErrorOf(page, 'Not released: no response');
   await page.click('#editor-delete');
   await page.route(/leases\/\d+$/, (route) =>
     route.request().method() === 'DELETE' ? route.abort() : route.fallback(),
   );
-  await choose(page, 'revoke the lease');
+  await choose(page, 'release');
   await editorErrorOf(page, 'may or may not have been applied');
   assert.equal(await client.count(), 3);
 
   await page.unrouteAll();
   await page.click('#editor-delete');
-  await choose(page, 'revoke the lease');
+  await choose(page, 'release');
   await noticeOf(page, `deleted ${lock} and 2 keys more`);
   assert.equal(await client.count(), 0);
 });
@@ -74,8 +82,8 @@ test('a key that has become a lock is not released without the list of keys', in
   await page.click('#editor-delete');
   await client.put(`job/${lease}`, 'holder', { lease });
   await page.click('text=confirm delete');
-  await page.locator('#conflict-keys', { hasText: `Revoking lease ${lease} deletes 1 key.` }).waitFor();
-  assert.deepEqual(await choices(page), ['revoke the lease']);
+  await page.locator('#conflict-keys', { hasText: `revokes lease ${lease}, which deletes 1 key.` }).waitFor();
+  assert.deepEqual(await choices(page), ['release']);
 });
 
 test('a conflict shows a changed lease, and a key expires only by choice', inBrowser, async (t) => {
@@ -164,10 +172,10 @@ test('a conflict in a value of 1 MB shows both edits, or says that it gives up',
   );
   await page.click('#editor-save');
   const starts = async () => (await changedLines(page)).map((line) => line.replace(/ #+$/, ''));
-  assert.deepEqual(await starts(), ['- flag0=0', '+ myflag0=0', '- flag9998=1', '+ flag9998=0']);
+  assert.deepEqual(await starts(), ['- flag9998=1', '+ flag9998=0', '- flag0=0', '+ myflag0=0']);
   await page.focus('#editor-value');
   await page.keyboard.type('own');
-  assert.equal((await starts())[1], '+ myownflag0=0');
+  assert.equal((await starts())[3], '+ myownflag0=0');
   await client.put(
     'a',
     flags(() => 1),

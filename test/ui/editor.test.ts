@@ -64,14 +64,16 @@ test('typing continues a short value, and starts at the top of a long one', inBr
 test('a second Ctrl+Enter during a save sends nothing', inBrowser, async (t) => {
   const api = await startWith(t, { a: 'first' });
   const page = await openPage(t, api.url);
-  await openKey(page, 'first');
   const released = Promise.withResolvers<void>();
   let saveCount = 0;
   await page.route(/kv\?key=a/, async (route) => {
-    saveCount++;
-    await released.promise;
+    if (route.request().method() === 'PUT') {
+      saveCount++;
+      await released.promise;
+    }
     await route.continue();
   });
+  await openKey(page, 'first');
   await page.keyboard.press('Control+Enter');
   await page.keyboard.press('Control+Enter');
   released.resolve();

@@ -14,6 +14,8 @@ export async function startWith(t: TestContext, keys: Readonly<Record<string, st
 export const rowOf = (page: Page, hasText: string): Locator => page.locator('#key-rows tr', { hasText });
 export const noteOf = (page: Page, hasText: string): Promise<void> => page.locator('#keys-note', { hasText }).waitFor();
 export const noticeOf = (page: Page, hasText: string): Promise<void> => page.locator('#notices', { hasText }).waitFor();
+export const editorNoteOf = (page: Page, hasText: string): Promise<void> =>
+  page.locator('#editor-note', { hasText }).waitFor();
 export const editorErrorOf = (page: Page, hasText: string): Promise<void> =>
   page.locator('#editor-note.bad', { hasText }).waitFor();
 export const breadcrumbOf = (page: Page, name: string): Locator =>

@@ -358,8 +358,8 @@ test("deleting a lock's key revokes its lease, and other leased keys keep theirs
   assert.equal(await leaseStatus(), 200);
   await openKey(page, 'holder');
   await page.click('#editor-delete');
-  await page.locator('#conflict', { hasText: 'Revoking lease 255' }).waitFor();
-  await page.click('text=revoke the lease');
+  await page.locator('#conflict', { hasText: 'revokes lease 255' }).waitFor();
+  await page.getByRole('button', { name: 'release', exact: true }).click();
   await noteOf(page, '0 keys');
   assert.equal(await leaseStatus(), 404);
   await noticeOf(page, 'Revoked lease 255, which deleted job/ff.');
@@ -464,11 +464,11 @@ test('the history shows whole values, and the difference between any two', inBro
     return [await page.textContent('#difference .note'), ...lines];
   };
   await change(2).getByLabel('compare').check();
-  assert.deepEqual(await difference(), ['revision 2 → 4', '-   "port": 80', '+   "port": 82']);
+  assert.deepEqual(await difference(), ['revision 2 → 4: 1 change', '-   "port": 80', '+   "port": 82']);
   await change(3).getByLabel('compare').check();
-  assert.deepEqual(await difference(), ['revision 2 → 3', '-   "port": 80', '+   "port": 81']);
+  assert.deepEqual(await difference(), ['revision 2 → 3: 1 change', '-   "port": 80', '+   "port": 81']);
   await change(4).getByLabel('compare').check();
-  assert.deepEqual(await difference(), ['revision 3 → 4', '-   "port": 81', '+   "port": 82']);
+  assert.deepEqual(await difference(), ['revision 3 → 4: 1 change', '-   "port": 81', '+   "port": 82']);
   assert.equal(await change(2).getByLabel('compare').isChecked(), false);
 });
 

@@ -54,9 +54,15 @@ test('a held lock is shown with many contenders, across two reads, and in a sear
   for (let id = 254; id >= 200; id--) await contend(api, 'locks/busy', id.toString(16));
   const page = await openPage(t, api.url);
   assert.match(await textAt(page, 'prefix=locks/', 'busy/'), /locked by worker fe.*54 waiting/);
-  assert.match(await textAt(page, 'prefix=locks/busy/', 'worker c8'), /position 54/);
-  const [first, second] = await rowTexts(page);
-  assert.match(`${first} ${second}`, /^feworker feholds the lock.* f9worker f9waiting, position 5 /);
+  assert.match(await textAt(page, 'prefix=locks/busy/', 'worker fe'), /holds the lock/);
+  const queue = await rowTexts(page);
+  await page.click('#next-page');
+  await rowOf(page, 'worker c8').waitFor();
+  queue.push(...(await rowTexts(page)));
+  assert.deepEqual(
+    queue.map((row) => Number(/position (\d+)/.exec(row)?.[1] ?? 0)),
+    Array.from({ length: 55 }, (_, position) => position),
+  );
   assert.match(await textAt(page, 'contains=busy/fe', 'worker fe'), /holds the lock/);
 });
 
@@ -82,7 +88,8 @@ test("etcd's endpoint record is a registration, which is deleted like a lock", i
   await openKey(page, 'Addr');
   assert.equal(await page.isEditable('#editor-key'), false);
   await page.click('#editor-delete');
-  await page.getByRole('button', { name: 'revoke the lease' }).waitFor();
+  await page.getByRole('button', { name: 'release', exact: true }).waitFor();
+  assert.equal(await page.textContent('#editor-note'), 'Release this registration?');
 });
 
 test('a lock shows when each entry was queued, and marks an upper bound', inBrowser, async (t) => {
@@ -144,4 +151,29 @@ test('a key opens while text is selected, and although the list changes during t
   await page.mouse.up();
   await page.locator('#editor[open] #editor-title').getByText('c', { exact: true }).waitFor();
   await rowOf(page, 'inserted').waitFor();
+});
+
+test('right-to-left words stay in their place in a key and in a value', inBrowser, async (t) => {
+  const api = await startWith(t, { [encodeURIComponent('x/אב/גד/1')]: '{"הו":2}' });
+  const page = await openPage(t, api.url, '#contains=x');
+  await openKey(page, 'x/');
+  /** The element's characters, as they appear from left to right. */
+  const shown = (selector: string) =>
+    page.evaluate(`(() => {
+      const walker = document.createTreeWalker(document.querySelector('${selector}'), NodeFilter.SHOW_TEXT);
+      const characters = [];
+      for (let node; (node = walker.nextNode()); )
+        for (let at = 0; at < node.length; at++) {
+          const range = new Range();
+          range.setStart(node, at);
+          range.setEnd(node, at + 1);
+          characters.push([range.getBoundingClientRect().x, node.data[at]]);
+        }
+      return characters.sort(([a], [b]) => a - b).map(([, character]) => character).join('');
+    })()`);
+  for (const selector of ['#key-rows .name', '#editor-title']) assert.equal(await shown(selector), 'x/בא/דג/1');
+  assert.equal(await shown('#key-rows .value'), '{"וה":2}');
+  assert.equal(await page.locator('#editor .in-stored-order').count(), 2);
+  await page.fill('#editor-value', 'שלום עולם 2');
+  assert.equal(await page.locator('#editor-value.in-stored-order').count(), 0);
 });

@@ -7,7 +7,7 @@ import type { Page, Route } from 'playwright-core';
 import { createClient } from '../../client/index.ts';
 import { bearer, enableAuth } from '../../node/etcd/testing/enable-auth.ts';
 import { SimpleTokens } from '../../node/server/auth/user-tokens.ts';
-import { deleteOpenKey, logIn, noticeOf, openKey, rowOf, waitForClosedEditor } from './keys-page.ts';
+import { deleteOpenKey, editorErrorOf, logIn, noticeOf, openKey, rowOf, waitForClosedEditor } from './keys-page.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
 /** Lets a test advance the time at which tokens are issued and checked. */
@@ -34,7 +34,16 @@ async function start(t: TestContext) {
   const setPassword = (password: string) =>
     etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', { name: 'ann', password });
   const disableAuth = () => etcd.asRoot('AuthDisable', 'AuthDisableRequest', {});
-  return { url: etcd.url, tokens, root, setPassword, disableAuth, page: await openPage(t, etcd.url) };
+  const addReader = async (name: string, key: string) => {
+    await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name, password: 'p' });
+    await etcd.asRoot('RoleAdd', 'AuthRoleAddRequest', { name });
+    await etcd.asRoot('RoleGrantPermission', 'AuthRoleGrantPermissionRequest', {
+      name,
+      perm: { key: Buffer.from(key) },
+    });
+    await etcd.asRoot('UserGrantRole', 'AuthUserGrantRoleRequest', { user: name, role: name });
+  };
+  return { url: etcd.url, tokens, root, addReader, setPassword, disableAuth, page: await openPage(t, etcd.url) };
 }
 
 /** Does what the renewal timer does. */
@@ -204,3 +213,31 @@ test("following a link to the member's endpoints keeps the session", inBrowser, 
     assert.equal(await page.isVisible('#log-out'), true, name);
   }
 });
+
+test(
+  'a user without permissions is told what to do, and may write once authentication is off',
+  inBrowser,
+  async (t) => {
+    const { url, page, addReader, disableAuth } = await start(t);
+    await addReader('bob', 'first');
+    await page.goto(`${url}/ui#key=second`);
+    await logIn(page, 'bob', 'p');
+    await editorErrorOf(page, 'Ask an administrator for access.');
+    await page.click('#editor-close');
+    await waitForClosedEditor(page);
+    await page.click('#load-tab');
+    await logIn(page, 'ann', 'p');
+    await page.getByLabel('Hosts').waitFor();
+    assert.deepEqual([await page.textContent('#log-out'), await page.isVisible('#log-in')], ['log out ann', false]);
+
+    await page.goto(`${url}/ui#key=first`);
+    await page.reload();
+    await logIn(page, 'bob', 'p');
+    await page.locator('#editor-hints', { hasText: 'You have no write permission' }).waitFor();
+    await disableAuth();
+    await page.fill('#editor-value', 'edit of bob');
+    await page.click('#editor-save');
+    await rowOf(page, 'edit of bob').waitFor();
+    assert.equal(await page.isEnabled('#new-key'), true);
+  },
+);

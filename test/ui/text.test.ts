@@ -5,14 +5,18 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 
 const { compareValues } = (await import(import.meta.resolve('../../node/console/text/compare.js'))) as {
-  compareValues(older: Uint8Array, newer: Uint8Array): string[] | null;
+  compareValues(
+    older: Uint8Array,
+    newer: Uint8Array,
+    origin?: Uint8Array,
+  ): { count: number; theirCount: number; lines: string[] } | null;
 };
 const { visible, tellApart } = (await import(import.meta.resolve('../../node/console/text/visible-text.js'))) as {
   visible(text: string): string;
   tellApart(names: string[]): string[];
 };
 
-const compare = (older: string, newer: string) => compareValues(Buffer.from(older), Buffer.from(newer));
+const compare = (older: string, newer: string) => compareValues(Buffer.from(older), Buffer.from(newer))?.lines ?? null;
 
 test('a difference has the changed lines and two lines of context', () => {
   const ofLetters = (older: string, newer: string) =>
@@ -32,6 +36,23 @@ test('two distant edits in a long value are two changes, also within one line', 
   );
   const [middle, shown] = ['x'.repeat(5000), `${'x'.repeat(40)}…${'x'.repeat(40)}`];
   assert.deepEqual(compare(`a${middle}b`, `c${middle}d`), [`- a${shown}b`, `+ c${shown}d`]);
+});
+
+test("another client's changes come first, whether it has added, removed or replaced lines", () => {
+  const ofLetters = (...[stored, mine, origin]: [string, string, string]) => {
+    const bytesOf = (letters: string) => Buffer.from(letters.split('').join('\n'));
+    const { count, theirCount, lines } = compareValues(bytesOf(stored), bytesOf(mine), bytesOf(origin))!;
+    return [count, theirCount, lines.filter((line) => /^[-+]/.test(line)).join('|')];
+  };
+  assert.deepEqual(ofLetters('abcXe', 'Mbcde', 'abcde'), [2, 1, '- X|+ d|- a|+ M']);
+  assert.deepEqual(ofLetters('abcdXe', 'Mbcde', 'abcde'), [2, 1, '- X|- a|+ M']);
+  assert.deepEqual(ofLetters('abce', 'Mbcde', 'abcde'), [2, 1, '+ d|- a|+ M']);
+  assert.deepEqual(ofLetters('aXcde', 'MXcde', 'abcde'), [1, 0, '- a|+ M'], 'the user has merged the change');
+});
+
+test('single-line JSON with a final newline is compared by property', () => {
+  assert.deepEqual(compare('{"a":1,"b":2}\n', '{"a":3,"b":2}\n')?.slice(1, 3), ['-   "a": 1,', '+   "a": 3,']);
+  assert.deepEqual(compare('[1]\n', '[1]')?.slice(-2), ['- ]\\x0a', '+ ]']);
 });
 
 test('a comparison gives up if too many lines differ', () => {

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import test from 'node:test';
 import { promisify } from 'node:util';
-import type { Page } from 'playwright-core';
+import type { Page, Route } from 'playwright-core';
 import { type Client, createClient, operation } from '../../client/index.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
+import { testMemberOn } from '../../node/http-api/testing/test-member.ts';
+import { startWithFollower } from '../../node/server/testing/test-cluster.ts';
 import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 import { breadcrumbOf, deleteOpenKey, noteOf, noticeOf, openKey, waitForClosedEditor } from './keys-page.ts';
 import { inBrowser, openPage } from './open-page.ts';
@@ -78,7 +80,12 @@ test('Undo of a folder skips new keys, locks and ended leases', inBrowser, async
   await client.revokeLease(ended);
   await breadcrumbOf(page, 'all keys').click();
   await undoButton(page).click();
-  await noticeOf(page, 'Restored 7 keys. Skipped 1 key that exists again, 1 lock key, 1 key whose lease has ended.');
+  await noticeOf(page, 'Restored 7 keys. Skipped 3 keys:');
+  assert.deepEqual(await page.locator('#notices li').allTextContents(), [
+    'app/k1001 (exists again)',
+    `app/lock/${live} (belongs to a lock)`,
+    'app/session (its lease has ended)',
+  ]);
   assert.equal(await client.count(), 8);
   assert.equal((await client.get('app/k1001'))?.value, 'newer');
   assert.equal((await client.get('app/leased'))?.lease, live);
@@ -138,4 +145,25 @@ test('Undo waits for a write rate quota', inBrowser, async (t) => {
   assert.equal((await put('/v1/limits?prefix=app/', '{"writes_per_second":20}')).status, 200);
   await undoButton(page).click();
   await noticeOf(page, 'Restored 135 keys.');
+});
+
+test('Undo continues through a leader change, and writes each key once', inBrowser, async (t) => {
+  const { leader, follower } = await startWithFollower(t);
+  const { url, client } = await start(t, { member: testMemberOn(follower) });
+  await fill(client, 'app/', 300);
+  const before = await contentsOf(client);
+  const page = await openPage(t, url, '#prefix=app/');
+  await deleteFolder(page);
+  // The leader commits the first transaction and stops, and the response is lost.
+  const interrupt = async (route: Route) => {
+    await route.fetch();
+    await leader.stop();
+    await route.abort();
+  };
+  await page.route('**/v1/txn', interrupt, { times: 1 });
+  await undoButton(page).click();
+  await noticeOf(page, 'Restored');
+  assert.equal(await page.textContent('#notices output'), 'Restored 300 keys.');
+  assert.deepEqual(await contentsOf(client), before);
+  for await (const { version } of client.range()) assert.equal(version, 1);
 });

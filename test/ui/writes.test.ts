@@ -10,6 +10,7 @@ import {
   changedLines,
   deleteOpenKey,
   editorErrorOf,
+  editorNoteOf,
   noticeOf,
   openKey,
   renameOpenKey,
@@ -22,7 +23,6 @@ import { inBrowser, openPage } from './open-page.ts';
 
 const restoreButtonOf = (page: Page, hasText: string) =>
   page.locator('#history-rows li', { hasText }).getByText('restore');
-const noteOf = (page: Page, hasText: string) => page.locator('#editor-note', { hasText }).waitFor();
 
 /** Passes the next write to `handle` instead of the member. */
 async function interceptWrite(page: Page, handle: (route: Route) => unknown): Promise<void> {
@@ -75,14 +75,6 @@ test('a refused restore comes into view, and repeating it overwrites nothing', i
     assert.ok(y > 0 && y + height < 900, `the conflict is at ${y}`);
   }
 
-  // The overwrite button appears exactly under the previous click.
-  const { x, y } = (await page.locator('#conflict-override').boundingBox())!;
-  await page.evaluate(
-    `document.body.dispatchEvent(new MouseEvent('click', { detail: 1, clientX: ${x + 9}, clientY: ${y + 9} }))`,
-  );
-  await page.mouse.click(x + 9, y + 9);
-  await page.keyboard.press('Tab');
-  assert.equal(await page.isVisible('#conflict'), true);
   assert.equal(await storedUnder(api, 'a'), 'theirs');
   await page.fill('#editor-value', 'typed');
   assert.doesNotMatch((await page.textContent('#editor-note'))!, /Not restored/);
@@ -98,7 +90,7 @@ test('text that is typed during a slow save stays, and can be saved next', inBro
   await save.continue();
   await rowOf(page, 'b').waitFor();
   assert.deepEqual([await page.isVisible('#editor'), await page.inputValue('#editor-value')], [true, '12']);
-  await noteOf(page, 'not saved yet');
+  await editorNoteOf(page, 'not saved yet');
   assert.equal(await page.evaluate('location.hash'), '#key=b');
   await page.keyboard.press('Control+Enter');
   await waitForClosedEditor(page);
@@ -218,14 +210,14 @@ test('the history takes the current value from the store', inBrowser, async (t) 
   const api = await startWith(t, { a: 'one' });
   await api.put('/v1/kv/a', 'two');
   const page = await openPage(t, api.url, '#key=a');
-  await noteOf(page, 'revision 3');
+  await editorNoteOf(page, 'revision 3');
   await api.put('/v1/kv/a', 'three');
   await page.click('#history summary');
   await page.locator('#history-rows li', { hasText: 'revision 2' }).getByLabel('compare').check();
   assert.deepEqual(await changedLines(page, '#difference'), ['- one', '+ three']);
   assert.equal(await page.inputValue('#editor-value'), 'three');
   await restoreButtonOf(page, 'two').click();
-  await noteOf(page, 'restored the value of revision 3');
+  await editorNoteOf(page, 'restored the value of revision 3');
   assert.equal(await storedUnder(api, 'a'), 'two');
 });
 

@@ -15,23 +15,39 @@ export const afterAllKeys = '\u0100';
  * @type {{ read: KeyRange[], write: KeyRange[] } | null}
  */
 let granted = null;
-session.addEventListener('end', () => {
-  granted = null;
-});
+/** Users and roles still exist while authentication is disabled, but restrict nothing. */
+let isEnforced = true;
+
+/** Dispatches `change`. */
+export const permissions = new EventTarget();
+
+session.addEventListener('end', () => setGranted(null));
+
+export function enforcePermissions(/** @type {boolean} */ isAuthEnabled) {
+  isEnforced = isAuthEnabled;
+  if (!isEnforced) setGranted(null);
+}
 
 /** Call this after a read of keys, which renews the user's token. */
 export async function refreshPermissions() {
   // Without a leader, the request would only delay the keys.
   if (areReadsStale()) return;
-  const permissions = await readPermissions().catch(() => null);
-  granted = permissions && {
-    read: rangesOf(permissions.filter(({ permType }) => permType !== 'WRITE')),
-    write: rangesOf(permissions.filter(({ permType = 'READ' }) => permType !== 'READ')),
-  };
+  const all = await readPermissions().catch(() => null);
+  if (all === null || !isEnforced) return setGranted(null);
+  setGranted({
+    read: rangesOf(all.filter(({ permType }) => permType !== 'WRITE')),
+    write: rangesOf(all.filter(({ permType = 'READ' }) => permType !== 'READ')),
+  });
 }
 
-function rangesOf(/** @type {import('./user.js').Permission[]} */ permissions) {
-  const distinct = new Map(permissions.map((one) => [`${one.key} ${one.range_end}`, one]));
+function setGranted(/** @type {typeof granted} */ next) {
+  if (JSON.stringify(next) === JSON.stringify(granted)) return;
+  granted = next;
+  permissions.dispatchEvent(new Event('change'));
+}
+
+function rangesOf(/** @type {import('./user.js').Permission[]} */ grants) {
+  const distinct = new Map(grants.map((one) => [`${one.key} ${one.range_end}`, one]));
   const ranges = Array.from(distinct.values(), ({ key = '', range_end = '' }) => {
     const [from, to] = [atob(key), atob(range_end)];
     return to === '' ? rangeOfKey({ key_base64: key }) : { from, to: to === '\0' ? afterAllKeys : to };

@@ -29,8 +29,10 @@ export class Unavailable extends Error {}
 
 /** @param {string} name @param {string} password @throws {Error} if the name or password is wrong */
 export async function logIn(name, password) {
-  user = { name, password, token: await requestToken(name, password) };
-  clearInterval(renewalTimer);
+  const token = await requestToken(name, password);
+  // The page must forget what the previous user has seen.
+  endSession();
+  user = { name, password, token };
   renewalTimer = setInterval(() => logInAgain().catch(() => undefined), renewalIntervalMs);
   session.dispatchEvent(new Event('start'));
 }

@@ -4,7 +4,7 @@
  */
 import { codeOf } from '../api/call.js';
 import { deleteKey, readKey, readLease, readLeaseKeys, revokeLease, transact, writeKey } from '../api/keys-api.js';
-import { isLockKey } from '../keys/locks.js';
+import { isLockKey, readRole } from '../keys/locks.js';
 import { keyText, nameOf } from '../text/key-text.js';
 
 /** @typedef {import('../text/key-text.js').KeyName} KeyName */
@@ -16,6 +16,8 @@ import { keyText, nameOf } from '../text/key-text.js';
  * @property {Value | null} value the value that the change replaces, or null if the key must not exist
  * @property {string | null} lease the lease that a written key gets
  * @property {KeyName[]} [leaseKeys] all keys that revoking the lease deletes. Only the delete of a lock's key has them.
+ * @property {import('../keys/locks.js').Role} [role] what that key is to its lock
+ * @property {true} [isReviewed] the user has chosen this base in the conflict panel
  */
 /**
  * @typedef {{ key: KeyName, base: Base } & (
@@ -37,6 +39,21 @@ import { keyText, nameOf } from '../text/key-text.js';
  *   | { kind: 'conflict', conflict: Conflict }} Outcome
  */
 
+/** Whether the change deletes the key of a lock, which revokes its lease. @param {Change} change */
+export function isRelease({ kind, key, base }) {
+  return kind === 'delete' && isLockKey(key, base.lease);
+}
+
+/**
+ * Whether the change has an effect on a lease that the user has not chosen: it revokes one, or it makes a restored key
+ * expire. Such a change returns a conflict even if the key is unchanged.
+ * @param {Change} change
+ */
+export function needsReview(change) {
+  const { value, lease, isReviewed } = change.base;
+  return !isReviewed && (isRelease(change) || (change.kind === 'restore' && value === null && lease !== null));
+}
+
 /** @param {Change} change @param {OnUnknown} onUnknown @returns {Promise<Outcome>} */
 export async function applyChange(change, onUnknown) {
   const outcome = await write(change, onUnknown).catch((error) => {
@@ -49,13 +66,14 @@ export async function applyChange(change, onUnknown) {
 /**
  * @param {Change} change
  * @param {OnUnknown} onUnknown
- * @returns {Promise<Outcome | null>} null if the key has changed
+ * @returns {Promise<Outcome | null>} null if the user must decide
  */
 async function write(change, onUnknown) {
+  if (needsReview(change)) return null;
   const { key, base } = change;
   const { lease } = base;
   if (change.kind === 'delete') {
-    if (lease === null || !isLockKey(key, lease))
+    if (lease === null || !isRelease(change))
       return { kind: 'deleted', ...(await deleteKey(key, base.value?.revision ?? 0, onUnknown)) };
     return release(change, lease);
   }
@@ -74,9 +92,10 @@ async function write(change, onUnknown) {
  */
 async function release(change, lease) {
   const conflict = await readConflict(change);
-  const { value, leaseKeys } = conflict.base;
+  const { value, leaseKeys, role } = conflict.base;
   const isAsShown =
     value?.revision === change.base.value?.revision &&
+    role === change.base.role &&
     JSON.stringify(leaseKeys) === JSON.stringify(change.base.leaseKeys);
   if (leaseKeys === undefined || !isAsShown) return { kind: 'conflict', conflict };
   await revokeLease(lease);
@@ -114,8 +133,8 @@ async function readConflict(change) {
   if (value !== null) {
     const { lease } = value;
     const revokes = change.kind === 'delete' && lease !== null && isLockKey(change.key, lease);
-    const base = { value, lease, ...(revokes && { leaseKeys: await readLeaseKeys(lease) }) };
-    return { change, base, endedLease: null };
+    const lock = revokes && { leaseKeys: await readLeaseKeys(lease), role: await readRole(change.key, value) };
+    return { change, base: { value, lease, ...lock }, endedLease: null };
   }
   // A key that is created again keeps its lease, unless the user agrees to a permanent key.
   const { lease } = change.base;

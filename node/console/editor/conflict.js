@@ -1,16 +1,14 @@
 /** The editor's panel that shows a state that the user has not seen, and lets the user decide about it. */
-import { ignoreDoubleClicks } from '../page/confirmation.js';
-import { byId, element, setText } from '../page/dom.js';
+import { offer } from '../page/aim.js';
+import { byId, element, setClass, setText } from '../page/dom.js';
 import { keyText } from '../text/key-text.js';
 import { count, keysText } from '../text/numbers.js';
-import { choicesOf, comparisonOf, stateOf } from './choices.js';
+import { choicesOf, comparisonOf, questionOf, stateOf } from './choices.js';
 import { Difference } from './difference.js';
 
 /** @typedef {import('./change.js').Conflict} Conflict */
 /** @typedef {import('./change.js').Base} Base */
 
-/** A click within this distance of the previous one is a repeat. */
-const repeatPixels = 12;
 const mostListedKeys = 1000;
 
 export class ConflictPanel {
@@ -21,41 +19,29 @@ export class ConflictPanel {
   /** @type {Conflict | null} */
   #conflict = null;
   #isShown = false;
-  /** The last click outside the panel. @type {MouseEvent | null} */
-  #lastClick = null;
 
   /**
-   * @typedef {(conflict: Conflict, button: Element) => void} Resolve
-   * @param {{ choose: Resolve, abandon: Resolve }} listener `choose` gets the conflict with the chosen base
+   * @param {object} listener
+   * @param {(change: import('./change.js').Change, button: Element, label: string) => void} listener.choose gets the
+   *   change with the chosen base
+   * @param {(conflict: Conflict, button: Element) => void} listener.abandon
    */
   constructor(listener) {
-    for (const button of [...this.#choiceButtons, this.#abandon]) ignoreDoubleClicks(button);
     for (const [at, button] of this.#choiceButtons.entries()) {
       button.addEventListener('click', () => {
         const conflict = this.#conflict;
         const choice = conflict && choicesOf(conflict)[at];
-        if (choice) listener.choose({ ...conflict, base: choice.base }, button);
+        if (choice)
+          listener.choose({ ...conflict.change, base: { ...choice.base, isReviewed: true } }, button, choice.label);
       });
     }
     this.#abandon.addEventListener('click', () => {
       if (this.#conflict !== null) listener.abandon(this.#conflict, this.#abandon);
     });
-    addEventListener('click', (event) => this.#ignoreUnaimed(event), { capture: true });
   }
 
-  /**
-   * The panel can appear under the pointer, where a repeated click would resolve a conflict unseen.
-   * @param {MouseEvent} event
-   */
-  #ignoreUnaimed(event) {
-    const last = this.#lastClick;
-    if (event.detail === 0) return;
-    if (!this.#panel.contains(/** @type {Node} */ (event.target))) this.#lastClick = event;
-    else if (last !== null && Math.hypot(event.x - last.x, event.y - last.y) < repeatPixels) event.stopPropagation();
-  }
-
-  /** @param {Conflict | null} conflict null hides the panel */
-  draw(conflict) {
+  /** @param {Conflict | null} conflict null hides the panel @param {Uint8Array | null} origin see `comparisonOf` */
+  draw(conflict, origin) {
     const isNew = conflict?.base !== this.#conflict?.base;
     this.#conflict = conflict;
     this.#panel.hidden = conflict === null;
@@ -67,13 +53,14 @@ export class ConflictPanel {
     if (conflict === null) return;
     const choices = choicesOf(conflict);
     setText(byId('conflict-title'), stateOf(conflict));
+    setClass(byId('conflict-title'), questionOf(conflict) === null ? 'bad' : '');
     for (const [at, button] of this.#choiceButtons.entries()) {
       setText(button, choices[at]?.label ?? '');
       button.hidden = at >= choices.length;
     }
     const hasValueToKeep = conflict.base.value !== null && conflict.base.leaseKeys === undefined;
     setText(this.#abandon, hasValueToKeep ? 'keep the stored value' : 'cancel');
-    const comparison = comparisonOf(conflict);
+    const comparison = comparisonOf(conflict, origin);
     if (comparison === null) this.#setShown(true);
     else this.#difference.show(comparison);
   }
@@ -88,6 +75,7 @@ export class ConflictPanel {
     if (isShown && !this.#isShown) this.#panel.scrollIntoView({ block: 'center' });
     this.#isShown = isShown;
     for (const button of this.#choiceButtons) button.toggleAttribute('disabled', !isShown);
+    for (const button of [...this.#choiceButtons, this.#abandon]) offer(button, isShown && this.#conflict?.base);
   }
 }
 
@@ -98,7 +86,7 @@ function drawRevocation({ lease, leaseKeys }) {
   if (leaseKeys.length > names.length) names.push(`… and ${count(leaseKeys.length - names.length)} more`);
   const effect = `Its owner loses every lock, queue position and registration on it. There is no Undo.`;
   return [
-    element('p', {}, `Revoking lease ${lease} deletes ${keysText(leaseKeys.length)}. ${effect}`),
+    element('p', {}, `A release revokes lease ${lease}, which deletes ${keysText(leaseKeys.length)}. ${effect}`),
     element('pre', {}, names.join('\n')),
   ];
 }

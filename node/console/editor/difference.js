@@ -1,7 +1,8 @@
 /** Shows the difference between two values. Its element is `aria-busy` while a comparison runs. */
 import { element } from '../page/dom.js';
+import { count } from '../text/numbers.js';
 
-/** @typedef {{ title: string, older: Uint8Array, newer: Uint8Array }} Comparison */
+/** @typedef {{ title: string, older: Uint8Array, newer: Uint8Array, origin?: Uint8Array | null }} Comparison */
 
 export class Difference {
   #target;
@@ -44,8 +45,8 @@ export class Difference {
 
   #startWorker() {
     const worker = new Worker(new URL('compare-worker.js', import.meta.url), { type: 'module' });
-    worker.addEventListener('message', ({ data: lines }) => {
-      if (worker === this.#worker) this.#finish(drawLines(this.#running?.title ?? '', lines));
+    worker.addEventListener('message', ({ data: changes }) => {
+      if (worker === this.#worker) this.#finish(drawChanges(this.#running?.title ?? '', changes));
     });
     worker.addEventListener('error', () => {
       if (worker !== this.#worker) return;
@@ -68,15 +69,20 @@ export class Difference {
   }
 }
 
-/** @param {string} title @param {string[] | null} lines */
-function drawLines(title, lines) {
-  if (lines === null) return [note(`${title}: the values differ in too many lines to compare them here`)];
-  if (lines.length === 0) return [note(`${title}: no difference`)];
+/** @param {string} title @param {import('../text/compare.js').Changes | null} changes */
+function drawChanges(title, changes) {
+  if (changes === null) return [note(`${title}: the values differ in too many lines to compare them here`)];
+  if (changes.count === 0) return [note(`${title}: no difference`)];
   const drawn = element('pre', { class: 'difference' });
-  for (const line of lines) drawn.append(element({ '-': 'del', '+': 'ins' }[line[0] ?? ''] ?? 'div', {}, line));
-  return [note(title), drawn];
+  for (const line of changes.lines) {
+    const name = { '-': 'del', '+': 'ins' }[line[0] ?? ''] ?? 'div';
+    drawn.append(element(name, /^[-+ …]/.test(line) ? {} : { class: 'heading' }, line));
+  }
+  const theirs = changes.theirCount === 0 ? '' : `, ${count(changes.theirCount)} by another client`;
+  const total = `${count(changes.count)} ${changes.count === 1 ? 'change' : 'changes'}${theirs}`;
+  return [note(`${title}: `, element('strong', {}, total)), drawn];
 }
 
-function note(/** @type {string} */ text) {
-  return element('div', { class: 'note' }, text);
+function note(/** @type {(Node | string)[]} */ ...content) {
+  return element('div', { class: 'note' }, ...content);
 }

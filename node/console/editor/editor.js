@@ -4,19 +4,20 @@
  */
 import { codeOf, UnknownOutcome } from '../api/call.js';
 import { areReadsStale, readKey } from '../api/keys-api.js';
-import { mayWriteKey, refreshPermissions } from '../api/permissions.js';
+import { mayWriteKey, permissions, refreshPermissions } from '../api/permissions.js';
 import { session, userName } from '../api/user.js';
 import { reportDeletion, reportRevocation } from '../keys/delete-notice.js';
 import { isLockKey } from '../keys/locks.js';
-import { ignoreDoubleClicks, isAskedTwice } from '../page/confirmation.js';
-import { byId, messageOf, setText } from '../page/dom.js';
+import { offer } from '../page/aim.js';
+import { isAskedTwice } from '../page/confirmation.js';
+import { byId, keepStoredOrder, messageOf, setText } from '../page/dom.js';
 import { openKeyOf } from '../page/location.js';
 import { describeWhitespace } from '../text/bytes-text.js';
 import { keyBytes, keyText } from '../text/key-text.js';
 import { bytes as sizeText } from '../text/numbers.js';
 import { decode, spelledOut } from '../text/visible-text.js';
-import { applyChange } from './change.js';
-import { causeOf } from './choices.js';
+import { applyChange, isRelease } from './change.js';
+import { causeOf, questionOf } from './choices.js';
 import { ConflictPanel } from './conflict.js';
 import { enterEditorEntry, isAtEditorEntry, leaveEditorEntry, waitForTraversal } from './editor-entry.js';
 import { History } from './history.js';
@@ -40,6 +41,7 @@ const wording = {
   save: { running: 'Saving …', failed: 'Not saved' },
   restore: { running: 'Restoring …', failed: 'Not restored' },
   delete: { running: 'Deleting …', failed: 'Not deleted' },
+  release: { running: 'Releasing …', failed: 'Not released' },
 };
 
 export class Editor {
@@ -55,7 +57,7 @@ export class Editor {
   #edit = /** @type {HTMLButtonElement} */ (byId('editor-edit'));
   #download = /** @type {HTMLAnchorElement} */ (byId('editor-download'));
   #conflict = new ConflictPanel({
-    choose: (conflict, button) => this.#choose(conflict, button),
+    choose: (change, button, label) => this.#choose(change, button, label),
     abandon: (conflict, button) => this.#abandon(conflict, button),
   });
   #history = new History({ restore: (old) => this.#restore(old), newest: (value) => this.#catchUp(value) });
@@ -75,7 +77,7 @@ export class Editor {
   /** @param {{ changed: () => void, needsLogin: () => void }} listener */
   constructor(listener) {
     this.#listener = listener;
-    for (const button of [this.#save, this.#delete, this.#close]) ignoreDoubleClicks(button);
+    for (const button of [this.#save, this.#delete, this.#close]) offer(button);
     this.#listenToFields();
     this.#listenToButtons();
     this.#listenToPage();
@@ -103,7 +105,7 @@ export class Editor {
   #listenToButtons() {
     byId('editor-form').addEventListener('submit', (event) => {
       event.preventDefault();
-      this.#submit(this.#save, this.#base());
+      this.#submit(this.#save, this.#base(), this.#isRenaming() ? 'rename' : null);
     });
     this.#delete.addEventListener('click', () => {
       // A release is confirmed in the conflict panel, because the user has not seen the lease's keys yet.
@@ -133,6 +135,9 @@ export class Editor {
       if (this.#dialog.open || this.#state.name === 'closed' || this.#state.name === 'suspended') return;
       if (this.#isWriting() || this.#isTyped()) this.#dialog.showModal();
       else this.#dismiss();
+    });
+    permissions.addEventListener('change', () => {
+      if (this.#dialog.open) this.#enter(this.#state);
     });
     session.addEventListener('end', () => {
       if (!this.#isWriting()) this.#suspend();
@@ -197,7 +202,9 @@ export class Editor {
     this.#value.area.focus();
     if (read.status === 'rejected') {
       this.#enter({ name: 'unread' });
-      this.#showMessage(`Cannot read the key: ${messageOf(read.reason)}. Close it, and open it again.`, 'bad');
+      const isDenied = codeOf(read.reason) === 'permission_denied';
+      const advice = isDenied ? 'Ask an administrator for access.' : 'Close it, and open it again.';
+      this.#showMessage(`Cannot read the key: ${messageOf(read.reason)}. ${advice}`, 'bad');
     } else if (read.value === null) this.#history.expand();
   }
 
@@ -280,7 +287,7 @@ export class Editor {
     this.#edit.hidden = this.#value.kind !== 'large';
     this.#close.disabled = this.#isWriting();
     setText(this.#save, isRenaming && this.#known !== null ? 'save and rename' : 'save');
-    setText(this.#delete, 'delete');
+    setText(this.#delete, isLock ? 'release …' : 'delete');
     setText(this.#edit, isReadOnly ? 'show the whole value' : 'edit the whole value');
     setText(this.#close, 'close');
     const hints = [
@@ -289,13 +296,15 @@ export class Editor {
     ];
     const spelling = spelledOut(this.#key.value);
     if (spelling !== this.#key.value) hints.push(`The name has invisible characters: ${spelling}`);
+    if ([this.#key, this.#value.area].map(keepStoredOrder).includes(true))
+      hints.push('Right-to-left letters are shown from left to right here, to keep the stored order.');
     if (denied !== undefined) hints.push(`You have no write permission for ${keyText(denied)}.`);
     else if (isLock) hints.push('A key that is named after its lease cannot be renamed.');
     setText(this.#hints, hints.join(' '));
     this.#download.hidden = this.#stored() === null;
     const base = conflict?.base ?? ('change' in state ? state.change.base : this.#base());
     this.#countdown.follow(state.name === 'suspended' ? null : base.lease);
-    this.#conflict.draw(conflict);
+    this.#conflict.draw(conflict, this.#known?.bytes ?? null);
   }
 
   /** The newest value that the dialog knows. */
@@ -310,10 +319,10 @@ export class Editor {
     this.#download.download = this.#openKey().key?.split('/').at(-1) || 'value';
   }
 
-  /** @param {Conflict} conflict @param {Element} button */
-  #choose({ change, base }, button) {
-    if (change.kind === 'save') this.#submit(button, base);
-    else void this.#carryOut({ ...change, base });
+  /** @param {Change} change @param {Element} button @param {string} label */
+  #choose(change, button, label) {
+    if (change.kind === 'save') this.#submit(button, change.base, label);
+    else void this.#carryOut(change);
   }
 
   /** @param {Conflict} conflict @param {Element} button */
@@ -328,8 +337,11 @@ export class Editor {
     this.#value.area.focus();
   }
 
-  /** @param {Element} button asks for the confirmation of a likely mistake @param {Base} base */
-  #submit(button, base) {
+  /**
+   * @param {Element} button asks for the confirmation of a likely mistake
+   * @param {Base} base @param {string | null} effect what else the button does, which its question repeats
+   */
+  #submit(button, base, effect) {
     if (this.#targetKey().key === '') return this.#showMessage('Not saved: enter a name.', 'bad');
     const newName = this.#isRenaming() ? this.#targetKey() : null;
     const isNameNew = this.#state.name === 'editing' && (this.#item === null || newName !== null);
@@ -337,7 +349,7 @@ export class Editor {
     if (this.#value.breaksJson()) doubts.push({ label: 'invalid JSON', cause: 'the value is not valid JSON' });
     if (isNameNew && this.#key.value.endsWith('/'))
       doubts.push({ label: "under a folder's name", cause: 'the name ends with a slash, like a folder' });
-    const question = ['save', ...doubts.map(({ label }) => label), ...(newName === null ? [] : ['and rename'])];
+    const question = ['save', ...doubts.map(({ label }) => label), ...(effect === null ? [] : ['and', effect])];
     if (doubts.length > 0 && !isAskedTwice(button, question.join(' ')))
       return this.#showMessage(`Not saved: ${doubts.map(({ cause }) => cause).join(', and ')}.`, 'bad');
     void this.#carryOut({ kind: 'save', key: this.#openKey(), base, bytes: this.#value.bytes(), newName });
@@ -347,14 +359,14 @@ export class Editor {
   #restore({ bytes, revision, lease }) {
     if (this.#isWriting()) return;
     if (this.#isTyped()) return this.#showOutcome('Not restored: save or discard your changes first.', 'bad');
-    // A deleted key gets its lease back. Without it, the key of a lock would block that lock forever.
+    // A deleted key has no lease of its own, so the user is asked about that of the old value.
     const base = this.#known === null ? { value: null, lease } : this.#base();
     void this.#carryOut({ kind: 'restore', key: this.#openKey(), base, bytes, revision });
   }
 
   /** Nothing closes the dialog or changes its key until this ends. @param {Change} change */
   async #carryOut(change) {
-    const { running, failed } = wording[change.kind];
+    const { running, failed } = wordingOf(change);
     const sentText = this.#value.area.value;
     // The pressed button is about to be disabled or hidden, which would leave the keyboard without a target.
     this.#value.area.focus({ preventScroll: true });
@@ -390,7 +402,9 @@ export class Editor {
 
   /** @param {Conflict} conflict */
   #showCause(conflict) {
-    this.#showMessage(`${wording[conflict.change.kind].failed}: ${causeOf(conflict)}.`, 'bad');
+    const question = questionOf(conflict);
+    if (question !== null) this.#showMessage(question);
+    else this.#showMessage(`${wordingOf(conflict.change).failed}: ${causeOf(conflict)}.`, 'bad');
   }
 
   /**
@@ -486,6 +500,10 @@ export class Editor {
     setText(this.#note, text);
     this.#note.className = kind;
   }
+}
+
+function wordingOf(/** @type {Change} */ change) {
+  return wording[isRelease(change) ? 'release' : change.kind];
 }
 
 /** The name as the text of an input. It is empty if an input cannot hold the name exactly. */

@@ -3,6 +3,7 @@
 import { hasExactTime, noLaterThan } from '../api/change-times.js';
 import { readHistory } from '../api/keys-api.js';
 import { mayWriteKey } from '../api/permissions.js';
+import { offer } from '../page/aim.js';
 import { button, byId, element, messageOf, setText } from '../page/dom.js';
 import { previewOf } from '../text/bytes-text.js';
 import { clockOf, bytes as sizeText } from '../text/numbers.js';
@@ -20,8 +21,13 @@ export class History {
   #rows = byId('history-rows');
   #note = byId('history-note');
   #older = byId('history-older');
-  #comparison = byId('difference');
-  #difference = new Difference(this.#comparison, () => this.#comparison.scrollIntoView({ block: 'nearest' }));
+  /** Sits in the row that was selected last, so that the row stays in view. */
+  #comparison = byId('comparison');
+  #actions = byId('comparison-actions');
+  #difference = new Difference(byId('difference'), () => {
+    this.#actions.style.visibility = '';
+    this.#comparison.parentElement?.scrollIntoView({ block: 'nearest' });
+  });
   #listener;
   /** @type {import('../text/key-text.js').KeyName | null} */
   #item = null;
@@ -65,6 +71,7 @@ export class History {
     this.#oldest = null;
     this.#selected.clear();
     this.#comparison.hidden = true;
+    this.#rows.before(this.#comparison);
     this.#difference.clear();
     this.#older.hidden = true;
     for (const part of [this.#rows, this.#note]) part.replaceChildren();
@@ -86,7 +93,7 @@ export class History {
       }
       for (const change of changes) {
         this.#oldest = noLaterThan(change, this.#oldest);
-        this.#rows.append(this.#row(this.#oldest, mayWriteKey(item)));
+        this.#rows.append(this.#row(this.#oldest));
       }
       this.#cursor = cursor;
       setText(this.#note, cursor === undefined ? beginningOf(changes.at(-1)) : '');
@@ -97,7 +104,7 @@ export class History {
     this.#older.hidden = this.#cursor === undefined;
   }
 
-  #row(/** @type {Change} */ change, /** @type {boolean} */ mayRestore) {
+  #row(/** @type {Change} */ change) {
     const { type, item } = change;
     const old = valueIn(item);
     const what = type === 'put' ? sizeText(old.bytes.length) : 'deleted';
@@ -107,7 +114,12 @@ export class History {
     if (type === 'delete') return element('li', {}, note);
     const value = element('code', {}, previewOf(old.bytes, previewBytes));
     const box = /** @type {HTMLInputElement} */ (element('input', { type: 'checkbox' }));
-    box.addEventListener('change', () => this.#select(box, old));
+    box.addEventListener('change', () => {
+      const { top } = box.getBoundingClientRect();
+      this.#select(box, old);
+      // The previous comparison may have been above this row.
+      box.closest('dialog')?.scrollBy(0, box.getBoundingClientRect().top - top);
+    });
     const actions = element('div', { class: 'actions' }, element('label', {}, box, ' compare'));
     if (old.bytes.length > previewBytes) {
       const expand = button('whole value', () => {
@@ -116,9 +128,14 @@ export class History {
       });
       actions.append(expand);
     }
-    if (old.revision !== this.#present?.revision)
-      actions.append(button('restore', () => this.#listener.restore(old), mayRestore ? {} : { disabled: '' }));
+    actions.append(...this.#restoreButton(old, 'restore'));
     return element('li', {}, note, value, actions);
+  }
+
+  /** The current value has none. */
+  #restoreButton(/** @type {Value} */ old, /** @type {string} */ label) {
+    if (this.#item === null || old.revision === this.#present?.revision) return [];
+    return [offer(button(label, () => this.#listener.restore(old), mayWriteKey(this.#item) ? {} : { disabled: '' }))];
   }
 
   /** Compares the last two selected values, or the only selected value with the current one. */
@@ -131,6 +148,11 @@ export class History {
     this.#comparison.hidden = first === undefined || second === null || first.revision === second.revision;
     if (first === undefined || second === null) return;
     const [older, newer] = first.revision < second.revision ? [first, second] : [second, first];
+    [...this.#selected.keys()].at(-1)?.closest('li')?.append(this.#comparison);
+    this.#actions.style.visibility = 'hidden';
+    this.#actions.replaceChildren(
+      ...[older, newer].flatMap((one) => this.#restoreButton(one, `restore revision ${one.revision}`)),
+    );
     const title = `revision ${older.revision} → ${newer.revision}`;
     this.#difference.show({ title, older: older.bytes, newer: newer.bytes });
   }

@@ -2,6 +2,7 @@
 
 import { codeOf } from '../api/call.js';
 import { session, userName } from '../api/user.js';
+import { offer } from '../page/aim.js';
 import { button, byId, element, messageOf, setText } from '../page/dom.js';
 import { keyText } from '../text/key-text.js';
 import { count, keysText } from '../text/numbers.js';
@@ -54,7 +55,7 @@ export function reportDeletion(deletion, changed) {
     message.append(` To restore more than ${keysText(maxUndoKeys)}, run:`, drawRewind(target.prefix, revision));
   } else if (deleted > 0) {
     const undoButton = button('Undo', () => void runUndo(deletion, message, undoButton).then(changed));
-    message.after(undoButton);
+    message.after(offer(undoButton));
   }
 }
 
@@ -100,21 +101,27 @@ async function runUndo(deletion, message, undoButton) {
   message.focus({ preventScroll: true });
   try {
     await whileStaying(undo.run(deletion));
-    show(describeCounts(undo.counts));
+    show(describeCounts(undo));
   } catch (error) {
     const isCompacted = codeOf(error) === 'compacted';
     const cause = isCompacted
       ? `revision ${count(deletion.revision - 1)} has been compacted, so only a backup has the deleted values`
       : messageOf(error);
-    show(`Undo failed: ${cause.replace(/\.$/, '')}. ${describeCounts(undo.counts)}`, 'bad');
+    show(`Undo failed: ${cause.replace(/\.$/, '')}. ${describeCounts(undo)}`, 'bad');
     undoButton.hidden = isCompacted;
   }
+  message.append(...drawSkipped(undo));
 }
 
-function describeCounts(/** @type {import('./undo.js').Counts} */ { restored, existing, locks, expired }) {
-  const skipped = [];
-  if (existing > 0) skipped.push(`${keysText(existing)} that ${existing === 1 ? 'exists' : 'exist'} again`);
-  if (locks > 0) skipped.push(`${count(locks)} lock ${locks === 1 ? 'key' : 'keys'}`);
-  if (expired > 0) skipped.push(`${keysText(expired)} whose lease has ended`);
-  return `Restored ${keysText(restored)}.${skipped.length === 0 ? '' : ` Skipped ${skipped.join(', ')}.`}`;
+function describeCounts(/** @type {Undo} */ { restoredCount, skipped }) {
+  const skippedCount = Object.values(skipped).flat().length;
+  return `Restored ${keysText(restoredCount)}.${skippedCount === 0 ? '' : ` Skipped ${keysText(skippedCount)}:`}`;
+}
+
+function drawSkipped(/** @type {Undo} */ { skipped: { existing, lock, expired } }) {
+  const causes = { 'exists again': existing, 'belongs to a lock': lock, 'its lease has ended': expired };
+  const lines = Object.entries(causes).flatMap(([cause, keys]) =>
+    keys.map((key) => element('li', {}, `${keyText(key)} (${cause})`)),
+  );
+  return lines.length === 0 ? [] : [element('ul', {}, ...lines)];
 }

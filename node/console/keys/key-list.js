@@ -1,9 +1,16 @@
 /** The key list, with directories, search, pagination and live updates. */
 
-import { isReadOnlyUser, mayWrite, rangeOfPrefix, readableRanges, refreshPermissions } from '../api/permissions.js';
+import {
+  isReadOnlyUser,
+  mayWrite,
+  permissions,
+  rangeOfPrefix,
+  readableRanges,
+  refreshPermissions,
+} from '../api/permissions.js';
 import { session } from '../api/user.js';
 import { Editor } from '../editor/editor.js';
-import { byId, messageOf, setText } from '../page/dom.js';
+import { byId, keepStoredOrder, messageOf, setText } from '../page/dom.js';
 import { hashOf, isKeysTab, placeOf } from '../page/location.js';
 import { redraw } from '../page/redraw.js';
 import { describeWhitespace } from '../text/bytes-text.js';
@@ -71,6 +78,8 @@ export class KeyList {
     this.#rows.addEventListener('animationend', ({ target }) => {
       if (target instanceof Element) target.classList.remove('is-changed');
     });
+    this.#prefix.addEventListener('input', () => keepStoredOrder(this.#prefix));
+    permissions.addEventListener('change', () => this.#drawPermissions());
     session.addEventListener('start', () => this.reload());
     session.addEventListener('end', () => {
       this.#clear('loading …');
@@ -95,6 +104,7 @@ export class KeyList {
     if (!isKeysTab()) return;
     this.#place = placeOf(location.hash);
     this.#prefix.value = this.#place.prefix;
+    keepStoredOrder(this.#prefix);
     this.#part.value = this.#place.contains;
     setLink(byId('keys-tab'), hashOf(this.#place));
     redraw(byId('breadcrumbs'), drawBreadcrumbs(this.#place.prefix));
@@ -133,6 +143,10 @@ export class KeyList {
 
   async #applyPermissions() {
     await refreshPermissions();
+    this.#drawPermissions();
+  }
+
+  #drawPermissions() {
     setPermitted(this.#newKey, !isReadOnlyUser());
     setPermitted(this.#deleteFolder, mayWrite(rangeOfPrefix(this.#place.prefix)));
   }

@@ -20,7 +20,7 @@ import { decode } from '../text/visible-text.js';
  * @property {string | null} next the start of the next page as base64, or null on the last page
  */
 
-const pageRows = 50;
+export const pageRows = 50;
 /** Maximum requests per page, however few rows they yield. Each directory may cost one request. */
 const maxRequests = 20;
 /** Keys fetched per request during a search. */

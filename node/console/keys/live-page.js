@@ -48,7 +48,7 @@ export async function followPage(place, { storeRevision, show, progress, failed 
   const label = async () => {
     const [labeled, revision] = [page, storeRevision()];
     if (labeled === null) return firstListing.promise;
-    const rows = await labelLocks(labeled.rows, isSearch ? null : place.prefix, signal);
+    const rows = await labelLocks(labeled, place, signal);
     if (signal.aborted) return;
     show(labeled, rows);
     const hasLocks = labeled.rows.some(lockOfRow);

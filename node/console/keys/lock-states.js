@@ -1,5 +1,7 @@
 /** Finds the locks among a page's rows, and reads each one's present state from its whole queue. */
 import { readValues } from '../api/keys-api.js';
+import { rangeOfKey } from '../api/permissions.js';
+import { pageRows } from './listing.js';
 import { isHolder, isRegistration, lockOf, readQueue, readQueuedTime } from './locks.js';
 
 /** @typedef {import('../api/keys-api.js').KeyValue} KeyValue */
@@ -19,12 +21,11 @@ import { isHolder, isRegistration, lockOf, readQueue, readQueuedTime } from './l
 
 /**
  * Puts the entries of each lock in the order of its queue, and drops those that have left it since the listing.
- * @param {Row[]} rows
- * @param {string | null} folder the listed folder. If it is a lock, its first entry is added to every page.
+ * @param {import('./listing.js').Page} page @param {import('../page/location.js').KeysPlace} place
  * @param {AbortSignal} signal
  * @returns {Promise<LabeledRow[]>}
  */
-export async function labelLocks(rows, folder, signal) {
+export async function labelLocks({ rows, next }, { prefix, contains, from }, signal) {
   const groups = Map.groupBy(rows, (row) => lockOfRow(row) ?? row);
   const labeled = Array.from(groups, async ([lock, group]) => {
     const queue = typeof lock === 'string' ? await readQueue(lock, signal) : null;
@@ -33,13 +34,27 @@ export async function labelLocks(rows, folder, signal) {
     if (first !== undefined && 'folder' in first)
       return [{ row: first, lock: await readState(queue, 0, first.items, signal) }];
     const listed = /** @type {KeyValue[]} */ (group);
-    const keys = new Set(listed.map(({ key }) => key));
-    const states = queue.entries.flatMap(({ key }, position) =>
-      keys.has(key) || (position === 0 && lock === folder) ? [readState(queue, position, listed, signal)] : [],
+    const isListed = (/** @type {KeyValue} */ entry) => listed.some(({ key }) => key === entry.key);
+    const shown = lock === prefix && contains === '' ? pageOfQueue(queue, from, next) : queue.entries.filter(isListed);
+    const unlisted = shown.filter((entry) => !isListed(entry));
+    const known = [...listed, ...(await readValues(unlisted, signal))];
+    const states = await Promise.all(shown.map((one) => readState(queue, queue.entries.indexOf(one), known, signal)));
+    return states.flatMap((state) =>
+      state === null || isRegistration(state.entry) ? [] : { row: state.entry, lock: state },
     );
-    return (await Promise.all(states)).flatMap((state) => (state === null ? [] : { row: state.entry, lock: state }));
   });
   return (await Promise.all(labeled)).flat();
+}
+
+/**
+ * Pages are cut by key. A page with the 51st to 100th entries by key shows the 51st to 100th of the queue instead.
+ * @param {Queue} queue @param {string} from @param {string | null} next the bounds of the page, as base64
+ */
+function pageOfQueue({ entries }, from, next) {
+  const keys = entries.map((entry) => rangeOfKey(entry).from);
+  const countBefore = (/** @type {string} */ bound) => keys.filter((key) => key < bound).length;
+  const start = countBefore(atob(from));
+  return entries.slice(start, Math.min(start + pageRows, next === null ? entries.length : countBefore(atob(next))));
 }
 
 /** The directory of the lock that the row is, or is an entry of. @param {Row} row @returns {string | null} */

@@ -2,7 +2,8 @@
 import { codeOf } from '../api/call.js';
 import { hasExactTime } from '../api/change-times.js';
 import { readHistory, readRange } from '../api/keys-api.js';
-import { keyText } from '../text/key-text.js';
+import { keyBytes, keyText } from '../text/key-text.js';
+import { decode } from '../text/visible-text.js';
 
 /** @typedef {import('../api/keys-api.js').KeyValue} KeyValue */
 /**
@@ -12,6 +13,8 @@ import { keyText } from '../text/key-text.js';
  *   for every older key, even if it belongs to a nested lock.
  */
 /** @typedef {{ time: string, isExact: boolean }} QueuedTime if it is not exact, it is an upper bound */
+
+/** @typedef {'holder' | 'waiter' | 'registration' | 'unknown'} Role */
 
 /** The largest page of a range. The console says nothing about a lock with more keys under its name. */
 const mostKeys = 10_000;
@@ -34,7 +37,7 @@ export function isLockKey(key, lease) {
 }
 
 /** Whether the value is an endpoint record of etcd's naming library, whose keys often end in their lease ID too. */
-export function isRegistration(/** @type {KeyValue} */ { value = '' }) {
+export function isRegistration(/** @type {{ value?: string }} */ { value = '' }) {
   return /^\{\s*"Op":\s*\d+,\s*"Addr":\s*"/.test(value);
 }
 
@@ -52,7 +55,7 @@ export function isHolder(entry, { entries, blocker }) {
 }
 
 /**
- * @param {string} folder @param {AbortSignal} signal
+ * @param {string} folder @param {AbortSignal | null} signal
  * @returns {Promise<Queue | null>} null if the user cannot read the whole queue
  */
 export async function readQueue(folder, signal) {
@@ -67,6 +70,20 @@ export async function readQueue(folder, signal) {
   const [oldest] = items;
   const isBlocked = oldest !== undefined && oldest.create_revision < (entries[0]?.create_revision ?? 0);
   return { entries, blocker: isBlocked ? oldest : null };
+}
+
+/**
+ * What a key that is named after its lease is to its lock.
+ * @param {import('../text/key-text.js').KeyName} name @param {import('../api/keys-api.js').Value} value
+ * @returns {Promise<Role>}
+ */
+export async function readRole(name, { bytes }) {
+  if (isRegistration({ value: decode(bytes) ?? '' })) return 'registration';
+  const key = decode(keyBytes(name));
+  const queue = key === null ? null : await readQueue(key.slice(0, key.lastIndexOf('/') + 1), null);
+  const entry = queue?.entries.find((one) => one.key === key);
+  if (queue === null || entry === undefined) return 'unknown';
+  return isHolder(entry, queue) ? 'holder' : 'waiter';
 }
 
 /**

@@ -8,7 +8,7 @@ import { isLockKey } from './locks.js';
 /** @typedef {import('../api/keys-api.js').KeyValue} KeyValue */
 /** @typedef {{ prefix: string } | import('../text/key-text.js').KeyName} Target */
 /** @typedef {{ target: Target, revision: number, deleted: number }} Deletion */
-/** @typedef {{ restored: number, existing: number, locks: number, expired: number }} Counts */
+/** @typedef {'existing' | 'lock' | 'expired'} SkipCause */
 
 /** An undo ends with its tab, so larger ones are left to `quorate rewind`. */
 export const maxUndoKeys = 1000;
@@ -21,8 +21,9 @@ const throttledPauseMs = 1000;
 const splittableCodes = ['lease_not_found', 'too_large', 'invalid_request', 'limit_reached', 'rate_limited'];
 
 export class Undo {
-  /** @type {Counts} */
-  counts = { restored: 0, existing: 0, locks: 0, expired: 0 };
+  restoredCount = 0;
+  /** @type {Record<SkipCause, import('../text/key-text.js').KeyName[]>} */
+  skipped = { existing: [], lock: [], expired: [] };
   /** A transaction can overshoot a write rate quota, and so block other writers. Single puts cannot. */
   #isThrottled = false;
   #onUnknown;
@@ -39,8 +40,10 @@ export class Undo {
     let page = await readRange({ ...range, limit, revision: String(revision - 1) });
     for (;;) {
       // The owner of a lock has lost it, so its restored key would only block the next one.
-      const items = page.items.filter((item) => !isLockKey(item, item.lease));
-      this.counts.locks += page.items.length - items.length;
+      const { locks = [], items = [] } = Object.groupBy(page.items, (item) =>
+        isLockKey(item, item.lease) ? 'locks' : 'items',
+      );
+      this.skipped.lock.push(...locks.map(nameOf));
       await this.#restore(items);
       if (page.cursor === undefined) return;
       page = await readRange({ limit, cursor: page.cursor });
@@ -51,8 +54,11 @@ export class Undo {
   async #restore(/** @type {KeyValue[]} */ items) {
     const [first] = items;
     if (first === undefined) return;
-    if (items.length === 1) this.counts[await restoreAlone(first, this.#onUnknown)]++;
-    else if (await this.#restoreTogether(items)) this.counts.restored += items.length;
+    if (items.length === 1) {
+      const outcome = await restoreAlone(first, this.#onUnknown);
+      if (outcome === 'restored') this.restoredCount++;
+      else this.skipped[outcome].push(nameOf(first));
+    } else if (await this.#restoreTogether(items)) this.restoredCount += items.length;
     else {
       const half = Math.ceil(items.length / 2);
       await this.#restore(items.slice(0, half));
@@ -78,7 +84,7 @@ export class Undo {
 
 /**
  * Uses a plain put, because a value of the maximum size does not fit into a transaction.
- * @param {KeyValue} item @param {import('../api/call.js').OnUnknown} onUnknown @returns {Promise<keyof Counts>}
+ * @param {KeyValue} item @param {import('../api/call.js').OnUnknown} onUnknown @returns {Promise<'restored' | SkipCause>}
  */
 async function restoreAlone(item, onUnknown) {
   const bytes =

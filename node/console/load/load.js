@@ -23,7 +23,7 @@ export class Load {
   #left = new AbortController();
   #offerLogin;
 
-  /** @param {() => void} offerLogin */
+  /** @param {(isOffered: boolean) => void} offerLogin */
   constructor(offerLogin) {
     this.#offerLogin = offerLogin;
     this.#form.addEventListener('submit', (event) => {
@@ -43,6 +43,11 @@ export class Load {
     addEventListener('hashchange', () => this.readAgain());
     document.addEventListener('visibilitychange', () => this.readAgain());
     this.readAgain();
+  }
+
+  /** @param {import('../cluster/members.js').ClusterView} view */
+  nameMember({ members }) {
+    setText(byId('load-title'), `Load of ${members.find(({ is_self }) => is_self)?.name ?? 'this member'}`);
   }
 
   /** Discards everything that the previous credentials have caused. @param {Record<string, string>} headers */
@@ -83,15 +88,19 @@ export class Load {
 
   #askForCredentials() {
     const problem = 'authorization' in this.#headers ? 'the admin token was rejected' : 'for administrators only';
-    setText(this.#note, `${problem}: enter the admin token, or log in with the root role`);
+    setText(
+      this.#note,
+      `${problem}: enter the admin token or, if authentication is enabled, log in with the root role`,
+    );
     this.#headers = {};
     this.#form.hidden = false;
     this.#logOut.hidden = true;
-    this.#offerLogin();
+    this.#offerLogin(true);
   }
 
   #show(/** @type {import('../../../client/api/load.ts').ApiTop} */ top) {
     this.#form.hidden = true;
+    this.#offerLogin(false);
     this.#logOut.hidden = !('authorization' in this.#headers);
     const memory = `${bytes(top.memory_bytes)} of ${bytes(top.memory_budget_bytes)}`;
     setText(this.#note, `connections to this member: ${count(top.connections)} · memory budget: ${memory}`);

@@ -45,9 +45,9 @@ export class LogIn {
     this.#draw();
   }
 
-  /** Shows the form on the present tab, also to a user with a client certificate. */
-  offer() {
-    this.#isOffered = true;
+  /** Shows the form on the present tab, also to a user who is logged in or has a client certificate. */
+  offer(/** @type {boolean} */ isOffered) {
+    this.#isOffered = isOffered;
     this.#draw();
   }
 
@@ -72,8 +72,8 @@ export class LogIn {
 
   #draw() {
     const name = userName();
-    this.#form.hidden =
-      name !== null || !(this.#isAsked || (this.#isAuthEnabled && (this.#isAnonymous || this.#isOffered)));
+    const isNeeded = name === null && (this.#isAsked || (this.#isAuthEnabled && this.#isAnonymous));
+    this.#form.hidden = !(isNeeded || (this.#isAuthEnabled && this.#isOffered));
     this.#logOut.hidden = name === null;
     setText(this.#logOut, `log out ${name ?? ''}`);
   }

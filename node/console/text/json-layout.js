@@ -9,19 +9,22 @@ const styles = [
   { comma: ', ', colon: ': ' },
 ];
 
-/** @typedef {{ comma: string, colon: string }} Style */
+/** @typedef {{ comma: string, colon: string, hasFinalNewline: boolean }} Style `echo` and `jq -c` add the newline */
 
 /** @returns {{ text: string, style: Style } | null} null if the text is not JSON or has custom formatting */
 export function layOut(/** @type {string} */ text) {
   if (!/^[{[]/.test(text) || !isJson(text)) return null;
   const parts = partsOf(text);
-  const style = styles.find((one) => inOneLine(parts, one) === text);
-  return style === undefined ? null : { text: overLines(parts), style };
+  const line = text.replace(/\r?\n$/, '');
+  const style = styles.find((one) => inOneLine(parts, one) === line);
+  if (style === undefined) return null;
+  return { text: overLines(parts) + text.slice(line.length), style: { ...style, hasFinalNewline: line !== text } };
 }
 
 /** Converts JSON back to a single line. Returns invalid JSON unchanged. */
 export function putTogether(/** @type {string} */ text, /** @type {Style} */ style) {
-  return isJson(text) ? inOneLine(partsOf(text), style) : text;
+  if (!isJson(text)) return text;
+  return inOneLine(partsOf(text), style) + (style.hasFinalNewline && text.endsWith('\n') ? '\n' : '');
 }
 
 export function isJson(/** @type {string} */ text) {
@@ -38,7 +41,7 @@ function partsOf(/** @type {string} */ json) {
   return json.match(/"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{},:]|[^\s[\]{},:"]+/g) ?? [];
 }
 
-function inOneLine(/** @type {string[]} */ parts, /** @type {Style} */ { comma, colon }) {
+function inOneLine(/** @type {string[]} */ parts, /** @type {typeof styles[number]} */ { comma, colon }) {
   return parts.map((part) => (part === ',' ? comma : part === ':' ? colon : part)).join('');
 }
 
