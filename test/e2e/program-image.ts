@@ -1,7 +1,6 @@
 /** Packs a program of this machine and its libraries into an image, so that the tests need no registry. */
-import { createWriteStream, mkdirSync, realpathSync } from 'node:fs';
+import { mkdirSync, realpathSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { filesBelow } from '../../tools/archive/entries.ts';
 import { tarOf } from '../../tools/archive/tar.ts';
 import { etcdVariant } from '../../tools/image/etcd/variant.ts';
@@ -39,7 +38,7 @@ export async function loadProgramImage(program: string): Promise<string> {
     ...filesBelow(blobs, 'blobs/sha256'),
   ];
   const archive = path.join(work.path, 'image.tar');
-  await pipeline(tarOf(entries, createdAt), createWriteStream(archive));
+  writeFileSync(archive, await tarOf(entries, createdAt));
   await command(e2eSetting('LOAD_IMAGE'), [archive]);
   return `${repository}:${version}`;
 }

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { runCommand } from '../run-command.ts';
@@ -22,10 +21,10 @@ test('the same files produce the same archive, regardless of their order, times 
     { path: 'data', content: 'Folder', owner: 7 },
     { path: 'note', content: { text: 'short' } },
   ];
-  const archive = await buffer(tarOf(entries, modifiedAt));
+  const archive = await tarOf(entries, modifiedAt);
   writeFileSync(path.join(directory, 'text'), 'ümlaut');
   chmodSync(path.join(directory, 'text'), 0o664);
-  assert.deepEqual(await buffer(tarOf([...entries].reverse(), modifiedAt)), archive);
+  assert.deepEqual(await tarOf([...entries].reverse(), modifiedAt), archive);
 
   writeFileSync(path.join(directory, 'archive.tar'), archive);
   const list = runCommand('tar', [
@@ -55,6 +54,6 @@ test('the same files produce the same archive, regardless of their order, times 
 
 test('a duplicate or missing file fails the archive', async () => {
   const entry: ArchiveEntry = { path: 'a', content: { copyOf: '/absent' } };
-  assert.throws(() => tarOf([entry, entry], modifiedAt), /a: duplicate path in the archive/);
-  await assert.rejects(buffer(tarOf([entry], modifiedAt)), /ENOENT.*\/absent/);
+  await assert.rejects(tarOf([entry, entry], modifiedAt), /a: duplicate path in the archive/);
+  await assert.rejects(tarOf([entry], modifiedAt), /ENOENT.*\/absent/);
 });

@@ -1,7 +1,6 @@
 /** Builds the Debian packages. The same parts and metadata produce the same bytes. */
-import { chmodSync, createWriteStream, mkdirSync } from 'node:fs';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { tarOf } from '../archive/tar.ts';
 import type { ProgramParts } from '../image/program-parts.ts';
 import { runCommand } from '../run-command.ts';
@@ -31,7 +30,7 @@ export async function writeDebianPackages(
     mkdirSync(tree, { recursive: true });
     chmodSync(tree, 0o755);
     // dpkg cannot read the PAX headers that `tarOf` writes for long paths, so dpkg-deb archives the files again.
-    await pipeline(tarOf(entries, createdAt), createWriteStream(`${tree}.tar`));
+    writeFileSync(`${tree}.tar`, await tarOf(entries, createdAt));
     runCommand('tar', ['--extract', '--same-permissions', '--file', `${tree}.tar`, '--directory', tree]);
     const file = path.join(directory, `quorate_${version}_${own.platform.debian}.deb`);
     const env = { SOURCE_DATE_EPOCH: String(Math.floor(createdAt.getTime() / 1000)) };

@@ -2,9 +2,8 @@
  * Builds the image for members and the operator as one multi-platform archive. All platforms are assembled by the same
  * code.
  */
-import { createWriteStream, mkdirSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { type ArchiveEntry, filesBelow } from '../archive/entries.ts';
 import { tarOf } from '../archive/tar.ts';
 import type { Descriptor } from './blobs.ts';
@@ -46,9 +45,8 @@ export async function writeImage(
 ): Promise<Descriptor['digest']> {
   const blobs = path.join(work, BLOBS);
   mkdirSync(blobs, { recursive: true });
-  const images = await Promise.all(
-    parts.platforms.map((own) => writePlatform(work, parts, own, variant, metadata, gzipLevel)),
-  );
+  const images = [];
+  for (const own of parts.platforms) images.push(await writePlatform(work, parts, own, variant, metadata, gzipLevel));
   const index = writeIndex(blobs, images);
   const tag = `${metadata.version}${variant.suffix}`;
   const texts = Object.entries(layoutFiles(index, images, metadata.repository, tag)).map(([name, text]) => ({
@@ -56,7 +54,7 @@ export async function writeImage(
     content: { text },
   }));
   const entries = [...texts, ...filesBelow(path.join(work, 'blobs'), 'blobs')];
-  await pipeline(tarOf(entries, metadata.createdAt), createWriteStream(archive));
+  writeFileSync(archive, await tarOf(entries, metadata.createdAt));
   return index.digest;
 }
 

@@ -1,8 +1,6 @@
 /** One layer of the image: a compressed archive. */
-import { createHash } from 'node:crypto';
-import { buffer } from 'node:stream/consumers';
-import { pipeline } from 'node:stream/promises';
-import { createGzip } from 'node:zlib';
+import { hash } from 'node:crypto';
+import { gzipSync } from 'node:zlib';
 import type { ArchiveEntry } from '../archive/entries.ts';
 import { tarOf } from '../archive/tar.ts';
 import { type Descriptor, writeBlob } from './blobs.ts';
@@ -22,15 +20,7 @@ export async function writeLayer(
   modifiedAt: Date,
   gzipLevel: number,
 ): Promise<Layer> {
-  const hash = createHash('sha256');
-  async function* hashed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    for await (const chunk of chunks) {
-      hash.update(chunk);
-      yield chunk;
-    }
-  }
-  const gzip = createGzip({ level: gzipLevel });
-  const [compressed] = await Promise.all([buffer(gzip), pipeline(tarOf(entries, modifiedAt), hashed, gzip)]);
-  const blob = writeBlob(blobs, 'application/vnd.oci.image.layer.v1.tar+gzip', compressed);
-  return { blob, diffId: `sha256:${hash.digest('hex')}` };
+  const archive = await tarOf(entries, modifiedAt);
+  const blob = writeBlob(blobs, 'application/vnd.oci.image.layer.v1.tar+gzip', gzipSync(archive, { level: gzipLevel }));
+  return { blob, diffId: `sha256:${hash('sha256', archive)}` };
 }

@@ -7,9 +7,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
-import { createGzip } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import type { ArchiveEntry } from '../archive/entries.ts';
 import { tarOf } from '../archive/tar.ts';
 import { canRunShippedNode, fetchShippedNode } from '../package/shipped-node.ts';
@@ -109,11 +107,11 @@ export function singleFile(
   return path.join(directory, output);
 }
 
-function archiveOf(program: string, licenses: string, modifiedAt: Date): Promise<Buffer> {
+async function archiveOf(program: string, licenses: string, modifiedAt: Date): Promise<Buffer> {
   const entries: readonly ArchiveEntry[] = [
     { path: 'LICENSE', content: { copyOf: path.join(root, 'LICENSE') } },
     { path: 'THIRD-PARTY-LICENSES', content: { text: licenses } },
     { path: 'kubectl-quorate', content: { copyOf: program }, mode: 0o755 },
   ];
-  return buffer(Readable.from(tarOf(entries, modifiedAt)).pipe(createGzip()));
+  return gzipSync(await tarOf(entries, modifiedAt));
 }

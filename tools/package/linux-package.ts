@@ -1,9 +1,8 @@
 /** Derives the npm package for one Linux architecture from the universal one, which installs RocksDB for every platform. */
-import { createWriteStream, existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
-import { pipeline } from 'node:stream/promises';
-import { createGzip } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import { type ArchiveEntry, filesBelow } from '../archive/entries.ts';
 import { tarOf } from '../archive/tar.ts';
 import { isModuleFileWanted } from '../image/module-files.ts';
@@ -32,7 +31,7 @@ export async function packForLinux(universal: string, arch: string, directory: s
     ...listWithDependencies(path.join(modules, BINDING)).flatMap((installed) => listModuleFiles(installed, arch)),
   ];
   const tarball = path.join(directory, `quorate-linux-${arch}-${manifest.version}.tgz`);
-  await pipeline(tarOf(entries, MODIFIED_AT), createGzip(), createWriteStream(tarball));
+  writeFileSync(tarball, gzipSync(await tarOf(entries, MODIFIED_AT)));
   return tarball;
 }
 

@@ -1,8 +1,7 @@
 /** Builds the published Helm chart as a reproducible archive, with the release's image as the default. */
-import { cpSync, createWriteStream, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { pipeline } from 'node:stream/promises';
-import { createGzip } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import { parse, parseDocument } from 'yaml';
 import { filesBelow } from '../archive/entries.ts';
 import { tarOf } from '../archive/tar.ts';
@@ -38,5 +37,5 @@ export async function packChart(chart: string, work: string, archive: string, mo
   runCommand('tar', ['-xzf', path.join(work, packed!), '-C', unpacked]);
   const [name = ''] = readdirSync(unpacked);
   const entries = filesBelow(path.join(unpacked, name), name);
-  await pipeline(tarOf(entries, modifiedAt), createGzip(), createWriteStream(archive));
+  writeFileSync(archive, gzipSync(await tarOf(entries, modifiedAt)));
 }
