@@ -7,7 +7,9 @@
 // biome-ignore lint/style/useNodejsImportProtocol: Node.js 12 does not know the prefix
 const { fstatSync, writeSync } = require('fs');
 
+/** As in `engines`. Earlier releases of Node.js 26 may lack `node:ffi`, or fail to restore a small backup. */
 const OLDEST_MAJOR = 26;
+const OLDEST_MINOR = 15;
 
 /** As in platform/process/journal.ts, the prefix marks the line as an error in systemd's journal. */
 function fail(message) {
@@ -22,10 +24,11 @@ function refuseWindows() {
   fail('Windows is not supported. Use WSL 2: https://learn.microsoft.com/windows/wsl/install');
 }
 
-if (Number.parseInt(process.versions.node, 10) < OLDEST_MAJOR) {
+const [major, minor] = process.versions.node.split('.').map(Number);
+if (major < OLDEST_MAJOR || (major === OLDEST_MAJOR && minor < OLDEST_MINOR)) {
   fail(
-    `${process.execPath} is Node.js ${process.versions.node}. Install Node.js ${OLDEST_MAJOR} or later, and put it ` +
-      'first on the PATH: https://nodejs.org/en/download',
+    `${process.execPath} is Node.js ${process.versions.node}. Install Node.js ${OLDEST_MAJOR}.${OLDEST_MINOR} ` +
+      'or later, and put it first on the PATH: https://nodejs.org/en/download',
   );
 }
 

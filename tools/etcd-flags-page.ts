@@ -71,7 +71,6 @@ Each flag is [mapped](#mapped-flags), [refused](#refused-flags) or [ignored](#ig
 ## Starting Quorate as etcd
 
 - **On a host,** run \`quorate-etcd\`, or link it: \`ln -s "$(command -v quorate-etcd)" /usr/local/bin/etcd\`. npm does not install this link, because it would shadow a real etcd.
-  With the npm package, systemd's \`Type=notify\` needs Node.js 26.15 or later on the service's \`PATH\`.
 - **In a container,** run \`etcd\` or \`/usr/local/bin/etcd\`. Without a command, the image starts as etcd if \`ETCD_LISTEN_CLIENT_URLS\` or \`ETCD_CONFIG_FILE\` is set,
   unless it finds the addresses or the data of \`quorate node\`. The [etcd-compatible image](images.md) replaces etcd's or Bitnami's image as it is.
 

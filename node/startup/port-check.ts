@@ -4,7 +4,7 @@
  * respond.
  */
 import { lstat, unlink } from 'node:fs/promises';
-import net, { connect, createServer, isIP, type Server } from 'node:net';
+import { BoundSocket, connect, createServer, isIP, type Server } from 'node:net';
 import { ConfigError } from '../../platform/process/configuration.ts';
 import { formatAddress, type HostPort } from '../transport/address.ts';
 import type { Addresses } from './addresses.ts';
@@ -50,10 +50,10 @@ function areDistinct(a: HostPort, b: HostPort): boolean {
   return a.port !== b.port || (a.host !== b.host && [a, b].every(({ host }) => isIP(host) === 4 && host !== '0.0.0.0'));
 }
 
-/** False also before Node.js 26.4, which has no `BoundSocket`. The caller then listens. */
+/** False also for a host name, which `BoundSocket` does not resolve. The caller then listens. */
 function canBind(at: HostPort): boolean {
   try {
-    new net.BoundSocket(at).close();
+    new BoundSocket(at).close();
     return true;
   } catch {
     return false;

@@ -32,8 +32,8 @@ function garbageCollector(): () => void {
 /** glibc keeps the free pages between its allocations, which neither V8's heap nor large buffers can use. */
 function mallocTrim(): () => void {
   try {
-    const libc = loadFfi()?.dlopen(null, { malloc_trim: { arguments: ['u64'], return: 'i32' } });
-    return () => void libc?.functions.malloc_trim(0n);
+    const libc = loadFfi().dlopen(null, { malloc_trim: { arguments: ['u64'], return: 'i32' } });
+    return () => void libc.functions.malloc_trim(0n);
   } catch {
     // Other C libraries have no such function.
     return () => {};

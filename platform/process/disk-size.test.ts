@@ -45,7 +45,3 @@ test('blocks are counted in fragments, which virtiofs reports smaller than its b
   const stats = { bsize: 1 << 20, frsize: 4096, blocks: 1000, bavail: 10 };
   assert.deepEqual(diskSizeIn(stats), { freeBytes: 40_960, sizeBytes: 4_096_000 });
 });
-
-test('the block size is used if Node reports no fragment size', () => {
-  assert.deepEqual(diskSizeIn({ bsize: 4096, blocks: 1000, bavail: 10 }), { freeBytes: 40_960, sizeBytes: 4_096_000 });
-});

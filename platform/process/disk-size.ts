@@ -11,10 +11,8 @@ export async function diskSizeOf(directory: string): Promise<DiskSize> {
   return diskSizeIn(await statfs(directory));
 }
 
-type BlockCounts = Pick<StatsFs, 'bavail' | 'blocks' | 'bsize'> & { readonly frsize?: number };
-
-/** Block counts are in units of `frsize`, which Node.js 26.0 omits. On virtiofs, `bsize` is 256 times as large. */
-export function diskSizeIn({ bavail, blocks, bsize, frsize = bsize }: BlockCounts): DiskSize {
+/** Block counts are in units of `frsize`. On virtiofs, `bsize` is 256 times as large. */
+export function diskSizeIn({ bavail, blocks, frsize }: Pick<StatsFs, 'bavail' | 'blocks' | 'frsize'>): DiskSize {
   return { freeBytes: bavail * frsize, sizeBytes: blocks * frsize };
 }
 

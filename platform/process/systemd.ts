@@ -63,9 +63,7 @@ export class SystemdNotifier {
  */
 export async function notifySystemd(socket: string, message: string): Promise<void> {
   const address = socketAddress(socket);
-  const ffi = loadFfi();
-  if (!ffi) throw new Error(`Node.js ${process.version} has no node:ffi: use Node.js 26.15 or later, or Type=exec`);
-  const { lib, functions } = ffi.dlopen(null, {
+  const { lib, functions } = loadFfi().dlopen(null, {
     socket: { arguments: ['i32', 'i32', 'i32'], return: 'i32' },
     sendto: { arguments: ['i32', 'buffer', 'u64', 'i32', 'buffer', 'u32'], return: 'i64' },
     close: { arguments: ['i32'], return: 'i32' },

@@ -8,8 +8,10 @@ import { promisify } from 'node:util';
 
 const runFile = promisify(execFile);
 
-/** The oldest Node.js that `engines` allows. */
-export const OLDEST_NODE = '26.0.0';
+/** The oldest Node.js that the `engines` of `quorate` allows. */
+export const OLDEST_NODE = '26.15.0';
+/** The oldest Node.js that the `engines` of `quorate-client` allows. */
+export const OLDEST_CLIENT_NODE = '26.0.0';
 
 export class Project implements AsyncDisposable {
   readonly directory: string;

@@ -18,7 +18,7 @@ import { Program } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { startTrustedServer } from '../kubectl/trusted-server.ts';
 import { copyCheckout } from './copy-checkout.ts';
-import { OLDEST_NODE, Project } from './installed.ts';
+import { OLDEST_CLIENT_NODE, OLDEST_NODE, Project } from './installed.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 const MAX_INSTALLED_MIB = 190;
@@ -30,6 +30,7 @@ describe('the npm packages', {
   let project: Project;
   let tarballs: Tarballs;
   let oldestNode: string;
+  let oldestClientNode: string;
   let cluster: Program;
   let endpoint: string;
   const tarballCountsAtSteps: number[] = [];
@@ -40,8 +41,10 @@ describe('the npm packages', {
       tarballCountsAtSteps.push(readdirSync(project.path('tarballs')).length);
     });
     const node = `node-linux-${process.arch}`;
-    await project.install(tarballs.quorate, tarballs.client, `oldest-node@npm:${node}@${OLDEST_NODE}`);
+    const nodes = [`oldest-node@npm:${node}@${OLDEST_NODE}`, `oldest-client-node@npm:${node}@${OLDEST_CLIENT_NODE}`];
+    await project.install(tarballs.quorate, tarballs.client, ...nodes);
     oldestNode = project.path('node_modules/oldest-node/bin/node');
+    oldestClientNode = project.path('node_modules/oldest-client-node/bin/node');
     const port = await freePorts(6);
     endpoint = `http://127.0.0.1:${port}`;
     cluster = new Program(project.path('node_modules/quorate/bin/quorate.cjs'), [
@@ -60,6 +63,15 @@ describe('the npm packages', {
   /** Runs the command with the oldest Node as the system Node. */
   const quorate = (...args: string[]): Promise<string> =>
     project.run(oldestNode, ['node_modules/quorate/bin/quorate.cjs', ...args], { QUORATE_ENDPOINTS: endpoint });
+
+  test('each package declares the oldest Node that it is tested on', () => {
+    const rangeOf = (name: string): string =>
+      JSON.parse(readFileSync(project.path(`node_modules/${name}/package.json`), 'utf8')).engines.node;
+    assert.deepEqual(
+      [`${rangeOf('quorate')}.0`, `${rangeOf('quorate-client')}.0.0`],
+      [`>=${OLDEST_NODE}`, `>=${OLDEST_CLIENT_NODE}`],
+    );
+  });
 
   test('packing reports a step before each tarball', () => {
     assert.deepEqual(tarballCountsAtSteps, [0, 1, 2, 3]);
@@ -97,7 +109,7 @@ describe('the npm packages', {
   });
 
   for (const name of ['quorate/client', 'quorate-client']) {
-    test(`${name} runs on Node ${OLDEST_NODE}, and import and require() load the same instance`, async () => {
+    test(`${name} runs on Node ${OLDEST_CLIENT_NODE}, and import and require() load the same instance`, async () => {
       const body = `
         const client = createClient({ endpoints: [process.env.ENDPOINT], fetch: tlsFetch({}) });
         await client.put('${name}', process.version);
@@ -111,13 +123,13 @@ describe('the npm packages', {
         ['--input-type=module', '--eval', esm],
         ['--input-type=commonjs', '--eval', commonJs],
       ]) {
-        const output = await project.run(oldestNode, args, { ENDPOINT: endpoint });
-        assert.equal(output.trim(), `v${OLDEST_NODE} true`);
+        const output = await project.run(oldestClientNode, args, { ENDPOINT: endpoint });
+        assert.equal(output.trim(), `v${OLDEST_CLIENT_NODE} true`);
       }
     });
   }
 
-  test(`nodeFetch runs on Node ${OLDEST_NODE} over TLS, as ESM and as CommonJS, and loads no undici`, async (t) => {
+  test(`nodeFetch runs on Node ${OLDEST_CLIENT_NODE} over TLS, as ESM and as CommonJS, and loads no undici`, async (t) => {
     const [ca, files] = [await makeCa('ca'), makeTlsPaths(t)];
     await issue(ca, files, ['127.0.0.1']);
     const tls = { files: new ReloadingTls(files, () => {}), clientCertificates: 'Require' } as const;
@@ -146,7 +158,11 @@ describe('the npm packages', {
         ['--input-type=commonjs', '--eval', commonJs],
         ['--no-experimental-require-module', '--input-type=commonjs', '--eval', commonJs],
       ]) {
-        assert.equal(await project.run(oldestNode, args, env), '1 1000000\n1 1000000\nfalse\n', `${name} ${args[0]}`);
+        assert.equal(
+          await project.run(oldestClientNode, args, env),
+          '1 1000000\n1 1000000\nfalse\n',
+          `${name} ${args[0]}`,
+        );
       }
     }
   });
@@ -157,7 +173,7 @@ describe('the npm packages', {
         const { createClient } = require('./node_modules/${directory}/index.js');
         createClient({ endpoints: [process.env.ENDPOINT] }).count().then((count) => console.log(count > 0));`;
       const args = ['--no-experimental-require-module', '--input-type=commonjs', '--eval', program];
-      assert.equal((await project.run(oldestNode, args, { ENDPOINT: endpoint })).trim(), 'true');
+      assert.equal((await project.run(oldestClientNode, args, { ENDPOINT: endpoint })).trim(), 'true');
     }
   });
 

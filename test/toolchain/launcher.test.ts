@@ -11,8 +11,8 @@ type Claims = { readonly platform?: string; readonly versions?: { readonly node:
 
 const root = path.join(import.meta.dirname, '../..');
 const { engines, scripts } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
-const oldestMajor = Number(engines.node.replace('>=', ''));
-const OLD_NODE: Claims = { versions: { node: `${oldestMajor - 1}.9.0` } };
+const [major, minor] = engines.node.replace('>=', '').split('.').map(Number);
+const OLD_NODE = { versions: { node: `${major}.${minor - 1}.9` } } satisfies Claims;
 const ENTRY_FILES = globSync('{bin,tools,tools/package}/*.cjs', { cwd: root });
 const QUORATE = 'node bin/quorate.cjs';
 
@@ -36,17 +36,19 @@ function runAs(claims: Claims, cwd: string, command: string, options: SpawnSyncO
 test('an old Node.js gets one line that names the version to install', (t) => {
   const checkout = createCheckout(t);
   const line = new RegExp(
-    `^1: quorate: .* is Node\\.js ${oldestMajor - 1}\\.9\\.0\\. Install Node\\.js ${oldestMajor} .*\n$`,
+    `^1: quorate: .* is Node.js ${OLD_NODE.versions.node}. Install Node.js ${major}.${minor} .*\n$`,
   );
   const { postprepare, prestart, pretest, precheck } = scripts;
   for (const command of [QUORATE, 'node bin/kubectl-quorate.cjs', postprepare, prestart, pretest, precheck])
     assert.match(runAs(OLD_NODE, checkout, command), line, command);
 });
 
-test('the oldest supported Node.js and later ones are accepted', (t) => {
+test('the oldest supported Node.js and later ones are accepted, and earlier ones are refused', (t) => {
   const checkout = createCheckout(t);
-  for (const node of [`${oldestMajor}.0.0`, '100.0.0'])
-    assert.equal(runAs({ versions: { node } }, checkout, QUORATE), '0: started\n');
+  for (const node of [`${major}.${minor}.0`, `${major}.100.0`, `${major + 1}.0.0-nightly1`, '100.0.0'])
+    assert.equal(runAs({ versions: { node } }, checkout, QUORATE), '0: started\n', node);
+  for (const node of [`${major}.2.0`, `${major - 1}.${minor + 1}.0`])
+    assert.match(runAs({ versions: { node } }, checkout, QUORATE), /^1: .*Install Node\.js/, node);
 });
 
 test('Node.js 12, which Ubuntu 22.04 has, can parse the files that check the version', () => {

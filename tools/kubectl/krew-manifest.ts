@@ -24,7 +24,7 @@ export function krewManifest(version: string, url: string, archives: readonly Pl
       description:
         'Diagnoses a RaftCluster, shows the next action of the operator, merges logs, saves backups, ' +
         'transfers leadership, and collects diagnostics for a bug report, without secrets.',
-      caveats: 'Requires libatomic.so.1 on Linux, and Node.js 26 or later on PATH on macOS.',
+      caveats: 'Requires libatomic.so.1 on Linux, and Node.js 26.15 or later on PATH on macOS.',
       platforms: archives.map(({ file, sha256, os, arch }) => ({
         selector: { matchLabels: { os, ...(arch === null ? {} : { arch }) } },
         uri: url === '' ? file : `${url}/${file}`,

@@ -3,11 +3,10 @@
 export type ProductManifest = {
   readonly version: string;
   readonly license: string;
-  readonly engines: Readonly<Record<string, string>>;
   readonly dependencies: Readonly<Record<string, string>>;
 };
 
-export function clientManifest({ version, license, engines, dependencies }: ProductManifest): object {
+export function clientManifest({ version, license, dependencies }: ProductManifest): object {
   return {
     name: 'quorate-client',
     version,
@@ -16,7 +15,8 @@ export function clientManifest({ version, license, engines, dependencies }: Prod
     keywords: ['quorate', 'client', 'key-value', 'raft', 'lock', 'lease', 'watch', 'leader-election'],
     license,
     type: 'module',
-    engines,
+    // Only the server and the CLI need a later minor release.
+    engines: { node: '>=26' },
     sideEffects: false,
     // With `module-sync`, Node.js loads one copy for both `import` and `require()`. Jest needs the CommonJS build.
     exports: {

@@ -89,6 +89,16 @@ test('a connection is closed if its pipelined requests exceed the memory budget'
   await until('the memory to be released', () => admission.memory.usedBytes === 0);
 });
 
+test('pipelined responses close with their connection, so that their handlers release what they hold', async (t) => {
+  let closedCount = 0;
+  const { served, open } = await start(t, (_, response) => response.once('close', () => closedCount++));
+  const socket = open();
+  socket.write(get('/v1/watch').repeat(3));
+  await until('all requests to start', () => served.paths.length === 3);
+  socket.destroy();
+  await until('all responses to close', () => closedCount === 3);
+});
+
 test('a busy server accepts a burst of connections without a full iteration for each', async (t) => {
   const { admission, served, open } = await start(t);
   open().write(get('/version').repeat(20_000));

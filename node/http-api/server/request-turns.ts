@@ -31,14 +31,6 @@ function isPipelined(response: ServerResponse): boolean {
   return response.socket === null;
 }
 
-/**
- * Handlers release their memory and watches on 'close'. Node.js 26.15 closes a queued response one tick after its
- * connection, but 26.0 never does.
- */
-function ensureClosed(response: ServerResponse): void {
-  if (!response.closed) response.destroy().emit('close');
-}
-
 function waitingBytes(request: IncomingMessage): number {
   return request.rawHeaders.reduce((bytes, text) => bytes + text.length, requestOverheadBytes(request));
 }
@@ -51,8 +43,6 @@ class ConnectionQueue {
   readonly #memory: MemoryBudget;
   readonly #serve: RequestListener;
   readonly #reservation: Reservation;
-  /** The pipelined responses that do not have the socket yet. */
-  readonly #queuedResponses = new Set<ServerResponse>();
   #waiting: (() => void)[] = [];
   #isPaused = false;
 
@@ -70,7 +60,6 @@ class ConnectionQueue {
     socket.once('close', () => {
       this.#waiting = [];
       this.#reservation.close();
-      for (const response of this.#queuedResponses) process.nextTick(ensureClosed, response);
     });
   }
 
@@ -94,11 +83,7 @@ class ConnectionQueue {
       this.#memory.refuse(this.#client);
       return this.#client.disconnect();
     }
-    this.#queuedResponses.add(response);
-    response.once('socket', () => {
-      this.#queuedResponses.delete(response);
-      this.#reservation.add(-bytes);
-    });
+    response.once('socket', () => this.#reservation.add(-bytes));
     if (this.#waiting.length === 0 && this.#scheduler.admits(this.#client)) return this.#serve(request, response);
     this.#wait(() => this.#serve(request, response));
     if (!this.#isPaused) this.#socket.pause();
