@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Client } from '../../client/index.ts';
-import type { Release } from '../../tools/release/releases.ts';
+import { type Release, releaseName } from '../../tools/release/releases.ts';
 import { Program } from '../cli/testing/program.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
@@ -38,25 +38,29 @@ export function copyKeys(release: Release, format: number, target: string): Prom
   });
 }
 
+/** The committed archive of the files that `storeSample` has written. */
+export function captureOf(release: Release): string {
+  return join(import.meta.dirname, 'captured', `${releaseName(release)}.tar.zst`);
+}
+
 /**
- * Creates `data`, a data directory with authentication and a full quota, and `archive`. The archive's only backup is
- * empty, so a restore must replay the keys, the users and the quota from the log.
+ * Creates `data`, a data directory with authentication and a full quota, `snapshot` and `archive`. The archive's only
+ * backup is empty, so a restore must replay the keys, the users and the quota from the log.
  */
-export function copyUsersAndArchive(release: Release, target: string): Promise<KeptData> {
-  return copyCachedFiles(`${release.commit}-users`, target, async (directory) => {
-    const program = programOf(await releasedTree(release));
-    await using cleanup = new AsyncDisposableStack();
-    const { cluster, member } = await startCluster(program, cleanup);
-    const write = async (): Promise<KeptData> => {
-      await addUsers(member.url);
-      if (hasQuotas(release)) await fillQuota(cluster.client());
-      return writeData(cluster.client());
-    };
-    const kept = await (hasArchives(release) ? archiving(program, member, join(directory, 'archive'), write) : write());
-    await enableAuthentication(member.url);
-    await killAndCopy(cluster, join(directory, 'data'));
-    return kept;
-  });
+export async function storeSample(release: Release, directory: string): Promise<KeptData> {
+  const program = programOf(await releasedTree(release));
+  await using cleanup = new AsyncDisposableStack();
+  const { cluster, member } = await startCluster(program, cleanup);
+  const write = async (): Promise<KeptData> => {
+    await addUsers(member.url);
+    if (hasQuotas(release)) await fillQuota(cluster.client());
+    return writeData(cluster.client());
+  };
+  const kept = await (hasArchives(release) ? archiving(program, member, join(directory, 'archive'), write) : write());
+  await succeed(program, ['snapshot', 'save', join(directory, 'snapshot'), `--endpoints=${member.url}`]);
+  await enableAuthentication(member.url);
+  await killAndCopy(cluster, join(directory, 'data'));
+  return kept;
 }
 
 /** Creates the data directories `source` and `standby`, and after their switchover, `fenced` and `promoted`. */

@@ -1,4 +1,4 @@
-/** The tests that everything a release has stored opens without loss. */
+/** The tests that run a release to store data in each of its formats and replication states, and then open that data. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -10,21 +10,12 @@ import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
-import {
-  copyKeys,
-  copyStandbys,
-  copyUsersAndArchive,
-  hasArchives,
-  hasQuotas,
-  hasStandbys,
-  QUOTA_PREFIX,
-} from './released-data.ts';
+import { copyKeys, copyStandbys, hasStandbys } from './released-data.ts';
 import { assertDataIsThere, assertKeysAreThere, assertNewestDataIsThere } from './sample-data.ts';
-import { administrator, assertUsersAreThere, enableAuthentication } from './sample-users.ts';
 
 type Check = (client: Client, url: string) => Promise<void>;
 
-export function testStoredData(release: Release): void {
+export function testStoredFormats(release: Release): void {
   const name = releaseName(release);
 
   for (let format = release.initialFormat ?? 1; format <= release.newestFormat; format++) {
@@ -35,30 +26,11 @@ export function testStoredData(release: Release): void {
       await restore(join(directory.path, 'snapshot'), (client) => assertNewestDataIsThere(client, kept));
     });
   }
+}
 
-  test(`the users and quotas of ${name} apply, also after a replay of its archived log`, async () => {
-    await using directory = await temporaryDirectory();
-    const kept = await copyUsersAndArchive(release, directory.path);
-    const check = async (url: string): Promise<void> => {
-      const client = administrator([url]);
-      await assertUsersAreThere(url);
-      await assertKeysAreThere(client, kept);
-      if (hasQuotas(release)) await assert.rejects(client.put(`${QUOTA_PREFIX}second`, 'x'), { code: 'limit_reached' });
-    };
-    await open(join(directory.path, 'data'), (_, url) => check(url));
-    if (!hasArchives(release)) return;
-
-    const snapshot = join(directory.path, 'snapshot');
-    await succeed(['backup', 'restore', `--from=${directory.path}/archive`, `--to=${kept.last}`, `--out=${snapshot}`]);
-    await restore(snapshot, async (client, url) => {
-      await assertNewestDataIsThere(client, kept);
-      await enableAuthentication(url);
-      await check(url);
-    });
-  });
-
+export function testStoredStandbys(release: Release): void {
   if (!hasStandbys(release)) return;
-
+  const name = releaseName(release);
   test(`a standby of ${name} stays read-only, and switches over`, () => switchOver(release, 'source', 'standby'));
   test(`a fenced source of ${name} stays read-only, and fails back`, () => switchOver(release, 'promoted', 'fenced'));
 }
