@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INCIDENTS } from './incidents/incidents.ts';
-import { assertSeedsPass, listFirstSeeds } from './passing-seeds.ts';
+import { assertSeedsPass, listSeeds } from './passing-seeds.ts';
 
 test('200 seeds keep the invariants and exercise every kind of event', async () => {
-  const outcomes = await assertSeedsPass(listFirstSeeds(200));
+  const outcomes = await assertSeedsPass(listSeeds(1, 200));
   // Every kind of event must have occurred, or the simulation would pass vacuously.
   for (const what of EXERCISED) {
     const count = outcomes.reduce((sum, { counts }) => sum + (counts[what] ?? 0), 0);

@@ -4,8 +4,9 @@ import { resolve } from 'node:path';
 import { runBatch, type Subject } from './batch.ts';
 import { replayCommand } from './replay-command.ts';
 
-export function listFirstSeeds(count: number): number[] {
-  return Array.from({ length: count }, (_, at) => 1 + at);
+/** Includes both ends. */
+export function listSeeds(first: number, last: number): number[] {
+  return Array.from({ length: last - first + 1 }, (_, at) => first + at);
 }
 
 export async function assertSeedsPass(

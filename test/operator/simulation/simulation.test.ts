@@ -1,6 +1,7 @@
+/** The operator simulation continues after the seeds of smoke.test.ts. more-seeds.test.ts continues after these. */
 import { test } from 'node:test';
-import { assertSeedsPass, listFirstSeeds } from '../../simulation/passing-seeds.ts';
+import { assertSeedsPass, listSeeds } from '../../simulation/passing-seeds.ts';
 
-test('60 runs with stale caches, killed and paused operators, and faults violate no invariant', async () => {
-  await assertSeedsPass(listFirstSeeds(60), 'Operator');
+test('seeds 6 to 25, with stale caches, killed and paused operators, and faults, violate no invariant', async () => {
+  await assertSeedsPass(listSeeds(6, 25), 'Operator');
 });

@@ -1,10 +1,10 @@
 import { test } from 'node:test';
 import { assertFound } from '../bugs/assert-found.ts';
 import { type Bug, readyWithoutProgress } from '../bugs/table.ts';
-import { assertSeedsPass, listFirstSeeds } from '../passing-seeds.ts';
+import { assertSeedsPass, listSeeds } from '../passing-seeds.ts';
 
 test('in 10 seeds, a healthy quorum serves its clients beside permanently faulty members', async () => {
-  await assertSeedsPass(listFirstSeeds(10), 'Liveness');
+  await assertSeedsPass(listSeeds(1, 10), 'Liveness');
 });
 
 const bugs: readonly Bug[] = [

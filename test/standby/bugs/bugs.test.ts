@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 import { test } from 'node:test';
 import { assertFound } from '../../simulation/bugs/assert-found.ts';
 import { bugs } from './table.ts';

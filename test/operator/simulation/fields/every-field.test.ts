@@ -1,0 +1,5 @@
+// @test {"releaseOnly": true}
+
+import { testConvergence } from './convergence.ts';
+
+testConvergence(1);
