@@ -1,6 +1,6 @@
 // @test {"suite": "core"}
 
-/** The short crash test of `npm test`. kill.test.ts repeats these faults and adds others. */
+/** The short crash test of `npm test`. repeated-crashes.test.ts repeats these faults, and kill.test.ts adds others. */
 import { test } from 'node:test';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { Load } from './load.ts';

@@ -59,15 +59,20 @@ const EVENTS: Readonly<Record<Event, (scene: Scene) => Promise<unknown>>> = {
     post(leader, 'maintenance/transfer-leadership', { targetID: await idOf(bystander) }),
 };
 
-export function testLongLivedCalls(events: readonly Event[]): void {
+type Row = { readonly server: Server; readonly event: Event; readonly role: 'leader' | 'follower' };
+
+export const ROWS: readonly Row[] = SERVERS.flatMap((server) =>
+  (Object.keys(EVENTS) as Event[]).flatMap((event) =>
+    (['leader', 'follower'] as const).map((role) => ({ server, event, role })),
+  ),
+);
+
+export function testLongLivedCalls(rows: readonly Row[]): void {
   test('long-lived calls', { concurrency: 2 }, async (t) => {
     await using directory = await temporaryDirectory();
     const program = join(directory.path, 'long-lived');
     const cwd = join(import.meta.dirname, '../clientv3');
     await promisify(execFile)('go', ['build', '-o', program, './long-lived'], { cwd });
-    const rows = SERVERS.flatMap((server) =>
-      events.flatMap((event) => (['leader', 'follower'] as const).map((role) => ({ server, event, role }))),
-    );
     await Promise.all(
       rows.map(({ server, event, role }) =>
         t.test(`${server}: ${event}, with the calls on the ${role}`, async (row) => {
@@ -79,7 +84,7 @@ export function testLongLivedCalls(events: readonly Event[]): void {
   });
 }
 
-async function startScene(t: TestContext, server: Server, role: 'leader' | 'follower'): Promise<Scene> {
+async function startScene(t: TestContext, server: Server, role: Row['role']): Promise<Scene> {
   const cluster = new ProcessCluster(await makeClusterDirectory(), { logsToFiles: true });
   t.after(() => cluster.remove());
   await cluster.bootstrap(3, LAUNCHES[server]);

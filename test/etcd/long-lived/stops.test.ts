@@ -1,4 +1,10 @@
 // @test {"needs": ["go"]}
-import { testLongLivedCalls } from './driver.ts';
 
-testLongLivedCalls(['SIGTERM', 'SIGKILL']);
+/** Covers each start mode, signal and role once. every-event.test.ts runs all combinations. */
+import { ROWS, testLongLivedCalls } from './driver.ts';
+
+testLongLivedCalls(
+  ROWS.filter(({ server, event, role }) =>
+    server === 'quorate node' ? event === 'SIGKILL' && role === 'follower' : event === 'SIGTERM' && role === 'leader',
+  ),
+);

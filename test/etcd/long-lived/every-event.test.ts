@@ -1,0 +1,4 @@
+// @test {"needs": ["go"], "releaseOnly": true}
+import { ROWS, testLongLivedCalls } from './driver.ts';
+
+testLongLivedCalls(ROWS);

@@ -1,4 +1,0 @@
-// @test {"needs": ["go"], "releaseOnly": true}
-import { testLongLivedCalls } from './driver.ts';
-
-testLongLivedCalls(['removal', 'transfer']);

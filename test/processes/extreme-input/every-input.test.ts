@@ -1,0 +1,5 @@
+// @test {"releaseOnly": true}
+
+import { testExtremeInput } from './extreme-input.ts';
+
+testExtremeInput(1);
