@@ -1,4 +1,4 @@
-// @test {"suite": "integration"}
+// @test {"suite": "integration", "releaseOnly": true}
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

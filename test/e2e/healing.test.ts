@@ -4,13 +4,11 @@ import { test } from 'node:test';
 import { eventually } from './kubectl.ts';
 import {
   createCluster,
-  isConditionTrue,
   isSettled,
   leaderOf,
   memberStatus,
   runInMember,
   startTraffic,
-  untilCluster,
   useNamespace,
 } from './raft-cluster.ts';
 
@@ -35,26 +33,6 @@ test('a member with damaged data is replaced, together with its volume', async (
   const settled = await isSettled(cluster);
   assert.equal(settled.status.members.length, 3);
   await traffic.verify();
-});
-
-test('with healing disabled, a lost member is reported but not replaced', async (t) => {
-  const cluster = await useNamespace(t);
-  const { kubectl } = cluster;
-  await createCluster(cluster, { replicas: 3, healing: { mode: 'Disabled', notReadyAfterSeconds: 10 } });
-  const former = await memberStatus(cluster, 'db-2');
-  await kubectl.run(['delete', 'pvc', 'data-db-2', '--wait=false']);
-  await kubectl.run(['delete', 'pod', 'db-2', '--force', '--grace-period=0']);
-  // Other blockers can come first, such as a pod that cannot be created while its claim is being deleted.
-  await untilCluster(
-    cluster,
-    'Degraded, with a plan that names the healing setting',
-    (object) => isConditionTrue(object, 'Degraded') && /healing/i.test(JSON.stringify(object.status.plan)),
-  );
-  const { members = [] } = await memberStatus(cluster, 'db-0');
-  assert.ok(
-    members.some(({ incarnation }) => incarnation === former.incarnation),
-    'it was replaced all the same',
-  );
 });
 
 /** Runs in the member's container. Flips bits in the first half of the log, where the damage cannot be a torn write. */

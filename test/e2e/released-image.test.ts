@@ -1,4 +1,4 @@
-// @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder", "image-loader", "git-history"]}
+// @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder", "image-loader", "git-history"], "releaseOnly": true}
 
 /** Loads the last release's image, which upgrade-from-release.test.ts needs later. */
 import assert from 'node:assert/strict';

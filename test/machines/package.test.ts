@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Installs, removes and purges the package on one machine. The tests run in order. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

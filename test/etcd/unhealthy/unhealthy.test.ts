@@ -1,4 +1,4 @@
-// @test {"needs": ["go"]}
+// @test {"needs": ["go"], "releaseOnly": true}
 
 /**
  * Makes every unary call on an unhealthy member of etcd 3.7.5 and of `quorate etcd`, and compares what etcd's Go client
