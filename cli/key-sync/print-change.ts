@@ -2,6 +2,7 @@
 import { jsonField } from '../../client/bytes.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
 import { printable } from '../terminal/printable.ts';
+import { diffJson } from './json-diff.ts';
 import type { SyncOptions } from './sync-options.ts';
 
 export type ListedChange = {
@@ -32,9 +33,9 @@ export function printChange(change: ListedChange, { json, diff }: Pick<SyncOptio
     return;
   }
   // People also review a diff in a log, so values always appear as on a terminal, where a trailing space is visible.
-  printLines([
-    `${label}\t${printable(key)}`,
-    ...(oldValue === null ? [] : [`\t- ${printable(oldValue, true)}`]),
-    ...(newValue === null ? [] : [`\t+ ${printable(newValue, true)}`]),
-  ]);
+  const lines = (oldValue && newValue && diffJson(oldValue, newValue)) ?? [
+    ...(oldValue === null ? [] : [`- ${printable(oldValue, true)}`]),
+    ...(newValue === null ? [] : [`+ ${printable(newValue, true)}`]),
+  ];
+  printLines([`${label}\t${printable(key)}`, ...lines.map((line) => `\t${line}`)]);
 }
