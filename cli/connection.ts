@@ -29,8 +29,11 @@ export type ConnectionOptions = {
   key?: string;
 };
 
-/** @param timeout the command's default for --timeout */
-export function addConnectionOptions(command: Command, timeout = '5s'): Command {
+/**
+ * @param timeout the command's default for --timeout
+ * @param isOffline whether the parsed flags ask for no connection, so that its settings must not fail the command
+ */
+export function addConnectionOptions(command: Command, timeout = '5s', isOffline = (): boolean => false): Command {
   const options = [
     clusterOption(
       '--connection <FILE>',
@@ -66,6 +69,7 @@ export function addConnectionOptions(command: Command, timeout = '5s'): Command 
   ];
   for (const option of options) command.addOption(option.helpGroup('Connection and output:'));
   return command.hook('preAction', async (_, acting) => {
+    if (isOffline()) return;
     await applyConnectionFile(acting);
     const isGiven = (option: string) => (acting.getOptionValueSource(option) ?? 'default') !== 'default';
     const doubt = WORK_WITHOUT_NAMED_CLUSTER.has(acting.name()) ? null : findDoubtAboutCluster(acting);

@@ -57,7 +57,7 @@ const SELF_EXPLANATORY_FLAGS: Readonly<Record<string, readonly string[]>> = {
 
 const ERRORS_SECTION = `### Errors in scripts
 
-The exit code is 2 for a usage error, and 1 for any other error. With \`--json\`, the last line on standard error repeats the error as
+The exit code is 2 for a usage error, and 1 for any other error (3 with \`--exit-code\`). With \`--json\`, the last line on standard error repeats the error as
 \`{"error":{"code":"key_not_found","message":"…"}}\`. The code is \`usage\`, \`failed\`, or one of those of the [HTTP API](http-api.md#errors) or the client, such as \`precondition_failed\` for \`--if-absent\`.
 After \`unreachable\`, \`no_leader\` or \`timeout\`, the cluster is unavailable, and a write may have been applied.
 

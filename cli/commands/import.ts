@@ -18,13 +18,16 @@ import { connectRunner } from '../key-sync/connect-runner.ts';
 import { assertExclusionsApply, isExcluded } from '../key-sync/scope.ts';
 import { syncKeys } from '../key-sync/sync-keys.ts';
 import { addSyncOptions, type SyncOptions } from '../key-sync/sync-options.ts';
-import { Progress } from '../terminal/output.ts';
+import { Progress, printOutcome } from '../terminal/output.ts';
 
-type Options = SyncOptions & Renaming & ReadingFlags & Policy & { prune?: true };
+type Options = SyncOptions & Renaming & ReadingFlags & Policy & { prune?: true; check?: true };
 
 export function define(command: Command): void {
   addReadingOptions(command)
     .argument('<FILE>', 'the file to import; - for standard input')
+    .addOption(
+      new Option('--check', 'only read and validate the file, without a cluster').conflicts(['dryRun', 'exitCode']),
+    )
     .option('--overwrite', 'replace keys that exist with a different value or a lease, and make them permanent')
     .addOption(
       new Option(
@@ -39,7 +42,7 @@ export function define(command: Command): void {
       parseKey,
     )
     .option('--include-leased', 'also import keys that had a lease, as permanent keys (default: skip them)');
-  addConnectionOptions(addSyncOptions(command), '30s')
+  addConnectionOptions(addSyncOptions(command), '30s', () => command.opts<Options>().check === true)
     .addHelpText(
       'after',
       `
@@ -53,6 +56,8 @@ The whole file, the size of its values and your permissions are checked before t
 several transactions; after an interruption, run the same command again. Without --overwrite, a key that exists with a
 different value or a lease is kept and listed, and the exit code is 1. The command ends by printing its own undo.
 
+--schema runs a module's code. With a module, a name is an error if the schema never reads it and its output lacks it.
+
 With --prune, the prefix becomes equal to the file. The prefix is --to-prefix, or that of an export. The command lists each
 key as create, overwrite or delete, and asks for confirmation. It never deletes a key that has a lease, and lists it as skipped.
 --yes does not apply a file that would delete keys and keep none.
@@ -62,7 +67,8 @@ Examples:
   quorate import config.jsonl --dry-run
   quorate import config.jsonl --to-prefix staging/ --overwrite
   quorate import settings.yaml --to-prefix config/ --prune --diff
-  quorate import settings.yaml --to-prefix shop/settings --depth 0 --schema schema.json --overwrite
+  quorate import settings.yaml --to-prefix shop/settings --depth 0 --schema schema.ts --check
+  quorate import settings.yaml --to-prefix shop/settings --depth 0 --schema schema.ts --overwrite
   consul kv export app/ | quorate import -`,
     )
     .action(importKeys);
@@ -91,6 +97,10 @@ async function importKeys(file: string, options: Options): Promise<void> {
     assertExclusionsApply(options.exclude ?? [], selected);
     const input = { name, read: readAll, survey };
     const plan = options.prune ? await planPrune(input, options) : null;
+    if (options.check) {
+      const keys = survey.total;
+      return printOutcome(options, { valid: true, keys }, `${name} is valid: ${keys} ${keys === 1 ? 'key' : 'keys'}`);
+    }
     const connection = await connectRunner(options);
     const job = { connection, name, read, survey, options, progress };
     if (plan === null) return await importEntries(job);

@@ -107,7 +107,15 @@ test('--format and the file name decide where the content cannot', async () => {
   assert.deepEqual(await read(entry, { format: 'json' }), ['key=a', 'value=b']);
   for (const name of ['prod.env', 'keys.yaml']) assert.deepEqual(await read(entry, { name }), ['a=b']);
   assert.deepEqual(await read('{a: b}', { name: 'F.YML' }), ['a=b']);
-  await assert.rejects(read('a = [1]', { name: 'f.toml' }), /unknown format/);
+  await assert.rejects(read('a=1,b', { name: 'f.csv' }), /unknown format/);
+});
+
+test('a TOML or INI file is refused by its name, unless the format is given', async () => {
+  for (const name of ['f.toml', 'F.INI']) {
+    for (const text of ['a = [1]', '[db]\nhost = "a"', '[1]', '', Buffer.from('; größe', 'latin1')])
+      await assert.rejects(read(text, { name }), /in (TOML|INI) format, .* JSON or YAML object, a .env or .properties/);
+    assert.deepEqual(await read('a=1', { name, format: 'properties' }), ['a=1']);
+  }
 });
 
 test('ambiguous and unsupported input is rejected with its cause', async () => {

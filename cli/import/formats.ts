@@ -9,7 +9,7 @@ import { MAX_PROBLEMS } from './problems.ts';
 import { parsePropertiesFile } from './properties-file.ts';
 import { type JsonFields, type JsonRecord, readRecords } from './records.ts';
 import { isRangeResponse, looksLikeErrorResponse } from './responses.ts';
-import type { SchemaFile } from './schema.ts';
+import { checkAgainstSchema, type FileSchema } from './schema.ts';
 import { decodeText } from './text.ts';
 import { type Fields, stringLeaf } from './tree.ts';
 
@@ -21,7 +21,7 @@ export type ReadOptions = {
   readonly format?: Format | undefined;
   /** See `flatten`. */
   readonly depth?: number | undefined;
-  readonly schema?: SchemaFile | undefined;
+  readonly schema?: FileSchema | undefined;
 };
 
 /** Reads the input from its start. */
@@ -79,8 +79,7 @@ export async function openEntries(
   else root = parseObjectFile(text, name, depth !== undefined);
   const entries = root.size === 0 ? [] : flatten(root, name, depth);
   if (entries.length === 0) throw new UserError(`${name} has no keys; ${FORMAT_ADVICE}`);
-  // Few imports have a schema, and its library is slow to load.
-  if (schema !== undefined) (await import('./schema.ts')).checkAgainstSchema(root, name, schema);
+  if (schema !== undefined) await checkAgainstSchema(root, name, schema);
   return (warn) => {
     for (const message of warnings) warn?.(message);
     return entries;
@@ -96,10 +95,17 @@ function textFields(entries: readonly Entry[]): Fields {
 
 async function detectFormat(readText: TextReader, input: Input, warn: Warn): Promise<Format | 'entries'> {
   const { name } = input;
+  // These formats can look like JSON or a .env file, but quote and escape differently.
+  const unsupported = /\.(toml|ini)$/i.exec(name)?.[1]?.toUpperCase();
+  if (unsupported !== undefined) {
+    throw new UserError(
+      `${name} is named like a file in ${unsupported} format, which is not supported: convert it, or specify --format. quorate ${FORMAT_ADVICE}`,
+    );
+  }
   const head = (await readStart(readText, HEAD_CHARACTERS)).trimStart();
   if (head.startsWith('```')) throw new UserError(`${name} starts with a Markdown code fence: remove the fence lines`);
   const isNamedYaml = /\.ya?ml$/i.test(name);
-  // The content comes first, because an export can have any file name.
+  // The content comes first, because an export can have any of the names below.
   if (/^(?:[{[]|$)/.test(head)) {
     try {
       for await (const [first] of readRecords(readText(), name))
@@ -113,8 +119,8 @@ async function detectFormat(readText: TextReader, input: Input, warn: Warn): Pro
   if (isNamedYaml) return 'yaml';
   if (ENV_FILE_NAME.test(name)) return 'env';
   if (PROPERTIES_FILE_NAME.test(name)) return 'properties';
-  // These formats can look like a .env file or YAML, but quote and escape differently.
-  if (!/\.(?:toml|ini|[ct]sv)$/i.test(name)) {
+  // A table's first row can look like a .env file or YAML.
+  if (!/\.[ct]sv$/i.test(name)) {
     const firstLine = /^[ \t]*([^#\s].*)/m.exec(head)?.[1] ?? '';
     // A name can also start like a comment, as the path `/*` does.
     if (/^(?:\/[/*](?!\S*[=:]|\S+\s+[=:])|\{)/.test(firstLine))

@@ -3,6 +3,7 @@ import { jsonField } from '../../client/bytes.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { failOnClosedOutput } from '../key-sync/closed-output.ts';
 import type { Connection } from '../key-sync/connect-runner.ts';
+import { reportDrift } from '../key-sync/exit-code.ts';
 import { printChange, warnOfRemovedLease } from '../key-sync/print-change.ts';
 import { changedSince } from '../key-sync/run-step.ts';
 import { readRevision } from '../key-sync/scope.ts';
@@ -54,7 +55,7 @@ export async function importEntries(job: Import): Promise<void> {
   const summarize = (): void => {
     progress.clear();
     printOutcome(options, { ...counts, dry_run: options.dryRun === true }, summaryOf(counts, options));
-    if (counts.kept > 0 || (options.exitCode && counts.created + counts.overwritten > 0)) process.exitCode = 1;
+    if (counts.kept > 0 || (options.exitCode && counts.created + counts.overwritten > 0)) reportDrift();
   };
   await failOnClosedOutput(options, async () => {
     if (!options.dryRun) return write(job, report, summarize);

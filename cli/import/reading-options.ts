@@ -6,10 +6,15 @@ import { UserError } from '../../platform/text/user-error.ts';
 import { parseWhole } from '../terminal/values.ts';
 import { FORMATS, type ReadOptions } from './formats.ts';
 import type { Renaming } from './renaming.ts';
-import type { SchemaFile } from './schema.ts';
+import type { FileSchema, SchemaFile } from './schema.ts';
 import { decodeText } from './text.ts';
 
-export type ReadingFlags = Pick<ReadOptions, 'format' | 'depth'> & { readonly schema?: string };
+export type ReadingFlags = Pick<ReadOptions, 'format' | 'depth'> & {
+  readonly schema?: string;
+  readonly allowUnknownNames?: true;
+};
+
+const MODULE_NAME = /\.[cm]?[jt]s$/;
 
 export function addReadingOptions(command: Command): Command {
   return command
@@ -24,7 +29,11 @@ export function addReadingOptions(command: Command): Command {
       'join only N levels of names into keys, and store each value as JSON; 0 stores the whole file in the key --to-prefix',
       parseWhole,
     )
-    .option('--schema <FILE>', 'first check the file against this JSON Schema (draft 2020-12 or draft-07)');
+    .option(
+      '--schema <FILE>',
+      'first check the file against a JSON Schema, or a TypeScript or JavaScript module whose default export is a Standard Schema',
+    )
+    .option('--allow-unknown-names', 'accept names that the schema of a module ignores');
 }
 
 /** @throws {UserError} if the flags contradict each other, or the schema cannot be read */
@@ -36,7 +45,17 @@ export async function readOptionsOf(flags: ReadingFlags & Renaming & { readonly 
     if (flags.fromPrefix !== undefined) throw new UserError(`${why}: remove --from-prefix`, 2);
     if (!flags.toPrefix) throw new UserError(`${why}: name that key with --to-prefix`, 2);
   }
-  return { format, depth, schema: schema === undefined ? undefined : await readSchemaFile(schema) };
+  const allowsUnknownNames = flags.allowUnknownNames === true;
+  if (allowsUnknownNames && !MODULE_NAME.test(schema ?? ''))
+    throw new UserError('--allow-unknown-names requires --schema with a TypeScript or JavaScript module', 2);
+  return { format, depth, schema: schema === undefined ? undefined : await loadSchema(schema, allowsUnknownNames) };
+}
+
+/** Few imports have a schema, and the libraries are slow to load. */
+async function loadSchema(name: string, allowsUnknownNames: boolean): Promise<FileSchema> {
+  const file = await readSchemaFile(name);
+  if (MODULE_NAME.test(name)) return (await import('./schema-module.ts')).loadSchemaModule(file, allowsUnknownNames);
+  return (await import('./json-schema.ts')).compileJsonSchema(file);
 }
 
 async function readSchemaFile(name: string): Promise<SchemaFile> {

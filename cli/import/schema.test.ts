@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
+import { compileJsonSchema } from './json-schema.ts';
 import { readOptionsOf } from './reading-options.ts';
 import { read } from './testing/read.ts';
 
-const check = (text: string, schema: unknown, name = 'f.yaml') =>
-  read(text, { name, schema: { name: 's.json', text: JSON.stringify(schema) } });
+const check = async (text: string, schema: unknown, name = 'f.yaml') =>
+  read(text, { name, schema: compileJsonSchema({ name: 's.json', text: JSON.stringify(schema) }) });
 
 const Settings = z.strictObject({
   url: z.url(),
@@ -75,7 +76,7 @@ test('the durations and email addresses that Zod accepts match', async () => {
 
 test('a syntax error prints no value either', async () => {
   for (const value of ['|hunter2', '>hunter2', '!hunter2!a b', '"\\Uhunter22"'])
-    await assert.rejects(check(`password: ${value}`, {}), /line 1: invalid YAML \((?!.*hunter2)/);
+    await assert.rejects(check(`password: ${value}`, { type: 'object' }), /line 1: invalid YAML \((?!.*hunter2)/);
 });
 
 test('inherited names and an asynchronous schema do not let a file pass', async () => {
@@ -94,6 +95,56 @@ test('a schema that cannot be used is an error', async () => {
   await assert.rejects(check('a: 1', { $ref: 'other.json' }), /can't resolve reference other.json/);
   await assert.rejects(check('a: 1', { $ref: '#' }), /s.json refers to itself/);
   await assert.rejects(check('a: 1', { $schema: 'http://json-schema.org/draft-04/schema#' }), /convert it to draft/);
-  await assert.rejects(check('{"key":"a","value":"b"}', {}), /--schema requires a settings file/);
+  await assert.rejects(check('{"key":"a","value":"b"}', { type: 'object' }), /--schema requires a settings file/);
   await assert.rejects(readOptionsOf({ schema: import.meta.dirname }), /cannot read the schema/);
+});
+
+test('a schema that accepts every file is refused', async () => {
+  const $defs = { Settings: { required: ['a'] } };
+  for (const schema of [{}, { title: 'Settings', $defs }, { banner: 'Welcome' }])
+    await assert.rejects(check('a: 1', schema), /s.json would accept every file/);
+  await check('a: 1', { $ref: '#/$defs/Settings', $defs });
+});
+
+test("an error lists an enum's values", async () => {
+  const schema = { properties: { level: { enum: ['info', 2] } } };
+  await assert.rejects(check('level: hunter2', schema), { message: `f.yaml, line 1: 'level' must be "info" or 2` });
+});
+
+for (const union of ['anyOf', 'oneOf']) {
+  test(`${union} reports only its closest alternative, also behind references`, async () => {
+    const store = (kind: string, properties: object) => ({
+      type: 'object',
+      properties: { kind: { const: kind }, ...properties },
+      required: Object.keys(properties),
+    });
+    const port = { [union]: [{ type: 'integer', maximum: 10 }, { type: 'null' }] };
+    const schema = {
+      $id: 'https://example.com/settings',
+      $defs: { 'a/b c': store('disk', { path: { type: 'string' } }), Tcp: store('tcp', { port, host: {} }) },
+      required: ['b'],
+      properties: { 'a %': { [union]: [{ type: 'string' }, { $ref: '#/$defs/a~1b%20c' }, { $ref: '#/$defs/Tcp' }] } },
+    };
+    const cases = {
+      '{kind: disk, path: 1}': ["'a %.path' must be string"],
+      '{kind: tcp, path: a, port: 11}': ["'a %' must have required property 'host'", "'a %.port' must be <= 10"],
+      '{kind: s3}': [`'a %.kind' must be "disk", or must be "tcp"`],
+      '{kind: tcp, host: a, port: a}': ["'a %.port' must be integer, or must be null"],
+      1: ["'a %' must be string, or must be object"],
+    };
+    for (const [value, expected] of Object.entries(cases)) {
+      const lines = [
+        "f.yaml: the top level must have required property 'b'",
+        ...expected.map((one) => `f.yaml, line 1: ${one}`),
+      ];
+      await assert.rejects(check(`a %: ${value}`, schema), { message: lines.join('\n') });
+    }
+  });
+}
+
+test('a value that matches two alternatives of oneOf has one error', async () => {
+  const schema = { oneOf: [{ required: ['b'] }, { required: ['a'] }, { type: 'object' }, { required: ['c'] }] };
+  await assert.rejects(check('a: 1', schema), {
+    message: 'f.yaml: the top level must match exactly one schema in oneOf',
+  });
 });

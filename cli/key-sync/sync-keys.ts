@@ -6,6 +6,7 @@ import { Progress, printJson, printLines } from '../terminal/output.ts';
 import { type Change, changesOf, isWrite, type Pair, shrinkingFirst } from './changes.ts';
 import { failOnClosedOutput } from './closed-output.ts';
 import type { Connection } from './connect-runner.ts';
+import { reportDrift } from './exit-code.ts';
 import { LeaseCache } from './lease-cache.ts';
 import { printChange, warnOfRemovedLease } from './print-change.ts';
 import { isExcluded, readRevision, type Scope } from './scope.ts';
@@ -49,7 +50,7 @@ async function previewAndWrite(source: Source, sync: Sync): Promise<void> {
     let comparedCount = 0;
     const compared = changes(() => progress.show(`compared ${++comparedCount} keys`));
     const preview = await show(compared, source, sync, progress);
-    if (preview.stepCount > 0 && options.exitCode) process.exitCode = 1;
+    if (preview.stepCount > 0 && options.exitCode) reportDrift();
     if (preview.stepCount === 0 || options.dryRun) return;
     if (!(await isWanted(options))) throw new UserError('nothing was changed');
     await withUndo({ connection, options, progress }, await readRevision(client, scope), () =>

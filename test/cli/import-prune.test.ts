@@ -109,7 +109,7 @@ test('an import that a closed pipe stops is a failure, unless it only lists chan
     [['--prune', '--yes'], 1],
     [['--diff'], 1],
     [['--prune', '--dry-run'], 0],
-    [['--prune', '--dry-run', '--exit-code'], 1],
+    [['--prune', '--dry-run', '--exit-code'], 3],
   ] as const;
   for (const [args, expected] of cases) {
     await using program = start(['import', '-', '--to-prefix=piped/', ...args], { env: cluster.env, input: 'a: 1\n' });
@@ -150,4 +150,20 @@ test('a diff shows invisible differences in a pipe, such as the log of a CI job'
   await cluster.client.put('blank/a', 'x ');
   const { stdout } = await prune('{"a":"x\\u200b"}', '--to-prefix=blank/', '--diff', '--dry-run');
   assert.equal(stdout, 'overwrite\tblank/a\n\t- "x "\n\t+ "x\\u200b"\n');
+});
+
+test('with --exit-code, only drift exits with 1', async () => {
+  const cases = [
+    ['import - --to-prefix=drift/', 'a: 1', 1],
+    ['import - --to-prefix=drift/ --prune', 'a: 1', 1],
+    ['import - --to-prefix=drift/', 'a: [', 3],
+    ['rewind drift/ --prefix --to=999999', '', 3],
+    ['revert 999999 drift/ --prefix', '', 3],
+  ] as const;
+  for (const [command, input, expected] of cases)
+    assert.equal(
+      (await cluster.run([...command.split(' '), '--dry-run', '--exit-code'], input)).code,
+      expected,
+      command,
+    );
 });

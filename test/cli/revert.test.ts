@@ -152,6 +152,16 @@ test('--dry-run changes nothing, and with --exit-code fails on drift', async (t)
   assert.deepEqual(await codesOf('--exit-code'), [0, 0, 0, 0]);
 });
 
+test('--diff lists the changed paths of JSON values, and --json keeps the whole values', async (t) => {
+  const { quorate, save, put } = await setUp(t);
+  for (const value of ['{"a":1,"b":1}', '{"a":1,"b":2}']) await put('p', value);
+  const file = `import ${save('a: 1\nb: 1')} --to-prefix=p --depth=0 --overwrite`;
+  for (const command of ['rewind p --to=2', 'revert 3 p', file])
+    assert.match((await quorate(`${command} --dry-run --diff`)).stdout, /^\w+\tp\n\t- b: 2\n\t\+ b: 1\n/);
+  const { stdout } = await quorate('revert 3 p --dry-run --diff --json');
+  assert.partialDeepStrictEqual(JSON.parse(stdout), { old_value: '{"a":1,"b":2}', new_value: '{"a":1,"b":1}' });
+});
+
 test('a rewind deletes a leased key only by name, a revert also by prefix, and neither deletes a lock', async (t) => {
   const { quorate, put, grant, contents } = await setUp(t);
   const lease = await grant();

@@ -12,6 +12,7 @@ export const externalPackages: readonly string[] = [
   '@azure/identity',
   '@azure/storage-blob',
   '@peculiar/x509',
+  'jiti',
   'reflect-metadata',
   'undici',
   'yaml',
