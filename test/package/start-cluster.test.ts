@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { pack } from '../../tools/package/pack.ts';
+import { pack, packClient } from '../../tools/package/pack.ts';
 import { OLDEST_NODE, Project } from './installed.ts';
 
 const root = path.join(import.meta.dirname, '../..');
@@ -43,7 +43,13 @@ describe('quorate/testing in the npm package', {
   before(async () => {
     project = await Project.create();
     const node = `oldest-node@npm:node-linux-${process.arch}@${OLDEST_NODE}`;
-    await project.install(pack(root, project.directory), node, 'jest@30.5.2', 'vitest@5.1.2');
+    await project.install(
+      pack(root, project.directory),
+      packClient(project.directory),
+      node,
+      'jest@30.5.2',
+      'vitest@5.1.2',
+    );
   });
 
   after(() => project?.[Symbol.asyncDispose]());
@@ -66,7 +72,7 @@ describe('quorate/testing in the npm package', {
   });
 
   test('under Vitest, with require() and import', async () => {
-    const imports = "import { createClient } from 'quorate/client'; import { startCluster } from 'quorate/testing';";
+    const imports = "import { createClient } from 'quorate-client'; import { startCluster } from 'quorate/testing';";
     await project.write('vitest-require.test.js', jestExample!);
     await project.write('vitest-import.test.js', `${imports} const mocks = vi; ${RUNNER_TESTS}`);
     const args = ['node_modules/.bin/vitest', 'run', '--globals', '--testTimeout=180000', 'vitest-'];
