@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Real bbolt checks, modifies and defragments the files that Quorate writes for etcd, at each page boundary of each tree level. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

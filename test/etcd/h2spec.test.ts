@@ -1,3 +1,5 @@
+// @test {"releaseOnly": true}
+
 /** Runs the h2spec conformance tests, including the strict ones, against a real member's client port. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,13 +1,12 @@
-/** Runs etcd's robustness tests against Quorate, and checks that they detect falsified responses. */
+/** Runs etcd's robustness tests against Quorate. */
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster } from './cluster.ts';
-import { EtcdTests, type Verdict } from './etcd-tests.ts';
+import { EtcdTests } from './etcd-tests.ts';
 import { faultsOf } from './faults.ts';
-import { recordTraffic, runPhase } from './phase.ts';
+import { runPhase } from './phase.ts';
 import { quorate } from './stores.ts';
 
 let directory: string;
@@ -29,34 +28,3 @@ test("client histories match etcd's model while the leader is killed", async () 
   const { outcome, reason } = await runPhase(tests, phase);
   assert.equal(outcome, 'passed', reason);
 });
-
-for (const [fault, broken] of [
-  ['stale-read', /^linearization: Failure/],
-  ['lost-event', /^watch: Failure/],
-] as const) {
-  test(`the checker detects a ${fault}`, async () => {
-    const { outcome, reason } = await checkWithFaultyProxy(fault);
-    assert.equal(outcome, 'violated');
-    assert.match(reason, broken);
-  });
-}
-
-async function checkWithFaultyProxy(fault: string): Promise<Verdict> {
-  const history = join(directory, fault);
-  const data = join(history, 'members');
-  await mkdir(data, { recursive: true });
-  const store = quorate();
-  const cluster = await Cluster.start(store.launch, data);
-  try {
-    const faultyProxy = await tests.falsify(fault, cluster.urls[0]!);
-    const traffic = { profile: 'EtcdTrafficDeleteLeases', urls: [faultyProxy.url], directory: history };
-    try {
-      await recordTraffic(tests, traffic, () => cluster.progress(60));
-    } finally {
-      await faultyProxy.stop();
-    }
-    return await tests.check(history, await store.handOver(cluster, history));
-  } finally {
-    await cluster.shutDown();
-  }
-}

@@ -1,0 +1,5 @@
+// @test {"releaseOnly": true}
+
+import { testTasks } from './task-tests.ts';
+
+testTasks(1);
