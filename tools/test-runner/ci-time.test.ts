@@ -4,13 +4,13 @@ import { describeExcessTime } from './ci-time.ts';
 import { classify } from './suites.ts';
 
 const taking = (seconds: number, cpuSeconds = seconds) => ({ seconds, cpuSeconds });
-const LIMIT_CORE_SECONDS = 36 * 60 * 2;
+const LIMIT_CORE_SECONDS = 55 * 60;
 
-test('above 36 minutes on two cores, the check fails and names the slowest files first', () => {
+test('above 55 core-minutes, the check fails and names the slowest files first', () => {
   const files = [classify('fast', {}, taking(20)), classify('slow', {}, taking(LIMIT_CORE_SECONDS - 20))];
   assert.equal(describeExcessTime(files), null);
   const message = describeExcessTime([...files, classify('new', {}, taking(60))]);
-  assert.match(message!, /take 36\.5 minutes.*\n.*\n {2}slow: 4300 s\n {2}new: 60 s\n {2}fast: 20 s$/);
+  assert.match(message!, /take 56\.0 core-minutes.*\n.*\n {2}slow: 3280 s\n {2}new: 60 s\n {2}fast: 20 s$/);
 });
 
 test('releaseOnly files do not count', () => {

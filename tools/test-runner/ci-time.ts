@@ -1,9 +1,9 @@
-/** Estimates from the recorded durations how long the files of `.ci/run` take on two cores. */
+/** Estimates from the recorded durations how long the files of `.ci/run` take if none is reused. */
 import type { PrerequisiteName } from './prerequisites.ts';
 import type { TestFile } from './suites.ts';
 
-/** With builds and empty caches, a slow machine needs about twice the recorded time, and CI stops after 90 minutes. */
-const MAX_MINUTES = 36;
+/** With builds and empty caches, a slow machine needs about twice the recorded time, and two cores must finish within an hour. */
+const MAX_CORE_MINUTES = 55;
 const CORES = 2;
 const SLOWEST_FILES_LISTED = 10;
 
@@ -14,10 +14,10 @@ const INSTALL_CORE_SECONDS = 30;
 /** @returns a message that names the slowest files, or null if CI is within its limit */
 export function describeExcessTime(all: readonly TestFile[]): string | null {
   const files = all.filter(({ releaseOnly }) => !releaseOnly).sort((a, b) => coreSeconds(b) - coreSeconds(a));
-  const minutes = files.reduce((sum, file) => sum + coreSeconds(file), 0) / CORES / 60;
-  if (minutes <= MAX_MINUTES) return null;
+  const minutes = files.reduce((sum, file) => sum + coreSeconds(file), 0) / 60;
+  if (minutes <= MAX_CORE_MINUTES) return null;
   return [
-    `The files of .ci/run take ${minutes.toFixed(1)} minutes on two cores, and the limit is ${MAX_MINUTES}.`,
+    `The files of .ci/run take ${minutes.toFixed(1)} core-minutes, and the limit is ${MAX_CORE_MINUTES}.`,
     'Make files faster and record them again, or declare them releaseOnly. The slowest are:',
     ...files.slice(0, SLOWEST_FILES_LISTED).map((file) => `  ${file.path}: ${Math.round(coreSeconds(file))} s`),
   ].join('\n');
