@@ -11,7 +11,15 @@ export type Group = { readonly name: string; readonly tests: Patterns; readonly 
 
 const MANUAL = ['docs/', 'CHANGELOG/', '*.md'];
 /** A group's own test files are always its inputs. */
-const OTHER_TESTS = ['*.test.ts', '*.test.ts.snapshot', 'test/durations.json', 'test/docs/', 'test/machines/'];
+const OTHER_TESTS = [
+  '*.test.ts',
+  '*.test.ts.snapshot',
+  'test/docs/',
+  'test/machines/',
+  'test/durations.json',
+  // An edit of this file still changes the inputs of each group that it affects.
+  'tools/test-runner/groups.ts',
+];
 const OPERATOR = [
   'operator/',
   // `quorate cert` issues its certificates with this module.
