@@ -3,5 +3,11 @@
 /** The request header with a random ID for `GET /v1/uploads`, which is new for each attempt. */
 export const UPLOAD_HEADER = 'x-quorate-upload';
 
-/** The requested uploads that the member is serving, and the time since their last bytes arrived. */
-export type ApiUploads = { uploads: { id: string; idle_ms: number }[] };
+export type ApiUploads = {
+  /** The requested uploads that the member is serving, and the time since their last bytes arrived. */
+  uploads: { id: string; idle_ms: number }[];
+  /** The largest body of a put. */
+  max_value_bytes: number;
+  /** The largest body of a transaction. */
+  max_json_bytes: number;
+};

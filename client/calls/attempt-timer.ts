@@ -10,6 +10,8 @@ const LONGEST_QUIET_MS = 15_000;
 export class AttemptTimer {
   readonly limits: AttemptLimits;
   readonly controller: AbortController = new AbortController();
+  /** Like a listener on the controller's signal, which is expensive to create. */
+  onAbort: ((reason: unknown) => void) | null = null;
   #wasCutOff = false;
   #timer: ReturnType<typeof setTimeout>;
   readonly #startedAt = readClocks();
@@ -64,6 +66,11 @@ export class AttemptTimer {
     this.#firstDataAtMs ??= this.#progressAtMs;
   }
 
+  abort(reason: unknown): void {
+    this.controller.abort(reason);
+    this.onAbort?.(reason);
+  }
+
   stop(): void {
     clearTimeout(this.#timer);
   }
@@ -80,7 +87,7 @@ export class AttemptTimer {
   #expire(why: string): void {
     const { idleMs, cutoffAtMs } = this.limits;
     if (!this.#hasNewProgress || idleMs === null) {
-      this.controller.abort(new Error(why));
+      this.abort(new Error(why));
       return;
     }
     this.#wasCutOff = cutoffAtMs < this.#progressAtMs + idleMs;

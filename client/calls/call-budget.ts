@@ -179,15 +179,20 @@ export class CallBudget {
     };
   }
 
+  /** Records an attempt that may have applied the write. */
+  recordDoubt(startedAt: Instant): void {
+    if (this.#call.isWrite) this.#inDoubtSince ??= startedAt;
+  }
+
   /** @param random a random number in [0, 1) */
   recordFailure(failure: Failure, report: AttemptReport, random: number): NextStep {
     const { certainty, error } = failure;
-    const { endpointCount, isRepeatable, isWrite } = this.#call;
+    const { endpointCount, isRepeatable } = this.#call;
     this.#failureCount++;
     this.#creditTransfer(report);
     this.#hasResponse ||= report.wasCutOff || error.code !== 'unreachable';
     if (isVerdict(error)) this.#inDoubtSince = null;
-    else if (certainty === 'Unknown' && isWrite) this.#inDoubtSince ??= report.startedAt;
+    else if (certainty === 'Unknown') this.recordDoubt(report.startedAt);
 
     this.#replacedCount = error.code === 'replaced' ? this.#replacedCount + 1 : 0;
     this.#hasMetReplaced ||= error.code === 'replaced';

@@ -114,13 +114,14 @@ export class Caller {
     }
   }
 
-  async #tryEndpoints<T>(request: Request, running: RunningCall, read: Read<T>): Promise<T> {
+  async #tryEndpoints<T>(given: Request, running: RunningCall, read: Read<T>): Promise<T> {
     const { budget, signal, onFailure, isEstablished } = running;
     const tokenWaitMs = this.#options.credentials === null ? 0 : performance.now() - budget.startedAtMs;
     const failures = new FailureSummary(budget, tokenWaitMs);
     const foreignEndpoints = new Set<number>();
+    let request = given;
     budget.resetAttempts();
-    for (let at = this.#preferred; ; at = (at + 1) % this.endpoints.length) {
+    for (let at = this.#preferred; ;) {
       signal?.throwIfAborted();
       const endpoint = this.endpoints[at]!;
       const now = readClocks();
@@ -134,6 +135,12 @@ export class Caller {
         timer,
         read,
       );
+      if (typeof result === 'string') {
+        // The member has not failed, so the call repeats there at once.
+        if (result === 'MayHaveRun') budget.recordDoubt(now);
+        request = { ...request, isBatchable: false };
+        continue;
+      }
       if (result.isLeaving) this.#preferred = (at + 1) % this.endpoints.length;
       else if ('value' in result) this.#preferred = at;
       if ('value' in result) return result.value;
@@ -153,6 +160,7 @@ export class Caller {
       this.#options.onRetry(result.error);
       onFailure?.(result.error);
       if (step.delayMs > 0) await waitMs(step.delayMs, signal);
+      at = (at + 1) % this.endpoints.length;
     }
   }
 }
@@ -164,8 +172,10 @@ function describeCall(request: Request, { timeoutMs }: CallOptions, endpointCoun
   return { timeoutMs, workTimeoutMs, attemptTimeoutMs, endpointCount, isWrite, isRepeatable, hasIdempotencyKey };
 }
 
+/** Such a retry goes singly, because a proxy may have changed the path of the first attempt. */
 function withRetryAge(request: Request, ageMs: number | null): Request {
-  return ageMs === null ? request : { ...request, headers: { ...request.headers, [RETRY_AGE_HEADER]: String(ageMs) } };
+  if (ageMs === null) return request;
+  return { ...request, isBatchable: false, headers: { ...request.headers, [RETRY_AGE_HEADER]: String(ageMs) } };
 }
 
 function withToken(request: Request, token: string | null): Request {

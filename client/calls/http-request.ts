@@ -21,6 +21,10 @@ export type Request = RequestTimeouts & {
   readonly isReadOnly?: boolean;
   /** Whether the member may wait for a leader and a quorum. If so, the request includes a timeout for that wait. */
   readonly mayWait?: boolean;
+  /** Whether the request may share a batch with concurrent ones. It must be repeatable. */
+  readonly isBatchable?: boolean;
+  /** The field of `GET /v1/uploads` that limits the body. */
+  readonly bodyLimit?: 'max_value_bytes' | 'max_json_bytes';
   /** What identifies a member's result. Default: JSON with a `revision`. */
   readonly expects?: Expected;
   /** Whether an attempt times out even while its JSON result keeps arriving. */
@@ -29,11 +33,11 @@ export type Request = RequestTimeouts & {
   readonly takes?: Kinds;
 };
 
-export function encodeUrl(endpoint: string, request: Request, memberTimeoutMs: number): string {
-  const query = new URLSearchParams(request.query);
-  if (request.mayWait === true) query.set('timeout', String(memberTimeoutMs / 1000));
-  const parameters = query.toString();
-  return `${endpoint}${request.path}${parameters === '' ? '' : `?${parameters}`}`;
+/** Returns the path with its query. */
+export function encodeTarget({ path, query, mayWait }: Request, memberTimeoutMs: number): string {
+  const parameters = query?.toString() ?? '';
+  if (mayWait !== true) return parameters === '' ? path : `${path}?${parameters}`;
+  return `${path}?${parameters}${parameters === '' ? '' : '&'}timeout=${memberTimeoutMs / 1000}`;
 }
 
 export function encodeHeaders({ body, headers = {} }: Request): Readonly<Record<string, string>> {
@@ -45,7 +49,9 @@ function isRaw(body: NonNullable<Request['body']>): body is string | Uint8Array<
   return typeof body === 'string' || ArrayBuffer.isView(body);
 }
 
-export function encodeBody(request: Request): string | Uint8Array<ArrayBuffer> | null {
+export type Body = string | Uint8Array<ArrayBuffer> | null;
+
+export function encodeBody(request: Request): Body {
   if (request.body === undefined) return null;
   return isRaw(request.body) ? request.body : JSON.stringify(request.body);
 }

@@ -21,7 +21,18 @@ export function write<T>(caller: Caller, request: Omit<Request, 'isRepeatable'>,
   const { idempotencyKey: key = randomKey() } = options;
   const isRepeatable = key !== null;
   const headers = { ...request.headers, ...(isRepeatable ? { [IDEMPOTENCY_HEADER]: key } : {}) };
-  return caller.json({ takes: writeOptions, ...request, headers, isRepeatable, mayWait: true }, options);
+  const isBatchable =
+    request.isBatchable === true &&
+    (options.idempotencyKey === undefined || (key !== null && isSameInBatch(key, request.path)));
+  return caller.json({ takes: writeOptions, ...request, headers, isRepeatable, isBatchable, mayWait: true }, options);
+}
+
+/**
+ * The application's own key may belong to an earlier request, which a member must recognize. Outside a batch, `fetch`
+ * trims or rejects some keys, and a proxy may encode a path differently.
+ */
+function isSameInBatch(key: string, path: string): boolean {
+  return /^[!-~]{1,255}$/.test(key) && /^[\w./-]+$/.test(path);
 }
 
 export function readRequest(path: string, query: URLSearchParams): Request {

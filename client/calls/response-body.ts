@@ -6,13 +6,17 @@ const utf8 = new TextDecoder();
 export const READ_PARTS: unique symbol = Symbol('read parts');
 export type PartsReader = { [READ_PARTS](onPart: (part: Uint8Array) => void): Promise<void> };
 
+/** The result may be part of a much larger buffer, so copy what you keep. */
 export async function readBytes(response: Response, onData: () => void): Promise<Uint8Array> {
-  if (!hasParts(response)) return new Uint8Array(await response.arrayBuffer());
   const parts: Uint8Array[] = [];
   await readParts(response, (part) => {
     parts.push(part);
     onData();
   });
+  return parts.length === 1 ? parts[0]! : concatenate(parts);
+}
+
+export function concatenate(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
   let offset = 0;
   for (const part of parts) {
@@ -30,8 +34,9 @@ function hasParts(response: Response): boolean {
   return READ_PARTS in response || hasWebStream(response);
 }
 
-async function readParts(response: Response | PartsReader, onPart: (part: Uint8Array) => void): Promise<void> {
-  if (READ_PARTS in response) return response[READ_PARTS](onPart);
+export async function readParts(response: Response, onPart: (part: Uint8Array) => void): Promise<void> {
+  if (READ_PARTS in response) return (response as PartsReader)[READ_PARTS](onPart);
+  if (!hasWebStream(response)) return onPart(new Uint8Array(await response.arrayBuffer()));
   const reader = response.body!.getReader();
   for (let next = await reader.read(); !next.done; next = await reader.read()) onPart(next.value);
 }

@@ -1,12 +1,16 @@
 /** Sends one request to one endpoint, and classifies its failure. It never retries. */
+import { BATCH_PATH } from '../api/batch.ts';
 import { type ApiUploads, UPLOAD_HEADER } from '../api/uploads.ts';
-import { errorFromResponse, ForeignResponseError } from '../errors.ts';
+import { toBytes } from '../bytes.ts';
+import { errorFromResponse, ForeignResponseError, QuorateError } from '../errors.ts';
 import { AttemptTimer } from './attempt-timer.ts';
+import type { Unbatched } from './batch.ts';
+import { Batcher } from './batcher.ts';
 import { type CacheOption, detectCacheOption } from './caching.ts';
 import { planProbe, type TimeoutOptions } from './call-budget.ts';
-import { encodeBody, encodeHeaders, encodeUrl, type Request } from './http-request.ts';
+import { type Body, encodeBody, encodeHeaders, encodeTarget, type Request } from './http-request.ts';
 import { type Failure, failureOfException, failureOfResponse } from './retry.ts';
-import { LARGE_BODY_BYTES, Uplink } from './uplink.ts';
+import { LARGE_BODY_BYTES, Uplink, type UploadTimer } from './uplink.ts';
 
 export type TransportOptions = {
   readonly headers: Readonly<Record<string, string>>;
@@ -25,12 +29,15 @@ type Attempt<T> = ({ readonly value: T } | Failure) & { readonly isLeaving: bool
 /** The timeout of a liveness probe, and how long its result is reused. */
 const ALIVE_MS = 3_000;
 const UPLOAD_POLL_MS = 5_000;
+/** A member that refuses a larger body closes the connection, often before the client has read the refusal. */
+const DRAINED_BODY_BYTES = 8 << 20;
 
 export class Transport {
   /** Whether any endpoint has ever responded, even with an error. */
   hasConnected = false;
   readonly #options: TransportOptions;
   readonly #uplinks = new Map<string, Uplink>();
+  readonly #batchers = new Map<string, Batcher>();
   /** Detected on first use, because the detection can make the runtime load its `fetch`. */
   #cacheOption: CacheOption | undefined;
   /** The time and result of each endpoint's last liveness probe. */
@@ -52,18 +59,39 @@ export class Transport {
     return isAlive;
   }
 
+  /** Only a batchable request can yield `Unbatched`. */
   async attempt<T>(
     endpoint: string,
     request: Request,
     signal: AbortSignal | undefined,
     timer: AttemptTimer,
     read: Read<T>,
-  ): Promise<Attempt<T>> {
-    const { controller } = timer;
-    const abort = () => controller.abort(signal?.reason);
+  ): Promise<Attempt<T> | Unbatched> {
+    const abort = () => timer.abort(signal?.reason);
     signal?.addEventListener('abort', abort, { once: true });
+    const batcher = request.isBatchable === true ? this.#batcherOf(endpoint) : null;
+    if (batcher !== null) batcher.activeCount++;
     try {
-      const response = await this.#send(endpoint, request, timer);
+      const target = encodeTarget(request, timer.limits.memberTimeoutMs);
+      const sentBody = encodeBody(request);
+      const joined = batcher?.join(request, target, sentBody, timer);
+      let response = joined ? await joined : 'Alone';
+      if (response === 'Alone') {
+        if (request.bodyLimit !== undefined && mayBeUndrained(sentBody)) {
+          const error = await this.#checkSize(endpoint, sentBody, request.bodyLimit, timer.controller.signal);
+          if (error !== null) return { ...failureOfResponse(error, null), isLeaving: false };
+        }
+        const init = { method: request.method, headers: encodeHeaders(request), body: sentBody };
+        response = await this.#send(
+          endpoint,
+          target,
+          init,
+          timer.controller.signal,
+          timer.limits.idleMs === null ? null : timer,
+        );
+        batcher?.noteResponse(response);
+      }
+      if (typeof response === 'string') return response;
       this.hasConnected = true;
       // A stopping member sends this header while it still serves, so that clients can switch members without errors.
       const isLeaving = response.headers.get('connection') === 'close';
@@ -76,26 +104,39 @@ export class Transport {
       // Next.js throws this to stop prerendering, and must catch it to render the route on demand instead.
       if ((exception as { digest?: unknown } | null)?.digest === 'DYNAMIC_SERVER_USAGE') throw exception;
       if (exception instanceof ForeignResponseError) return { ...failureOfResponse(exception, null), isLeaving: false };
-      return { ...failureOfException(controller.signal.reason ?? exception, endpoint), isLeaving: false };
+      return { ...failureOfException(timer.controller.signal.reason ?? exception, endpoint), isLeaving: false };
     } finally {
       timer.stop();
+      if (batcher !== null) batcher.activeCount--;
       signal?.removeEventListener('abort', abort);
     }
   }
 
-  #send(endpoint: string, request: Request, timer: AttemptTimer): Promise<Response> {
-    this.#cacheOption ??= detectCacheOption(this.#options.fetch);
-    const body = encodeBody(request);
-    const send = (headers: Record<string, string>) =>
-      this.#options.fetch(encodeUrl(endpoint, request, timer.limits.memberTimeoutMs), {
-        method: request.method,
-        headers,
-        body,
-        ...this.#cacheOption,
-        signal: timer.controller.signal,
+  #batcherOf(endpoint: string): Batcher {
+    let batcher = this.#batchers.get(endpoint);
+    if (batcher === undefined) {
+      batcher = new Batcher((authorization) => (body, signal, timer) => {
+        const headers = { 'content-type': 'application/octet-stream', ...(authorization && { authorization }) };
+        return this.#send(endpoint, BATCH_PATH, { method: 'POST', headers, body }, signal, timer);
       });
-    const headers = { ...this.#options.headers, ...encodeHeaders(request) };
-    if (body === null || body.length < LARGE_BODY_BYTES || timer.limits.idleMs === null) return send(headers);
+      this.#batchers.set(endpoint, batcher);
+    }
+    return batcher;
+  }
+
+  /** @param timer receives the progress of a large body, or null if progress does not matter */
+  #send(
+    endpoint: string,
+    target: string,
+    { method, headers: ownHeaders, body }: { method: string; headers: Readonly<Record<string, string>>; body: Body },
+    signal: AbortSignal,
+    timer: UploadTimer | null,
+  ): Promise<Response> {
+    this.#cacheOption ??= detectCacheOption(this.#options.fetch);
+    const send = (headers: Record<string, string>) =>
+      this.#options.fetch(endpoint + target, { method, headers, body, ...this.#cacheOption, signal });
+    const headers = { ...this.#options.headers, ...ownHeaders };
+    if (body === null || body.length < LARGE_BODY_BYTES || timer === null) return send(headers);
     const uplink =
       this.#uplinks.get(endpoint) ?? new Uplink((ids, signal) => this.#fetchUploadReport(endpoint, ids, signal));
     this.#uplinks.set(endpoint, uplink);
@@ -110,7 +151,24 @@ export class Transport {
     signal?: AbortSignal,
   ): Promise<Attempt<T>> {
     const timer = new AttemptTimer(planProbe(this.#options.timeouts, timeoutMs));
-    return this.attempt(endpoint, { method: 'GET', path, isRepeatable: true }, signal, timer, read);
+    const request: Request = { method: 'GET', path, isRepeatable: true };
+    return this.attempt(endpoint, request, signal, timer, read) as Promise<Attempt<T>>;
+  }
+
+  /** Returns null if the body fits, or if the member does not report its limit. */
+  async #checkSize(
+    endpoint: string,
+    body: NonNullable<Body>,
+    field: NonNullable<Request['bodyLimit']>,
+    signal: AbortSignal,
+  ): Promise<QuorateError | null> {
+    const { length } = typeof body === 'string' ? toBytes(body) : body;
+    if (length <= DRAINED_BODY_BYTES) return null;
+    const result = await this.#probe(endpoint, '/v1/uploads', UPLOAD_POLL_MS, readUploads, signal);
+    const limit = ('value' in result ? result.value?.[field] : undefined) ?? Number.POSITIVE_INFINITY;
+    if (!(length > limit)) return null;
+    const message = `the request body has ${length} bytes, and the limit of ${endpoint} is ${limit}; write less, or raise --max-request-size`;
+    return new QuorateError('too_large', message, { status: 413 });
   }
 
   async #fetchUploadReport(
@@ -118,10 +176,18 @@ export class Transport {
     ids: readonly string[],
     signal: AbortSignal,
   ): Promise<Map<string, number>> {
-    const read = (response: Response) => response.json() as Promise<Partial<ApiUploads>>;
-    const result = await this.#probe(endpoint, `/v1/uploads?ids=${ids.join(',')}`, UPLOAD_POLL_MS, read, signal);
+    const result = await this.#probe(endpoint, `/v1/uploads?ids=${ids.join(',')}`, UPLOAD_POLL_MS, readUploads, signal);
     if ('value' in result) return new Map(result.value.uploads?.map(({ id, idle_ms }) => [id, idle_ms]));
     if (result.certainty === 'Final') return new Map();
     throw result.error;
   }
+}
+
+function readUploads(response: Response): Promise<Partial<ApiUploads>> {
+  return response.json() as Promise<Partial<ApiUploads>>;
+}
+
+/** A unit of a string takes up to three bytes. */
+function mayBeUndrained(body: Body): body is NonNullable<Body> {
+  return body !== null && body.length > DRAINED_BODY_BYTES / 3;
 }

@@ -16,9 +16,11 @@ const MAX_IDS_PER_REQUEST = 200;
 /** Resolves to the idle milliseconds of each known upload. Rejects if the endpoint is unavailable. */
 type FetchReport = (ids: readonly string[], signal: AbortSignal) => Promise<ReadonlyMap<string, number>>;
 
+export type UploadTimer = Pick<AttemptTimer, 'isQuiet' | 'noteUpload' | 'noteUnseenUpload'>;
+
 export class Uplink {
   readonly #fetchReport: FetchReport;
-  readonly #timersById = new Map<string, AttemptTimer>();
+  readonly #timersById = new Map<string, UploadTimer>();
   readonly #pendingRequests = new Set<AbortController>();
   #interval: ReturnType<typeof setInterval> | undefined;
   #nextPollAtMs = 0;
@@ -27,7 +29,7 @@ export class Uplink {
     this.#fetchReport = fetchReport;
   }
 
-  async upload(timer: AttemptTimer, send: (id: string) => Promise<Response>): Promise<Response> {
+  async upload(timer: UploadTimer, send: (id: string) => Promise<Response>): Promise<Response> {
     const id = Math.random().toString(36).slice(2);
     if (this.#timersById.size === 0) this.#interval = setInterval(() => void this.#poll(), POLL_INTERVAL_MS);
     this.#timersById.set(id, timer);

@@ -78,7 +78,10 @@ Object.defineProperty(KeyValue.prototype, Symbol.for('nodejs.util.inspect.custom
 
 export async function readKeyValue(key: Bytes, response: Response, onData: () => void): Promise<KeyValue> {
   const { headers } = response;
-  return new KeyValue(key, await readBytes(response, onData), {
+  const bytes = await readBytes(response, onData);
+  const text = toText(bytes);
+  // Text stands for its bytes, unless decoding was lossy.
+  return new KeyValue(key, text.includes('\ufffd') ? toBytes(bytes) : text, {
     createRevision: Number(headers.get(apiHeaders.createRevision)),
     modRevision: parseEtag(headers.get('etag')),
     version: Number(headers.get(apiHeaders.version)),

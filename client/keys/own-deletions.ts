@@ -64,7 +64,7 @@ export class OwnDeletions {
   }
 }
 
-function isRange({ prefix, range_end, range_end_base64 }: ApiKeys): boolean {
+export function isRange({ prefix, range_end, range_end_base64 }: ApiKeys): boolean {
   return prefix === true || (range_end ?? range_end_base64 ?? '') !== '';
 }
 

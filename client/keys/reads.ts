@@ -47,8 +47,10 @@ export async function get(caller: Caller, key: Bytes, options: GetOptions): Prom
   const { path, query } = keyPath(key);
   setReadOptions(query, options);
   try {
-    return await caller.call({ ...readRequest(path, query), expects: 'Bytes' }, options, ({ response, onData }) =>
-      readKeyValue(key, response, onData),
+    return await caller.call(
+      { ...readRequest(path, query), expects: 'Bytes', isBatchable: true },
+      options,
+      ({ response, onData }) => readKeyValue(key, response, onData),
     );
   } catch (error) {
     if (error instanceof QuorateError && error.code === 'key_not_found') return null;

@@ -1,6 +1,6 @@
 /** Writes keys, ranges and transactions. */
 
-import type { ApiDeleteResponse, ApiPutResponse, ApiTxn, ApiTxnResponse } from '../api/keys.ts';
+import type { ApiDeleteResponse, ApiKeys, ApiPutResponse, ApiTxn, ApiTxnResponse } from '../api/keys.ts';
 import { checkArgument, checkNotUndefined, checkOptions, textOrBytes } from '../arguments.ts';
 import { type Bytes, jsonField, keyPath, setParameter, toBytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
@@ -18,7 +18,7 @@ import {
   writeOptions,
 } from '../options.ts';
 import { type LeaseStore, putWithTtl } from './expiry.ts';
-import type { OwnDeletions } from './own-deletions.ts';
+import { isRange, type OwnDeletions } from './own-deletions.ts';
 import {
   type DeleteResponse,
   deleteResponse,
@@ -27,6 +27,11 @@ import {
   type TxnResponse,
   txnResponse,
 } from './transaction.ts';
+
+type AnyOperation = { readonly get?: ApiKeys; readonly delete?: ApiKeys; readonly txn?: ApiTxn };
+
+/** A transaction with more operations, or with a range, may return too much for a batch, and would then run twice. */
+const MAX_BATCHED_OPERATIONS = 16;
 
 /** @param clientTimeoutMs the client's `timeoutMs`, which must cover both requests of a put with a TTL */
 export async function put(
@@ -40,7 +45,16 @@ export async function put(
   checkArgument('value', value, textOrBytes);
   if (options.prev === true) query.set('prev', 'true');
   const headers = conditions(options);
-  const request = { method: 'PUT', path, query, headers, body: toBytes(value), takes: putOptions } as const;
+  const request = {
+    method: 'PUT',
+    path,
+    query,
+    headers,
+    body: toBytes(value),
+    bodyLimit: 'max_value_bytes',
+    isBatchable: true,
+    takes: putOptions,
+  } as const;
   const send = async (sendOptions: PutOptions): Promise<PutResponse> => {
     if (sendOptions.lease !== undefined) query.set('lease', sendOptions.lease);
     return putResponse(await write<ApiPutResponse>(caller, request, sendOptions));
@@ -64,7 +78,7 @@ export async function deleteKey(
   const { path, query } = keyPath(key);
   if (options.prev === true) query.set('prev', 'true');
   const headers = conditions(options);
-  const request = { method: 'DELETE', path, query, headers, takes: deleteOptions } as const;
+  const request = { method: 'DELETE', path, query, headers, isBatchable: true, takes: deleteOptions } as const;
   const response = write<ApiDeleteResponse>(caller, request, options);
   deletions.noteDelete(jsonField('key', key), response);
   return deleteResponse(await response);
@@ -110,8 +124,17 @@ export async function txn(
   options: WriteOptions,
 ): Promise<TxnResponse> {
   checkConditions(transaction);
-  const request = { method: 'POST', path: '/v1/txn', body: transaction } as const;
-  if (isReadOnly(transaction)) {
+  const operations = listOperations(transaction);
+  const isBatchable = operations.length <= MAX_BATCHED_OPERATIONS && !operations.some(isOnRange);
+  const request = {
+    method: 'POST',
+    path: '/v1/txn',
+    body: transaction,
+    bodyLimit: 'max_json_bytes',
+    isBatchable,
+  } as const;
+  // Anything but a `get` counts as a write, so that an operation that this client does not know keeps its idempotency key.
+  if (operations.every(({ get }) => get)) {
     const read = { ...request, isReadOnly: true, isRepeatable: true, mayWait: true, takes: writeOptions };
     return txnResponse(await caller.json(read, options));
   }
@@ -120,13 +143,16 @@ export async function txn(
   return txnResponse(await response);
 }
 
-/** Anything but a `get` counts as a write, so that an operation that this client does not know keeps its idempotency key. */
-function isReadOnly(transaction: ApiTxn): boolean {
-  return [transaction?.then ?? [], transaction?.else ?? []].flat().every((operation) => {
-    const { get, txn: nested } = Object(operation) as { get?: unknown; txn?: ApiTxn };
-    // The member rejects an operation of several kinds.
-    return nested ? isReadOnly(nested) : Boolean(get);
+/** Lists the operations of both branches, with nested transactions flattened. They may be malformed. */
+function listOperations(transaction: ApiTxn): AnyOperation[] {
+  return [transaction?.then ?? [], transaction?.else ?? []].flat().flatMap((given) => {
+    const operation: AnyOperation = Object(given);
+    return operation.txn ? listOperations(operation.txn) : operation;
   });
+}
+
+function isOnRange({ get, delete: deletion }: AnyOperation): boolean {
+  return isRange(get ?? deletion ?? {});
 }
 
 /** JSON omits an undefined `if`, so the member cannot refuse it. The member reports all other mistakes. */

@@ -1,6 +1,7 @@
 /** The part of `Response` that the client uses. The `Response` and `Headers` classes would load `fetch`. */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { HeaderList } from '../calls/header-list.ts';
 import { type PartsReader, READ_PARTS, readBytes, readJson } from '../calls/response-body.ts';
 import { type ClientInit, toFetchCause } from './send-request.ts';
 
@@ -12,7 +13,7 @@ class MessageResponse implements PartsReader {
   readonly url: string;
   readonly status: number;
   readonly ok: boolean;
-  readonly headers: MessageHeaders;
+  readonly headers: HeaderList;
   readonly #signal: ClientInit['signal'];
   readonly #message: IncomingMessage;
   /** The message loses its socket when it ends. */
@@ -23,7 +24,8 @@ class MessageResponse implements PartsReader {
     this.url = url;
     this.status = message.statusCode!;
     this.ok = this.status >= 200 && this.status < 300;
-    this.headers = new MessageHeaders(message.rawHeaders);
+    // `IncomingMessage.headers` drops some repeated headers.
+    this.headers = new HeaderList(message.rawHeaders);
     this.#signal = signal;
     this.#message = message;
     this.#socket = message.socket;
@@ -72,30 +74,5 @@ class MessageResponse implements PartsReader {
   #toBodyError(error: Error): unknown {
     if (this.#signal?.aborted) return this.#signal.reason;
     return new TypeError('terminated', { cause: toFetchCause(error, this.#socket) });
-  }
-}
-
-/** Reads the raw headers, because `IncomingMessage.headers` drops some repeated ones. */
-class MessageHeaders {
-  /** Alternating names and values. */
-  readonly #raw: readonly string[];
-
-  constructor(raw: readonly string[]) {
-    this.#raw = raw;
-  }
-
-  get(name: string): string | null {
-    const [raw, wanted] = [this.#raw, name.toLowerCase()];
-    let found: string | null = null;
-    for (let at = 0; at < raw.length; at += 2) {
-      if (raw[at]!.length !== wanted.length || raw[at]!.toLowerCase() !== wanted) continue;
-      found = found === null ? raw[at + 1]! : `${found}, ${raw[at + 1]}`;
-    }
-    return found;
-  }
-
-  /** Lets a wrapper copy the response with `new Response(response.body, response)`. */
-  *[Symbol.iterator](): Generator<[name: string, value: string]> {
-    for (let at = 0; at < this.#raw.length; at += 2) yield [this.#raw[at]!.toLowerCase(), this.#raw[at + 1]!];
   }
 }

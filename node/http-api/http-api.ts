@@ -5,16 +5,17 @@ import express, { type ErrorRequestHandler, type Request, type Response } from '
 import { LoadSampler } from '../diagnostics/load-sampler.ts';
 import { AuthorizedMember } from '../server/auth/authorized-member.ts';
 import { statusToJson } from './json/status-json.ts';
-import { keyPathPrefix, serveKeyInPath } from './routes/kv-key.ts';
+import { keyPathPrefix, keyRoute, serveKeyInPath } from './routes/kv-key.ts';
 import { findConsoleRedirect } from './routes/ui.ts';
 import { type Method, type Route, routes } from './routes.ts';
-import { adminCredentialsOf, hasAdminToken } from './server/admin-auth.ts';
+import { adminCredentialsOf } from './server/admin-auth.ts';
 import { ClusterView } from './server/cluster-view.ts';
 import type { ApiContext, HttpApiOptions } from './server/context.ts';
 import { invalid } from './server/errors.ts';
 import { Exchange } from './server/exchange.ts';
 import { MemberEvents } from './server/member-events.ts';
 import { OpenStreams } from './server/open-streams.ts';
+import { recognizeAdministrator } from './server/recognize-administrator.ts';
 import { RequestCounts } from './server/request-counts.ts';
 import { UploadProgress } from './server/upload-progress.ts';
 
@@ -82,7 +83,6 @@ export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): H
   };
 }
 
-const keyRoute = '/v1/kv/:key';
 /** All unknown paths share one metrics label, to bound cardinality. */
 const unknownRoute = 'unknown';
 
@@ -128,19 +128,6 @@ async function assertAdministrator(exchange: Exchange): Promise<void> {
   exchange.member.recognizeAdministrator(check);
   if (api.adminAuth.tokenFile !== null || api.adminAuth.certificateNames !== null)
     exchange.member.require('administer');
-}
-
-/**
- * Treats a caller with the admin token as an administrator. `quorate follow` needs this to list keys and leases. It
- * exposes nothing new, because such a caller can already take a snapshot. Requests with a valid user token return
- * early, so they never read the token file.
- */
-async function recognizeAdministrator(exchange: Exchange): Promise<void> {
-  const { api, request } = exchange;
-  const { authorization } = request.headers;
-  if (authorization === undefined || exchange.member.isUser) return;
-  if (await hasAdminToken(authorization, api.adminAuth.tokenFile, api.log))
-    exchange.member.recognizeAdministrator(() => true);
 }
 
 /** Rejects a malformed request target such as `http://[::1`. Express finds no path in it and calls no route. */

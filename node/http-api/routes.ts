@@ -1,4 +1,5 @@
 /** The route table: path, methods and access level of every API call. */
+import { batch } from './routes/batch.ts';
 import {
   addMember,
   bootstrap,
@@ -55,6 +56,7 @@ export type Route = {
 export const routes: readonly Route[] = [
   { path: '/v1/kv', methods: { GET: getRange, PUT: putKeyInQuery, DELETE: deleteRange }, access: 'Open' },
   { path: '/v1/txn', methods: { POST: txn }, access: 'Open' },
+  { path: '/v1/batch', methods: { POST: batch }, access: 'Open' },
   { path: '/v1/revision', methods: { GET: revisionAt }, access: 'Open' },
   { path: '/v1/history', methods: { GET: history }, access: 'Open' },
   { path: '/v1/watch', methods: { GET: watch }, access: 'Open' },

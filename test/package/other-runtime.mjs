@@ -12,6 +12,20 @@ const client = createClient({ endpoints: [deadUrl, url] });
 await client.put('a', '1', { idempotencyKey: null });
 assert.equal(await withLock(client, 'lock', async () => (await client.get('a')).value), '1');
 
+let batchCount = 0;
+const batching = createClient({
+  endpoints: [url],
+  fetch: (address, init) => {
+    if (address.endsWith('/v1/batch')) batchCount++;
+    return fetch(address, init);
+  },
+});
+const keys = ['b', 'c:d', '/e', 'é'];
+await batching.get('a');
+await Promise.all(keys.map((key) => batching.put(key, key)));
+assert.deepEqual(await Promise.all(keys.map(async (key) => (await batching.get(key)).value)), keys);
+assert.equal(batchCount, 2);
+
 const counts = collection(client, 'counts/', z.number());
 const stop = new AbortController();
 const changed = Promise.withResolvers();

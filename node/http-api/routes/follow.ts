@@ -19,7 +19,7 @@ import { DamagedRecord, UnknownEntry } from '../../store/commands/index.ts';
 import type { Follow } from '../../store/types.ts';
 import { withFewIssues } from '../json/list-schema.ts';
 import { followedToJson, replicateCommand } from '../json/replication-json.ts';
-import { readBody, readBodyAs } from '../server/body.ts';
+import { readBodyAs } from '../server/body.ts';
 import { invalid } from '../server/errors.ts';
 import type { Exchange } from '../server/exchange.ts';
 import { requestOptions, requestParameters } from '../server/request-options.ts';
@@ -112,7 +112,7 @@ export async function changeReplication(exchange: Exchange): Promise<void> {
 export async function replay(exchange: Exchange): Promise<void> {
   const { member } = exchange;
   const options = requestOptions(exchange.query(parameters), exchange);
-  const replays = replaysIn(await readBody(exchange, MAX_BODY_BYTES), exchange);
+  const replays = replaysIn(await exchange.readBody(MAX_BODY_BYTES), exchange);
   const results = await Promise.all(replays.map((command) => member.propose(command, options)));
   for (const result of results) if (result.kind === 'Failed') throw refusalOf(result);
   const last = results.at(-1)!;

@@ -7,8 +7,7 @@ import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { rangeOf } from '../../store/commands/index.ts';
 import type { DeleteRange, DeleteRangeResult, Keys, Put, PutResult } from '../../store/types.ts';
 import { deleteToJson, parseLeaseId, putToJson } from '../json/json.ts';
-import { readBody } from '../server/body.ts';
-import type { Exchange } from '../server/exchange.ts';
+import type { Call } from '../server/call.ts';
 import { decodePercent } from '../server/percent-encoding.ts';
 import type { Query } from '../server/query.ts';
 import { readOptions, readParameters, requestParameters } from '../server/request-options.ts';
@@ -23,6 +22,7 @@ import { propose } from './propose.ts';
 import { keysParameters, oneKey } from './requested-keys.ts';
 
 export const keyPathPrefix = '/v1/kv/';
+export const keyRoute = '/v1/kv/:key';
 const keyMethods = 'GET, HEAD, PUT, DELETE';
 
 const getParameters = ['revision', ...readParameters];
@@ -44,46 +44,43 @@ export const inQuery: Readonly<Record<Verb, ReadonlySet<string>>> = {
   delete: new Set([...deleteParameters, ...keysParameters]),
 };
 
-export async function serveKeyInPath(exchange: Exchange): Promise<void> {
+export async function serveKeyInPath(call: Call): Promise<void> {
   try {
-    exchange.admit();
-    const keys = oneKey(decodePercent(exchange.path.slice(keyPathPrefix.length), 'the key in the path'));
-    switch (exchange.request.method) {
+    call.admit();
+    const keys = oneKey(decodePercent(call.path.slice(keyPathPrefix.length), 'the key in the path'));
+    switch (call.request.method) {
       case 'GET':
       case 'HEAD':
-        await getKey(exchange, keys, exchange.query(inPath.get));
+        await getKey(call, keys, call.query(inPath.get));
         break;
       case 'PUT':
-        await putKey(exchange, keys, exchange.query(inPath.put));
+        await putKey(call, keys, call.query(inPath.put));
         break;
       case 'DELETE':
-        await deleteKey(exchange, keys, exchange.query(inPath.delete));
+        await deleteKey(call, keys, call.query(inPath.delete));
         break;
       default:
-        exchange.refuse('method_not_allowed', `a key supports the methods ${keyMethods}`, {}, ['Allow', keyMethods]);
+        call.refuse('method_not_allowed', `a key supports the methods ${keyMethods}`, {}, ['Allow', keyMethods]);
     }
   } catch (error) {
-    await exchange.failExplained(error);
+    await call.failExplained(error);
   }
 }
 
 /** @param query the request's query, which may contain the parameters in `inQuery` */
-export async function getKey(exchange: Exchange, keys: Keys, query: Query): Promise<void> {
+export async function getKey(call: Call, keys: Keys, query: Query): Promise<void> {
   const revision = query.integer('revision', 1) ?? 0;
-  const conditions = preconditions(exchange.request.headers, 'Read');
-  const { items, revision: storeRevision } = await exchange.member.range(
-    rangeOf(keys, revision),
-    readOptions(query, exchange),
-  );
+  const conditions = preconditions(call.request.headers, 'Read');
+  const { items, revision: storeRevision } = await call.member.range(rangeOf(keys, revision), readOptions(query, call));
   const item = items[0];
   // Check for a missing key first: preconditions are ignored if the request would fail without them (RFC 9110, section
   // 13.2.1).
   if (item === undefined) {
     const when = revision === 0 ? '' : ` at revision ${revision}`;
-    return exchange.refuse('key_not_found', `the key does not exist${when}`, { revision: storeRevision });
+    return call.refuse('key_not_found', `the key does not exist${when}`, { revision: storeRevision });
   }
   const verdict = conditions === null ? 'Send' : evaluateReadPreconditions(conditions, item.modRevision);
-  if (verdict === 'Failed') return refusePrecondition(exchange, item.modRevision);
+  if (verdict === 'Failed') return refusePrecondition(call, item.modRevision);
   const headers = [
     'ETag',
     `"${item.modRevision}"`,
@@ -95,62 +92,62 @@ export async function getKey(exchange: Exchange, keys: Keys, query: Query): Prom
     String(item.version),
   ];
   if (item.lease !== 0n) headers.push(apiHeaders.lease, String(item.lease));
-  if (verdict === 'NotModified') return exchange.sendEmpty(304, headers);
+  if (verdict === 'NotModified') return call.sendEmpty(304, headers);
   headers.push('Content-Type', 'application/octet-stream');
-  exchange.send(200, headers, item.value);
+  call.send(200, headers, item.value);
 }
 
-export async function putKey(exchange: Exchange, { key }: Keys, query: Query): Promise<void> {
+export async function putKey(call: Call, { key }: Keys, query: Query): Promise<void> {
   const lease = query.has('lease') ? parseLeaseId(query.text('lease'), "the parameter 'lease'") : 0n;
   const returnPrevious = query.flag('prev', false);
-  const conditions = preconditions(exchange.request.headers, 'Write');
-  const value = await readBody(exchange, exchange.api.limits.maxRequestBytes);
+  const conditions = preconditions(call.request.headers, 'Write');
+  const value = await call.readBody(call.api.limits.maxRequestBytes);
   const put: Put = { kind: 'Put', key, value, lease, returnPrevious };
-  const result = await write(exchange, put, conditions, query, value);
+  const result = await write(call, put, conditions, query, value);
   if (result === null) return;
   if (result.kind !== 'Put') throw new Error(`unexpected result ${result.kind} for a put`);
   const headers = ['ETag', `"${result.revision}"`, 'Content-Type', 'application/json'];
-  exchange.send(
+  call.send(
     200,
     headers,
     result.previous === null ? `{"revision":${result.revision}}` : JSON.stringify(putToJson(result)),
   );
 }
 
-export async function deleteKey(exchange: Exchange, keys: Keys, query: Query): Promise<void> {
+export async function deleteKey(call: Call, keys: Keys, query: Query): Promise<void> {
   const command: DeleteRange = { kind: 'DeleteRange', ...keys, returnPrevious: query.flag('prev', false) };
-  const result = await write(exchange, command, preconditions(exchange.request.headers, 'Write'), query, null);
+  const result = await write(call, command, preconditions(call.request.headers, 'Write'), query, null);
   if (result === null) return;
   if (result.kind !== 'DeleteRange') throw new Error(`unexpected result ${result.kind} for a delete`);
-  exchange.pagedJson(deleteToJson(result, command.returnPrevious));
+  call.pagedJson(deleteToJson(result, command.returnPrevious));
 }
 
 /** @returns null if a precondition failed, in which case the response has been sent */
 async function write(
-  exchange: Exchange,
+  call: Call,
   command: Put | DeleteRange,
   conditions: Preconditions | null,
   query: Query,
   body: Buffer | null,
 ): Promise<PutResult | DeleteRangeResult | null> {
   if (conditions === null) {
-    const result = await propose(exchange, command, query, body);
+    const result = await propose(call, command, query, body);
     if (result.kind === 'Put' || result.kind === 'DeleteRange') return result;
     throw new Error(`unexpected result ${result.kind} for ${command.kind}`);
   }
-  const result = await propose(exchange, conditionalWrite(conditions, command), query, body);
+  const result = await propose(call, conditionalWrite(conditions, command), query, body);
   if (result.kind !== 'Txn') throw new Error(`unexpected result ${result.kind} for a transaction`);
   const outcome = outcomeOf(result);
   if (typeof outcome !== 'number') return outcome;
   // The response includes the current revision, for the caller's next attempt.
-  refusePrecondition(exchange, outcome);
+  refusePrecondition(call, outcome);
   return null;
 }
 
-function refusePrecondition(exchange: Exchange, revision: number): void {
+function refusePrecondition(call: Call, revision: number): void {
   const present = revision === 0 ? 'the key does not exist' : `the key is at revision ${revision}`;
   const { code, message, detail } = new RequestError('precondition_failed', `the condition is not met: ${present}`, {
     revision,
   });
-  exchange.refuse(code, message, detail, revision === 0 ? [] : ['ETag', `"${revision}"`]);
+  call.refuse(code, message, detail, revision === 0 ? [] : ['ETag', `"${revision}"`]);
 }

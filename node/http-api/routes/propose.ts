@@ -6,48 +6,50 @@ import { refusalOf } from '../../server/store-errors.ts';
 import { wasStandbySince } from '../../store/commands/index.ts';
 import type { EncodeItems } from '../../store/read/index.ts';
 import type { Command, Failed, Result } from '../../store/types.ts';
+import type { Call } from '../server/call.ts';
 import { invalid } from '../server/errors.ts';
-import type { Exchange } from '../server/exchange.ts';
 import type { Query } from '../server/query.ts';
-import { requestOptions, writeOptions } from '../server/request-options.ts';
+import { writeOptions } from '../server/request-options.ts';
 
 /** Allows for the retry's time in transit, and for differences between the members' clocks. */
 const RETRY_MARGIN_MS = 10_000;
 
 export async function propose(
-  exchange: Exchange,
+  call: Call,
   command: Command,
   query: Query,
   body: Buffer | null,
   encode?: EncodeItems,
 ): Promise<Exclude<Result, Failed>> {
-  const { request, response, path } = exchange;
-  const { headers } = request;
-  const key = headers['idempotency-key'];
-  const options =
-    key === undefined
-      ? requestOptions(query, exchange)
-      : writeOptions(
-          String(key),
-          {
-            method: request.method!,
-            path,
-            query,
-            ifMatch: headers['if-match'],
-            ifNoneMatch: headers['if-none-match'],
-            body,
-          },
-          exchange,
-        );
-  assertRetryIsSafe(exchange);
-  const isWanted = (): boolean => !response.destroyed;
-  const result = await exchange.member.propose(command, { ...options, isWanted, encode });
-  if (result.kind === 'Failed') throw refusalOf(result);
-  return result;
+  const { method, headers } = call.request;
+  const key = headers['idempotency-key']?.toString();
+  const [ifMatch, ifNoneMatch] = [headers['if-match'], headers['if-none-match']];
+  const isWanted = (): boolean => call.isWanted;
+  const proposeAs = async (path: string): Promise<Exclude<Result, Failed>> => {
+    const options = writeOptions(key, { method: method!, path, query, ifMatch, ifNoneMatch, body }, call);
+    assertRetryIsSafe(call);
+    const result = await call.member.propose(command, { ...options, isWanted, encode });
+    if (result.kind === 'Failed') throw refusalOf(result);
+    return result;
+  };
+  try {
+    return await proposeAs(call.path);
+  } catch (error) {
+    if (!(error instanceof RequestError) || error.code !== 'idempotency_key_reused') throw error;
+    // A proxy may decode parts of a path, such as `%3A`, but not inside a batch, where the first attempt may have been.
+    const encodedPath = encodeFully(call.path);
+    if (encodedPath === call.path) throw error;
+    return proposeAs(encodedPath);
+  }
+}
+
+/** Encodes the characters that a path may contain either way, as `encodeURIComponent` does. */
+function encodeFully(path: string): string {
+  return path.replace(/[^%/]/g, encodeURIComponent);
 }
 
 /** A standby copies its source's writes, but not their stored responses, so it would apply such a write again. */
-function assertRetryIsSafe({ api, request }: Exchange): void {
+function assertRetryIsSafe({ api, request }: Call): void {
   const age = request.headers[RETRY_AGE_HEADER];
   if (age === undefined) return;
   if (!/^\d+$/.test(String(age))) throw invalid(`${RETRY_AGE_HEADER} must be a whole number of milliseconds`);

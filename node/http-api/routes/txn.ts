@@ -12,8 +12,8 @@ import type { Compare, Failed, Keys, Result, Txn, TxnOperation } from '../../sto
 import { itemsToJson, parseLeaseId, txnToJson } from '../json/json.ts';
 import { type JsonObject, objectOf } from '../json/json-object.ts';
 import { readJson } from '../server/body.ts';
+import type { Call } from '../server/call.ts';
 import { invalid } from '../server/errors.ts';
-import type { Exchange } from '../server/exchange.ts';
 import type { ApiLimits } from '../server/limits.ts';
 import type { Query } from '../server/query.ts';
 import { requestOptions, requestParameters } from '../server/request-options.ts';
@@ -24,37 +24,32 @@ const maxNesting = 8;
 
 const txnParameters: ReadonlySet<string> = new Set(requestParameters);
 
-export async function txn(exchange: Exchange): Promise<void> {
-  const query = exchange.query(txnParameters);
-  const decode = (json: unknown): Txn => decodeTxn(objectOf(json, 'body'), exchange.api.limits);
-  const { body, decoded: command } = await readJson(exchange, decode);
-  exchange.clientRequest.hold(decodedTxnBytes(command));
-  const result = await proposeOrRead(exchange, command, query, body);
+export async function txn(call: Call): Promise<void> {
+  const query = call.query(txnParameters);
+  const decode = (json: unknown): Txn => decodeTxn(objectOf(json, 'body'), call.api.limits);
+  const { body, decoded: command } = await readJson(call, decode);
+  call.clientRequest.hold(decodedTxnBytes(command));
+  const result = await proposeOrRead(call, command, query, body);
   if (result.kind !== 'Txn') throw new Error(`unexpected result ${result.kind} for a transaction`);
-  exchange.pagedJson(txnToJson(result, command));
+  call.pagedJson(txnToJson(result, command));
 }
 
 /** A read-only transaction ignores its idempotency key: a repeated read is harmless, and its stored response is not. */
-async function proposeOrRead(
-  exchange: Exchange,
-  command: Txn,
-  query: Query,
-  body: Buffer,
-): Promise<Exclude<Result, Failed>> {
-  const { api } = exchange;
+async function proposeOrRead(call: Call, command: Txn, query: Query, body: Buffer): Promise<Exclude<Result, Failed>> {
+  const { api } = call;
   // `decodeTxn` has already enforced the configured limit. `validate` counts operations differently, as etcd does, so a
   // low limit could make it reject a transaction that `decodeTxn` accepted. Give it at least the default limit.
   const refusal = validate(command, Math.max(DEFAULT_TXN_OPERATIONS, api.limits.maxTxnOperations));
   if (refusal !== null) throw refusalOf(refusal);
   if (!isReadOnly(command)) {
-    const written = await propose(exchange, command, query, body, itemsToJson);
-    return written.kind === 'Txn' ? encodeWriteResult(written, command, exchange.clientRequest, itemsToJson) : written;
+    const written = await propose(call, command, query, body, itemsToJson);
+    return written.kind === 'Txn' ? encodeWriteResult(written, command, call.clientRequest, itemsToJson) : written;
   }
-  const result = await exchange.member.read(command, {
-    ...requestOptions(query, exchange),
+  const result = await call.member.read(command, {
+    ...requestOptions(query, call),
     consistency: 'linearizable',
     encode: itemsToJson,
-    maxHeldBytes: exchange.maxHeldBytes,
+    maxHeldBytes: call.maxHeldBytes,
   });
   if (result.kind === 'Failed') throw refusalOf(result);
   return result;

@@ -82,5 +82,9 @@ export function invalid(message: string): RequestError {
   return new RequestError('invalid_request', message);
 }
 
+export function bodyTooLarge(maxBytes: number): RequestError {
+  return new RequestError('too_large', `the request body is larger than ${maxBytes} bytes`);
+}
+
 /** Thrown when the client disconnects before it has sent the whole request, so no response is needed. */
 export class ClientGone extends Error {}

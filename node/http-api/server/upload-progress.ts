@@ -20,13 +20,12 @@ export class UploadProgress {
     response.once('close', () => this.#uploadsById.delete(id));
   }
 
-  report(ids: readonly string[]): ApiUploads {
-    const uploads = ids.flatMap((id) => {
+  report(ids: readonly string[]): ApiUploads['uploads'] {
+    return ids.flatMap((id) => {
       const upload = this.#uploadsById.get(id);
       if (upload === undefined) return [];
       attendBody(upload.request);
       return [{ id, idle_ms: Math.round(performance.now() - upload.progressMs) }];
     });
-    return { uploads };
   }
 }

@@ -48,7 +48,9 @@ test('the table covers every gRPC method', async (t) => {
 });
 
 test('the table covers every HTTP route', () => {
-  const inTable = [...routes, { path: '/v1/kv/:key', methods: { GET: 0, PUT: 0, DELETE: 0 } }];
+  // A batch has no access level of its own: each of its calls has that of its route.
+  const ownRoutes = routes.filter(({ path }) => path !== '/v1/batch');
+  const inTable = [...ownRoutes, { path: '/v1/kv/:key', methods: { GET: 0, PUT: 0, DELETE: 0 } }];
   const all = inTable.flatMap(({ path, methods: byName }) => Object.keys(byName).map((method) => `${method} ${path}`));
   assert.deepEqual(Object.keys(calls).sort(), all.sort());
 });
