@@ -37,7 +37,7 @@ export async function* keyPairs(
 ): AsyncGenerator<readonly KeyPair[], void, undefined> {
   let from: Buffer = ZERO;
   let limit = FIRST_PAGE_KEYS;
-  for await (const page of standby.pages({ keysOnly: !withValues, revision: standbyRevision })) {
+  for await (const page of standby.pages({ keysOnly: !withValues, revision: standbyRevision, count: false })) {
     if (page.more && page.items.length === 0) continue;
     const to = page.more ? keyAfter(page.items.at(-1)!.keyBytes) : null;
     const unmatched = new Map(page.items.map((item) => [Buffer.from(item.keyBytes).toString('latin1'), item]));

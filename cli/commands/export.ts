@@ -45,12 +45,12 @@ async function exportKeys(prefix: string, options: ExportOptions): Promise<void>
   const consistency = options.serializable ? 'serializable' : 'linearizable';
   let exported = 0;
   try {
-    for await (const page of client.pages({ prefix, revision, consistency })) {
+    for await (const page of client.pages({ prefix, revision, consistency, count: false })) {
       revision ??= page.revision;
       if (exported === 0) await writeLines([{ ...EXPORT_BEGIN, ...jsonField('prefix', prefix), revision }]);
       await writeLines(page.items);
       exported += page.items.length;
-      progress?.show(`exported ${exported} of ${page.count} keys`);
+      progress?.show(`exported ${exported} keys`);
     }
   } catch (error) {
     if (exported === 0) throw error;

@@ -75,7 +75,7 @@ async function getMany(client: Client, prefix: string, options: Options): Promis
     return options.json ? printJson({ count }) : printLines([String(count)]);
   }
   let left = options.limit ?? Number.POSITIVE_INFINITY;
-  const pages = client.pages({ ...range, keysOnly: options.keysOnly, limit: Math.min(left, 1_000) });
+  const pages = client.pages({ ...range, keysOnly: options.keysOnly, limit: Math.min(left, 1_000), count: false });
   for await (const { items } of pages) {
     const wanted = items.slice(0, left);
     if (options.json) for (const item of wanted) printJson(item);

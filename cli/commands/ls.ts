@@ -30,7 +30,7 @@ async function list(prefix: string, options: ConnectionOptions): Promise<void> {
   let from: Buffer | undefined;
   let revision: number | undefined;
   for (let hasMore = true; hasMore;) {
-    const range = { prefix, from, revision, keysOnly: true, limit: PAGE_KEYS };
+    const range = { prefix, from, revision, keysOnly: true, limit: PAGE_KEYS, count: false } as const;
     const page = (await client.pages(range).next()).value!;
     revision ??= page.revision;
     hasMore = page.more;

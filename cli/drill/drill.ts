@@ -157,7 +157,7 @@ async function verifyKeys(
   { id, lost: signal }: HeldLease,
 ): Promise<NonNullable<Report['keys']>> {
   for (const key of keys) await checkedRead(client, key, id, signal);
-  const page = await client.pages({ prefix: PREFIX, limit: 1, keysOnly: true, signal }).next();
+  const page = await client.pages({ prefix: PREFIX, limit: 1, keysOnly: true, count: false, signal }).next();
   const { revision } = page.value!;
   return { revision, hash: await client.keysHash(revision, { signal }) };
 }

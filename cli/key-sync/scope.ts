@@ -29,7 +29,7 @@ export function selectScope(
  * @throws CompactedError if the keys cannot be read at the given revision
  */
 export async function readRevision(client: Client, scope: Scope, revision?: number): Promise<number> {
-  const first = await client.pages({ ...rangeOf(scope), revision, limit: 1, keysOnly: true }).next();
+  const first = await client.pages({ ...rangeOf(scope), revision, limit: 1, keysOnly: true, count: false }).next();
   return first.value!.revision;
 }
 

@@ -96,6 +96,27 @@ test('a range has the keys within its bounds, and their values unless keysOnly i
     assert.equal((await collect(client.range(options))).map(({ key, value }) => key + value).join(' '), expected);
 });
 
+test('only pages makes the member count a range', async (t) => {
+  const scenario = await Scenario.start(t);
+  const link = scenario.connect();
+  const { client } = link;
+  await scenario.direct.txn({ then: ['a/1', 'a/2'].map((key) => operation.put(key, '1')) });
+  const counts: unknown[] = [];
+  link.intercept = async ({ query }, send) => {
+    const response = await send();
+    if (query.has('prefix')) counts.push(((await response.clone().json()) as { count?: number }).count);
+    return response;
+  };
+  await collect(client.range({ prefix: 'a/' }));
+  await client.follow({ prefix: 'a/' }).next();
+  await client.pages({ prefix: 'a/', count: false }).next();
+  assert.deepEqual(counts, [undefined, undefined, undefined]);
+  assert.deepEqual(
+    (await collect(client.pages({ prefix: 'a/', limit: 1 }))).map(({ count }) => count),
+    [2, 2],
+  );
+});
+
 test('history yields the changes of one key, newest first, over any number of pages', async (t) => {
   const scenario = await Scenario.start(t);
   const { client, sent } = scenario.connect();

@@ -1,7 +1,7 @@
 /** Reads keys and ranges. */
 
 import type { ApiHistory, ApiRangeResponse, ApiRevisionAt } from '../api/keys.ts';
-import { checkArgument, checkNotUndefined, timeOfDay } from '../arguments.ts';
+import { checkArgument, checkNotUndefined, flag, type Kinds, timeOfDay } from '../arguments.ts';
 import { type Bytes, keyPath, setParameter, toBytes } from '../bytes.ts';
 import type { Caller, CallOptions } from '../calls/caller.ts';
 import { read, readRequest, setReadOptions } from '../calls/requests.ts';
@@ -11,16 +11,28 @@ import { type HistoryOptions, historyOptions, type KeyChange, keyChange } from '
 import { type KeyValue, readKeyValue } from './key-value.ts';
 import { type RangePage, rangePage } from './transaction.ts';
 
-export async function* readPages(caller: Caller, options: RangeOptions): AsyncGenerator<RangePage, void, void> {
+export type PageOptions = RangeOptions & { readonly count?: boolean | undefined };
+export type Page = Omit<RangePage, 'count'>;
+
+const pageOptions: Kinds<PageOptions> = { ...rangeOptions, count: flag };
+/**
+ * Members of 0.13.0 reject an unknown query parameter, but ignore this. A browser sends `Accept` to any origin, whereas
+ * CORS would have to allow a new header.
+ */
+const WITHOUT_COUNT = { accept: 'application/json; count=none' };
+
+export async function* readPages(caller: Caller, options: PageOptions): AsyncGenerator<Page, void, void> {
   const query = rangeQuery(options);
-  for (let pageOptions = options; ;) {
-    const reply = await read<ApiRangeResponse>(caller, '/v1/kv', query, pageOptions, { takes: rangeOptions });
+  setReadOptions(query, options);
+  const headers = options.count === false ? WITHOUT_COUNT : {};
+  for (;;) {
+    const request = { ...readRequest('/v1/kv', query), headers, takes: pageOptions };
+    const reply = await caller.json<ApiRangeResponse>(request, options);
     yield rangePage(reply);
     if (!reply.more || reply.cursor === undefined) return;
     query.set('cursor', reply.cursor);
     // The cursor carries the revision of the first page, so the parameter is not sent again.
     query.delete('revision');
-    pageOptions = { ...options, revision: undefined };
   }
 }
 

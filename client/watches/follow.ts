@@ -119,7 +119,7 @@ async function read(
   let revision = 0;
   let areAllExpected = true;
   const range = keys.key === undefined ? { prefix: keys.prefix } : rangeOfKey(keys.key);
-  for await (const page of readPages(caller, { ...range, ...call, revision: atRevision })) {
+  for await (const page of readPages(caller, { ...range, ...call, revision: atRevision, count: false })) {
     revision = page.revision;
     for (const item of page.items) {
       const name = nameOf(item);

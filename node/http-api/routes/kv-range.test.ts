@@ -24,6 +24,17 @@ test('a range is sorted, and reports its count and whether more keys exist', asy
   assert.deepEqual(keysOf(await list(api, '?prefix_base64=YQ%3D%3D')), ['a/1', 'a/2']);
 });
 
+test('a page has no count if the Accept header declines it, and its cursor still gives the total', async (t) => {
+  const api = await withKeys(t, ['a', 'b', 'c']);
+  const headers = { accept: 'application/json;count=none, */*' };
+  const uncounted = async (query: string) =>
+    (await (await api.request(`/v1/kv${query}`, { headers })).json()) as ApiRangeResponse;
+  const first = await uncounted('?from=a&limit=1');
+  assert.deepEqual([keysOf(first), first.more, 'count' in first], [['a'], true, false]);
+  assert.equal((await list(api, `?limit=1&cursor=${first.cursor}`)).count, 3);
+  assert.equal((await uncounted('?count_only=true')).count, 3);
+});
+
 test('a range can return only keys, or only the count', async (t) => {
   const api = await withKeys(t, ['a', 'b']);
   const [item] = (await list(api, '?keys_only=true')).items;

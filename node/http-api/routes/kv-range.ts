@@ -17,6 +17,8 @@ import { propose } from './propose.ts';
 import { allKeys, keysOfQuery, keysParameters } from './requested-keys.ts';
 
 const defaultPageItems = 1000;
+/** A parameter of the media type, as in `Accept: application/json; count=none`. */
+const declinesCount = /;\s*count=none\b/i;
 
 const rangeParameters: ReadonlySet<string> = new Set([
   ...keysParameters.filter((name) => !name.startsWith('key')),
@@ -41,6 +43,7 @@ export async function getRange(exchange: Exchange): Promise<void> {
   const query = exchange.query(rangeParameters);
   const keysOnly = query.flag('keys_only', false);
   const countOnly = query.flag('count_only', false);
+  const skipsCount = !countOnly && declinesCount.test(exchange.request.headers.accept ?? '');
   const { keys, revision, delivered } = pageStart(query);
   const page: PagedRange = {
     ...rangeOf(keys, revision),
@@ -48,6 +51,7 @@ export async function getRange(exchange: Exchange): Promise<void> {
     maxBytes: api.limits.maxPageBytes,
     keysOnly,
     countOnly,
+    skipsCount,
   };
   const result = await exchange.member.range(page, {
     ...readOptions(query, exchange),
@@ -66,7 +70,8 @@ export async function getRange(exchange: Exchange): Promise<void> {
       keys: rangeAfter(keys, lastKey),
     });
   }
-  exchange.pagedJson(response, historyHeader(api.member));
+  const { count: _, ...uncounted } = response;
+  exchange.pagedJson(skipsCount ? uncounted : response, historyHeader(api.member));
 }
 
 export async function putKeyInQuery(exchange: Exchange): Promise<void> {

@@ -38,6 +38,11 @@ export type Range = Keys & {
    * keeps a read of large values from exhausting memory. Default: unlimited. Log entries do not carry this field.
    */
   readonly maxBytes?: number;
+  /**
+   * Lets a read in key order stop after its page. The result's `count` is then only a lower bound. Counting a range at a
+   * past revision visits all of its keys. Log entries do not carry this field.
+   */
+  readonly skipsCount?: boolean;
   readonly sort: { readonly target: SortTarget; readonly descending: boolean } | null;
   readonly keysOnly: boolean;
   readonly countOnly: boolean;

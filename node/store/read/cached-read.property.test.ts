@@ -112,8 +112,13 @@ async function check(options: StoreOptions, steps: readonly Step[]): Promise<voi
 
   for (const step of steps) {
     if (step.kind === 'Apply') await apply(step.proposals);
-    else if (step.kind === 'Read') assertSame(await busy.store.reads.range(step.read), model.range(step.read));
-    else if (step.kind === 'Settle') await busy.store.background.settleStep(1);
+    else if (step.kind === 'Read') {
+      const expected = model.range(step.read);
+      // A read that skips its count must not change the counts of later reads.
+      const page = await busy.store.reads.range({ ...step.read, skipsCount: true });
+      assertSame({ ...page, count: null }, { ...expected, count: null });
+      assertSame(await busy.store.reads.range(step.read), expected);
+    } else if (step.kind === 'Settle') await busy.store.background.settleStep(1);
     else if (step.kind === 'Load') loading = loading.then(() => busy.store.background.loadCacheStep(2));
     else if (step.kind === 'Resize') busy.store.resizeCache(step.maxBytes);
     else if ('choice' in step && unread.length > 0) {

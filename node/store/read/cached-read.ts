@@ -132,7 +132,7 @@ export class CachedRead {
     const versions = this.#cache.ranges.find(textSpan(range), { firstKeys, items: this.#itemLimits(range) });
     if (versions === null) return null;
     const selection = selectInOrder(versions, range);
-    const count = selection.next === undefined ? selection.selected.length : this.#count(range);
+    const count = selection.next === undefined || range.skipsCount ? selection.selected.length : this.#count(range);
     return count === null ? null : this.#result(range, selection, count, encode);
   }
 

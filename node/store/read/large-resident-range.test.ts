@@ -3,6 +3,7 @@
 /** A cached range can have a million keys in 15,000 leaves. A request must not visit them all for a few items. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { RevisionSource } from '../engine/sources/revision-source.ts';
 import { del, put, range, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import type { Compare, Range, Txn } from '../types.ts';
 
@@ -60,6 +61,17 @@ test('a page of a long queue has the keys of its revision, although its leaves h
   // New keys must not displace those of a past page.
   await subject.applyAll([put('k/+1', ''), put('k/+2', ''), put('k/+3', '')]);
   assert.deepEqual(await subject.values(all({ limit: 2, revision })), [`${keyOf(0)}=`, `${keyOf(1)}=`]);
+});
+
+test('a page that skips its count does not visit the keys that were deleted after it', async (t) => {
+  const subject = await storeWith(3000);
+  const { revision } = subject.store;
+  await subject.apply(del('k/', 'k0'));
+  const counts = t.mock.method(RevisionSource.prototype, 'count');
+  const { items, more } = await subject.store.reads.range(all({ limit: 10, revision, skipsCount: true }));
+  assert.deepEqual([items.length, more, counts.mock.callCount()], [10, true, 0]);
+  await assertRead(subject, all({ limit: 10, revision }), keyOf(0), 3000);
+  assert.equal(counts.mock.callCount(), 1);
 });
 
 const REPEATED: [name: string, read: Range][] = [

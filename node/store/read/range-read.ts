@@ -8,6 +8,7 @@ import type { EngineReader } from '../engine/engine.ts';
 import { toKeyValue, type Version } from '../engine/layout/row-values.ts';
 import type { RowSource } from '../engine/sources/row-source.ts';
 import { coversAllKeys, keyAfter, rangeAfter, rangeBefore } from '../keys/key-range.ts';
+import type { Keys } from '../keys/types.ts';
 import type { CountCache } from '../memory/counts/count-cache.ts';
 import type { RangeCache } from '../memory/ranges/range-cache.ts';
 import { type RangeLoader, sampleOf } from '../memory/ranges/range-loader.ts';
@@ -25,6 +26,8 @@ export type ReadCaches = {
   readonly counts: CountCache;
   readonly ranges: RangeCache;
   readonly loader: RangeLoader;
+  /** The approximate number of keys in a range. Reads nothing. */
+  readonly estimateKeys: (keys: Keys) => number;
   /** Receives a single key's version, as of applied index `index`. */
   readonly found: (key: Buffer, version: Version | null, index: number) => void;
   readonly encode?: EncodeItems | undefined;
@@ -60,9 +63,12 @@ export async function readRange(range: Range, state: ListState, caches: ReadCach
   const { count, more, nextKey }: Totals = await (isStreamable(range)
     ? selectInKeyOrder(source, range, revision, caches, emit)
     : selectAndCount(source, omitsValues ? { ...range, keysOnly: true } : range, emit));
-  // The head of a long queue is worth caching by itself.
-  if (isNewest(range, revision) && !caches.loader.missed(range, count, read) && nextKey !== undefined)
-    caches.loader.missed({ key: range.key, rangeEnd: keyAfter(nextKey) }, read.keyCount, read);
+  if (isNewest(range, revision)) {
+    const keyCount = more && range.skipsCount ? Math.max(count, caches.estimateKeys(range)) : count;
+    // The head of a long queue is worth caching by itself.
+    if (!caches.loader.missed(range, keyCount, read) && nextKey !== undefined)
+      caches.loader.missed({ key: range.key, rangeEnd: keyAfter(nextKey) }, read.keyCount, read);
+  }
   return { kind: 'Range', revision, ...items.fields, count, more };
 }
 
@@ -102,6 +108,8 @@ async function selectInKeyOrder(
     if (next !== undefined) break;
   }
   if (next === undefined) return { count: selectedCount, more: false };
+  const nextKey = descending ? undefined : next.key;
+  if (range.skipsCount) return { count: selectedCount, more: true, nextKey };
   const rest = descending ? rangeBefore(range, lastKey) : rangeAfter(range, lastKey);
   const readRevision = range.revision === 0 ? revision : range.revision;
   // The store's total key count is known without a scan.
@@ -110,7 +118,7 @@ async function selectInKeyOrder(
     (coversAllKeys(range) ? await source.count(range) : selectedCount + (await source.count(rest)));
   caches.counts.set(rest, readRevision, count - selectedCount);
   if (isNewest(range, revision)) caches.counts.setNewest(range, revision, count);
-  return { count, more: true, nextKey: descending ? undefined : next.key };
+  return { count, more: true, nextKey };
 }
 
 function isNewest(range: Range, revision: number): boolean {

@@ -87,12 +87,13 @@ export async function sourceFor(
   return chosen(isUnchanged ? newest : view.at(revision, [], newest));
 }
 
-/** Holding a range visits all of its leaves. A page needs only its own, if they are unchanged and the count is known. */
+/** Holding a range visits all of its leaves. A page needs only its own, if they are unchanged and it need not count. */
 function holdLeaves(range: Range, revision: number, { ranges, counts }: ListCaches): HeldLeaves | null {
   if (range.rangeEnd === null) return null;
   const span = textSpan(range);
   const { limit } = range;
-  const count = limit === null || needsWholeRange(range) ? null : counts.get(range, revision);
+  const isPage = limit !== null && !needsWholeRange(range);
+  const count = isPage ? (range.skipsCount ? 0 : counts.get(range, revision)) : null;
   const page = count === null ? null : ranges.hold(span, limit! + 1);
   if (page !== null && page.changedAt <= revision) return { held: page, laterKeys: Math.max(0, count! - limit! - 1) };
   page?.release();
