@@ -49,3 +49,13 @@ test('observeLeader ends with its signal, and rejects a missing name', async (t)
   for await (const _ of observeLeader(client, 'job', { signal: stop.signal })) stop.abort();
   await assert.rejects(observeLeader(client, undefined as never).next(), /the name of the election/);
 });
+
+test('observeLeader ignores data that was there first, and drops a candidate whose key has lost its lease', async (t) => {
+  const { client, join, next } = await startElection(t);
+  await client.put('job/settings', 'not a candidate');
+  await join('ann');
+  await join('bob');
+  const { key, value } = (await next())!;
+  await client.put(key, 'detached');
+  assert.deepEqual([value, (await next())?.value], ['ann', 'bob']);
+});

@@ -2,9 +2,10 @@
 import { abortSignal, checkArgument, checkOptions, text } from '../arguments.ts';
 import type { Client } from '../client.ts';
 import type { KeyValue } from '../keys/key-value.ts';
-import type { FollowOptions } from '../watches/follow.ts';
+import { type FilteredFollowOptions, type FollowOptions, KEEPS } from '../watches/follow.ts';
 import { interruptible } from '../watches/interruptible.ts';
-import { type Lock, type LockOptions, whileLocked } from './lock.ts';
+import { type Lock, type LockOptions, lockOptions, whileLocked } from './lock.ts';
+import { lockNameOf } from './lock-key.ts';
 import { findHolder } from './lock-queue.ts';
 
 /**
@@ -18,9 +19,11 @@ export async function campaign<T>(
   client: Client,
   name: string,
   lead: (lock: Lock) => Promise<T>,
-  options: LockOptions = {},
+  options: Omit<LockOptions, 'timeoutMs'> = {},
 ): Promise<T> {
-  return whileLocked(client, name, ({ lock }) => lead(lock), options);
+  checkOptions(options, lockOptions);
+  // Waiting is a candidate's normal state, so it ignores the `timeoutMs` of shared options, as a watch does.
+  return whileLocked(client, name, ({ lock }) => lead(lock), { ...options, timeoutMs: undefined });
 }
 
 /**
@@ -38,8 +41,9 @@ export function observeLeader(
     checkArgument('the name of the election', name, text);
     checkOptions(options, { signal: abortSignal });
     let previous: KeyValue | null | undefined;
-    for await (const items of client.follow({ prefix: `${name}/`, signal })) {
-      const leader = findHolder(name, items.values());
+    const following: FilteredFollowOptions = { signal, [KEEPS]: (item) => lockNameOf(item) === name };
+    for await (const entries of client.follow({ ...following, prefix: `${name}/` })) {
+      const leader = findHolder(entries.values());
       if (previous === undefined || !isSameLeader(previous, leader)) yield leader;
       previous = leader;
     }

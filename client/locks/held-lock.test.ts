@@ -313,3 +313,35 @@ test('reads of the queue, polls and the final read omit the values, which can be
   await scenario.passUntil(() => outcome() === 'resolved');
   assert.equal(bodies.filter((body) => body.includes('large')).length, 1, 'only the watch reads its key in full');
 });
+
+test('tryLock and lockHolder do not download the data under the name of the lock', async (t) => {
+  const { direct, link, client } = await start(t);
+  await direct.put('job/data', 'large');
+  await joinQueue(direct, 'job', 'holder');
+  let bodies = '';
+  link.intercept = async (_, send) => {
+    const response = await send();
+    bodies += await response.clone().text();
+    return response;
+  };
+  assert.deepEqual([await tryLock(client, 'job'), (await lockHolder(client, 'job'))?.value], [null, 'holder']);
+  assert.doesNotMatch(bodies, /large/);
+});
+
+test('lockHolder reads the holder at the revision of the queue, and starts again if that is compacted', async (t) => {
+  const { direct, link, client } = await start(t);
+  for (const [isCompacted, expected] of [
+    [false, 'first'],
+    [true, 'second'],
+  ] as const) {
+    await direct.deletePrefix('job/');
+    const firstKey = await joinQueue(direct, 'job', 'first');
+    await joinQueue(direct, 'job', 'second');
+    link.intercept = after(READ, async () => {
+      link.intercept = passOn;
+      const { revision } = await direct.delete(firstKey);
+      if (isCompacted) await direct.compact(revision);
+    });
+    assert.equal((await lockHolder(client, 'job'))?.value, expected);
+  }
+});

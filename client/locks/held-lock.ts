@@ -26,6 +26,8 @@ export type Lock = {
   readonly lost: AbortSignal;
   /** Releases the lock. If the lock is already lost, this resolves immediately. */
   unlock(options?: CallOptions): Promise<void>;
+  /** Releases the lock as `withLock` does: it waits at most a second, retries in the background, and never rejects. */
+  [Symbol.asyncDispose](): Promise<void>;
 };
 
 /** Limits how long a cleanup retries while members are unavailable, even with a long TTL. */
@@ -36,6 +38,9 @@ const HISTORY_WAIT_MS = 15_000;
 
 export class HeldLock {
   readonly lock: Lock;
+  /** Resolves when `unlock` is called or the lock is lost, although its key may still exist. */
+  readonly ended: Promise<void>;
+  #end!: () => void;
   readonly #client: Client;
   readonly #place: Place;
   readonly #lease: HeldLease;
@@ -50,8 +55,16 @@ export class HeldLock {
     this.#client = client;
     this.#place = place;
     this.#lease = lease;
-    const unlock = (options?: CallOptions) => this.#unlock(options);
-    this.lock = { key: place.key, fence: place.createRevision, lost: this.#lost.signal, unlock };
+    this.ended = new Promise((resolve) => {
+      this.#end = resolve;
+    });
+    this.lock = {
+      key: place.key,
+      fence: place.createRevision,
+      lost: this.#lost.signal,
+      unlock: (options) => this.#unlock(options),
+      [Symbol.asyncDispose]: () => this.release(),
+    };
     const { signal } = this.#monitoring;
     getOwnDeletions(client).subscribe(place.key, (outcome) => this.#trackDeletion(outcome), signal);
     const report = (reason: unknown): void => {
@@ -105,7 +118,7 @@ export class HeldLock {
     const startedAtMs = performance.now();
     const reading = new AbortController();
     const { signal } = reading;
-    const read = () => readEntryKey(this.#client, this.#place, { revision, signal });
+    const read = () => readEntryKey(this.#client, this.#place, { revision, signal, keysOnly: true });
     try {
       const result = getRequestQueue(this.#client, 'Confirm').run(read, { signal });
       return await waitFor(result, limitMs, () => new Error('still reading'));
@@ -138,12 +151,14 @@ export class HeldLock {
     if (this.#lost.signal.aborted) return;
     this.#monitoring.abort();
     this.#lost.abort(reason);
+    this.#end();
     // With a live lease, a key that an administrator restores would block the queue forever.
     void cleanUp(this.#lease);
   }
 
   async #unlock(options?: CallOptions): Promise<void> {
     this.#monitoring.abort();
+    this.#end();
     if (this.#lost.signal.aborted) return;
     await this.#lease.release(options);
     getMonitor(this.#client).reportDeparture(this.#place.key);

@@ -10,7 +10,7 @@ import { isFromProxy, isOutage } from '../calls/retry.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import { type Entry, isSameEntry } from './lock-queue.ts';
-import type { OutageTimer } from './outage-timer.ts';
+import { getQueuedTimers, type OutageTimer } from './outage-timer.ts';
 
 /** A holder monitors its own entry, and a waiter monitors the preceding one. `ttlSeconds` is of their own lease. */
 type Interest = { readonly entry: Entry; readonly ttlSeconds: number } & (
@@ -180,7 +180,10 @@ class LockMonitor {
   }
 
   #outageTimers(): OutageTimer[] {
-    return [...this.#subscriptions].flatMap((one) => (one.role === 'Waiter' && one.outage.isEnabled ? one.outage : []));
+    const waiting = [...this.#subscriptions].flatMap((one) =>
+      one.role === 'Waiter' && one.outage.isEnabled ? one.outage : [],
+    );
+    return [...waiting, ...getQueuedTimers(this.#client)];
   }
 
   #openWatches(role: Interest['role']): void {

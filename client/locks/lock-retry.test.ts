@@ -107,7 +107,7 @@ test('a failure that ends its call also starts the count', async (t) => {
 test('calls that are still queued in the client learn of an outage from those ahead', async (t) => {
   const { scenario, link, client } = await start(t);
   link.intercept = noLeader;
-  for (let count = 0; count < 64; count++) track(acquireLock(client, 'job', { signal: t.signal }));
+  for (let count = 0; count < 64; count++) track(acquireLock(client, `job-${count}`, { signal: t.signal }));
   const queued = track(acquireLock(client, 'job', LIMIT));
   await scenario.pass(2_100);
   assert.equal(queued(), 'no_leader');

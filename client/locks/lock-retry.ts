@@ -1,11 +1,11 @@
 /** Decides how long a lock call keeps trying. */
-import { type InternalCallOptions, IS_ESTABLISHED, ON_FAILURE } from '../calls/caller.ts';
+import { type CallOptions, type InternalCallOptions, IS_ESTABLISHED, ON_FAILURE } from '../calls/caller.ts';
 import { getRequestQueue, type Priority } from '../calls/request-queue.ts';
 import { isOutage } from '../calls/retry.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
-import { waitMs } from '../wait.ts';
-import { OutageTimer } from './outage-timer.ts';
+import { LONGEST_TIMER_MS, waitMs } from '../wait.ts';
+import { getQueuedTimers, OutageTimer } from './outage-timer.ts';
 
 /** A lock call in progress. `signal` is aborted when the call must give up. */
 export type Contender = {
@@ -16,31 +16,34 @@ export type Contender = {
   readonly isEstablished: boolean;
 };
 
-type Limits = { readonly signal?: AbortSignal | undefined; readonly lockOutageTimeoutMs?: number | undefined };
+type Limits = CallOptions & { readonly lockOutageTimeoutMs?: number | undefined };
 type Call<T> = (options: InternalCallOptions) => Promise<T>;
 
 const LONGEST_RETRY_PAUSE_MS = 1_000;
 
-/** A call that is queued in the client sends nothing, so it learns of an outage from the calls ahead of it. */
-const queuedByClient = new WeakMap<Client, Set<OutageTimer>>();
-
-/** Runs a lock call until the caller's signal or the outage timeout ends it. */
+/** Runs a lock call until the caller's signal, its timeout or the outage timeout ends it. */
 export async function contend<T>(
   client: Client,
+  name: string,
   limits: Limits,
   run: (contender: Contender) => Promise<T>,
 ): Promise<T> {
-  const { signal } = limits;
+  const { signal, timeoutMs } = limits;
   signal?.throwIfAborted();
   const ended = new AbortController();
-  const timeoutMs = limits.lockOutageTimeoutMs ?? client.lockOutageTimeoutMs ?? Number.POSITIVE_INFINITY;
-  const outage = new OutageTimer(timeoutMs, (error) => ended.abort(error));
+  const outageMs = limits.lockOutageTimeoutMs ?? client.lockOutageTimeoutMs ?? Number.POSITIVE_INFINITY;
+  const outage = new OutageTimer(outageMs, (error) => ended.abort(error));
+  const expire = () =>
+    ended.abort(new QuorateError('timeout', `lock '${name}' was not acquired within the call's timeoutMs`));
+  const timer =
+    typeof timeoutMs === 'number' && timeoutMs <= LONGEST_TIMER_MS ? setTimeout(expire, timeoutMs) : undefined;
   const cancel = () => ended.abort(signal?.reason);
   signal?.addEventListener('abort', cancel);
   try {
     return await run({ client, signal: ended.signal, outage, isEstablished: false });
   } finally {
     signal?.removeEventListener('abort', cancel);
+    clearTimeout(timer);
     outage.reset();
   }
 }
@@ -67,8 +70,7 @@ export async function observeCall<T>(
 /** Repeats a waiter's call until it succeeds or fails permanently. */
 export async function retryCall<T>(contender: Contender, call: Call<T>, priority: Priority = 'High'): Promise<T> {
   const { client, signal, outage, isEstablished } = contender;
-  const queued = queuedByClient.get(client) ?? new Set();
-  queuedByClient.set(client, queued);
+  const queued = getQueuedTimers(client);
   const send = (): Promise<T> => {
     queued.delete(outage);
     return observeCall(contender, call, queued);

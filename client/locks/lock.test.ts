@@ -13,6 +13,8 @@ async function start(t: TestContext): Promise<Client> {
   return createClient({ endpoints: [(await startTestApi(t)).url] });
 }
 
+/** The waiters of another client have keys in the cluster's queue. */
+const rivalOf = ({ endpoints }: Client) => createClient({ endpoints });
 const holderOf = async (client: Client, name: string) => (await lockHolder(client, name))?.value ?? null;
 
 test('tryLock acquires a free lock, and leaves nothing behind if the lock is held', async (t) => {
@@ -59,6 +61,15 @@ test('etcd clients share the same lock queue', async (t) => {
   const lock = await waiting;
   assert.equal(await holderOf(client, 'job'), 'ours');
   await lock.unlock();
+});
+
+test('await using releases a lock', async (t) => {
+  const client = await start(t);
+  {
+    await using _ = await acquireLock(client, 'job', { value: 'me' });
+    assert.equal(await holderOf(client, 'job'), 'me');
+  }
+  assert.deepEqual([await holderOf(client, 'job'), await client.leases()], [null, []]);
 });
 
 test('withLock holds the lock while the job runs', async (t) => {
@@ -126,7 +137,7 @@ for (const [what, remove] of Object.entries(removals)) {
     const client = await start(t);
     const first = await acquireLock(client, 'job', { ttlSeconds: 3600 });
     const lost = once(first.lost, 'abort');
-    const waiting = acquireLock(client, 'job');
+    const waiting = acquireLock(rivalOf(client), 'job');
     await until(async () => (await client.count()) === 2);
     await remove(client, first.key);
     const second = await waiting;
@@ -171,7 +182,7 @@ test('a holder keeps the lock while members refuse its watch, and still notices 
 test('a waiter whose key was restored does not get the lock with an outdated fence', async (t) => {
   const client = await start(t);
   const first = await acquireLock(client, 'job');
-  const refused = assert.rejects(acquireLock(client, 'job'), { code: 'lease_lost' });
+  const refused = assert.rejects(acquireLock(rivalOf(client), 'job'), { code: 'lease_lost' });
   const { key, lease } = await until(async () =>
     (await client.pages().next()).value!.items.find((item) => item.key !== first.key),
   );
@@ -193,7 +204,7 @@ test('an unlock that hangs or fails neither holds back nor replaces a result', {
 test('a waiter queues again when its lease has ended', async (t) => {
   const client = await start(t);
   const first = await acquireLock(client, 'job');
-  const waiting = acquireLock(client, 'job', { ttlSeconds: 3600 });
+  const waiting = acquireLock(rivalOf(client), 'job', { ttlSeconds: 3600 });
   const { key, lease } = await until(async () =>
     (await client.pages().next()).value!.items.find((item) => item.key !== first.key),
   );
@@ -224,7 +235,7 @@ test('a burst of waiters queues in the client, where a signal can cancel it', as
   const client = await start(t);
   const refusal = Promise.withResolvers<never>();
   const grant = t.mock.method(client, 'holdLease', () => refusal.promise);
-  const burst = Array.from({ length: 1000 }, () => assert.rejects(acquireLock(client, 'job'), /refused/));
+  const burst = Array.from({ length: 1000 }, (_, at) => assert.rejects(acquireLock(client, `job-${at}`), /refused/));
   await until(() => grant.mock.callCount() > 0);
   assert.equal(grant.mock.callCount(), 64);
   await assert.rejects(acquireLock(client, 'job', { signal: AbortSignal.timeout(1) }), { name: 'TimeoutError' });

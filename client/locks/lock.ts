@@ -17,14 +17,17 @@ import {
 } from '../arguments.ts';
 import type { CallOptions } from '../calls/caller.ts';
 import { getRequestQueue } from '../calls/request-queue.ts';
+import { isTransientError } from '../calls/retry.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import type { HeldLease } from '../leases/lease.ts';
 import { cleanUp, HeldLock, type Lock } from './held-lock.ts';
+import { type LocalQueue, waitForLocalTurn } from './local-queue.ts';
 import { getMonitor } from './lock-monitor.ts';
-import { type Entry, isSameEntry, keyLost, type Place, readQueue } from './lock-queue.ts';
+import { type Entry, isSameEntry, keyLost, type Place, readHolder, readQueue } from './lock-queue.ts';
 import { type Contender, contend, observeCall, retryCall } from './lock-retry.ts';
+import { getQueuedTimers } from './outage-timer.ts';
 
 export type { Lock };
 
@@ -33,8 +36,10 @@ export type LockOptions = {
   readonly ttlSeconds?: number | undefined;
   /** A value to store in the lock's key, which other clients can read. */
   readonly value?: string | undefined;
-  /** Cancels the wait for the lock. To limit the wait, pass `AbortSignal.timeout(ms)`. */
+  /** Cancels the wait for the lock. It does not affect a held lock. */
   readonly signal?: AbortSignal | undefined;
+  /** Limits the wait for the lock, after which the call rejects with `timeout`. Default: no limit. */
+  readonly timeoutMs?: number | undefined;
   /**
    * How long the call tolerates failing requests before it rejects with their error, such as `unreachable` or
    * `no_leader`. It ends neither a healthy wait nor a held lock. Default: the client's option, or no limit.
@@ -42,17 +47,18 @@ export type LockOptions = {
   readonly lockOutageTimeoutMs?: number | undefined;
 };
 
-const lockOptions: Kinds<LockOptions> = {
+export const lockOptions: Kinds<LockOptions> = {
   ttlSeconds: seconds,
   value: textOrBytes,
   signal: abortSignal,
+  timeoutMs: duration,
   lockOutageTimeoutMs: duration,
 };
 
 const TTL_SECONDS = 10;
 
 /**
- * Acquires the lock, waiting if necessary. Waiters are served in order of arrival, and each release wakes only one.
+ * Acquires the lock, waiting if necessary. One client's calls are served in order of arrival, and clients take turns.
  * By default, the wait outlasts any outage. A waiter whose lease expires joins the end of the queue again.
  *
  * @throws {QuorateError} a permanent error such as `permission_denied`, `unreachable` if no endpoint has ever responded
@@ -65,15 +71,37 @@ export async function acquireLock(client: Client, name: string, options: LockOpt
 function acquire(client: Client, name: string, options: LockOptions): Promise<HeldLock> {
   checkArgument('the name of the lock', name, text);
   checkOptions(options, lockOptions);
-  return contend(client, options, (contender) => claimInTurn(contender, name, options));
+  return contend(client, name, options, (contender) => claimAfterOwnCalls(contender, name, options));
 }
 
-async function claimInTurn(contender: Contender, name: string, options: LockOptions): Promise<HeldLock> {
+async function claimAfterOwnCalls(contender: Contender, name: string, options: LockOptions): Promise<HeldLock> {
+  const { client, signal, outage } = contender;
+  const queued = getQueuedTimers(client);
+  if (outage.isEnabled) queued.add(outage);
+  const local = await waitForLocalTurn(client, name, signal).finally(() => queued.delete(outage));
+  try {
+    const held = await claimInTurn(contender, name, options, local);
+    void held.ended.then(() => local.endTurn());
+    return held;
+  } catch (error) {
+    // With a wrong endpoint, each call would otherwise wait for the timeouts of all calls ahead of it.
+    if (!client.hasConnected && !signal.aborted && error instanceof QuorateError && isTransientError(error))
+      local.failWaiters(error);
+    local.endTurn();
+    throw error;
+  }
+}
+
+async function claimInTurn(
+  contender: Contender,
+  name: string,
+  options: LockOptions,
+  local: LocalQueue,
+): Promise<HeldLock> {
   const { client, signal } = contender;
   const { ttlSeconds = TTL_SECONDS, value = '' } = options;
-  let isEstablished = false;
   for (;;) {
-    const candidate: Contender = { ...contender, isEstablished };
+    const candidate: Contender = { ...contender, isEstablished: local.isEstablished };
     let lost: AbortSignal | undefined;
     try {
       // Waiters that already have a lease go first. Otherwise a burst would renew all its leases before it got any lock.
@@ -81,8 +109,8 @@ async function claimInTurn(contender: Contender, name: string, options: LockOpti
       lost = lease.lost;
       const held = await claim(candidate, lease, async (waiter) => {
         const place = await retryCall(waiter, (call) => joinQueue(client, name, value, lease, call));
-        isEstablished = true;
-        return waitForTurn({ ...waiter, isEstablished }, place, lease);
+        local.isEstablished = true;
+        return waitForTurn({ ...waiter, isEstablished: true }, place, lease);
       });
       return held!;
     } catch (error) {
@@ -94,20 +122,23 @@ async function claimInTurn(contender: Contender, name: string, options: LockOpti
 }
 
 /**
- * Acquires the lock if it is free. Returns null if another client holds it or is waiting for it. Retries while the
- * cluster is unavailable.
+ * Acquires the lock if it is free. Returns null if the lock's queue in the cluster has a holder or a waiter. Retries
+ * while the cluster is unavailable.
  */
 export async function tryLock(client: Client, name: string, options: LockOptions = {}): Promise<Lock | null> {
+  checkArgument('the name of the lock', name, text);
   checkOptions(options, lockOptions);
-  const attempt = () => contend(client, options, (contender) => claimIfFree(contender, name, options));
-  return (await getRequestQueue(client, 'TryLock').runOrFail(attempt, { signal: options.signal }))?.lock ?? null;
+  const attempt = (timeoutMs: number | undefined) =>
+    contend(client, name, { ...options, timeoutMs }, (contender) => claimIfFree(contender, name, options));
+  return (await getRequestQueue(client, 'TryLock').runOrFail(attempt, options))?.lock ?? null;
 }
 
 async function claimIfFree(contender: Contender, name: string, options: LockOptions): Promise<HeldLock | null> {
   const { client } = contender;
   // Check before joining the lock's queue of waiters. An attempt that joins and then gives up could leave its key
   // behind, and that key would make the next attempt fail too.
-  if ((await observeCall(contender, (call) => lockHolder(client, name, call))) !== null) return null;
+  const { entries } = await observeCall(contender, (call) => readQueue(client, name, call));
+  if (entries.length > 0) return null;
   const { ttlSeconds = TTL_SECONDS, value = '' } = options;
   const lease = await observeCall(contender, (call) => client.holdLease(ttlSeconds, call));
   return claim(contender, lease, async (waiter) => {
@@ -157,7 +188,7 @@ export async function whileLocked<T>(
 /** Returns the current holder of the lock, or null if it is free. */
 export async function lockHolder(client: Client, name: string, options: CallOptions = {}): Promise<KeyValue | null> {
   checkArgument('the name of the lock', name, text);
-  return (await readQueue(client, name, options))[0] ?? null;
+  return readHolder(client, name, options);
 }
 
 /**
@@ -222,7 +253,7 @@ async function joinQueue(
 
 /** Returns the preceding entry in the queue. `Removed` means that `place` itself is no longer there. */
 async function readAhead(client: Client, place: Place, call: CallOptions): Promise<Entry | 'Nobody' | 'Removed'> {
-  const entries = await readQueue(client, place.name, { ...call, keysOnly: true });
-  const position = entries.findIndex((item) => isSameEntry(place, item));
+  const { entries } = await readQueue(client, place.name, call);
+  const position = entries.findIndex((entry) => isSameEntry(place, entry));
   return position < 0 ? 'Removed' : (entries[position - 1] ?? 'Nobody');
 }

@@ -5,6 +5,14 @@
 import { QuorateError } from '../errors.ts';
 import { LONGEST_TIMER_MS } from '../wait.ts';
 
+const queuedByClient = new WeakMap<object, Set<OutageTimer>>();
+
+/** The timers of the lock calls that are queued in a client. They send nothing, so other requests report to them. */
+export function getQueuedTimers(client: object): Set<OutageTimer> {
+  if (!queuedByClient.has(client)) queuedByClient.set(client, new Set());
+  return queuedByClient.get(client)!;
+}
+
 export class OutageTimer {
   readonly #timeoutMs: number;
   readonly #onTimeout: (error: QuorateError) => void;

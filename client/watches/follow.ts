@@ -29,9 +29,14 @@ export type ChangedKeys = readonly string[] | 'Unknown';
 export const ON_CHANGED_KEYS: unique symbol = Symbol('onChangedKeys');
 export type ObservedFollowOptions = FollowOptions & { readonly [ON_CHANGED_KEYS]?: (keys: ChangedKeys) => void };
 
+/** The key of an internal option, which selects the items to keep in the map. The others count as absent. */
+export const KEEPS: unique symbol = Symbol('keeps');
+export type FilteredFollowOptions = FollowOptions & { readonly [KEEPS]?: (item: KeyValue) => boolean };
+
 type Items = ReadonlyMap<string, KeyValue>;
 type State = { readonly items: Items; readonly changedKeys: ChangedKeys };
-type Followed = WatchedKeys & ObservedFollowOptions;
+type Followed = WatchedKeys & ObservedFollowOptions & FilteredFollowOptions;
+type Selection = WatchedKeys & { readonly keeps: (item: KeyValue) => boolean };
 
 const followOptions: Kinds<FollowOptions & { key: Bytes; prefix: Bytes }> = {
   key: textOrBytes,
@@ -55,15 +60,20 @@ export function follow(
   return interruptible(options, async function* (signal) {
     checkOptions(options, followOptions);
     const keys = watchedKeysOf(options);
-    for await (const { items, changedKeys } of states(caller, { ...keys, signal })) {
+    for await (const { items, changedKeys } of states(caller, { ...keys, signal }, options[KEEPS] ?? (() => true))) {
       options[ON_CHANGED_KEYS]?.(changedKeys);
       yield 'key' in options ? (items.values().next().value ?? null) : items;
     }
   });
 }
 
-async function* states(caller: Caller, options: Followed): AsyncGenerator<State, void, void> {
+async function* states(
+  caller: Caller,
+  options: Followed,
+  keeps: Selection['keeps'],
+): AsyncGenerator<State, void, void> {
   const { signal } = options;
+  const selection = { ...options, keeps };
   const isOver = () => signal?.aborted === true;
   const connection: Connection = { isEstablished: false };
   const call = (): InternalCallOptions => ({ signal, [IS_ESTABLISHED]: connection.isEstablished });
@@ -73,13 +83,13 @@ async function* states(caller: Caller, options: Followed): AsyncGenerator<State,
     try {
       // Identify the history first, so that the watch also notices a cluster that is replaced during the read.
       const { history } = await readCursor(caller, options, call());
-      const { items, revision, isUnchanged } = await read(caller, options, call(), unverified);
+      const { items, revision, isUnchanged } = await read(caller, selection, call(), unverified);
       hasBegun = true;
       unverified = null;
       const verify = async (atRevision: number): Promise<void> => {
         unverified = items;
         await waitMs(LONGEST_JITTER_MS * Math.random(), signal);
-        if (!(await read(caller, options, call(), items, atRevision)).isUnchanged)
+        if (!(await read(caller, selection, call(), items, atRevision)).isUnchanged)
           throw new HistoryChangedError(`the keys at revision ${atRevision} have changed`);
         unverified = null;
       };
@@ -91,7 +101,7 @@ async function* states(caller: Caller, options: Followed): AsyncGenerator<State,
         const changedKeys: string[] = [];
         for (const { type, item } of events) {
           const name = nameOf(item);
-          if (type === 'put') items.set(name, item);
+          if (type === 'put' && keeps(item)) items.set(name, item);
           else items.delete(name);
           changedKeys.push(name);
         }
@@ -110,7 +120,7 @@ async function* states(caller: Caller, options: Followed): AsyncGenerator<State,
 /** Reads the keys, and compares them with `expected` page by page. */
 async function read(
   caller: Caller,
-  keys: WatchedKeys,
+  keys: Selection,
   call: InternalCallOptions,
   expected: Items | null,
   atRevision?: number,
@@ -121,7 +131,7 @@ async function read(
   const range = keys.key === undefined ? { prefix: keys.prefix } : rangeOfKey(keys.key);
   for await (const page of readPages(caller, { ...range, ...call, revision: atRevision, count: false })) {
     revision = page.revision;
-    for (const item of page.items) {
+    for (const item of page.items.filter(keys.keeps)) {
       const name = nameOf(item);
       items.set(name, item);
       areAllExpected &&= JSON.stringify(item) === JSON.stringify(expected?.get(name));
