@@ -14,7 +14,7 @@ import {
   type RangeOptions,
   type UpdateOptions,
 } from '../options.ts';
-import { type LiveOptions, startLive } from './live.ts';
+import { type LiveMap, type LiveOptions, startLive } from './live.ts';
 import { type Schema, standardSchema } from './schema.ts';
 import { decodeValue, encodeValue, nameWithin } from './values.ts';
 
@@ -45,7 +45,7 @@ export type Collection<Input, Output = Input> = {
    * Reads all values, and returns a map that stays current. Like `Client.follow`, it continues through failures once it
    * has started. It keeps the process alive until it ends.
    */
-  live(options: LiveOptions<Output>): Promise<ReadonlyMap<string, Output>>;
+  live(options: LiveOptions<Output>): Promise<LiveMap<Output>>;
 };
 
 const prefixKind: Kind = {

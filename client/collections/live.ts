@@ -5,8 +5,9 @@ import { QuorateError } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { reportError } from '../report-error.ts';
 import { waitFor, waitMs } from '../wait.ts';
-import { type ChangedKeys, type ObservedFollowOptions, ON_CHANGED_KEYS } from '../watches/follow.ts';
+import { type ChangedKeys, OBSERVER, type ObservedFollowOptions } from '../watches/follow.ts';
 import { ChangeNotifier } from './change-notifier.ts';
+import { type LiveStatus, StatusTracker } from './live-status.ts';
 import type { Schema } from './schema.ts';
 import { decodeValue, nameWithin } from './values.ts';
 
@@ -20,17 +21,26 @@ export type LiveOptions<Value> = {
    * empty `changedNames`. So the last call to finish has seen the newest values.
    */
   readonly onChange?: ((values: ReadonlyMap<string, Value>, changedNames: ReadonlySet<string>) => unknown) | undefined;
+  /** Called with false when an outage begins, and with true when it ends. See `LiveStatus.isConnected`. */
+  readonly onConnectionChange?: ((isConnected: boolean) => unknown) | undefined;
   /**
-   * Receives these errors:
+   * Receives these errors, but no outage:
    *
    * - `invalid_value`: a stored value is invalid. The map keeps the last valid value of that name, if it has one.
-   * - `callback_failed`: `onChange` has thrown the error's `cause`.
+   * - `callback_failed`: `onChange` or `onConnectionChange` has thrown the error's `cause`.
    * - Any other code, such as `unauthenticated`: the updates have ended, and the map keeps its last state.
    */
   readonly onError: (error: QuorateError) => unknown;
 };
 
-const liveOptions: Kinds<LiveOptions<unknown>> = { signal: abortSignal, onChange: callback, onError: callback };
+export type LiveMap<Value> = ReadonlyMap<string, Value> & { readonly status: LiveStatus };
+
+const liveOptions: Kinds<LiveOptions<unknown>> = {
+  signal: abortSignal,
+  onChange: callback,
+  onConnectionChange: callback,
+  onError: callback,
+};
 
 /** How many values are validated at once, and without letting other work run. */
 const BATCH_SIZE = 256;
@@ -42,6 +52,8 @@ export type Changes<Value> = {
   readonly values: Map<string, Value>;
   readonly deletedNames: string[];
   readonly errors: QuorateError[];
+  /** Null unless all stored values are valid at this revision, including the unchanged ones. */
+  readonly validRevision: number | null;
 };
 
 export async function startLive<Value>(
@@ -49,14 +61,14 @@ export async function startLive<Value>(
   prefix: string,
   schema: Schema<unknown, Value>,
   options: LiveOptions<Value>,
-): Promise<ReadonlyMap<string, Value>> {
+): Promise<LiveMap<Value>> {
   checkLiveOptions(options);
-  return keepLive(prefix, readChanges(client, prefix, schema, options.signal), options);
+  return keepLive(prefix, (tracker) => readChanges(client, prefix, schema, options.signal, tracker), options);
 }
 
-export function checkLiveOptions(options: Pick<LiveOptions<unknown>, 'signal' | 'onError'>): void {
+export function checkLiveOptions(options: Pick<LiveOptions<unknown>, 'signal' | 'onError'>, others: Kinds = {}): void {
   checkArgument("the option 'onError'", options?.onError, callback);
-  checkOptions(options, liveOptions);
+  checkOptions(options, { ...liveOptions, ...others });
 }
 
 /**
@@ -65,10 +77,24 @@ export function checkLiveOptions(options: Pick<LiveOptions<unknown>, 'signal' | 
  */
 export async function keepLive<Value>(
   subject: string,
-  revisions: AsyncGenerator<Changes<Value>, void, void>,
-  { signal, onChange, onError }: LiveOptions<Value>,
-): Promise<ReadonlyMap<string, Value>> {
+  read: (tracker: StatusTracker) => AsyncGenerator<Changes<Value>, void, void>,
+  { signal, onChange, onConnectionChange, onError }: LiveOptions<Value>,
+): Promise<LiveMap<Value>> {
+  const runCallback = async (name: string, run: () => unknown): Promise<void> => {
+    try {
+      if (!signal?.aborted) await run();
+    } catch (cause) {
+      const message = `${name} of '${subject}' has thrown; see the cause`;
+      reportError(onError, new QuorateError('callback_failed', message, { cause }));
+    }
+  };
+  const tracker = new StatusTracker(
+    (isConnected) => void runCallback('onConnectionChange', () => onConnectionChange?.(isConnected)),
+  );
   const values = new Map<string, Value>();
+  // The property is not enumerable, so the map still equals a plain one.
+  const live = Object.defineProperty(values, 'status', { get: () => tracker.status }) as unknown as LiveMap<Value>;
+  const revisions = read(tracker);
 
   const applyNext = async (): Promise<ReadonlySet<string> | null> => {
     const { value: changes } = await revisions.next();
@@ -76,27 +102,20 @@ export async function keepLive<Value>(
     const changedNames = new Set(changes.values.keys());
     for (const [name, value] of changes.values) values.set(name, value);
     for (const name of changes.deletedNames) if (values.delete(name)) changedNames.add(name);
+    tracker.recordApplied(changes.validRevision);
     for (const error of changes.errors) reportError(onError, error);
     return changedNames;
   };
-  const reportChange = async (changedNames: ReadonlySet<string>): Promise<void> => {
-    try {
-      await onChange?.(values, changedNames);
-    } catch (cause) {
-      reportError(
-        onError,
-        new QuorateError('callback_failed', `onChange of '${subject}' has thrown; see the cause`, { cause }),
-      );
-    }
-  };
-  const notifier = new ChangeNotifier(reportChange, signal);
+  const notifier = new ChangeNotifier((names) => runCallback('onChange', () => onChange?.(values, names)), signal);
   const keepCurrent = async (): Promise<void> => {
     try {
       for (let names = await applyNext(); names !== null; names = await applyNext())
         if (names.size > 0) void notifier.notify(names);
     } catch (error) {
+      tracker.end();
       if (!signal?.aborted) reportError(onError, error);
     } finally {
+      tracker.end();
       await revisions.return();
     }
   };
@@ -106,7 +125,7 @@ export async function keepLive<Value>(
     signal?.throwIfAborted();
   }
   void keepCurrent();
-  return values;
+  return live;
 }
 
 /** Yields the changes of the first read, and then those of each revision. */
@@ -115,19 +134,27 @@ async function* readChanges<Value>(
   prefix: string,
   schema: Schema<unknown, Value>,
   signal: AbortSignal | undefined,
+  tracker: StatusTracker,
 ): AsyncGenerator<Changes<Value>, void, void> {
   const known = new Map<string, KeyValue>();
+  const invalidKeys = new Set<string>();
+  let revision = 0;
   let changedKeys: ChangedKeys = 'Unknown';
   const options: ObservedFollowOptions = {
     signal,
-    [ON_CHANGED_KEYS]: (keys) => {
-      changedKeys = keys;
+    [OBSERVER]: {
+      onState: (atRevision, keys) => {
+        revision = atRevision;
+        changedKeys = keys;
+      },
+      onStreaming: (isStreaming) => tracker.recordStreaming(isStreaming),
     },
   };
   for await (const items of client.follow({ ...options, prefix })) {
     const keys = changedKeys === 'Unknown' ? findChangedKeys(known, items) : changedKeys;
-    const changes: Changes<Value> = { values: new Map(), deletedNames: [], errors: [] };
+    const changes: Omit<Changes<Value>, 'validRevision'> = { values: new Map(), deletedNames: [], errors: [] };
     const collect = async (key: string): Promise<void> => {
+      invalidKeys.delete(key);
       const item = items.get(key);
       const name = item === undefined ? null : nameWithin(prefix, item);
       if (item === undefined || name === null) {
@@ -138,6 +165,7 @@ async function* readChanges<Value>(
       try {
         changes.values.set(name, await decodeValue(schema, item));
       } catch (error) {
+        invalidKeys.add(key);
         changes.errors.push(error as QuorateError);
       }
     };
@@ -145,7 +173,7 @@ async function* readChanges<Value>(
       if (at > 0) await waitMs(0, signal);
       await waitForSchema(Promise.all(keys.slice(at, at + BATCH_SIZE).map(collect)), signal);
     }
-    yield changes;
+    yield { ...changes, validRevision: invalidKeys.size === 0 ? revision : null };
   }
 }
 

@@ -7,8 +7,8 @@
  */
 import { abortSignal, checkOptions, type Kinds, textOrBytes } from '../arguments.ts';
 import { type Bytes, jsonField } from '../bytes.ts';
-import { type Caller, type InternalCallOptions, IS_ESTABLISHED } from '../calls/caller.ts';
-import { isOutage } from '../calls/retry.ts';
+import { type Caller, type InternalCallOptions, IS_ESTABLISHED, ON_FAILURE } from '../calls/caller.ts';
+import { type FailureListener, isOutage } from '../calls/retry.ts';
 import { HistoryChangedError, QuorateError, type QuorateErrorCode } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { rangeOfKey, readPages } from '../keys/reads.ts';
@@ -25,16 +25,23 @@ export type FollowOptions = {
 /** The keys of the map that changed since it was last yielded. They are `Unknown` if all keys have been read again. */
 export type ChangedKeys = readonly string[] | 'Unknown';
 
-/** The key of an internal option, which receives the changed keys just before each yield. */
-export const ON_CHANGED_KEYS: unique symbol = Symbol('onChangedKeys');
-export type ObservedFollowOptions = FollowOptions & { readonly [ON_CHANGED_KEYS]?: (keys: ChangedKeys) => void };
+export type FollowObserver = Pick<Connection, 'onStreaming'> & {
+  /** Called just before each yield. */
+  readonly onState?: (revision: number, changedKeys: ChangedKeys) => void;
+  /** Receives each failed attempt of a read that is still retrying. */
+  readonly onFailure?: FailureListener;
+};
+
+/** The key of an internal option. */
+export const OBSERVER: unique symbol = Symbol('observer');
+export type ObservedFollowOptions = FollowOptions & { readonly [OBSERVER]?: FollowObserver };
 
 /** The key of an internal option, which selects the items to keep in the map. The others count as absent. */
 export const KEEPS: unique symbol = Symbol('keeps');
 export type FilteredFollowOptions = FollowOptions & { readonly [KEEPS]?: (item: KeyValue) => boolean };
 
 type Items = ReadonlyMap<string, KeyValue>;
-type State = { readonly items: Items; readonly changedKeys: ChangedKeys };
+type State = { readonly items: Items; readonly revision: number; readonly changedKeys: ChangedKeys };
 type Followed = WatchedKeys & ObservedFollowOptions & FilteredFollowOptions;
 type Selection = WatchedKeys & { readonly keeps: (item: KeyValue) => boolean };
 
@@ -60,8 +67,9 @@ export function follow(
   return interruptible(options, async function* (signal) {
     checkOptions(options, followOptions);
     const keys = watchedKeysOf(options);
-    for await (const { items, changedKeys } of states(caller, { ...keys, signal }, options[KEEPS] ?? (() => true))) {
-      options[ON_CHANGED_KEYS]?.(changedKeys);
+    const { [KEEPS]: keeps = () => true, [OBSERVER]: observer = {} } = options;
+    for await (const { items, revision, changedKeys } of states(caller, { ...keys, signal }, keeps, observer)) {
+      observer.onState?.(revision, changedKeys);
       yield 'key' in options ? (items.values().next().value ?? null) : items;
     }
   });
@@ -71,12 +79,17 @@ async function* states(
   caller: Caller,
   options: Followed,
   keeps: Selection['keeps'],
+  { onStreaming, onFailure = () => {} }: FollowObserver,
 ): AsyncGenerator<State, void, void> {
   const { signal } = options;
   const selection = { ...options, keeps };
   const isOver = () => signal?.aborted === true;
-  const connection: Connection = { isEstablished: false };
-  const call = (): InternalCallOptions => ({ signal, [IS_ESTABLISHED]: connection.isEstablished });
+  const connection: Connection = { isEstablished: false, onStreaming };
+  const call = (): InternalCallOptions => ({
+    signal,
+    [IS_ESTABLISHED]: connection.isEstablished,
+    [ON_FAILURE]: onFailure,
+  });
   /** The yielded keys, while a gap has left them in doubt. */
   let unverified: Items | null = null;
   for (let hasBegun = false; !isOver();) {
@@ -96,16 +109,17 @@ async function* states(
       const origin = { known: { revision, history }, verify, connection };
       // The watch connects only after the yield, but the time until then counts as a gap.
       const watch = new Watch(caller, { ...options, startRevision: revision + 1 }, origin);
-      if (!isUnchanged) yield { items, changedKeys: 'Unknown' };
-      for await (const { events } of watch) {
+      if (!isUnchanged) yield { items, revision, changedKeys: 'Unknown' };
+      onStreaming?.(false);
+      for await (const batch of watch) {
         const changedKeys: string[] = [];
-        for (const { type, item } of events) {
+        for (const { type, item } of batch.events) {
           const name = nameOf(item);
           if (type === 'put' && keeps(item)) items.set(name, item);
           else items.delete(name);
           changedKeys.push(name);
         }
-        yield { items, changedKeys };
+        yield { items, revision: batch.revision, changedKeys };
       }
     } catch (error) {
       if (isOver()) return;

@@ -58,7 +58,11 @@ type Origin = {
 };
 
 /** Established once a member has accepted the watch. The successive watches of one `follow` share it. */
-export type Connection = { isEstablished: boolean };
+export type Connection = {
+  isEstablished: boolean;
+  /** Receives true for each event from a member, and false when the stream is gone. */
+  readonly onStreaming?: ((isStreaming: boolean) => void) | undefined;
+};
 
 /** Work in progress, and the signal that cancels it. */
 type Task<T> = { readonly signal: AbortSignal | undefined; readonly done: Promise<T> };
@@ -216,6 +220,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
   async #leaveStream(): Promise<void> {
     const stream = this.#stream;
     this.#stream = null;
+    this.#connection.onStreaming?.(false);
     this.#options.signal?.removeEventListener('abort', this.#onAbort);
     await stream?.close();
   }
@@ -283,6 +288,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
       if (!isTransientError(error) && !isTokenRefused(error) && error.code !== 'replaced') throw error;
       return this.#pause(signal);
     }
+    this.#connection.onStreaming?.(true);
     if (event.event === 'progress') {
       const { revision } = JSON.parse(event.data) as ApiWatchProgress;
       return this.#advance(revision, []);
