@@ -51,6 +51,13 @@ test('a small read does not wait behind large reads, even of its own client', ()
   assert.equal(admission.begin(client, 'Range').pace(10, 20_000), undefined);
 });
 
+test('rows from the cache count as load, but do not make a read large', () => {
+  const admission = testAdmission({}, new ManualClock());
+  const request = admission.begin(testClient(admission), 'Range');
+  request.countUnpacedRows(5000);
+  assert.deepEqual([request.pace(10, 0), request.rowsScanned], [undefined, 5010]);
+});
+
 for (const [when, progress] of Object.entries({
   'a batch of entries is slow': { batchAgeMs: () => 101, isLagging: () => false },
   'the member lags': { batchAgeMs: () => 0, isLagging: () => true },

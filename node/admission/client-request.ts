@@ -57,6 +57,7 @@ export class ClientRequest implements Pacer {
   #prepaidBytes = 0;
   #turn: FairQueue | null = null;
   #slices = 0;
+  #unpacedRows = 0;
   #waits: Set<(error: RequestError) => void> | null = null;
 
   constructor(owner: RequestOwner, id: number, client: Client, method: string, nowMs: number) {
@@ -173,6 +174,11 @@ export class ClientRequest implements Pacer {
     return this.#waitForMemory(bytes).then(() => this.#takeTurn());
   }
 
+  countUnpacedRows(rows: number): void {
+    this.rowsScanned += rows;
+    this.#unpacedRows += rows;
+  }
+
   endTurn(): void {
     this.#turn?.release();
     this.#turn = null;
@@ -222,8 +228,9 @@ export class ClientRequest implements Pacer {
 
   #takeTurn(): Promise<void> | undefined {
     if (this.outcome !== null) throw canceled();
+    const pacedRows = this.rowsScanned - this.#unpacedRows;
     const isSmall =
-      ++this.#slices <= SMALL_READ.slices && this.rowsScanned <= SMALL_READ.rows && this.heldBytes <= SMALL_READ.bytes;
+      ++this.#slices <= SMALL_READ.slices && pacedRows <= SMALL_READ.rows && this.heldBytes <= SMALL_READ.bytes;
     const queue = isSmall ? this.#owner.smallReads : this.#owner.largeReads;
     // A large read queues even if it is alone, because that yields to the event loop.
     if (isSmall && queue.tryAcquire()) {

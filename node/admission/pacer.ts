@@ -1,6 +1,8 @@
 /** Lets a long job share the member with other work. */
 export interface Pacer {
   rowsScanned: number;
+  /** Adds rows that needed no turn to `rowsScanned`, without any effect on the job's queue. */
+  countUnpacedRows(rows: number): void;
   /**
    * Call before each slice of work, which should take a few milliseconds. Waits for memory, and then for a turn.
    *

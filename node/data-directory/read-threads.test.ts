@@ -111,6 +111,7 @@ test('paced reads of RocksDB are confined, and queued reads end when the engine 
   const snapshot = engine.snapshot();
   const pacer: Pacer = {
     rowsScanned: 0,
+    countUnpacedRows() {},
     pace: () => undefined,
     tryHold: () => true,
     release() {},

@@ -5,7 +5,7 @@ import type { Log } from '../../platform/runtime/log.ts';
 import { RateLimitedLog } from '../../platform/runtime/rate-limited-log.ts';
 import type { Admission } from '../admission/admission.ts';
 import type { Observer } from '../server/observer.ts';
-import { mainRangeOf } from '../store/commands/index.ts';
+import { firstSpanOf, mainRangeOf } from '../store/commands/index.ts';
 import { describeRequest, isOpenEnded } from './describe-request.ts';
 import { displayRange, displayUser } from './display-text.ts';
 import { costOf } from './load-table.ts';
@@ -41,7 +41,7 @@ export function withSlowApplyLog(observer: Observer, thresholdMs: number, clock:
       if (seconds * 1000 < thresholdMs) return;
       // Entries are not timed individually. One that covers a range is the most likely cause.
       const proposals = entries.flatMap(({ proposal }) => proposal ?? []);
-      const suspect = proposals.find(({ command }) => mainRangeOf(command)?.rangeEnd) ?? proposals[0];
+      const suspect = proposals.find(({ command }) => firstSpanOf(command)) ?? proposals[0];
       lines.log(suspect?.command.kind ?? '', () => ({
         duration_ms: Math.round(seconds * 1000),
         first_index: entries[0]?.index,
@@ -49,7 +49,7 @@ export function withSlowApplyLog(observer: Observer, thresholdMs: number, clock:
         ...(suspect && {
           command: suspect.command.kind,
           user: displayUser(suspect.user ?? null),
-          ...displayRange(mainRangeOf(suspect.command)),
+          ...displayRange(firstSpanOf(suspect.command) ?? mainRangeOf(suspect.command)),
         }),
       }));
     },

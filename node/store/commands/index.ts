@@ -14,7 +14,7 @@ export {
 export { COMMANDS, growsStore, isMemberCommand, namesKeys, payloadBytes, requiredFormatOf } from './commands.ts';
 export { CompactionsStopped, DamagedRecord, invariant, StoreError, UnknownEntry } from './errors.ts';
 export { flattenTxn } from './flatten-txn.ts';
-export { mainRangeOf } from './main-range.ts';
+export { firstSpanOf, mainRangeOf } from './main-range.ts';
 export { type PlainRange, rangeOf } from './range-of.ts';
 export { isReadOnly } from './read-only.ts';
 export { REFUSAL_PHRASES } from './refusal-phrases.ts';

@@ -73,6 +73,8 @@ export interface EngineReader {
    * @param rows the rows that the caller has read from memory since the last call
    */
   yieldTurn(rows?: number): Promise<void>;
+  /** Reports rows from memory that no `yieldTurn` follows. */
+  countUnpacedRows?(rows: number): void;
   /**
    * Reports memory that the caller keeps, or is about to load, beyond one page of rows. A negative number frees it. Only
    * the readers of client requests implement this (read/paced-read.ts).

@@ -14,6 +14,7 @@ test('a list at a past revision does not read a row for each deleted key', async
   await subject.applyAll([del('j'), del('ky'), put('ky', 'new'), ...updates, ...churn('kb')]);
   const request = {
     rowsScanned: 0,
+    countUnpacedRows() {},
     pace: () => undefined,
     tryHold: () => true,
     release() {},

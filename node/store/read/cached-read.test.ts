@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import type { Pacer } from '../../admission/pacer.ts';
 import { afterEachRead } from '../testing/read-hook.ts';
 import { del, put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
 import type { Command, KeyValue, Range, Txn } from '../types.ts';
@@ -11,6 +12,19 @@ const txn = (...success: Txn['success']): Txn => ({ kind: 'Txn', compares: [], s
 const under = (name: string, extra: Partial<Range> = {}): Range => range(`${name}/`, `${name}0`, extra);
 const ownerOf = (name: string): Range => under(name, { limit: 1, sort: { target: 'Create', descending: false } });
 const lock = (name: string): Command[] => [txn(put(`${name}/me`, ''), ownerOf(name)), del(`${name}/me`)];
+
+function pacerWith(pace: Pacer['pace']): Pacer {
+  const ignore = (): void => {};
+  return {
+    rowsScanned: 0,
+    pace,
+    tryHold: () => true,
+    countUnpacedRows: ignore,
+    release: ignore,
+    endTurn: ignore,
+    onEnd: () => ignore,
+  };
+}
 
 async function storeWith(keys: number, valueBytes: number, options = STORE_OPTIONS): Promise<StoreUnderTest> {
   const subject = await StoreUnderTest.create(options);
@@ -248,7 +262,7 @@ test('a store stays cached while all of its keys are overwritten during a long l
     if (pace.mock.callCount() !== 1) return;
     await subject.applyAll(Array.from({ length: 2000 }, (_, n) => put(`k/${n}`, 'w'.repeat(300))));
   });
-  const request = { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd: () => () => {} };
+  const request = pacerWith(pace);
   await assertLoadsWhole(subject);
   await store.reads.range(under('k'), { request });
   assert.ok(pace.mock.callCount() > 0);
@@ -282,7 +296,7 @@ test('a long list is read from memory in slices, as of its start', async (t) => 
   const pace = t.mock.fn(async () => {
     if (pace.mock.callCount() === 1) await subject.applyAll([del('k/999'), put('k/998', 'new')]);
   });
-  const request = { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd: () => () => {} };
+  const request = pacerWith(pace);
   const { items } = await store.reads.range(under('k'), { request });
   assert.deepEqual([items.map(({ key, value }) => `${key}=${value}`), calls()], [expected, 0]);
   assert.ok(pace.mock.callCount() > 1);
@@ -347,7 +361,7 @@ test('a long sort of cached keys waits for its turn, also in a write', async (t)
   await subject.values(under('k'));
   const pace = t.mock.fn(() => undefined);
   const context = {
-    request: { rowsScanned: 0, pace, tryHold: () => true, release() {}, endTurn() {}, onEnd: () => () => {} },
+    request: pacerWith(pace),
   };
   const calls = countEngineCalls(t, subject);
   await store.reads.range(ownerOf('k'), context);

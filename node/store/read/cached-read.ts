@@ -3,6 +3,7 @@
  * the read needs the engine, or must be paced.
  */
 
+import type { Pacer } from '../../admission/pacer.ts';
 import { ITEM_OVERHEAD_BYTES, responseBytes } from '../commands/result-bytes.ts';
 import type { HeldPage, Range, RangeResult, Txn, TxnResult } from '../commands/types.ts';
 import type { Applied } from '../engine/layout/meta.ts';
@@ -48,6 +49,7 @@ export class CachedRead {
   #leftBytes: number;
   #leftSteps: number;
   #copiedBytes = 0;
+  #rows = 0;
 
   /** @param maxBytes a larger response also returns null, because only a paced read computes the exact size */
   constructor(cache: EngineCache, applied: Applied, pacing: Pacing, maxBytes: number) {
@@ -55,6 +57,12 @@ export class CachedRead {
     this.#applied = applied;
     this.#leftBytes = maxBytes;
     this.#leftSteps = MAX_STEPS[pacing];
+  }
+
+  /** Returns the result, and counts its rows as the request's load. The read that replaces a null counts its own. */
+  charge<R>(request: Pacer | undefined, result: R): R {
+    if (result !== null) request?.countUnpacedRows(this.#rows);
+    return result;
   }
 
   range(range: Range, encode?: EncodeItems): RangeResult | null {
@@ -79,6 +87,7 @@ export class CachedRead {
     const limits = { maxKeys: this.#leftSteps, items: selectsAll ? this.#itemLimits(range) : undefined };
     const versions = this.#cache.ranges.find(textSpan(range), limits);
     if (versions === null) return null;
+    this.#rows += versions.length;
     this.#leftSteps -= selectionSteps(range, versions.length + changed.length);
     if (this.#leftSteps < 0) return null;
     for (const { key, row } of changed) {
@@ -116,6 +125,7 @@ export class CachedRead {
 
   /** Null: the key does not exist. Undefined: not cached. */
   #version(key: Buffer, needsValue: boolean): Version | null | undefined {
+    this.#rows += 1;
     const version = this.#cache.version(key.toString('latin1'), key);
     if (!needsValue || version?.value !== null) return version;
     const value = this.#largeValue(version);
@@ -131,6 +141,7 @@ export class CachedRead {
     const firstKeys = (range.limit ?? Number.POSITIVE_INFINITY) + 1;
     const versions = this.#cache.ranges.find(textSpan(range), { firstKeys, items: this.#itemLimits(range) });
     if (versions === null) return null;
+    this.#rows += versions.length;
     const selection = selectInOrder(versions, range);
     const count = selection.next === undefined || range.skipsCount ? selection.selected.length : this.#count(range);
     return count === null ? null : this.#result(range, selection, count, encode);

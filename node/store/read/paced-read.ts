@@ -144,6 +144,7 @@ class Attempt {
         await reader.yieldTurn();
         this.#count(rows, 0);
       },
+      countUnpacedRows: (rows) => this.#pacer.countUnpacedRows(rows),
       retain: (bytes, use) => {
         this.#retainedBytes += bytes;
         if (use === 'result') this.#resultBytes += bytes;

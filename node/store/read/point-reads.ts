@@ -83,6 +83,7 @@ export class PointReads {
       const waiting = batch[n]!;
       const { range, context } = waiting;
       const version = versions[n] ?? null;
+      context.request?.countUnpacedRows(1);
       this.#hooks.found(range.key, version, applied.index);
       if (version?.value !== null || range.keysOnly || range.countOnly) {
         waiting.resolve(pointResult(range, version, applied.revision));

@@ -33,20 +33,25 @@ export class ResidentSource implements RowSource {
     const parts = this.#held.within(textSpan(keys));
     let page: Version[] = [];
     let bytes = 0;
-    for (const { leaf, start, end } of descending ? parts.reverse() : parts) {
-      for (let n = start; n < end; n += 1) {
-        const version = leaf.versionAt(descending ? start + end - 1 - n : n);
-        page.push(version);
-        bytes += version.key.length + version.valueBytes;
-        if (page.length < pageRows && bytes < PAGE_BYTES) continue;
-        const rows = page.length;
-        yield page;
-        page = [];
-        bytes = 0;
-        await this.reader.yieldTurn(rows);
+    try {
+      for (const { leaf, start, end } of descending ? parts.reverse() : parts) {
+        for (let n = start; n < end; n += 1) {
+          const version = leaf.versionAt(descending ? start + end - 1 - n : n);
+          page.push(version);
+          bytes += version.key.length + version.valueBytes;
+          if (page.length < pageRows && bytes < PAGE_BYTES) continue;
+          const rows = page.length;
+          yield page;
+          page = [];
+          bytes = 0;
+          await this.reader.yieldTurn(rows);
+        }
       }
+      if (page.length > 0) yield page;
+    } finally {
+      // The last page, or the one at which the caller has stopped.
+      this.reader.countUnpacedRows?.(page.length);
     }
-    if (page.length > 0) yield page;
   }
 
   async count(keys: Keys): Promise<number> {
