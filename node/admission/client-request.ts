@@ -41,6 +41,8 @@ export class ClientRequest implements Pacer {
   durationMs = 0;
   /** Whether the request is a stream, whose duration says nothing about its cost. */
   isStream = false;
+  /** Whether the request only carries calls that are requests of their own, and so is no load itself. */
+  isEnvelope = false;
   user: string | null = null;
   range: { readonly key: Buffer; readonly rangeEnd: Buffer | null } | null = null;
   authFailure: AuthFailure | null = null;

@@ -31,6 +31,7 @@ export class LoadSample {
 
   /** Counts a request once: when it ends, or when the interval does. */
   count(request: ClientRequest): void {
+    if (request.isEnvelope) return;
     const earlier = request.startedMs > this.#startedMs ? undefined : this.#earlierWork.get(request);
     const work = earlier === undefined ? request : subtract(request, earlier);
     const requests = earlier === undefined ? 1 : 0;

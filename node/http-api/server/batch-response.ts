@@ -24,8 +24,9 @@ export class BatchResponse {
   constructor(exchange: Exchange, callCount: number) {
     this.#exchange = exchange;
     this.#pendingCount = callCount;
-    // The calls report their own durations.
+    // The calls report their own durations and load.
     exchange.clientRequest.isStream = true;
+    exchange.clientRequest.isEnvelope = true;
     exchange.response.on('close', () => {
       for (const request of this.#requests) request.end('Canceled');
     });
