@@ -92,7 +92,8 @@ test('a range follows the cursor to the last page', async () => {
     json(200, { revision: 2, count: 2, ...page })(response, asked);
   });
   const keys: string[] = [];
-  for await (const { key } of createClient({ endpoints: [member.url] }).range({ prefix: '', limit: 1 })) keys.push(key);
+  for await (const { key } of createClient({ endpoints: [member.url] }).range({ prefix: '', pageSize: 1 }))
+    keys.push(key);
   assert.deepEqual(keys, ['a', 'b']);
   assert.equal(member.asked[1]!.query.get('limit'), '1');
 });

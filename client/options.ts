@@ -168,7 +168,7 @@ export type RangeOptions = GetOptions & {
   readonly from?: Bytes | undefined;
   /** The end of the range, exclusive. */
   readonly to?: Bytes | undefined;
-  /** The maximum number of items per page, not in total. Default: the member's page size. */
+  /** The maximum number of items in each page of `pages`. Default: 1,000. */
   readonly limit?: number | undefined;
   readonly keysOnly?: boolean | undefined;
 };
@@ -181,6 +181,16 @@ export const rangeOptions: Kinds<RangeOptions> = {
   limit: wholeNumber,
   keysOnly: flag,
 };
+
+/** The options of the calls that yield items instead of pages. */
+export type ItemLimits = {
+  /** The maximum number of items in total. Default: all. */
+  readonly first?: number | undefined;
+  /** The maximum number of items per request, up to 10,000. Default: 1,000. */
+  readonly pageSize?: number | undefined;
+};
+
+export type ListOptions = Omit<RangeOptions, 'limit'> & ItemLimits;
 
 export type TopOptions = CallOptions & {
   /** How long to measure, from 1 to 60. Default: 2. */

@@ -201,7 +201,7 @@ test('entries yields the names without the prefix, and skips keys that have no n
   const client = await start(t);
   for (const key of ['n', 'n/', 'n/a', 'n/b/c', 'n/\ufffd', Uint8Array.of(110, 47, 255), 'n0'])
     await client.put(key, '1');
-  const entries = await Readable.from(collection(client, 'n/', z.number()).entries({ limit: 2 })).toArray();
+  const entries = await Readable.from(collection(client, 'n/', z.number()).entries({ pageSize: 2 })).toArray();
   assert.deepEqual(
     entries.map(([name]) => name),
     ['a', 'b/c', '\ufffd'],

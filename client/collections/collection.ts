@@ -1,17 +1,18 @@
 /** Typed JSON values under a prefix, validated on every write and read. */
-import { callback, checkArgument, checkOptions, type Kind, text, wholeNumber } from '../arguments.ts';
+import { callback, checkArgument, checkOptions, type Kind, text } from '../arguments.ts';
 import { Deadline } from '../calls/deadline.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
+import { checkListOptions, DEFAULT_PAGE_ITEMS } from '../keys/reads.ts';
 import type { DeleteResponse, PutResponse } from '../keys/transaction.ts';
 import {
   type DeleteOptions,
   type GetOptions,
   getOptions,
+  type ItemLimits,
   type PutOptions,
   putOptions,
-  type RangeOptions,
   type UpdateOptions,
 } from '../options.ts';
 import { type LiveMap, type LiveOptions, startLive } from './live.ts';
@@ -39,8 +40,8 @@ export type Collection<Input, Output = Input> = {
     options?: UpdateOptions,
   ): Promise<Output | null>;
   delete(name: string, options?: DeleteOptions): Promise<DeleteResponse>;
-  /** Yields the names and values of one revision, in key order. `limit` is the page size. */
-  entries(options?: GetOptions & Pick<RangeOptions, 'limit'>): AsyncGenerator<[string, Output], void, void>;
+  /** Yields the names and values of one revision, in key order. */
+  entries(options?: GetOptions & ItemLimits): AsyncGenerator<[string, Output], void, void>;
   /**
    * Reads all values, and returns a map that stays current. Like `Client.follow`, it continues through failures once it
    * has started. It keeps the process alive until it ends.
@@ -117,10 +118,17 @@ export function collection<Input, Output>(
     },
     delete: async (name, options) => client.delete(keyOf(name), options),
     async *entries(options = {}) {
-      checkOptions(options, { ...getOptions, limit: wholeNumber });
-      for await (const item of client.range({ ...options, prefix })) {
+      checkListOptions(options, getOptions);
+      // Keys that are not values do not count, so `first` cannot be left to the range.
+      const { first = Number.POSITIVE_INFINITY, ...rest } = options;
+      if (first === 0) return;
+      const pageSize = options.pageSize ?? (first < DEFAULT_PAGE_ITEMS ? first : undefined);
+      let count = 0;
+      for await (const item of client.range({ ...rest, pageSize, prefix })) {
         const name = nameWithin(prefix, item);
-        if (name !== null) yield [name, await decode(item, new Deadline(options))];
+        if (name === null) continue;
+        yield [name, await decode(item, new Deadline(options))];
+        if (++count === first) return;
       }
     },
     live: (options) => startLive(client, prefix, schema, options),

@@ -5,7 +5,7 @@ import type { Client } from '../client.ts';
 import { collection } from '../collections/collection.ts';
 import { observeLeader } from '../locks/election.ts';
 import { lockHolder, tryLock, withLock } from '../locks/lock.ts';
-import type { GetOptions, RangeOptions } from '../options.ts';
+import type { GetOptions, ItemLimits, RangeOptions } from '../options.ts';
 import { refusal, Scenario } from '../testing/scenario.ts';
 import { register } from './registration.ts';
 import { compare, operation } from './transaction.ts';
@@ -21,12 +21,12 @@ async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
 /** Each returns the number of keys that it has found under `a/`. */
 const reads: Record<string, (client: Client, options: GetOptions) => Promise<number>> = {
   get: async (client, options) => ((await client.get('a/2', options)) === null ? 1 : 2),
-  range: async (client, options) => (await collect(client.range({ ...options, prefix: 'a/', limit: 1 }))).length,
+  range: async (client, options) => (await collect(client.range({ ...options, prefix: 'a/', pageSize: 1 }))).length,
   count: (client, options) => client.count({ ...options, prefix: 'a/' }),
   "a collection's get": async (client, options) =>
     (await collection(client, 'a/', anyValue).get('2', options)) === null ? 1 : 2,
   "a collection's entries": async (client, options) =>
-    (await collect(collection(client, 'a/', anyValue).entries({ ...options, limit: 1 }))).length,
+    (await collect(collection(client, 'a/', anyValue).entries({ ...options, pageSize: 1 }))).length,
 };
 
 test('a read is serializable, or of the past, only on request', async (t) => {
@@ -94,6 +94,38 @@ test('a range has the keys within its bounds, and their values unless keysOnly i
   ];
   for (const [options, expected] of cases)
     assert.equal((await collect(client.range(options))).map(({ key, value }) => key + value).join(' '), expected);
+});
+
+test('first limits the total and pageSize the requests, and limit is refused', async (t) => {
+  const scenario = await Scenario.start(t);
+  const { client, sent } = scenario.connect();
+  await scenario.direct.txn({ then: ['1', '2', '3', '4', '5'].map((name) => operation.put(`a/${name}`, name)) });
+  const cases: [ItemLimits, values: string, limits: (string | null)[]][] = [
+    [{ first: 3 }, '123', ['3']],
+    [{ first: 0 }, '', []],
+    [{ first: 50_000 }, '12345', [null]],
+    [{ pageSize: 2 }, '12345', ['2', '2', '2']],
+    [{ first: 3, pageSize: 2 }, '123', ['2', '1']],
+  ];
+  for (const [options, values, limits] of cases) {
+    const items = await collect(client.range({ ...options, prefix: 'a/' }));
+    assert.deepEqual(
+      [items.map(({ value }) => value).join(''), sent.splice(0).map(({ query }) => query.get('limit'))],
+      [values, limits],
+    );
+  }
+  // This key is in the range, but is no entry of the collection.
+  await scenario.direct.put('a/', '0');
+  const values = collection(client, 'a/', anyValue);
+  for (const [options, expected] of cases)
+    assert.equal((await collect(values.entries(options))).map(([name]) => name).join(''), expected);
+  for (const list of [(options: object) => client.range(options), values.entries]) {
+    await assert.rejects(list({ limit: 2 } as object).next(), {
+      code: 'invalid_request',
+      message: /'first'.*'pageSize'/,
+    });
+    await assert.rejects(list({ first: -1 }).next(), /'first' is a number; it must be a whole number, at least 0/);
+  }
 });
 
 test('only pages makes the member count a range', async (t) => {

@@ -1,12 +1,21 @@
 /** Reads keys and ranges. */
 
 import type { ApiHistory, ApiRangeResponse, ApiRevisionAt } from '../api/keys.ts';
-import { checkArgument, checkNotUndefined, flag, type Kinds, timeOfDay } from '../arguments.ts';
+import {
+  checkArgument,
+  checkNotUndefined,
+  checkOptions,
+  flag,
+  type Kind,
+  type Kinds,
+  timeOfDay,
+  wholeNumber,
+} from '../arguments.ts';
 import { type Bytes, keyPath, setParameter, toBytes } from '../bytes.ts';
 import type { Caller, CallOptions } from '../calls/caller.ts';
 import { read, readRequest, setReadOptions } from '../calls/requests.ts';
 import { QuorateError } from '../errors.ts';
-import { type GetOptions, type RangeOptions, rangeOptions } from '../options.ts';
+import { type GetOptions, type ItemLimits, type ListOptions, type RangeOptions, rangeOptions } from '../options.ts';
 import { type HistoryOptions, historyOptions, type KeyChange, keyChange } from './history.ts';
 import { type KeyValue, readKeyValue } from './key-value.ts';
 import { type RangePage, rangePage } from './transaction.ts';
@@ -15,25 +24,54 @@ export type PageOptions = RangeOptions & { readonly count?: boolean | undefined 
 export type Page = Omit<RangePage, 'count'>;
 
 const pageOptions: Kinds<PageOptions> = { ...rangeOptions, count: flag };
+const { limit: _, ...selectionOptions } = rangeOptions;
+const itemCount: Kind = {
+  isMet: (value) => Number.isSafeInteger(value) && (value as number) >= 0,
+  wanted: 'a whole number, at least 0',
+};
+
+export const DEFAULT_PAGE_ITEMS = 1_000;
 /**
  * Members of 0.13.0 reject an unknown query parameter, but ignore this. A browser sends `Accept` to any origin, whereas
  * CORS would have to allow a new header.
  */
 const WITHOUT_COUNT = { accept: 'application/json; count=none' };
 
-export async function* readPages(caller: Caller, options: PageOptions): AsyncGenerator<Page, void, void> {
+/** @param maxItems the total of all pages */
+export async function* readPages(
+  caller: Caller,
+  options: PageOptions,
+  maxItems: number = Number.POSITIVE_INFINITY,
+): AsyncGenerator<Page, void, void> {
   const query = rangeQuery(options);
   setReadOptions(query, options);
   const headers = options.count === false ? WITHOUT_COUNT : {};
-  for (;;) {
+  for (let leftItems = maxItems; leftItems > 0;) {
+    if (leftItems < (options.limit ?? DEFAULT_PAGE_ITEMS)) query.set('limit', String(leftItems));
     const request = { ...readRequest('/v1/kv', query), headers, takes: pageOptions };
     const reply = await caller.json<ApiRangeResponse>(request, options);
     yield rangePage(reply);
     if (!reply.more || reply.cursor === undefined) return;
+    leftItems -= reply.items.length;
     query.set('cursor', reply.cursor);
     // The cursor carries the revision of the first page, so the parameter is not sent again.
     query.delete('revision');
   }
+}
+
+export async function* readItems(caller: Caller, options: ListOptions): AsyncGenerator<KeyValue, void, void> {
+  checkListOptions(options, selectionOptions);
+  const { first, pageSize, ...range } = options;
+  for await (const { items } of readPages(caller, { ...range, limit: pageSize, count: false }, first)) yield* items;
+}
+
+/** Accepts `ItemLimits` and `others`. `limit` is a total in etcd and a page size in the HTTP API, so it is refused. */
+export function checkListOptions(options: ItemLimits, others: Kinds): void {
+  if (Reflect.get(Object(options), 'limit') !== undefined) {
+    const advice = "use 'first' for the total number of items, or 'pageSize' for the number per request";
+    throw new QuorateError('invalid_request', `the option 'limit' is ambiguous; ${advice}`);
+  }
+  checkOptions(options, { ...others, first: itemCount, pageSize: wholeNumber });
 }
 
 /** Unlike a get, a single-key range returns the store's revision even if the key does not exist. */

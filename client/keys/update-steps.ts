@@ -4,7 +4,7 @@ import { type Bytes, toText } from '../bytes.ts';
 import type { CallOptions } from '../calls/caller.ts';
 import type { Deadline } from '../calls/deadline.ts';
 import { QuorateError } from '../errors.ts';
-import type { PutOptions, RangeOptions } from '../options.ts';
+import type { ListOptions, PutOptions } from '../options.ts';
 import { waitFor } from '../wait.ts';
 import type { ExpiryLease, LeaseStore } from './expiry.ts';
 import { KeyValue } from './key-value.ts';
@@ -19,7 +19,7 @@ export type Change = (value: string | null, item: KeyValue | null) => Bytes | un
 /** The client methods that `update` uses. */
 export type Store = LeaseStore & {
   get(key: Bytes, options: CallOptions): Promise<KeyValue | null>;
-  range(options: RangeOptions): AsyncIterable<KeyValue>;
+  range(options: ListOptions): AsyncIterable<KeyValue>;
   put(key: Bytes, value: Bytes, options: PutOptions): Promise<{ revision: number }>;
 };
 

@@ -5,7 +5,7 @@ import type { Client } from '../client.ts';
 import { CompactedError, QuorateError } from '../errors.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { rangeOfKey } from '../keys/reads.ts';
-import type { RangeOptions } from '../options.ts';
+import type { ListOptions } from '../options.ts';
 import { lockNameOf } from './lock-key.ts';
 
 export type Entry = Pick<KeyValue, 'key' | 'lease' | 'createRevision'>;
@@ -53,7 +53,7 @@ export function keyLost({ name, key }: Place): QuorateError {
   return new QuorateError('lease_lost', `lock '${name}': its key '${key}' was deleted or replaced, or its lease ended`);
 }
 
-export async function readEntryKey(client: Client, { key }: Entry, options: RangeOptions): Promise<KeyValue | null> {
+export async function readEntryKey(client: Client, { key }: Entry, options: ListOptions): Promise<KeyValue | null> {
   for await (const item of client.range({ ...options, ...rangeOfKey(key) })) return item;
   return null;
 }

@@ -28,7 +28,7 @@ test('the client supports conditions, pages, counts and ranges', async (t) => {
   await assert.rejects(client.put('k/0', 'x', { ifAbsent: true }), { code: 'precondition_failed', revision: 2 });
   await client.put('k/0', 'x', { ifRevision: 2 });
   const values: string[] = [];
-  for await (const item of client.range({ prefix: 'k/', limit: 3, revision: 8 })) values.push(item.value);
+  for await (const item of client.range({ prefix: 'k/', pageSize: 3, revision: 8 })) values.push(item.value);
   assert.deepEqual(values, ['0', '1', '2', '3', '4', '5', '6']);
   assert.equal(await client.count({ prefix: 'k/', from: 'k/5' }), 2);
   assert.equal((await client.deletePrefix('k/')).deleted, 7);

@@ -37,4 +37,12 @@ test(`locks work with the member and the client of ${lastRelease.version}`, { ti
   for (const { key } of locks) await client.delete(key);
   await until('all holders to notice the deletion', () => locks.every(({ lost }) => lost.aborted));
   await until('their leases to end', async () => (await client.leases()).length === 0);
+
+  for (const key of ['a/1', 'a/2', 'a/3']) await client.put(key, 'data');
+  const keys = await Array.fromAsync(client.range({ prefix: 'a/', first: 2, pageSize: 1 }), ({ key }) => key);
+  assert.deepEqual(keys, ['a/1', 'a/2']);
+  const holders = ['x', 'y', 'z'].map((value) =>
+    present.withLock(client, 'a', async () => (await present.lockHolder(client, 'a'))?.value, { value }),
+  );
+  assert.deepEqual(await Promise.all(holders), ['x', 'y', 'z']);
 });
