@@ -136,7 +136,7 @@ const examples: Record<string, Example> = {
     async verify({ program, client, endsLeases }) {
       if (endsLeases) await program.printed(TWO_TERMS);
       await program.printed(/no leader\n$/);
-      assert.equal(await lockHolder(client, 'scheduler'), null);
+      assert.equal(await lockHolder(client, 'locks/scheduler'), null);
       assert.doesNotMatch(program.stdout, /^(.+\n)\1/m, 'no leader is reported twice');
     },
   },
@@ -166,7 +166,7 @@ const limitedLock = { source: blockWith('lockOutageTimeoutMs').replace('2000', '
 test('the example with an outage limit does not count a pause as an outage', async (t) => {
   const cluster = await LocalCluster.form(1);
   t.after(() => cluster.remove());
-  const program = startExample(t, { ...limitedLock, heldRequest: 'PUT /v1/kv/orders' }, cluster.urls);
+  const program = startExample(t, { ...limitedLock, heldRequest: 'PUT /v1/kv/locks' }, cluster.urls);
   await program.printed('request held');
   await pauseBeyondTtl(cluster, [program]);
   program.child.kill('SIGUSR2');
@@ -179,7 +179,7 @@ test('the example with an outage limit fails over, and fails without a cluster',
   t.after(() => cluster.remove());
   const { url: deadUrl } = await cluster.allocate();
   await assertExits(startExample(t, limitedLock, [deadUrl, ...cluster.urls]), 0);
-  const program = startExample(t, { ...limitedLock, heldRequest: 'PUT /v1/kv/orders' }, cluster.urls);
+  const program = startExample(t, { ...limitedLock, heldRequest: 'PUT /v1/kv/locks' }, cluster.urls);
   await program.printed('request held');
   await cluster.shutDown();
   program.child.kill('SIGUSR2');

@@ -22,7 +22,7 @@ const RUNTIMES = [
 ];
 
 const read = (file: string): string => readFileSync(path.join(root, file), 'utf8');
-const blocks = ['README.md', 'client/README.md'].flatMap((file) =>
+const blocks = ['README.md', 'client/README.md', 'docs/reference/client.md'].flatMap((file) =>
   [...read(file).matchAll(/```ts\n(.*?)```/gs)].map(([, block]) => block!),
 );
 
