@@ -209,7 +209,7 @@ test('the log of a replaced cluster ends after its last write, and the archiver 
   const archiving = archiveLog({
     client,
     destination: new DirectoryDestination(createTestDirectory(t)),
-    keys: [],
+    readKeys: async () => [],
     takeBackup: () => new Promise(() => {}),
     onMessage: () => {},
     onProblem: (task, text) => task === 'log' && problem.resolve(text),

@@ -11,6 +11,9 @@ import { inParts } from '../streams/in-parts.ts';
 /** 32-byte keys. The first one encrypts, and all of them decrypt, so old backups survive a key rotation. */
 export type ArchiveKeys = readonly Buffer[];
 
+/** Returns the current keys, which a rotation changes while a process runs. */
+export type KeySource = () => Promise<ArchiveKeys>;
+
 /** The encryption parameters in an object's header. */
 export const encryptionSchema = z.object({
   cipher: z.literal('AES-256-GCM'),

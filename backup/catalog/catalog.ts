@@ -43,6 +43,10 @@ export class Catalog {
     return new Catalog(this.destination, this.clusterId, this.keys, timeline);
   }
 
+  withKeys(keys: ArchiveKeys): Catalog {
+    return new Catalog(this.destination, this.clusterId, keys, this.timeline);
+  }
+
   /** The object name of the snapshot with this ID. */
   snapshotName(id: string): string {
     return `${this.#directory}/${id}${SNAPSHOT}`;

@@ -1,7 +1,7 @@
 /** A session archives one member's log to the timeline that the member continues, until the stream ends. */
 import type { Entry } from '../../node/raft/types.ts';
 import { lastWriter } from '../../node/store/cluster/index.ts';
-import type { ArchiveKeys } from '../archive/encryption.ts';
+import type { KeySource } from '../archive/encryption.ts';
 import { ArchivedLog, writerAfter } from '../catalog/archived-log.ts';
 import { Catalog } from '../catalog/catalog.ts';
 import { type BackupRecord, lineageOf } from '../catalog/record.ts';
@@ -28,7 +28,7 @@ export type TimelineStatus = {
 export type SessionOptions = {
   readonly client: ArchivedCluster;
   readonly destination: Destination;
-  readonly keys: ArchiveKeys;
+  readonly readKeys: KeySource;
   readonly retrier: Pick<Retrier, 'until' | 'succeeded'>;
   readonly beginBackup: (wanted: Wanted) => void;
   readonly onMessage: (message: string, level?: 'warn') => void;
@@ -61,7 +61,8 @@ export class ArchiveSessions {
 
   /** Runs one session. */
   async run(): Promise<void> {
-    const { client, destination, keys, signal } = this.#options;
+    const { client, destination, readKeys, signal } = this.#options;
+    const keys = await readKeys();
     await assertMayWrite(destination, keys);
     const cluster = new Catalog(destination, (await client.cluster({ signal })).cluster_id, keys);
     const rejected = new Set<number>();
@@ -125,17 +126,18 @@ export class ArchiveSessions {
   }
 
   async #archive(session: Session): Promise<void> {
-    const { retrier, onMessage, onProgress } = this.#options;
+    const { readKeys, retrier, onMessage, onProgress } = this.#options;
     const { catalog } = session.timeline;
     const { log } = session;
-    const archive = new ArchivedLog(catalog);
     let writer = await writerBefore(session);
     onMessage(`archiving the log of cluster ${catalog.clusterId} after entry ${log.after}`);
     this.#ensureBaseBackup(session);
     await archiveEntries(this.#untilOutdated(session), {
       add: async (entries) => {
+        const store = async (): Promise<boolean> =>
+          new ArchivedLog(catalog.withKeys(await readKeys())).add(entries, writer);
         // Hold received entries until the store accepts them, because the member may truncate them soon.
-        if (!(await retrier.until(() => archive.add(entries, writer)))) {
+        if (!(await retrier.until(store))) {
           this.#contested = catalog.directory;
           throw new BackupError(
             `a clone of the cluster writes to ${catalog.directory}: give the clone its own destination`,

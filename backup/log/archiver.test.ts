@@ -94,7 +94,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
     const following = archiveLog({
       client,
       destination: unhealthy,
-      keys,
+      readKeys: async () => keys,
       takeBackup,
       onMessage: (line) => void messages.push(line),
       onProblem: (_task, problem) => {

@@ -8,7 +8,7 @@ import { setTimeout } from 'node:timers/promises';
 import { isTransientError } from '../../client/calls/retry.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { NewerFormat } from '../../node/data-directory/errors.ts';
-import type { ArchiveKeys } from '../archive/encryption.ts';
+import type { KeySource } from '../archive/encryption.ts';
 import type { BackupRecord } from '../catalog/record.ts';
 import type { Destination } from '../destination/types.ts';
 import { PermanentError } from '../error.ts';
@@ -26,7 +26,7 @@ export type ArchiverTask = 'log' | 'backup';
 export type ArchiverOptions = {
   readonly client: ArchivedCluster;
   readonly destination: Destination;
-  readonly keys: ArchiveKeys;
+  readonly readKeys: KeySource;
   readonly takeBackup: () => Promise<BackupRecord>;
   readonly onMessage: SessionOptions['onMessage'];
   /** Called every few seconds while a member sends its log and the entries are stored. */
@@ -105,7 +105,7 @@ export async function archiveLog(options: ArchiverOptions): Promise<void> {
 
 /**
  * Whether to retry after this error. For a cluster error, its code decides. Object store errors, such as missing
- * permissions, are retried because they can be fixed while this process runs.
+ * permissions, are retried because they can be fixed while this process runs. New credentials need a restart.
  */
 function isRetryable(error: unknown): boolean {
   // The code `follower` is temporary too: a standby cluster rejects snapshot requests with it until the standby has a

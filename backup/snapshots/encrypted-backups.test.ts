@@ -43,7 +43,7 @@ test('an archiver without a key exits before it reads the log, whichever cluster
   const client = { cluster: async () => stop.abort() } as unknown as ArchivedCluster;
   const takeBackup = (): never => assert.fail();
   await assert.rejects(
-    archiveLog({ client, destination, keys: [], takeBackup, onMessage: () => {}, signal: stop.signal }),
+    archiveLog({ client, destination, readKeys: async () => [], takeBackup, onMessage: () => {}, signal: stop.signal }),
     REFUSAL,
   );
 });

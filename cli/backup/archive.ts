@@ -13,7 +13,7 @@ export type ArchiveOptions = BackupOptions & { healthPort?: number };
 
 export async function archive(options: ArchiveOptions): Promise<void> {
   installDnsFallback();
-  const { client, keys, take } = await prepareBackup(options);
+  const { client, readKeys, take } = await prepareBackup(options);
   const destination = await openDestination(options.to, { ...options, retryPolicy: noRetries });
   const signal = interruption();
   const readiness = new ArchiverReadiness();
@@ -23,7 +23,7 @@ export async function archive(options: ArchiveOptions): Promise<void> {
   await archiveLog({
     client,
     destination,
-    keys,
+    readKeys,
     takeBackup: () => take(() => {}),
     onMessage: (message, level) => printMessage(options, message, level),
     onProgress: () => readiness.noteProgress(performance.now()),

@@ -9,7 +9,7 @@ import { parsePositive } from '../terminal/values.ts';
 
 /** The object store options, which are passed to `openDestination`. */
 type DestinationOptions = Omit<StoreOptions, 'retryPolicy'>;
-type KeyOptions = { encryptionKeyFile?: string };
+export type KeyOptions = { encryptionKeyFile?: string };
 
 /** Options of the commands that write backups. */
 export type BackupOptions = ConnectionOptions & DestinationOptions & KeyOptions & { to: string; raftCluster?: string };

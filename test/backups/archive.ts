@@ -80,7 +80,7 @@ export class Archive {
     const sessions = new ArchiveSessions({
       client: cluster,
       destination: this.destination,
-      keys: [],
+      readKeys: async () => [],
       retrier: { until: (attempt) => attempt(), succeeded: () => {} },
       beginBackup: () => (needsBackup = true),
       onMessage: (message) => {

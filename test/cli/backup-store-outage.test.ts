@@ -1,8 +1,12 @@
-/** `quorate backup` with an unreliable object store. */
+/** `quorate backup` with an unreliable object store, and with keys and credentials that change. */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { unpack } from '../../backup/archive/archive.ts';
+import { KeyMissing, parseKeys } from '../../backup/archive/encryption.ts';
+import { pieces } from '../../backup/destination/testing/contract.ts';
 import { useS3Store } from '../../backup/destination/testing/credentials.ts';
 import { type Fault, startS3Store } from '../../backup/destination/testing/s3-store.ts';
 import type { ApiReadiness } from '../../client/api/status.ts';
@@ -68,4 +72,38 @@ test('a failed command exits even while a response is incomplete', async () => {
   ]);
   assert.equal(code, 1);
   assert.match(stderr, /which was not provided/);
+});
+
+test('the archiver follows a key rotation, waits for a half-written key file, and exits on refused credentials', async () => {
+  let fault: Fault = null;
+  await using store = await startS3Store({ fault: () => fault });
+  useS3Store(store.url);
+  await using cluster = await UpCluster.start(1);
+  await using directory = await temporaryDirectory();
+  const keys = join(directory.path, 'keys');
+  const [oldKey, newKey] = ['a'.repeat(64), 'b'.repeat(64)];
+  await writeFile(keys, oldKey);
+  await using follower = start(['backup', 'follow', '--to', 's3://bucket', '--encryption-key-file', keys], {
+    env: cluster.env,
+  });
+  await follower.printed('is complete');
+
+  await writeFile(keys, '');
+  await cluster.client.put('a', 'written during the rotation');
+  await follower.printed('each line must be a key');
+  const before = new Set(store.objects.keys());
+  await writeFile(keys, `${newKey}\n${oldKey}\n`);
+  await follower.printed('log archiving has resumed');
+  const added = [...store.objects].filter(([name]) => !before.has(name));
+  assert.notEqual(added.length, 0);
+  for (const [, { content }] of added) {
+    await assert.rejects(buffer(unpack(pieces(content), parseKeys(keys, oldKey))), KeyMissing);
+    await buffer(unpack(pieces(content), parseKeys(keys, newKey)));
+  }
+
+  fault = { status: 403, code: 'InvalidAccessKeyId' };
+  await cluster.client.put('a', 'written after the credentials were revoked');
+  const { code, stderr } = await follower.ended;
+  assert.equal(code, 1);
+  assert.match(stderr, /InvalidAccessKeyId/);
 });

@@ -36,7 +36,14 @@ test('a backup and the archive restore each later revision with the keys that me
   const ending = new AbortController();
   t.after(() => ending.abort());
   const follow = (): Promise<void> =>
-    archiveLog({ client, destination, keys: [], takeBackup: take, onMessage: () => {}, signal: ending.signal });
+    archiveLog({
+      client,
+      destination,
+      readKeys: async () => [],
+      takeBackup: take,
+      onMessage: () => {},
+      signal: ending.signal,
+    });
   const record = await take();
   const followers = [follow(), follow()];
 

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { PermanentError } from '../../error.ts';
 import { openDestination } from '../open.ts';
 import { startAzureStore } from '../testing/azure-store.ts';
 import { contentOf, pieces, testContract } from '../testing/contract.ts';
@@ -64,6 +65,12 @@ describe('Azure Blob Storage', () => {
       name: 'BackupError',
       message: `azure://backups/test-${count}/c1/: As documented. (AuthorizationFailure): HTTP 403`,
     });
+  });
+
+  test('refused credentials are permanent', async () => {
+    const destination = await open();
+    store.fault = () => ({ status: 403, code: 'AuthenticationFailed' });
+    await assert.rejects(destination.list('c1'), PermanentError);
   });
 
   test("takes the account and credentials from Azure's standard environment variables", async (t) => {

@@ -3,7 +3,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type { BlobDownloadResponseParsed, BlockBlobClient, ContainerClient, RestError } from '@azure/storage-blob';
 import { describeFailedRequest, findProxyProblem } from '../../../platform/runtime/proxy/variables.ts';
-import { BackupError } from '../../error.ts';
+import { BackupError, PermanentError } from '../../error.ts';
 import { inParts } from '../../streams/in-parts.ts';
 import { partBytesFor } from '../part-size.ts';
 import { resumableRead } from '../resumable-read.ts';
@@ -195,6 +195,8 @@ function toBackupError(error: unknown, address: string): BackupError {
   const detail = findAdvice(error) ?? code;
   const proxy = request === undefined ? null : proxyFor(request.url);
   const message = describeFailedRequest(`${address}: ${what} (${detail})`, proxy, status);
+  // The store does not accept the credentials themselves. A process gets new ones only when it starts.
+  if (status === 401 || code === 'AuthenticationFailed') return new PermanentError(message, options);
   // No status means a network error.
   const isRetryable = status === undefined || status === 408 || status === 429 || status >= 500;
   return isRetryable ? new StoreUnavailable(message, options) : new BackupError(message, options);

@@ -9,6 +9,14 @@ const HINTS: ReadonlyMap<string, string> = new Map([
   ['CredentialsProviderError', 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'],
 ]);
 
+/** The store does not accept the credentials themselves. A process gets new ones only when it starts. */
+const REFUSED_CREDENTIALS: ReadonlySet<string> = new Set([
+  'InvalidAccessKeyId',
+  'SignatureDoesNotMatch',
+  'ExpiredToken',
+  'InvalidToken',
+]);
+
 export function toBackupError(error: unknown, address: string): BackupError {
   if (!(error instanceof Error)) return new BackupError(`${address}: ${String(error)}`);
   const options = { cause: error };
@@ -29,6 +37,7 @@ export function toBackupError(error: unknown, address: string): BackupError {
   const failure = describeFailedRequest(`${address}: ${what} (${detail})`, proxy, status);
   const ignored = ignoredProxyOf(error);
   const message = ignored === null ? failure : `${failure}; ${ignored}`;
+  if (status === 401 || REFUSED_CREDENTIALS.has(code)) return new PermanentError(message, options);
   return isRetryable(status, code) ? new StoreUnavailable(message, options) : new BackupError(message, options);
 }
 

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { setProxyVariables, startRefusingProxy } from '../../../test/harness/http-proxy.ts';
 import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
 import { until } from '../../../test/harness/until.ts';
-import { BackupError } from '../../error.ts';
+import { BackupError, PermanentError } from '../../error.ts';
 import { openDestination } from '../open.ts';
 import { contentOf, pieces } from '../testing/contract.ts';
 import { useS3Store } from '../testing/credentials.ts';
@@ -39,6 +39,22 @@ test('sends a checksum with every part, as Object Lock requires', async () => {
   ] as const) {
     await destination.create(name, pieces(content));
     assert.ok((await contentOf(destination, name)).equals(content));
+  }
+});
+
+test('refused credentials are permanent, but a missing permission can be granted meanwhile', async () => {
+  let fault: Fault = null;
+  const { store, destination } = await open({ fault: () => fault });
+  await using _ = store;
+  for (const [status, code, isPermanent] of [
+    [403, 'SignatureDoesNotMatch', true],
+    [400, 'ExpiredToken', true],
+    [401, 'Unauthorized', true],
+    [403, 'AccessDenied', false],
+  ] as const) {
+    fault = { status, code };
+    const isExpected = (error: unknown): boolean => error instanceof PermanentError === isPermanent;
+    await assert.rejects(destination.create('a', pieces()), isExpected, code);
   }
 });
 
