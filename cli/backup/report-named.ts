@@ -1,7 +1,7 @@
 /** `quorate backup list`, as the operator runs it before it bootstraps a cluster. */
 import { writeFile } from 'node:fs/promises';
-import { summarizeNamed } from '../../backup/catalog/named-backups.ts';
-import type { BackupRecord } from '../../backup/catalog/record.ts';
+import { findDoubtful, summarizeNamed } from '../../backup/catalog/named-backups.ts';
+import { BackupError } from '../../backup/error.ts';
 import { allRecords, readTimelines } from '../../backup/timelines/timelines.ts';
 import { catalogs, warn } from './catalogs.ts';
 import type { StoredOptions } from './options.ts';
@@ -9,10 +9,20 @@ import { noRetries } from './retry-policies.ts';
 
 /** It does not retry, because the operator can show the cause of a failure only after the command has exited. */
 export async function reportNamed(options: StoredOptions, raftCluster: string, reportFile: string): Promise<void> {
-  const named: (readonly BackupRecord[])[] = [];
+  const clusters = [];
   for (const catalog of await catalogs(options, noRetries)) {
-    const records = allRecords(await readTimelines(catalog, warn));
-    named.push(records.filter(({ raft_cluster }) => raft_cluster === raftCluster));
+    const timelines = await readTimelines(catalog, warn);
+    clusters.push({ records: allRecords(timelines), unreadable: timelines.flatMap(({ unreadable }) => unreadable) });
   }
-  await writeFile(reportFile, JSON.stringify(summarizeNamed(named.flat())));
+  const [doubtful, ...others] = findDoubtful(clusters, raftCluster);
+  if (doubtful !== undefined) {
+    const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
+    throw new BackupError(
+      `an unreadable record${more} may be the newest backup of ${raftCluster}: ${doubtful.error.message}. The check ` +
+        'repeats automatically. If the record belongs to another cluster, give this one its own prefix. To bootstrap ' +
+        'without the check, set spec.backup.ifBackupsExist to Ignore',
+    );
+  }
+  const named = clusters.flatMap(({ records }) => records.filter(({ raft_cluster }) => raft_cluster === raftCluster));
+  await writeFile(reportFile, JSON.stringify(summarizeNamed(named)));
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { errorMessageIn } from '../../operator/observe/jobs/backup-runs.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { UpCluster } from './testing/cluster.ts';
 
@@ -34,4 +35,10 @@ test('the check finds only the readable backups of its RaftCluster, and a restor
 
   const { timeline, revision } = await reportOf('restore', '--out', join(directory.path, 'restored'));
   assert.deepEqual([timeline, revision], [1, unnamed.revision]);
+
+  await writeFile(join(backups, cluster_id, 'snapshots', '9-20990101T000000Z.json'), 'damaged');
+  const checkArguments = ['--from', backups, '--report-file', reportFile, '--raft-cluster', 'apps/db'];
+  const { code, stderr } = await cluster.run(['backup', 'list', ...checkArguments]);
+  assert.equal(code, 1);
+  assert.match(errorMessageIn(stderr), /newest backup of apps\/db.*9-20990101T000000Z\.json is corrupt.*Ignore/);
 });
