@@ -12,6 +12,9 @@ data:
     if ready == nil or status.observedGeneration ~= obj.metadata.generation then
       return { status = "Progressing", message = "The operator has not observed this spec yet." }
     end
+    if conditions.Stalled ~= nil and conditions.Stalled.status == "True" then
+      return { status = "Degraded", message = conditions.Stalled.message }
+    end
     if obj.metadata.deletionTimestamp ~= nil then
       return { status = "Progressing", message = ready.message }
     end

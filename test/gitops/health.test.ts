@@ -13,6 +13,7 @@ import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
+import { locationDigest } from '../../operator/api/backup.ts';
 import type { RaftCluster, RaftClusterStatus } from '../../operator/api/types.ts';
 import { decide } from '../../operator/decide/decide.ts';
 import { viewOf } from '../../operator/decide/view/cluster-view.ts';
@@ -156,6 +157,23 @@ const cases: Readonly<
     kstatus: 'Failed',
     argo: 'Degraded',
     regex: /Quorum is lost.*acknowledge to abc/,
+  },
+  'a new cluster beside its backups': {
+    see: () => {
+      const backup = { destination: { volume: { claimName: 'backups' } } };
+      const empty = { configuration: null, slots: [], sets: { Voters: null, Readers: null } };
+      const observed = settledOf({ backup }, {}, empty);
+      const at = new Date(startMs).toISOString();
+      const existingBackups = {
+        location: locationDigest(observed.cluster.spec.backup!),
+        clusters: [{ clusterID: 'c1', from: at, until: at }],
+        overlap: false,
+      };
+      return seen({ ...observed, cluster: { ...observed.cluster, status: { existingBackups } } });
+    },
+    kstatus: 'Failed',
+    argo: 'Degraded',
+    regex: /has backups of/,
   },
   'an object that is refused': {
     see: () => {
