@@ -18,11 +18,11 @@ type OpenOptions = {
 /**
  * Opens the data directory, creating it if needed. The caller must hold its lock (data-directory/directory-lock.ts).
  *
- * @param maxLogArchiveBytes maximum size of the truncated log to retain for log archiving
+ * @param maxLogArchiveBytes maximum size of the truncated log to retain for log archiving; null for the default
  */
 export function openDirectory(
   directory: string,
-  maxLogArchiveBytes: number,
+  maxLogArchiveBytes: number | null,
   { sendsRowsOnly = false, maxIndexBytes, log }: OpenOptions = {},
 ): Promise<DataDirectory> {
   return openDataDirectory({

@@ -234,11 +234,11 @@ const shape = {
       'Amount of the Raft log to retain after truncation, so that a slow follower can catch up without a ' +
       'snapshot. Must be below --max-log-size.',
   }),
-  logArchiveBytes: always(sizeBytes('0', '16TiB'), 'Disk', 'log-archive-size', '0', {
+  logArchiveBytes: maybe(sizeBytes('0', '16TiB'), 'Disk', 'log-archive-size', {
     placeholder: 'SIZE',
     help:
       'Amount of old Raft log to keep on disk, so that quorate backup follow can catch up. It is deleted first when ' +
-      'disk space is low.',
+      'disk space is low. Defaults to 1GiB once an archiver has read the log of this member, and to 0 before.',
   }),
   minFreeBytes: always(sizeBytes('0', '1TiB'), 'Disk', 'min-free-space', '256MiB', {
     placeholder: 'SIZE',

@@ -83,8 +83,8 @@ export type DataDirectoryOptions = EngineOpener & {
   /** Generates 32 random hexadecimal digits. */
   readonly drawIncarnation: () => string;
   readonly maxLogSegmentBytes?: number;
-  /** Maximum size of the truncated log segments that are retained for log archiving. */
-  readonly maxLogArchiveBytes: number;
+  /** Maximum size of the truncated log segments that are retained for log archiving; null for the default. */
+  readonly maxLogArchiveBytes: number | null;
   readonly log?: StorageLog | undefined;
 };
 
@@ -491,6 +491,7 @@ class OpenDataDirectory implements DataDirectory {
       },
       truncatePrefix: (base) => log.truncatePrefix(base),
       read: (from, through) => log.read(from, through),
+      retainForArchiver: () => log.retainForArchiver(),
       giveUpArchive: (bytes) => log.giveUpArchive(bytes),
       reserveSpace: (freeBytes) => log.reserveSpace(freeBytes),
       get sizeBytes() {

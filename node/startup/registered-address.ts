@@ -11,7 +11,7 @@ import { resultRecord } from '../migration/import/records.ts';
 /** Null if it is unknown. The caller holds the directory's lock. */
 export async function registeredPeerAddress(
   directory: string,
-  maxLogArchiveBytes: number,
+  maxLogArchiveBytes: number | null,
   log: StorageLog,
 ): Promise<string | null> {
   try {

@@ -24,10 +24,12 @@ async function readLog(url: string, from: number, through: number): Promise<stri
 
 const cutAtOnce = ['--max-log-size=1MiB', '--log-tail-size=0'];
 
-test('a member with a log archive serves all entries ever written, also after a crash', async (t) => {
-  const cluster = await LocalCluster.form(1, [...cutAtOnce, '--log-archive-size=1GiB']);
+test('a member whose log was read once serves all entries ever written, also after a crash', async (t) => {
+  const cluster = await LocalCluster.form(1, cutAtOnce);
   t.after(() => cluster.remove());
   const [member] = cluster.members as [(typeof cluster.members)[0]];
+  await cluster.client().put('key', 'first');
+  await readLog(member.url, 2, 2);
   for (let at = 0; at < 50; at++) await cluster.client().put('key', randomBytes(MIB));
   const { applied, first_index } = await cluster.reportedStatusOf(member);
   assert.ok(first_index! > 20, 'the member itself has long cut the log');
@@ -38,7 +40,7 @@ test('a member with a log archive serves all entries ever written, also after a 
   assert.deepEqual(await readLog(member.url, 30, applied!), entries.slice(28));
 });
 
-test('a member without a log archive reports its first available entry', async (t) => {
+test('a member whose log was never read reports its first available entry', async (t) => {
   const cluster = await LocalCluster.form(1, cutAtOnce);
   t.after(() => cluster.remove());
   const [member] = cluster.members;

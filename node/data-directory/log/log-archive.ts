@@ -2,6 +2,9 @@
  * Retains log segments after log truncation, so that a backup can still archive their entries. They are renamed and
  * kept up to a size limit. The oldest are deleted first. Reads committed entries from both retained and live segments.
  *
+ * Without an explicit limit, only a member that has served an archiver retains segments, because they keep deleted
+ * values readable. An empty file records that across restarts.
+ *
  * Neither startup nor writes depend on retained segments. If one is damaged, a reader only misses entries. An I/O
  * error fails the reader instead, so that a backup retries rather than recording a gap.
  */
@@ -14,6 +17,8 @@ import type { Inventory, SegmentPlace } from './segment-inventory.ts';
 
 type KeptSegment = SegmentPlace & { readonly path: string; readonly sizeBytes: number };
 
+const DEFAULT_ARCHIVE_BYTES = 1024 ** 3;
+const ARCHIVER_MARK = 'has-archiver';
 const NAME = /^(\d{10})-after-(\d{16})\.kept$/;
 
 function keptName({ number, after }: SegmentPlace): string {
@@ -27,6 +32,7 @@ export class LogArchive {
   #kept: KeptSegment[] = [];
   #isListed = false;
   #hasFailed = false;
+  #hasArchiver = false;
   /** The last queued operation. Operations are serialized, so that a file is never renamed while it is being opened. */
   #last: Promise<unknown>;
 
@@ -66,6 +72,18 @@ export class LogArchive {
     });
   }
 
+  /** See `RaftLog.retainForArchiver`. */
+  async retainForArchiver(): Promise<void> {
+    const { disk, directory, maxArchiveBytes } = this.#options;
+    if (maxArchiveBytes !== null) return;
+    this.#hasArchiver = true;
+    await this.#serialized(async () => {
+      await (await disk.open(join(directory, ARCHIVER_MARK), 'create')).close();
+      await disk.syncDirectory(directory);
+      // The file exists already, or the archiver's next connection tries again.
+    }).catch(() => undefined);
+  }
+
   /** See `RaftLog.read`. */
   async *read(from: number, through: number): AsyncGenerator<readonly Entry[]> {
     const segments = await this.#serialized(async () => {
@@ -81,12 +99,22 @@ export class LogArchive {
     await this.#last;
   }
 
+  get #maxBytes(): number {
+    return this.#options.maxArchiveBytes ?? (this.#hasArchiver ? DEFAULT_ARCHIVE_BYTES : 0);
+  }
+
   /** Finds the segments that earlier processes retained. */
   async #list(): Promise<void> {
     if (this.#isListed) return;
     const { disk, directory, maxArchiveBytes } = this.#options;
     const found: KeptSegment[] = [];
-    for (const name of await disk.list(directory)) {
+    const names = await disk.list(directory);
+    if (names.includes(ARCHIVER_MARK)) {
+      if (maxArchiveBytes === null) this.#hasArchiver = true;
+      // The operator removes its explicit size when archiving is turned off. The default must not return then.
+      else await disk.remove(join(directory, ARCHIVER_MARK)).catch(() => undefined);
+    }
+    for (const name of names) {
       const [, number, after] = NAME.exec(name) ?? [];
       if (number === undefined) continue;
       const path = join(directory, name);
@@ -94,7 +122,7 @@ export class LogArchive {
     }
     this.#kept = found;
     this.#isListed = true;
-    await this.#shrinkTo(maxArchiveBytes);
+    await this.#shrinkTo(this.#maxBytes);
   }
 
   /** A failed listing must not stop writes. The next operation repeats it, and a reader gets its error. */
@@ -103,7 +131,8 @@ export class LogArchive {
   }
 
   async #take(segment: SegmentPlace): Promise<void> {
-    const { disk, directory, maxArchiveBytes } = this.#options;
+    const { disk, directory } = this.#options;
+    const maxArchiveBytes = this.#maxBytes;
     const logPath = segmentPath(directory, segment.number);
     const sizeBytes = maxArchiveBytes === 0 ? 0 : await this.#sizeOf(logPath);
     if (sizeBytes >= maxArchiveBytes) return disk.remove(logPath);

@@ -46,7 +46,7 @@ class Archive {
 
 const DIRECTORY = '/data/log';
 
-async function open(disk: Disk, beganAfter: number, maxArchiveBytes: number): Promise<SegmentLog> {
+async function open(disk: Disk, beganAfter: number, maxArchiveBytes: number | null): Promise<SegmentLog> {
   const options = { disk, directory: DIRECTORY, incarnation: 'a'.repeat(32), maxSegmentBytes: SEGMENT_BYTES };
   return (await openLog({ ...options, beganAfter, maxArchiveBytes })).log;
 }
@@ -262,3 +262,30 @@ for (const code of ['EPERM', 'ENOENT']) {
     assert.equal(log.archiveBytes, sumBytes(code === 'ENOENT' ? others : [oldest, ...others]));
   });
 }
+
+test('by default, segments are retained once an archiver has read the log, until a size is configured', async () => {
+  const disk = new FaultyDisk();
+  const archive = new Archive();
+  const random = randomFrom(7);
+  /** Restarts, and fills and truncates some segments. */
+  const retainsAny = async (maxArchiveBytes: number | null, { isRead = false } = {}): Promise<boolean> => {
+    const log = await open(disk.boot().disk, 0, maxArchiveBytes);
+    if (isRead) await log.retainForArchiver();
+    for (const until = archive.log.base.index + 30; archive.log.base.index < until;) {
+      const step = nextStep(archive, random);
+      if (step.kind === 'Restart') continue;
+      await runStep(log, step);
+      archive.took(step);
+    }
+    await log.close();
+    return kept(disk).length > 0;
+  };
+  assert.equal(await retainsAny(null), false);
+  assert.equal(await retainsAny(null, { isRead: true }), true);
+  const before = kept(disk);
+  await retainsAny(null);
+  assert.deepEqual(kept(disk).slice(0, before.length), before);
+  assert.ok(kept(disk).length > before.length);
+  assert.equal(await retainsAny(0, { isRead: true }), false);
+  assert.equal(await retainsAny(null), false);
+});

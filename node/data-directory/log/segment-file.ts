@@ -12,8 +12,8 @@ export type LogOptions = {
   readonly incarnation: Incarnation;
   /** A larger batch gets a segment of its own. */
   readonly maxSegmentBytes: number;
-  /** Maximum size of the truncated segments that are retained for log archiving. */
-  readonly maxArchiveBytes: number;
+  /** Maximum size of the truncated segments that are retained for log archiving; null for the default. */
+  readonly maxArchiveBytes: number | null;
   /**
    * The index of the last bootstrap, snapshot installation or recovery. Entries on disk up to this index may not be the
    * ones that produced the current state.

@@ -104,6 +104,10 @@ export class SegmentLog implements RaftLog {
     return this.#archive.read(Math.max(from, this.#beganAfter + 1), through);
   }
 
+  retainForArchiver(): Promise<void> {
+    return this.#archive.retainForArchiver();
+  }
+
   giveUpArchive(bytes: number): Promise<number> {
     return this.#archive.free(bytes);
   }

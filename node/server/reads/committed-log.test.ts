@@ -24,6 +24,7 @@ function startLog() {
         ),
     },
     stored: {
+      retainForArchiver: async () => {},
       async *read(from, through) {
         for (let index = Math.max(from, at.firstStored); index <= Math.min(through, at.lastStored); index++) {
           yield [entry(index)];

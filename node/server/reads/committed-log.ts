@@ -23,7 +23,7 @@ const QUIET_MS = 5000;
 export type CommittedLogDependencies = {
   readonly raft: Pick<RaftCore, 'status' | 'entriesFrom'>;
   /** The log on disk, which reaches further back than the log in memory. */
-  readonly stored: Pick<RaftLog, 'read'>;
+  readonly stored: Pick<RaftLog, 'read' | 'retainForArchiver'>;
   readonly clock: Clock;
 };
 
@@ -48,7 +48,8 @@ export class CommittedLog {
   }
 
   async *#pieces(batches: AsyncIterable<readonly Entry[]>, signal: AbortSignal): AsyncGenerator<Buffer> {
-    const { clock, raft } = this.#deps;
+    const { clock, raft, stored } = this.#deps;
+    void stored.retainForArchiver();
     let number = 1;
     let lastSentMs = Number.NEGATIVE_INFINITY;
     for await (const entries of batches) {

@@ -38,6 +38,7 @@ export function observedDirectory(
       mirror.done();
     },
     read: (from, through) => directory.log.read(from, through),
+    retainForArchiver: () => directory.log.retainForArchiver(),
     giveUpArchive: (bytes) => directory.log.giveUpArchive(bytes),
     reserveSpace: (freeBytes) => directory.log.reserveSpace(freeBytes),
     get sizeBytes() {
