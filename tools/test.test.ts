@@ -316,9 +316,26 @@ test('a core test, hook or import that hangs fails by name within two minutes, a
       'FAILED node/x/a.test.ts: waits',
       'FAILED node/x/b.test.ts: cleans up',
       'FAILED node/x/c.test.ts: loops',
-      'FAILED node/x/d.test.ts: the process hung, and was stopped',
+      'FAILED node/x/d.test.ts: the process hung or did not exit, and was stopped',
       'FAILED node/x/e.test.ts: still runs',
     ],
   );
   assert.equal(status, 1);
+});
+
+test('a shared process that stays alive after its tests fails once, and no file runs again', () => {
+  const { lines, last } = runTestsOf(
+    {
+      ...SHARED,
+      'fast-forward.cjs': FAST_FORWARD,
+      'node/x/a.test.ts': `test('leaks', () => void setInterval(() => {}, 1_000));`,
+      'node/x/b.test.ts': `
+        import { tracingChannel } from 'node:diagnostics_channel';
+        import fs from 'node:fs';
+        test('last', () => tracingChannel('node.test').start.subscribe(() => fs.writeFileSync('hanging', '')));`,
+    },
+    { NODE_OPTIONS: '--require=./fast-forward.cjs' },
+  );
+  assert.ok(lines.includes('FAILED node/x: the process hung or did not exit, and was stopped'));
+  assert.match(last, / 1 failed/);
 });

@@ -15,8 +15,9 @@ if (file !== undefined) {
   const note = { pid: process.pid, outermost: null, innermost: null };
   writeFileSync(file, JSON.stringify(note));
   tracingChannel('node.test').start.subscribe(({ name, nesting }) => {
-    if (nesting === 0) note.outermost = name;
-    note.innermost = name;
+    // Node's root test starts whenever no other test is left.
+    note.innermost = name === '<root>' ? null : name;
+    if (nesting === 0) note.outermost = note.innermost;
     writeFileSync(file, JSON.stringify(note));
   });
 }

@@ -87,9 +87,9 @@ async function runProcess(
   let unstartedFiles: readonly string[] = [];
   stopWhenStuck(stream, entry, timeoutMs, () => {
     const running = note?.killProcess();
-    const file = (isShared ? running?.outermost : null) ?? files[0]!;
-    totals.failed.push(describeHang(file, running));
-    unstartedFiles = files.slice(files.indexOf(file) + 1);
+    const file = isShared ? files.find((name) => name === running?.outermost) : files[0];
+    totals.failed.push(describeHang(file ?? jobPath, running));
+    if (file !== undefined) unstartedFiles = files.slice(files.indexOf(file) + 1);
     stuck.abort();
   });
   const lastOutput = new LastOutput(root);
@@ -119,8 +119,8 @@ async function runProcess(
 
 function describeHang(file: string, running: RunningTest | undefined): Totals['failed'][number] {
   const test = running?.innermost ?? file;
-  if (test === file) return { file, name: 'the process hung, and was stopped', errorText: '' };
-  const errorText = 'The process hung in this test or in a later hook, or did not exit. It was killed.';
+  if (test === file) return { file, name: 'the process hung or did not exit, and was stopped', errorText: '' };
+  const errorText = 'The process hung in this test or in a later hook, and was killed.';
   return { file, name: test, errorText };
 }
 

@@ -3,7 +3,7 @@ import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 
-/** The names of the last test or suite that started, and of its top-level ancestor. Both are null while the file loads. */
+/** The names of the last test or suite that started, and of its top-level ancestor. Both are null before and after the tests. */
 export type RunningTest = { readonly outermost: string | null; readonly innermost: string | null };
 
 export class RunningTestNote implements Disposable {
