@@ -66,6 +66,8 @@ function buildBundle(entryPoint: string): Promise<BuildResult<{ write: false; me
     bundle: true,
     write: false,
     metafile: true,
+    // The lock file names packages by their path in the tree, also if `node_modules` is a link.
+    preserveSymlinks: true,
     platform: 'node',
     target: 'node26',
     // An ES module would load every external package and built-in module up front.

@@ -23,7 +23,7 @@ const OTHER_TESTS = [
 const OPERATOR = [
   'operator/',
   // `quorate cert` issues its certificates with this module.
-  '!operator/certificates/issue.ts',
+  '!operator/certificates/',
   'cli/commands/operator.ts',
   'kubectl/',
   'charts/',
@@ -49,7 +49,7 @@ const MEMBER = [
   'node/startup/',
   'node/transport/',
 ];
-const FOR_MEMBERS = [...MANUAL, ...OTHER_TESTS, ...OPERATOR];
+const FOR_MEMBERS = [...OPERATOR, ...MANUAL, ...OTHER_TESTS];
 
 /** The first group that matches a file contains it. */
 const groups: readonly Group[] = [
