@@ -1,15 +1,10 @@
 /** Estimates from the recorded durations how long the files of `.ci/run` take if none is reused. */
-import type { PrerequisiteName } from './prerequisites.ts';
 import type { TestFile } from './suites.ts';
 
 /** With builds and empty caches, a slow machine needs about twice the recorded time, and two cores must finish within an hour. */
 const MAX_CORE_MINUTES = 55;
 const CORES = 2;
 const SLOWEST_FILES_LISTED = 10;
-
-/** Files that need these install packages on their first run, which a recorded duration may not include. */
-const INSTALLERS: readonly PrerequisiteName[] = ['python', 'micromamba'];
-const INSTALL_CORE_SECONDS = 30;
 
 /** @returns a message that names the slowest files, or null if CI is within its limit */
 export function describeExcessTime(all: readonly TestFile[]): string | null {
@@ -24,9 +19,8 @@ export function describeExcessTime(all: readonly TestFile[]): string | null {
 }
 
 /** For how long the file occupies one core. */
-function coreSeconds({ suite, needs, runsAlone, seconds, cpuSeconds }: TestFile): number {
+function coreSeconds({ suite, runsAlone, seconds, cpuSeconds }: TestFile): number {
   // The CPU time of a file does not include Kubernetes, Docker, their containers and the test machines.
   if (suite === 'e2e' || suite === 'docker' || suite === 'machines') return seconds;
-  const installSeconds = needs.some((name) => INSTALLERS.includes(name)) ? INSTALL_CORE_SECONDS : 0;
-  return installSeconds + (runsAlone ? CORES * seconds : cpuSeconds);
+  return runsAlone ? CORES * seconds : cpuSeconds;
 }
