@@ -85,7 +85,7 @@ async function runProcess(
     signal: stuck.signal,
   });
   let unstartedFiles: readonly string[] = [];
-  stopWhenStuck(stream, entry, timeoutMs, () => {
+  using _watchdog = stopWhenStuck(stream, entry, timeoutMs, () => {
     const running = note?.killProcess();
     const file = isShared ? files.find((name) => name === running?.outermost) : files[0];
     totals.failed.push(describeHang(file ?? jobPath, running));

@@ -34,3 +34,13 @@ for (const testCount of [0, 10]) {
     assert.equal(stop.mock.callCount(), 1);
   });
 }
+
+test('an event after the end of a run stops nothing', (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const events = new EventEmitter();
+  const stop = t.mock.fn();
+  stopWhenStuck(events, 'a.test.ts', LONG_TIMEOUT_MS, stop)[Symbol.dispose]();
+  events.emit('test:fail', { name: 'late', nesting: 0 });
+  t.mock.timers.tick(LONG_TIMEOUT_MS);
+  assert.equal(stop.mock.callCount(), 0);
+});

@@ -9,7 +9,7 @@ export const LONG_TIMEOUT_MS: number = 60 * 60_000;
 type TestEvent = { readonly name: string; readonly nesting: number };
 
 /** Calls `stop` if no test starts or ends in time. The wait is short if a test has failed and none is running. */
-export function stopWhenStuck(events: EventEmitter, file: string, timeoutMs: number, stop: () => void): void {
+export function stopWhenStuck(events: EventEmitter, file: string, timeoutMs: number, stop: () => void): Disposable {
   let hasFailed = false;
   let runningCount = 0;
   let timer = setTimeout(stop, timeoutMs).unref();
@@ -19,11 +19,20 @@ export function stopWhenStuck(events: EventEmitter, file: string, timeoutMs: num
     clearTimeout(timer);
     timer = setTimeout(stop, hasFailed && runningCount === 0 ? SHORT_TIMEOUT_MS : timeoutMs).unref();
   };
-  events.on('test:dequeue', (event: TestEvent) => update(event, 1));
-  events.on('test:pass', (event: TestEvent) => update(event, -1));
-  events.on('test:fail', (event: TestEvent) => {
-    hasFailed = true;
-    update(event, -1);
+  const listeners = Object.entries({
+    'test:dequeue': (event: TestEvent) => update(event, 1),
+    'test:pass': (event: TestEvent) => update(event, -1),
+    'test:fail': (event: TestEvent) => {
+      hasFailed = true;
+      update(event, -1);
+    },
   });
-  events.on('end', () => clearTimeout(timer));
+  for (const [type, listener] of listeners) events.on(type, listener);
+  // An aborted run can emit events after its reader has finished, and they must not start the timer again.
+  return {
+    [Symbol.dispose]: () => {
+      for (const [type, listener] of listeners) events.off(type, listener);
+      clearTimeout(timer);
+    },
+  };
 }
