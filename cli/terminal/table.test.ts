@@ -15,6 +15,11 @@ test('fits column widths, right-aligns numbers, and shows null as a dash', () =>
   );
 });
 
+test('a table can have more rows than a call can have arguments', () => {
+  const rows = Array.from({ length: 150_000 }, (_, n) => [n]);
+  assert.equal(renderTable(['N'], rows)[1], '     0');
+});
+
 test('a table without rows has only its headers', () => {
   assert.deepEqual(renderTable(['A', 'B'], []), ['A  B']);
 });

@@ -7,7 +7,9 @@ export type Cell = Bytes | number | null;
 /** The lines of the table, without newlines. Null is shown as a dash. */
 export function renderTable(headers: readonly string[], rows: readonly (readonly Cell[])[]): string[] {
   const texts = rows.map((row) => row.map(cellText));
-  const widths = headers.map((header, column) => Math.max(header.length, ...texts.map((row) => row[column]!.length)));
+  const widths = headers.map((header, column) =>
+    texts.reduce((width, row) => Math.max(width, row[column]!.length), header.length),
+  );
   const isNumeric = headers.map((_, column) => rows.some((row) => typeof row[column] === 'number'));
   const line = (cells: readonly string[]) =>
     cells
