@@ -39,7 +39,7 @@ export async function update(
   checkOptions(options, updateOptions);
   const { timeoutMs, ttlSeconds } = options;
   const deadline = new Deadline(options);
-  const expiry = ttlSeconds === undefined ? null : new ExpiryLease(store, ttlSeconds, deadline);
+  const expiry = ttlSeconds === undefined ? null : new ExpiryLease(store, key, ttlSeconds, deadline);
   const call: UpdateCall = { store, key, change, timeoutMs, deadline, expiry };
   try {
     const present = await readPresent(call);

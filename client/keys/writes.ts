@@ -66,7 +66,7 @@ export async function put(
     grantLease: (seconds, limits) => grant(caller, seconds, limits),
     revokeLease: (id, limits) => revoke(caller, id, limits),
   };
-  return putWithTtl(leases, { ttlSeconds, lease, idempotencyKey, signal, timeoutMs }, send);
+  return putWithTtl(leases, key, { ttlSeconds, lease, idempotencyKey, signal, timeoutMs }, send);
 }
 
 export async function deleteKey(
