@@ -95,7 +95,7 @@ export const LIMITS = {
   ),
   leases: limit(
     'count',
-    'One per 256 bytes of `memory`, and another eighth for connections that request few',
+    '76,000 with a memory limit of 256 MiB, and 131,000 more per 256 MiB. Connections that request few get another eighth, but not for expiring keys.',
     'Grants get a retryable error. Existing leases are not affected.',
     'Revoke unused leases, or raise `--memory-limit`.',
   ),

@@ -15,18 +15,18 @@ async function grantLeases(member: Member, count: number): Promise<number> {
   const outcomes = await Promise.allSettled(Array.from({ length: count }, grant));
   request.end('OK');
   const refusals = outcomes.filter((outcome) => outcome.status === 'rejected');
-  for (const { reason } of refusals) assert.match(reason.message, /limit of 3906 leases/);
+  for (const { reason } of refusals) assert.match(reason.message, /limit of 4096 leases/);
   return refusals.length;
 }
 
 test('beyond the lease limit, each connection gets only a few leases, until the reserve is spent', () =>
   scenario({ founders: 1, machines: 1 }, async (scene) => {
     const refusals: number[] = [];
-    for (let n = 0; n < 130; n += 1) {
-      const outcome = await scene.ask(scene.leader()!, (member) => grantLeases(member, 42));
+    for (let n = 0; n < 165; n += 1) {
+      const outcome = await scene.ask(scene.leader()!, (member) => grantLeases(member, 32));
       assert.ok('response' in outcome);
       refusals.push(outcome.response);
     }
-    assert.deepEqual([...new Set(refusals)], [0, 26, 42]);
-    assert.equal(refusals.indexOf(26), 3906 / 42);
+    assert.deepEqual([...new Set(refusals)], [0, 16, 32]);
+    assert.equal(refusals.indexOf(16), 4096 / 32);
   }));
