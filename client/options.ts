@@ -113,8 +113,8 @@ export type PutOptions = WriteOptions & {
   /** The ID of the lease to attach the key to. Without this option or `ttlSeconds`, the key has no lease. */
   readonly lease?: string | undefined;
   /**
-   * Deletes the key after this many seconds, by attaching it to a new lease. Excludes `lease`. The member raises a very
-   * short TTL to its minimum, which is 2 seconds by default.
+   * Deletes the key after this many seconds, with a lease of its own. A later put with the same TTL and no condition
+   * renews that lease. Excludes `lease`. The member raises a very short TTL to its minimum, 2 seconds by default.
    */
   readonly ttlSeconds?: number | undefined;
   /** Whether to return the previous key-value pair. */

@@ -22,7 +22,7 @@ export function define(command: Command): void {
       )
       .option('--lease <ID>', 'attach the key to this lease', parseLease)
       .addOption(
-        new Option('--ttl <SECONDS>', 'delete the key after this many seconds, by attaching it to a new lease')
+        new Option('--ttl <SECONDS>', 'delete the key after this many seconds, with a lease of its own')
           .argParser(parsePositive)
           .conflicts('lease'),
       )

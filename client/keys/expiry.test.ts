@@ -10,6 +10,7 @@ import { mockTime } from '../testing/mock-time.ts';
 /** Handles a request such as `PUT /v1/kv/a`. `send` passes it on to the member. */
 type Intercept = (request: string, send: () => Promise<Response>, direct: Client) => Promise<Response>;
 
+const READ = 'POST /v1/txn';
 const [GRANT, PUT, GET, REVOKE] = ['POST /v1/leases', 'PUT /v1/kv/a', 'GET /v1/kv/a', 'DELETE /v1/leases/'];
 const refusal = (status: number, code: string) => Response.json({ error: { code, message: code } }, { status });
 
@@ -30,7 +31,7 @@ test('a put with a TTL attaches the key to a lease of its own', async (t) => {
   await direct.put('a', 'old');
   assert.equal((await client.put('a', 'new', { ttlSeconds: 60, prev: true })).previous?.value, 'old');
   assert.deepEqual(await direct.leases(), [{ id: (await direct.get('a'))?.lease, ttl_seconds: 60 }]);
-  assert.deepEqual(requests, [GRANT, PUT]);
+  assert.deepEqual(requests, [READ, GRANT, PUT]);
 });
 
 test('invalid arguments are rejected before a lease is granted', async (t) => {

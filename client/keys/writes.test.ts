@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import type { Client } from '../client.ts';
 import { collection } from '../collections/collection.ts';
 import type { PutOptions, WriteOptions } from '../options.ts';
-import { type Intercept, refusal, Scenario, silence } from '../testing/scenario.ts';
+import { type Intercept, refusal, Scenario, type Sent, silence } from '../testing/scenario.ts';
 import { operation } from './transaction.ts';
 
 const anyValue = { '~standard': { version: 1, validate: (value: unknown) => ({ value }) } } as const;
@@ -35,11 +35,13 @@ const writes: Record<string, (client: Client, options: WriteOptions) => Promise<
   "a collection's delete": (client, options) => values(client).delete('1', options),
 };
 
+const isRead = ({ init, json }: Sent): boolean => init.method === 'GET' || json.includes('keys_only');
+
 /** Sends every write twice, as a retry after a lost response does. Both must return the same result. */
 function losingFirstResponses(): Intercept {
   let lost: string | null = null;
-  return async ({ init }, send) => {
-    if (init.method === 'GET') return send();
+  return async (request, send) => {
+    if (isRead(request)) return send();
     const body = await (await send()).text();
     if (lost === null) {
       lost = body;
@@ -63,9 +65,13 @@ for (const [name, write] of Object.entries(writes)) {
     assert.ok(performance.now() - startMs <= 700);
 
     link.sent.length = 0;
-    link.intercept = () => refusal(504, 'outcome_unknown');
+    link.intercept = (request, send) => (isRead(request) ? send() : refusal(504, 'outcome_unknown'));
     await assert.rejects(scenario.finish(write(client, { idempotencyKey: null })), { code: 'outcome_unknown' });
-    assert.equal(link.sent.length, 1, 'without a key, a retry could apply the write twice');
+    assert.equal(
+      link.sent.filter((request) => !isRead(request)).length,
+      1,
+      'without a key, a retry could apply the write twice',
+    );
 
     link.intercept = losingFirstResponses();
     const result = await scenario.finish(write(client, { idempotencyKey: 'mine' }));
@@ -196,7 +202,7 @@ test('a put whose leases keep expiring gives up, at once if it has an idempotenc
     link.sent.length = 0;
     await assert.rejects(client.put(KEY, '', { ttlSeconds: 60, idempotencyKey }), { code: 'lease_not_found' });
     assert.deepEqual(
-      link.sent.map(({ init }) => init.method),
+      link.sent.filter((request) => !isRead(request)).map(({ init }) => init.method),
       Array(grantCount).fill(['POST', 'PUT']).flat(),
     );
   }

@@ -3,10 +3,10 @@
 import type { ApiDeleteResponse, ApiKeys, ApiPutResponse, ApiTxn, ApiTxnResponse } from '../api/keys.ts';
 import { checkArgument, checkNotUndefined, checkOptions, textOrBytes } from '../arguments.ts';
 import { type Bytes, jsonField, keyPath, setParameter, toBytes } from '../bytes.ts';
-import type { Caller } from '../calls/caller.ts';
+import type { Caller, CallOptions } from '../calls/caller.ts';
 import { write } from '../calls/requests.ts';
 import { QuorateError } from '../errors.ts';
-import { grant, revoke } from '../leases/lease-calls.ts';
+import { grant, keepAlive, revoke } from '../leases/lease-calls.ts';
 import {
   type DeleteOptions,
   type DeleteRangeOptions,
@@ -19,6 +19,7 @@ import {
 } from '../options.ts';
 import { type LeaseStore, putWithTtl } from './expiry.ts';
 import { isRange, type OwnDeletions } from './own-deletions.ts';
+import { mayRefresh, type Refresh, Refresher, type RefreshStore } from './refresh.ts';
 import {
   type DeleteResponse,
   deleteResponse,
@@ -33,9 +34,12 @@ type AnyOperation = { readonly get?: ApiKeys; readonly delete?: ApiKeys; readonl
 /** A transaction with more operations, or with a range, may return too much for a batch, and would then run twice. */
 const MAX_BATCHED_OPERATIONS = 16;
 
-/** @param clientTimeoutMs the client's `timeoutMs`, which must cover both requests of a put with a TTL */
+const refreshers = new WeakMap<Caller, Refresher>();
+
+/** @param clientTimeoutMs the client's `timeoutMs`, which must cover all requests of a put with a TTL */
 export async function put(
   caller: Caller,
+  deletions: OwnDeletions,
   key: Bytes,
   value: Bytes,
   options: PutOptions,
@@ -62,11 +66,24 @@ export async function put(
   const { ttlSeconds, lease, idempotencyKey, signal, timeoutMs = clientTimeoutMs } = options;
   if (ttlSeconds === undefined) return send(options);
   checkOptions(options, putOptions);
-  const leases: LeaseStore = {
+  const store: LeaseStore & RefreshStore = {
     grantLease: (seconds, limits) => grant(caller, seconds, limits),
     revokeLease: (id, limits) => revoke(caller, id, limits),
+    keepAlive: (id, limits) => keepAlive(caller, id, limits),
+    txn: (transaction, limits) => txn(caller, deletions, transaction, limits),
   };
-  return putWithTtl(leases, key, { ttlSeconds, lease, idempotencyKey, signal, timeoutMs }, send);
+  const putWithNewLease = (limits: CallOptions) =>
+    putWithTtl(store, key, { ...limits, ttlSeconds, lease, idempotencyKey }, send);
+  if (!mayRefresh(options)) return putWithNewLease({ signal, timeoutMs });
+  const refresh: Refresh<PutResponse> = {
+    key,
+    value,
+    ttlSeconds,
+    putWithLease: (id, limits) => send({ ...limits, lease: id, idempotencyKey }),
+    putWithNewLease,
+  };
+  if (!refreshers.has(caller)) refreshers.set(caller, new Refresher());
+  return refreshers.get(caller)!.put(store, refresh, { signal, timeoutMs });
 }
 
 export async function deleteKey(

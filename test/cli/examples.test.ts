@@ -41,6 +41,22 @@ describe('the examples', () => {
     assert.equal((await cluster.client.get('account'))?.value, '30');
   });
 
+  test("the job queue runs a killed worker's job again", async () => {
+    outputOf(await example('job-queue', 'add', 'one').ended);
+    await using killed = example('job-queue', 'work');
+    await killed.printed('started one\n');
+    killed.child.kill('SIGKILL');
+    await killed.ended;
+    // This spares the test the wait for the TTL.
+    for await (const { lease } of cluster.client.range({ prefix: 'queues/' }))
+      if (lease !== null) await cluster.client.revokeLease(lease);
+    await using worker = example('job-queue', 'work');
+    await worker.printed('started one\n');
+    worker.child.kill('SIGTERM');
+    assert.equal(outputOf(await worker.ended), 'started one\nfinished one\n');
+    assert.equal(await cluster.client.count({ prefix: 'queues/example/jobs/' }), 0);
+  });
+
   test('the feature flags example keeps the last valid flag', async () => {
     await using program = example('feature-flags');
     await program.printed('checkout is off\n');

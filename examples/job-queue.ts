@@ -1,0 +1,170 @@
+/**
+ * A job queue. Jobs start in the order in which they were added, and run at least once.
+ *
+ *     node examples/job-queue.ts work              in several terminals, and in another:
+ *     node examples/job-queue.ts add one two three
+ *
+ * A job is the key `ID/job`, which stays until the job is done. A worker claims it by writing `ID/claim` with its lease.
+ * If the worker crashes, the claim expires, and the job is first in line again.
+ *
+ * While jobs wait, each costs four requests: two to add it, one to find it, and one to claim it, which also removes the
+ * worker's previous job. In an empty queue, a new job wakes every idle worker.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  type ApiTxn,
+  type Client,
+  CompactedError,
+  compare,
+  createClient,
+  operation,
+  type TxnResult,
+  type WatchEvent,
+} from 'quorate/client';
+import { endpoints } from './endpoints.ts';
+
+/** `id` is the same for every run of a job. Use it to make the job's effects idempotent. */
+export type Job = { readonly id: string; readonly payload: string };
+
+/** A job that throws ends its worker, and runs again on another. @param lost aborts if another worker may have the job */
+export type Handler = (job: Job, lost: AbortSignal) => Promise<void> | void;
+
+const CLAIM_TTL_SECONDS = 10;
+/** One transaction tries this many jobs in turn, so that workers rarely need a second one. Members allow eight levels. */
+const CANDIDATES = 8;
+const PAGE_SIZE = 64;
+
+export class JobQueue {
+  readonly #client: Client;
+  readonly #prefix: string;
+  readonly #sequenceKey: string;
+
+  constructor(client: Client, name: string) {
+    this.#client = client;
+    this.#prefix = `${name}/jobs/`;
+    this.#sequenceKey = `${name}/sequence`;
+  }
+
+  /** Adds up to 128 jobs atomically. */
+  async add(...payloads: readonly string[]): Promise<void> {
+    // Every write gets a higher revision, so the order depends on no clock.
+    const { revision } = await this.#client.put(this.#sequenceKey, '');
+    const idOf = (n: number) => `${String(revision).padStart(16, '0')}-${String(n).padStart(3, '0')}`;
+    await this.#client.txn({ then: payloads.map((payload, n) => operation.put(this.#jobKey(idOf(n)), payload)) });
+  }
+
+  /** Runs one job at a time. After `stop`, it finishes the current job and returns. It rejects after a long outage. */
+  async work(handle: Handler, stop: AbortSignal): Promise<void> {
+    const lease = await this.#client.holdLease(CLAIM_TTL_SECONDS);
+    try {
+      let done: Job | null = null;
+      while (!stop.aborted) {
+        lease.lost.throwIfAborted();
+        const { ids, revision } = await this.#findUnclaimed();
+        const candidates = ids.filter((id) => id !== done?.id);
+        const job: Job | null = await this.#removeAndClaim(done, candidates, lease.id);
+        if (job !== null) await handle(job, lease.lost);
+        else if (ids.length === 0) await this.#waitForJob(revision, AbortSignal.any([stop, lease.lost]));
+        done = job;
+      }
+      // The handler may have returned early because the claim was lost.
+      lease.lost.throwIfAborted();
+      await this.#removeAndClaim(done, [], lease.id);
+    } finally {
+      // If this fails, the lease expires.
+      await lease.release().catch(() => undefined);
+    }
+  }
+
+  /** Reads only the head of the queue. Without `count: false`, the member would visit every waiting job. */
+  async #findUnclaimed(): Promise<{ ids: string[]; revision: number }> {
+    const found = { ids: [] as string[], revision: 0 };
+    let claimedId: string | undefined;
+    const pages = this.#client.pages({ prefix: this.#prefix, keysOnly: true, limit: PAGE_SIZE, count: false });
+    for await (const { items, revision } of pages) {
+      found.revision = revision;
+      for (const { key } of items) {
+        const id = this.#idOf(key);
+        // A claim sorts directly before its job.
+        if (key === this.#claimKey(id)) claimedId = id;
+        else if (id !== claimedId) found.ids.push(id);
+        if (found.ids.length === CANDIDATES) return found;
+      }
+    }
+    return found;
+  }
+
+  /** Claims the first of the candidates that is still unclaimed, if any. */
+  async #removeAndClaim(done: Job | null, candidates: readonly string[], lease: string): Promise<Job | null> {
+    const removals = done === null ? [] : [this.#claimKey(done.id), this.#jobKey(done.id)];
+    const claims = candidates.reduceRight<NonNullable<ApiTxn['else']>>(
+      (otherwise, id) => [
+        {
+          txn: {
+            if: [compare.exists(this.#jobKey(id)), compare.absent(this.#claimKey(id))],
+            then: [operation.put(this.#claimKey(id), '', { lease }), operation.get(this.#jobKey(id))],
+            else: otherwise,
+          },
+        },
+      ],
+      [],
+    );
+    const then = [...removals.map((key) => operation.delete(key)), ...claims];
+    return then.length === 0 ? null : this.#claimedJob((await this.#client.txn({ then })).results);
+  }
+
+  #claimedJob(results: readonly TxnResult[]): Job | null {
+    const last = results.at(-1);
+    if (last?.kind === 'txn') return this.#claimedJob(last.txn.results);
+    const item = last?.kind === 'get' ? last.get.items[0] : undefined;
+    return item === undefined ? null : { id: this.#idOf(item.key), payload: item.value };
+  }
+
+  /** Returns when a job has been added or abandoned after this revision. */
+  async #waitForJob(revision: number, signal: AbortSignal): Promise<void> {
+    const isJob = ({ item }: WatchEvent) => item.key === this.#jobKey(this.#idOf(item.key));
+    try {
+      for await (const { events } of this.#client.watch({
+        prefix: this.#prefix,
+        startRevision: revision + 1,
+        signal,
+      })) {
+        const isAdded = events.some((event) => isJob(event) && event.type === 'put');
+        const isAbandoned = events.every((event) => !isJob(event) && event.type === 'delete');
+        if (isAdded || isAbandoned) return;
+      }
+    } catch (error) {
+      if (!(error instanceof CompactedError)) throw error;
+    }
+  }
+
+  #jobKey(id: string): string {
+    return `${this.#prefix}${id}/job`;
+  }
+
+  #claimKey(id: string): string {
+    return `${this.#prefix}${id}/claim`;
+  }
+
+  #idOf(key: string): string {
+    return key.slice(this.#prefix.length, key.lastIndexOf('/'));
+  }
+}
+
+if (import.meta.main) {
+  const queue = new JobQueue(createClient({ endpoints }), 'queues/example');
+  const [command, ...payloads] = process.argv.slice(2);
+  if (command === 'add' && payloads.length > 0) await queue.add(...payloads);
+  else if (command === 'work') {
+    const stop = new AbortController();
+    for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => stop.abort());
+    await queue.work(async ({ payload }, lost) => {
+      console.log(`started ${payload}`);
+      await sleep(1000, undefined, { signal: lost });
+      console.log(`finished ${payload}`);
+    }, stop.signal);
+  } else {
+    console.error('usage: node examples/job-queue.ts work | add PAYLOAD...');
+    process.exitCode = 2;
+  }
+}
