@@ -1,9 +1,10 @@
 /** A Node.js application: `node-client-process.ts CLIENT URL`. It runs one round for each message of its parent. */
+import type { Etcd3 } from 'etcd3';
 import { Latencies } from '../latencies.ts';
 import { VALUE_BYTES } from './loads.ts';
 
 export type NodeClient = 'nodeFetch' | 'fetch' | 'etcd3';
-export type RoundRequest = { readonly operation: 'put' | 'get'; readonly callers: number; readonly durationMs: number };
+export type RoundRequest = { readonly operation: keyof Store; readonly callers: number; readonly durationMs: number };
 export type RoundReport = {
   readonly calls: number;
   readonly perSecond: number;
@@ -12,9 +13,15 @@ export type RoundReport = {
   readonly clientCpuUsPerRequest: number;
 };
 
-type Store = { put(key: string): Promise<unknown>; get(key: string): Promise<string | null | undefined> };
+type Store = {
+  put(key: string): Promise<unknown>;
+  get(key: string): Promise<string | null | undefined>;
+  /** Writes an expiring key and restarts its TTL, without adding a lease. */
+  refresh(key: string): Promise<unknown>;
+};
 
 const KEY_COUNT = 100;
+const TTL_SECONDS = 600;
 const VALUE = 'v'.repeat(VALUE_BYTES);
 
 /** Loads only the measured client, as an application does. */
@@ -22,12 +29,37 @@ async function connect(name: NodeClient, url: string): Promise<Store> {
   if (name === 'etcd3') {
     const { Etcd3 } = await import('etcd3');
     const client = new Etcd3({ hosts: url });
-    return { put: (key) => client.put(key).value(VALUE).exec(), get: (key) => client.get(key).string() };
+    return {
+      put: (key) => client.put(key).value(VALUE).exec(),
+      get: (key) => client.get(key).string(),
+      refresh: await refreshOnEtcd(client),
+    };
   }
   const { createClient } = await import('../../client/index.ts');
   const fetch = name === 'nodeFetch' ? (await import('../../client/node/index.ts')).nodeFetch() : undefined;
   const client = createClient({ endpoints: [url], fetch });
-  return { put: (key) => client.put(key, VALUE), get: async (key) => (await client.get(key))?.value };
+  return {
+    put: (key) => client.put(key, VALUE),
+    get: async (key) => (await client.get(key))?.value,
+    refresh: (key) => client.put(key, VALUE, { ttlSeconds: TTL_SECONDS }),
+  };
+}
+
+/** `etcd3` has no such call, so this takes the same three steps: read the key's lease, renew it, and write. */
+async function refreshOnEtcd(client: Etcd3): Promise<Store['refresh']> {
+  const stream = await client.leaseClient.leaseKeepAlive();
+  // etcd responds to the keep-alives of a stream in order.
+  const waiting: (() => void)[] = [];
+  stream.on('data', () => waiting.shift()!());
+  return async (key) => {
+    let lease = (await client.get(key).exec()).kvs[0]!.lease;
+    if (lease === '0') lease = (await client.leaseClient.leaseGrant({ TTL: TTL_SECONDS })).ID;
+    else {
+      stream.write({ ID: lease });
+      await new Promise<void>((resolve) => waiting.push(resolve));
+    }
+    await client.put(key).value(VALUE).lease(lease).exec();
+  };
 }
 
 async function runRound(store: Store, { operation, callers, durationMs }: RoundRequest): Promise<RoundReport> {
@@ -37,7 +69,7 @@ async function runRound(store: Store, { operation, callers, durationMs }: RoundR
   const callRepeatedly = async (): Promise<void> => {
     for (let sentMs = performance.now(); sentMs - startMs < durationMs; sentMs = performance.now()) {
       const key = `key-${calls++ % KEY_COUNT}`;
-      if (operation === 'put') await store.put(key);
+      if (operation !== 'get') await store[operation](key);
       else if ((await store.get(key)) !== VALUE) throw new Error(`${key} does not have the value that was written`);
       latencies.add(performance.now() - sentMs);
     }

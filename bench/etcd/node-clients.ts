@@ -22,6 +22,7 @@ const WORKLOADS: Readonly<Record<string, RoundRequest>> = {
   '32 concurrent gets': { operation: 'get', callers: 32, durationMs: ROUND_MS },
   'one put at a time': { operation: 'put', callers: 1, durationMs: ROUND_MS },
   'one get at a time': { operation: 'get', callers: 1, durationMs: ROUND_MS },
+  '32 concurrent refreshes': { operation: 'refresh', callers: 32, durationMs: ROUND_MS },
 };
 
 /**
