@@ -350,6 +350,18 @@ export const memberAlerts: readonly Alert[] = [
     description:
       'At the limit, new clients cannot open watches or keep-alive streams. A client may be leaking connections.',
   },
+  /** The member with the least memory has the lowest limit. */
+  {
+    name: 'QuorateLeasesNearLimit',
+    runbook: 'requests',
+    severity: 'warning',
+    for: '5m',
+    expr: (labels) =>
+      `max by (${CLUSTER_LABELS}) (${series('quorate_limit_usage', labels, 'limit="leases"')} / ${series('quorate_limit_capacity', labels, 'limit="leases"')}) > 0.8`,
+    summary:
+      '{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} uses {{ $value | humanizePercentage }} of its leases',
+    description: 'At the limit, new expiring keys are rejected. Locks and registrations have a small reserve.',
+  },
   {
     name: 'QuorateRocksDbBacklog',
     runbook: 'latency',

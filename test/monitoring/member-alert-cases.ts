@@ -290,6 +290,21 @@ export const memberAlertCases: readonly AlertCase[] = [
     labels: MEMBER,
   },
   {
+    alert: 'QuorateLeasesNearLimit',
+    atMinutes: 10,
+    firing: {
+      [ofFirst('quorate_limit_usage', { limit: 'leases' })]: '81x15',
+      [ofFirst('quorate_limit_capacity', { limit: 'leases' })]: '100x15',
+    },
+    quiet: {
+      [ofFirst('quorate_limit_usage', { limit: 'leases' })]: '79x15',
+      [ofFirst('quorate_limit_capacity', { limit: 'leases' })]: '100x15',
+      [ofFirst('quorate_limit_usage', { limit: 'memory' })]: '100x15',
+      [ofFirst('quorate_limit_capacity', { limit: 'memory' })]: '100x15',
+    },
+    labels: CLUSTER,
+  },
+  {
     alert: 'QuorateRocksDbBacklog',
     atMinutes: 20,
     firing: { [ofFirst('quorate_rocksdb_write_stall')]: '1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0' },

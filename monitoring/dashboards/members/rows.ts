@@ -424,7 +424,16 @@ export const rows: readonly Row[] = [
         'Retained revisions. The number grows until the next compaction.',
         query(MEMBER, byMember(`${series('quorate_revision')} - ${series('quorate_compacted_revision')}`)),
       ),
-      graph('Leases', 'none', 'Active leases.', query(MEMBER, series('quorate_leases'))),
+      withAlerts(
+        ['QuorateLeasesNearLimit'],
+        graph(
+          'Leases',
+          'none',
+          'Active leases, and their limit.',
+          query(MEMBER, series('quorate_leases')),
+          query(`limit ${MEMBER}`, series('quorate_limit_capacity', 'limit="leases"')),
+        ),
+      ),
     ],
   },
   {
