@@ -70,9 +70,33 @@ test("neither an exception nor another library's message prints a value", async 
   assert.match(thrown!, /^schema.mjs threw an exception(?!.*hunter2)/);
   const other = (issues: string) => `{ '~standard': { version: 1, validate: ({ a }) => ({ issues: ${issues} }) } }`;
   assert.deepEqual(await check('a: hunter2', other("[{ message: a, expected: a, path: [{ key: 'a' }, 'b'] }]")), [
-    "f.yaml, line 1: 'a.b' does not match the schema",
+    "f.yaml, line 1: 'a' has a part that does not match the schema",
   ]);
   assert.deepEqual(await check('a: 1', other('[]')), ['f.yaml: the top level does not match the schema']);
+});
+
+test('a transform brings no value into an error', async () => {
+  const byName = 'z.array(z.string()).transform(([name]) => ({ [name]: 1 }))';
+  const addIssue = 'v.rawTransform(({ dataset, addIssue }) => addIssue({ expected: dataset.value }))';
+  for (const [schema, problem] of Object.entries({
+    [`z.object({ a: ${byName}.pipe(z.record(z.string(), z.string())) })`]: "'a' has a part that must be string",
+    [`z.object({ a: ${byName}.pipe(z.strictObject({})) })`]: `'a' has a part that ${UNKNOWN}`,
+    [`v.object({ a: v.array(v.pipe(v.string(), ${addIssue})) })`]: "'a.0' fails a check of the schema",
+  }))
+    assert.deepEqual(await check('a: [hunter2]', schema), [`f.yaml, line 1: ${problem}`]);
+  const getter = 'z.object({ a: z.string() }).transform(({ a }) => ({ get b() { return JSON.parse(a); } }))';
+  assert.match((await check('a: hunter2', getter)).join(), /^schema.mjs threw an exception(?!.*hunter2)/);
+});
+
+test("a union's error lists its discriminators, and asks for no type that the value has", async () => {
+  const alternatives = (library: string) =>
+    `[${library}.object({ kind: ${library}.literal('x') }), ${library}.object({ kind: ${library}.literal('y') })]`;
+  assert.deepEqual(await check('kind: hunter2', `z.discriminatedUnion('kind', ${alternatives('z')})`), [
+    `f.yaml, line 1: 'kind' must be "x" or "y"`,
+  ]);
+  assert.deepEqual(await check('kind: hunter2', `v.union(${alternatives('v')})`), [
+    'f.yaml: the top level does not match the schema',
+  ]);
 });
 
 test('a name that the schema ignores is an error, unless the flag allows it', async () => {

@@ -12,19 +12,31 @@ import { describeIssue } from './schema-issues.ts';
 export async function loadSchemaModule(file: SchemaFile, allowsUnknownNames: boolean): Promise<FileSchema> {
   const schema = await importSchema(file.name);
   const origin = { vendor: schema['~standard'].vendor, source: file.text };
-  return async (value) => {
+  const check: FileSchema = async (value) => {
     const names = new NameTracker(value);
-    const result = await validate(schema, names.input).catch(() => {
-      throw new UserError(
-        `${file.name} threw an exception, whose message may contain a value: check its refinements and transforms`,
-      );
-    });
+    const result = await validate(schema, names.input);
     if (result.issues?.length === 0) return [{ path: [], why: 'does not match the schema' }];
     if (result.issues) return result.issues.flatMap((issue) => describeIssue(issue, value, origin));
     if (allowsUnknownNames) return [];
     const why = `${UNKNOWN_NAME}, or pass --allow-unknown-names`;
     return names.findIgnored(result.value).map((ignored) => ({ path: ignored, why }));
   };
+  return (value) =>
+    withAbandonedRejections(check(value)).catch(() => {
+      throw new UserError(
+        `${file.name} threw an exception, whose message may contain a value: check its refinements and transforms`,
+      );
+    });
+}
+
+/** If several checks throw, Zod awaits only one. Node.js would print the exceptions of the others. */
+async function withAbandonedRejections<T>(validation: Promise<T>): Promise<T> {
+  const { promise, reject } = Promise.withResolvers<never>();
+  process.on('unhandledRejection', reject);
+  const result = await Promise.race([validation, promise]);
+  // After a failure, the listener stays for the checks that are still running.
+  process.off('unhandledRejection', reject);
+  return result;
 }
 
 /** Node.js alone cannot load what most projects compile: `import` in a CommonJS package, or paths without `.ts`. */

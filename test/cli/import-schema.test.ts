@@ -44,6 +44,16 @@ for (const [name, files] of Object.entries(PROJECTS)) {
   });
 }
 
+test('a rejection that a schema abandons fails the check, and prints no value', async () => {
+  await using directory = await temporaryDirectory();
+  const validate = '({ a }) => { Promise.reject(new Error(a)); return new Promise(() => {}); }';
+  writeFileSync(path.join(directory.path, 's.mjs'), `export default { '~standard': { validate: ${validate} } };`);
+  const args = ['import', '-', '--check', '--schema=s.mjs'];
+  const { code, stderr } = await run(args, { cwd: directory.path, input: 'a: hunter2' });
+  assert.equal(code, 1);
+  assert.match(stderr, /^quorate: s.mjs threw an exception(?!.*hunter2)/s);
+});
+
 test('--check ignores the connection settings, and cannot pass for a check of drift', async () => {
   await using directory = await temporaryDirectory();
   const env = { QUORATE_ENDPOINTS: '', QUORATE_CONNECTION: path.join(directory.path, 'missing'), QUORATE_USER: 'ci' };
