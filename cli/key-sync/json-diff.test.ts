@@ -29,6 +29,13 @@ test('values that JavaScript cannot tell apart differ', () => {
     assert.deepEqual(diff(`[${before}]`, `[${after}]`), [`- 0: ${before}`, `+ 0: ${after}`]);
 });
 
+test('an invisible character differs from its escape', () => {
+  assert.deepEqual(diff('["\u00a0"]', String.raw`["\u00a0"]`), [
+    String.raw`- 0: "\"\u00a0\""`,
+    String.raw`+ 0: "\"\\u00a0\""`,
+  ]);
+});
+
 test('a change of layout is reported, also beside a changed value', () => {
   const layouts = ['{"2":0,"1":0,"a":X}', '{"1":0, "2":0,"a":X}', '{"1":0,"2":0,"\\u0061":X}', '{"1":0,"2":0,"a":X }'];
   for (const layout of [...layouts, ' {"1":0,"2":0,"a":X}', '{"1":0,"2":0,"a":X}\n']) {

@@ -1,6 +1,6 @@
 /** Lists the changed paths of two JSON values. It compares their text, so `1.0` differs from `1`. Pure. */
 import { isUtf8 } from 'node:buffer';
-import { escapeHidden } from '../terminal/printable.ts';
+import { escapeHidden, printable } from '../terminal/printable.ts';
 
 type JsonNode = {
   /** The text between the previous value and this one: whitespace, a comma and the name. */
@@ -67,8 +67,12 @@ function* compare(
   if (before?.text === after?.text) return;
   if (before === undefined || after === undefined || !areComparable(before, after)) {
     const where = path.map((name) => (/^[\p{L}\p{N}_-]+$/u.test(name) ? name : JSON.stringify(name))).join('.');
-    if (before !== undefined) yield escapeHidden(`- ${where}: ${before.text}`, true);
-    if (after !== undefined) yield escapeHidden(`+ ${where}: ${after.text}`, true);
+    // An invisible character is printed like its JSON escape, so only quoting tells them apart.
+    const lookAlike = before && after && escapeHidden(before.text, true) === escapeHidden(after.text, true);
+    const line = (sign: string, { text }: JsonNode): string =>
+      escapeHidden(`${sign} ${where}: ${lookAlike ? printable(text, true) : text}`, true);
+    if (before !== undefined) yield line('-', before);
+    if (after !== undefined) yield line('+', after);
     return;
   }
   if (layoutOf(before, after) !== layoutOf(after, before)) yield LAYOUT_LINE;
