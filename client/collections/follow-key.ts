@@ -29,8 +29,12 @@ export async function* followKey(
   let revision = 0;
   // A read fails with the error of its last endpoint, which may be down while the others reject the certificate.
   let hasCertificateFailed = false;
+  let wasClosed = false;
   const onFailure = (error: unknown): void => {
-    hasCertificateFailed ||= usesTls && isCertificateFailure(error);
+    if (!usesTls) return;
+    const kind = classifyConnectionError(error);
+    hasCertificateFailed ||= kind === 'Certificate' || hasUnreadableCertificate(error);
+    wasClosed ||= kind === 'Closed';
   };
   const options: ObservedFollowOptions = {
     signal,
@@ -43,24 +47,24 @@ export async function* followKey(
     },
   };
   for (;;) {
+    const wasClosedBefore: boolean = wasClosed;
+    wasClosed = false;
     try {
       for await (const item of client.follow({ ...options, key })) yield { item, revision };
       return;
     } catch (error) {
       onFailure(error);
+      // A member that rejects a client certificate completes the handshake, and closes the connection without a
+      // response. So does a member that crashes, but not in the next read too.
+      hasCertificateFailed ||= wasClosed && wasClosedBefore;
       // A proxy's 404 counts as an outage, because a proxy without a route to a member responds so.
       if (!outlastsFirstOutage || revision > 0 || hasCertificateFailed || !isOutage(error, true)) throw error;
     }
-    tracker.recordOutage();
+    if (wasClosed) continue;
+    tracker.recordFailedFirstRead();
     yield 'Unavailable';
     await waitMs(PAUSE_MS, signal);
   }
-}
-
-/** A member that rejects a client certificate completes the handshake, and closes the connection without a response. */
-function isCertificateFailure(error: unknown): boolean {
-  const kind = classifyConnectionError(error);
-  return kind === 'Certificate' || kind === 'Closed' || hasUnreadableCertificate(error);
 }
 
 /** The file of a certificate or key is missing, or OpenSSL cannot parse it. */

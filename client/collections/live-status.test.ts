@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { z } from 'zod';
+import { createClient } from '../client.ts';
 import { passOn, refusal, Scenario } from '../testing/scenario.ts';
 import { rejectLogin } from '../testing/switched-link.ts';
 import { collection } from './collection.ts';
-import { liveValue } from './live-value.ts';
+import { type LiveValue, liveValue } from './live-value.ts';
 
 async function start(t: TestContext) {
   const scenario = await Scenario.start(t);
@@ -122,6 +123,45 @@ for (const [name, outage] of Object.entries({ outage: null, "proxy's 404": () =>
     assert.deepEqual(reports, ['disconnected', 1, 'connected']);
   });
 }
+
+test('the callback for an outage at the start can use the value', async (t) => {
+  const { scenario, link } = await start(t);
+  link.switchTo(null);
+  const reports: unknown[] = [];
+  const application = async (): Promise<void> => {
+    const value: LiveValue<number> = await liveValue(link.client, 'n/a', z.number(), {
+      signal: t.signal,
+      fallback: 7,
+      onConnectionChange: () => reports.push(value.status.isConnected),
+      onError: ({ code }) => reports.push(code),
+    });
+  };
+  await scenario.finish(application());
+  await scenario.passUntil(() => reports.length > 0);
+  assert.deepEqual(reports, [false]);
+});
+
+test('a member that crashes during a read is not taken for a rejected certificate', async (t) => {
+  const { scenario, put } = await start(t);
+  await put('n/a', '1');
+  let member: 'Crashing' | 'Down' | 'Up' = 'Crashing';
+  const endpoint = scenario.api.url.replace('http:', 'https:');
+  const send: typeof fetch = async (url, init) => {
+    if (member === 'Up') return fetch((url as string).replace(endpoint, scenario.api.url), init);
+    const details = member === 'Down' ? { code: 'ECONNREFUSED' } : { socket: { bytesRead: 0 } };
+    member = 'Down';
+    throw Object.assign(new Error('no response'), details);
+  };
+  const client = createClient({ endpoints: [endpoint], fetch: send, timeoutMs: 1_000 });
+  const errors: unknown[] = [];
+  const options = { signal: t.signal, fallback: 7, onError: (error: unknown) => errors.push(error) };
+  const value = await scenario.finish(liveValue(client, 'n/a', z.number(), options));
+  member = 'Crashing';
+  await scenario.pass(5_000);
+  member = 'Up';
+  await scenario.passUntil(() => value.current === 1 || errors.length > 0);
+  assert.deepEqual(errors, []);
+});
 
 test('a fallback hides neither an invalid value nor a wrong password, also after an outage', async (t) => {
   const { scenario, link, put, follow, reports } = await start(t);

@@ -42,11 +42,14 @@ export class StatusTracker {
       clearTimeout(this.#outageTimer);
       this.#outageTimer = undefined;
       this.#setConnected(true);
-    } else this.#outageTimer ??= setTimeout(() => this.recordOutage(), OUTAGE_AFTER_MS);
+    } else this.#outageTimer ??= setTimeout(() => this.#setConnected(false), OUTAGE_AFTER_MS);
   }
 
-  recordOutage(): void {
-    this.#setConnected(false);
+  /** The report waits until the application has the live value, because its callback may use it. */
+  recordFailedFirstRead(): void {
+    if (!this.#status.isConnected) return;
+    this.#status = { ...this.#status, isConnected: false };
+    setTimeout(() => this.#onConnectionChange(false), 0);
   }
 
   /** The end is no outage, so it is not reported. */
