@@ -27,14 +27,17 @@ export class Batch implements UploadTimer {
   /** The calls that wait for a result, by their index in the request. */
   readonly #pending: Map<number, QueuedCall>;
   readonly #controller = new AbortController();
-  #hasResults = false;
+  readonly #callCount: number;
+  #resultCount = 0;
 
   constructor(calls: readonly QueuedCall[]) {
     this.#pending = new Map(calls.entries());
+    this.#callCount = calls.length;
     for (const [index, { timer, reject }] of this.#pending) {
       timer.onAbort = (reason) => {
         reject(reason);
-        if (this.#pending.delete(index) && this.#pending.size === 0) this.#controller.abort(reason);
+        this.#pending.delete(index);
+        this.#abortIfUnwanted();
       };
     }
   }
@@ -59,7 +62,7 @@ export class Batch implements UploadTimer {
       }
     } catch (exception) {
       // A member that has responded is not at fault if the remaining calls were canceled.
-      hasWorked = this.#controller.signal.aborted && this.#hasResults;
+      hasWorked = this.#controller.signal.aborted && this.#resultCount > 0;
       if (!describeConnectionFailure(exception, '').wasConnected) fallback = 'NotRun';
       this.#controller.abort(exception);
     }
@@ -74,13 +77,19 @@ export class Batch implements UploadTimer {
       if (result.status === SEND_SINGLY_STATUS) call?.resolve('MayHaveRun');
       else call?.resolve(new BatchedResponse(result, body, isClosing) as unknown as Response);
       this.#pending.delete(result.call);
-      this.#hasResults = true;
+      this.#resultCount++;
     });
     await readParts(response, (part) => {
       frames.push(part);
       // On a slow link, a result waits behind those of the other calls.
       for (const { timer } of this.#pending.values()) timer.noteData();
+      this.#abortIfUnwanted();
     });
+  }
+
+  /** The result of a canceled call may never arrive, and the request would keep the process alive. */
+  #abortIfUnwanted(): void {
+    if (this.#pending.size === 0 && this.#resultCount < this.#callCount) this.#controller.abort();
   }
 
   get isQuiet(): boolean {

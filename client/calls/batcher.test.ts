@@ -134,6 +134,37 @@ test('a batch ends when all its calls are canceled', async (t) => {
   await until(() => api.member.admission.requests.size === 0);
 });
 
+test('a batch ends when only canceled calls remain', async (t) => {
+  const { api, client, sent, putAll, takeRoutes } = await start(t);
+  await putAll();
+  api.member.gate = new Promise(() => {});
+  const stop = new AbortController();
+  const calls = [client.get('a', { signal: stop.signal }), client.get('a', { revision: -1 })];
+  setImmediate(() => stop.abort());
+  await Promise.allSettled(calls);
+  assert.equal(sent.at(-1)!.init.signal!.aborted, true);
+  await until(() => api.member.admission.requests.size === 0);
+  takeRoutes();
+  await Promise.allSettled(KEYS.map((key) => client.get(key, { revision: -1 })));
+  assert.deepEqual([sent[0]!.init.signal!.aborted, takeRoutes()], [false, [BATCH]]);
+});
+
+test('a long outage does not prolong the pause of batches', async (t) => {
+  const { client, proxy, takeRoutes, putAll } = await start(t);
+  let nowMs = performance.now();
+  t.mock.method(performance, 'now', () => nowMs);
+  proxy.onBatch = proxy.onOther = () => Promise.reject(new Error('reset'));
+  for (let round = 0; round < 4; round++) {
+    nowMs += 300_000;
+    await Promise.allSettled(KEYS.map((key) => client.get(key, { timeoutMs: 20 })));
+  }
+  proxy.onBatch = proxy.onOther = (send) => send();
+  await client.get('a');
+  takeRoutes();
+  await putAll();
+  assert.ok(takeRoutes().includes(BATCH));
+});
+
 test('calls go singly to a member that has not announced batches', async (t) => {
   const { client, proxy, takeRoutes, putAll } = await start(t);
   proxy.onOther = async () => Response.json({ revision: 2 });

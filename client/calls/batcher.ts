@@ -90,6 +90,8 @@ export class Batcher {
   }
 
   #noteEnd(hasWorked: boolean): void {
+    // After a failure, a single call must work before the next batch. Otherwise an outage would keep doubling the pause.
+    this.#isAnnounced &&= hasWorked;
     if (hasWorked) this.#pauseMs = 0;
     // Batches that fail together count once.
     else if (performance.now() >= this.#pausedUntilMs) {
