@@ -54,15 +54,17 @@ test('a held lock is shown with many contenders, across two reads, and in a sear
   for (let id = 254; id >= 200; id--) await contend(api, 'locks/busy', id.toString(16));
   const page = await openPage(t, api.url);
   assert.match(await textAt(page, 'prefix=locks/', 'busy/'), /locked by worker fe.*54 waiting/);
-  assert.match(await textAt(page, 'prefix=locks/busy/', 'worker fe'), /holds the lock/);
-  const queue = await rowTexts(page);
-  await page.click('#next-page');
-  await rowOf(page, 'worker c8').waitFor();
-  queue.push(...(await rowTexts(page)));
-  assert.deepEqual(
-    queue.map((row) => Number(/position (\d+)/.exec(row)?.[1] ?? 0)),
-    Array.from({ length: 55 }, (_, position) => position),
-  );
+  for (const place of ['prefix=locks/busy/', 'contains=busy']) {
+    assert.match(await textAt(page, place, 'worker fe'), /holds the lock/);
+    const queue = await rowTexts(page);
+    await page.click('#next-page');
+    await rowOf(page, 'worker c8').waitFor();
+    queue.push(...(await rowTexts(page)));
+    assert.deepEqual(
+      queue.map((row) => Number(/position (\d+)/.exec(row)?.[1] ?? 0)),
+      Array.from({ length: 55 }, (_, position) => position),
+    );
+  }
   assert.match(await textAt(page, 'contains=busy/fe', 'worker fe'), /holds the lock/);
 });
 

@@ -191,7 +191,7 @@ test('a key keeps its lease when it is created again, unless the user makes it p
   await page.fill('#editor-value', 'second');
   await client.delete('a');
   await page.click('#editor-save');
-  await page.click('text=create with my value');
+  await page.click(`text=create with my value, expiring with lease ${lease}`);
   await waitForClosedEditor(page);
   assert.equal((await client.get('a'))?.lease, lease);
 

@@ -136,7 +136,7 @@ async function readConflict(change) {
     const lock = revokes && { leaseKeys: await readLeaseKeys(lease), role: await readRole(change.key, value) };
     return { change, base: { value, lease, ...lock }, endedLease: null };
   }
-  // A key that is created again keeps its lease, unless the user agrees to a permanent key.
+  // A key that is created again may keep its lease, if the user chooses that.
   const { lease } = change.base;
   const endedLease = lease !== null && (await hasEnded(lease)) ? lease : null;
   return { change, base: { value, lease: endedLease === null ? lease : null }, endedLease };

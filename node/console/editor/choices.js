@@ -58,8 +58,9 @@ export function choicesOf({ change, base }) {
   const renames = change.kind === 'save' && change.newName !== null && base.value !== null;
   const action = `${verb} with ${what}${renames ? ' and rename' : ''}`;
   const meant = change.base.lease;
-  // After a refusal, an earlier choice of the lease is asked again, so that no plain label hides it.
-  const isUndecided = needsReview(change) || (change.base.isReviewed === true && base.lease !== null);
+  // No plain label hides a lease that a deleted key would regain, or that the user chose before a refusal.
+  const isUndecided =
+    needsReview(change) || (base.lease !== null && (base.value === null || change.base.isReviewed === true));
   if (base.lease === meant && !isUndecided) return [{ label: action, base }];
   const label = `${base.value === null ? verb : action} as a permanent key`;
   // A permanent key would block its lock forever.

@@ -81,7 +81,7 @@ function showNotice(text) {
 function addNotice(text) {
   const message = element('output', { tabindex: '-1' }, text);
   const line = element('p', {}, message);
-  line.append(button('×', () => line.remove(), { 'aria-label': 'dismiss' }));
+  line.append(offer(button('×', () => line.remove(), { 'aria-label': 'dismiss' })));
   byId('notices').append(line);
   // The focused row is gone. From here, Tab reaches Undo, and a held Enter key does not press it.
   message.focus({ preventScroll: true });

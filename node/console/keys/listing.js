@@ -104,7 +104,7 @@ export async function searchKeys(
   /** @type {AbortSignal} */ signal,
   /** @type {(searched: number, count: number) => void} */ progress,
 ) {
-  const wanted = fold(contains);
+  const matches = searchFor(contains);
   /** @type {KeyValue[]} */
   const found = [];
   let start = from;
@@ -113,7 +113,7 @@ export async function searchKeys(
     const query = { prefix, from_base64: start, keys_only: 'true', limit: String(searchedAtOnce) };
     const { items, more, ...response } = await readRange(query, signal);
     if (start === from) ({ count, revision } = response);
-    const matching = items.filter((item) => fold(item.key ?? keyText(item)).includes(wanted));
+    const matching = items.filter(matches);
     const isCut = more || found.length + matching.length > pageRows;
     found.push(...matching.slice(0, pageRows - found.length));
     const last = found.length === pageRows ? found.at(-1) : items.at(-1);
@@ -124,6 +124,12 @@ export async function searchKeys(
     start = startAfterKey(last);
     progress(count - response.count + items.length, count);
   }
+}
+
+/** Returns the test of a search. @param {string} contains */
+export function searchFor(contains) {
+  const wanted = fold(contains);
+  return (/** @type {KeyValue} */ item) => fold(item.key ?? keyText(item)).includes(wanted);
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Finds the locks among a page's rows, and reads each one's present state from its whole queue. */
 import { readValues } from '../api/keys-api.js';
 import { rangeOfKey } from '../api/permissions.js';
-import { pageRows } from './listing.js';
+import { pageRows, searchFor } from './listing.js';
 import { isHolder, isRegistration, lockOf, readQueue, readQueuedTime } from './locks.js';
 
 /** @typedef {import('../api/keys-api.js').KeyValue} KeyValue */
@@ -26,6 +26,7 @@ import { isHolder, isRegistration, lockOf, readQueue, readQueuedTime } from './l
  * @returns {Promise<LabeledRow[]>}
  */
 export async function labelLocks({ rows, next }, { prefix, contains, from }, signal) {
+  const matches = searchFor(contains);
   const groups = Map.groupBy(rows, (row) => lockOfRow(row) ?? row);
   const labeled = Array.from(groups, async ([lock, group]) => {
     const queue = typeof lock === 'string' ? await readQueue(lock, signal) : null;
@@ -35,7 +36,8 @@ export async function labelLocks({ rows, next }, { prefix, contains, from }, sig
       return [{ row: first, lock: await readState(queue, 0, first.items, signal) }];
     const listed = /** @type {KeyValue[]} */ (group);
     const isListed = (/** @type {KeyValue} */ entry) => listed.some(({ key }) => key === entry.key);
-    const shown = lock === prefix && contains === '' ? pageOfQueue(queue, from, next) : queue.entries.filter(isListed);
+    const matching = queue.entries.filter((entry) => entry.key?.startsWith(prefix) && matches(entry));
+    const shown = pageOfQueue(matching, from, next);
     const unlisted = shown.filter((entry) => !isListed(entry));
     const known = [...listed, ...(await readValues(unlisted, signal))];
     const states = await Promise.all(shown.map((one) => readState(queue, queue.entries.indexOf(one), known, signal)));
@@ -48,9 +50,9 @@ export async function labelLocks({ rows, next }, { prefix, contains, from }, sig
 
 /**
  * Pages are cut by key. A page with the 51st to 100th entries by key shows the 51st to 100th of the queue instead.
- * @param {Queue} queue @param {string} from @param {string | null} next the bounds of the page, as base64
+ * @param {KeyValue[]} entries @param {string} from @param {string | null} next the bounds of the page, as base64
  */
-function pageOfQueue({ entries }, from, next) {
+function pageOfQueue(entries, from, next) {
   const keys = entries.map((entry) => rangeOfKey(entry).from);
   const countBefore = (/** @type {string} */ bound) => keys.filter((key) => key < bound).length;
   const start = countBefore(atob(from));

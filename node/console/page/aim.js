@@ -3,16 +3,27 @@
  * declares this with `offer`. If it then appears, moves or changes its effect under a resting pointer, it ignores clicks
  * until the user aims again. It also ignores the second click of a double-click.
  */
-import { byId } from './dom.js';
+import { byId, setText } from './dom.js';
 
 /** A pointer that stays within this distance is resting. */
-const restPixels = 12;
+const restPixels = { mouse: 12, finger: 32 };
+/** A finger cannot hover, so it aims again by pausing for this long after an ignored tap. */
+const fingerPauseMs = 2000;
+const hints = {
+  mouse: 'Click ignored: this button appeared under the pointer. Move the pointer, and click again.',
+  finger: 'Tap ignored: this button has just appeared. Tap again when this message disappears.',
+};
 
-/** @typedef {{ effect: unknown }} Offer compared by identity */
+/** @typedef {{ effect: unknown, serial: number }} Offer compared by identity */
+/**
+ * Where the user last moved or scrolled, and which offers the user could mean there.
+ * @typedef {{ x: number, y: number, device: keyof typeof hints, covers: (offer: Offer | null) => boolean }} Aim
+ */
 
 /** @type {WeakMap<Element, Offer>} */
 const offers = new WeakMap();
-/** Where the user last moved the pointer, and what was there. @type {{ x: number, y: number, offer: Offer | null } | null} */
+let offerCount = 0;
+/** @type {Aim | null} */
 let aim = null;
 
 /**
@@ -20,36 +31,53 @@ let aim = null;
  * @param {E} button @param {unknown} effect identifies what a click does, if that can change
  */
 export function offer(button, effect = null) {
-  if (offers.get(button)?.effect !== effect) offers.set(button, { effect });
+  if (offers.get(button)?.effect !== effect) offers.set(button, { effect, serial: ++offerCount });
   return button;
 }
 
 /** Call this once, at startup. */
 export function ignoreUnaimedClicks() {
   const hint = byId('unaimed');
-  const setAim = (/** @type {typeof aim} */ next) => {
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  let pauseTimer;
+  const setAim = (/** @type {Aim | null} */ next) => {
     aim = next;
+    clearTimeout(pauseTimer);
     hint.togglePopover(false);
   };
-  const follow = (/** @type {PointerEvent} */ { x, y }) => {
-    const isResting = aim !== null && Math.hypot(x - aim.x, y - aim.y) < restPixels;
-    if (aim !== null && isResting && offerAt(aim) !== aim.offer) return;
-    setAim({ x, y, offer: offerAt({ x, y }) });
+  const follow = (/** @type {PointerEvent} */ { x, y, target, pointerType }) => {
+    const device = pointerType === 'touch' ? 'finger' : 'mouse';
+    const isResting = aim !== null && Math.hypot(x - aim.x, y - aim.y) < restPixels[device];
+    if (aim !== null && isResting && !aim.covers(offerAt(aim))) return;
+    // The target can lie beside the point, because a browser corrects a tap that narrowly misses a button.
+    const seen = offerOf(target);
+    setAim({ x, y, device, covers: (one) => one === seen });
+  };
+  // A wheel can bring any present button under the pointer.
+  const followWheel = (/** @type {WheelEvent} */ { x, y }) => {
+    const lastSerial = offerCount;
+    setAim({ x, y, device: 'mouse', covers: (one) => one === null || one.serial <= lastSerial });
+  };
+  const explain = (/** @type {Aim} */ { device }) => {
+    setText(hint, hints[device]);
+    hint.togglePopover(true);
+    clearTimeout(pauseTimer);
+    if (device === 'finger') pauseTimer = setTimeout(() => setAim(null), fingerPauseMs);
   };
   const filter = (/** @type {MouseEvent} */ event) => {
     const clicked = offerOf(event.target);
     // The keyboard presses only the button that has the focus.
     if (clicked === null || event.detail === 0) return;
-    const isAimed = aim === null || aim.offer === clicked;
-    if (isAimed && event.detail === 1) return;
+    if (aim !== null && !aim.covers(clicked)) explain(aim);
+    else if (event.detail === 1) return;
     event.preventDefault();
     event.stopPropagation();
-    hint.togglePopover(!isAimed);
   };
   addEventListener('pointermove', follow, { capture: true });
   addEventListener('pointerdown', follow, { capture: true });
-  // Scrolling with a wheel or a finger is a way to aim.
-  for (const type of ['wheel', 'pointercancel']) addEventListener(type, () => setAim(null), { passive: true });
+  addEventListener('wheel', followWheel, { passive: true });
+  // A finger has begun to scroll.
+  addEventListener('pointercancel', () => setAim(null));
   addEventListener('click', filter, { capture: true });
 }
 
