@@ -7,8 +7,8 @@
  * A job is the key `ID/job`, which stays until the job is done. A worker claims it by writing `ID/claim` with its lease.
  * If the worker crashes, the claim expires, and the job is first in line again.
  *
- * While jobs wait, each costs four requests: two to add it, one to find it, and one to claim it, which also removes the
- * worker's previous job. In an empty queue, a new job wakes every idle worker.
+ * With eight workers and any backlog, a job costs about four requests: two to add it, and two to find and claim it. The
+ * claim also removes the worker's previous job. In an empty queue, a new job wakes every idle worker.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -29,10 +29,15 @@ export type Job = { readonly id: string; readonly payload: string };
 /** A job that throws ends its worker, and runs again on another. @param lost aborts if another worker may have the job */
 export type Handler = (job: Job, lost: AbortSignal) => Promise<void> | void;
 
+/** The first jobs that were unclaimed at a revision. */
+type Head = { ids: string[]; revision: number; staleAtMs: number };
+
 const CLAIM_TTL_SECONDS = 10;
-/** One transaction tries this many jobs in turn, so that workers rarely need a second one. Members allow eight levels. */
+/** One transaction tries this many jobs in turn, because other workers compete for them. Members allow eight levels. */
 const CANDIDATES = 8;
-const PAGE_SIZE = 64;
+const PAGE_SIZE = 128;
+/** A worker reads the head again after this time, to find abandoned jobs. */
+const HEAD_LIFETIME_MS = 1000;
 
 export class JobQueue {
   readonly #client: Client;
@@ -58,13 +63,17 @@ export class JobQueue {
     const lease = await this.#client.holdLease(CLAIM_TTL_SECONDS);
     try {
       let done: Job | null = null;
+      let head: Head | null = null;
       while (!stop.aborted) {
+        if (head === null || head.ids.length === 0 || performance.now() > head.staleAtMs)
+          head = await this.#readHead(done);
         lease.lost.throwIfAborted();
-        const { ids, revision } = await this.#findUnclaimed();
-        const candidates = ids.filter((id) => id !== done?.id);
-        const job: Job | null = await this.#removeAndClaim(done, candidates, lease.id);
+        const isIdle = head.ids.length === 0;
+        const job: Job | null = await this.#removeAndClaim(done, head.ids.slice(0, CANDIDATES), lease.id);
+        // Other workers have the candidates before this job.
+        head.ids.splice(0, job === null ? CANDIDATES : head.ids.indexOf(job.id) + 1);
         if (job !== null) await handle(job, lease.lost);
-        else if (ids.length === 0) await this.#waitForJob(revision, AbortSignal.any([stop, lease.lost]));
+        else if (isIdle) await this.#waitForJob(head.revision, AbortSignal.any([stop, lease.lost]));
         done = job;
       }
       // The handler may have returned early because the claim was lost.
@@ -76,22 +85,22 @@ export class JobQueue {
     }
   }
 
-  /** Reads only the head of the queue. Without `count: false`, the member would visit every waiting job. */
-  async #findUnclaimed(): Promise<{ ids: string[]; revision: number }> {
-    const found = { ids: [] as string[], revision: 0 };
+  /** Reads up to the first page with an unclaimed job. Without `count: false`, the member would visit every waiting job. */
+  async #readHead(done: Job | null): Promise<Head> {
+    const head: Head = { ids: [], revision: 0, staleAtMs: performance.now() + HEAD_LIFETIME_MS };
     let claimedId: string | undefined;
     const pages = this.#client.pages({ prefix: this.#prefix, keysOnly: true, limit: PAGE_SIZE, count: false });
     for await (const { items, revision } of pages) {
-      found.revision = revision;
+      head.revision = revision;
       for (const { key } of items) {
         const id = this.#idOf(key);
         // A claim sorts directly before its job.
         if (key === this.#claimKey(id)) claimedId = id;
-        else if (id !== claimedId) found.ids.push(id);
-        if (found.ids.length === CANDIDATES) return found;
+        else if (id !== claimedId && id !== done?.id) head.ids.push(id);
       }
+      if (head.ids.length > 0) break;
     }
-    return found;
+    return head;
   }
 
   /** Claims the first of the candidates that is still unclaimed, if any. */

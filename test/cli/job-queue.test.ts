@@ -29,6 +29,8 @@ for (const backlog of [0, 2000]) {
     const watch = client.watch({ prefix: 'q/jobs/' });
     await watch.start();
 
+    // On a slow machine, the workers would read the head more often.
+    t.mock.method(performance, 'now', () => 0);
     api.observed.length = 0;
     const payloads = new Map<string, string>();
     const handle: Handler = ({ id, payload }) => {
