@@ -13,7 +13,11 @@ import { startNginx } from './start-nginx.ts';
 type ClientModule = typeof import('../../client/index.ts');
 
 test('a browser sends concurrent calls together through nginx', inBrowser, async (t) => {
-  const { url, member, observed } = await startTestApi(t);
+  const { url, member } = await startTestApi(t);
+  let servedBatchCount = 0;
+  member.admission.onRequestEnd(({ isEnvelope }) => {
+    if (isEnvelope) servedBatchCount++;
+  });
   const paths = makeTlsPaths(t);
   await issue(await makeCa('test CA'), paths, ['db.example.com']);
   const locations = ['db', 'strict'].map((prefix) => `location /${prefix}/ { proxy_pass ${url}/; }`);
@@ -39,14 +43,14 @@ test('a browser sends concurrent calls together through nginx', inBrowser, async
     ['db', 1, 2],
     ['strict', 2, 0],
   ] as const) {
-    observed.length = 0;
+    servedBatchCount = 0;
     const items = await (await createClient(prefix)).evaluate(async (client) => {
       const keys = ['a', 'b:c', '/d', 'é'];
       await Promise.all(keys.map((key) => client.put(key, key)));
       return Promise.all(keys.map((key) => client.get(key).then((item) => `${item?.value} ${item?.version}`)));
     });
     assert.deepEqual(items, [`a ${version}`, `b:c ${version}`, `/d ${version}`, `é ${version}`]);
-    assert.equal(observed.filter((line) => line === 'POST /v1/batch 200').length, batchCount);
+    assert.equal(servedBatchCount, batchCount);
   }
 
   const client = await createClient('db');

@@ -59,10 +59,7 @@ test('a batched call has the result, the headers and the metrics of a single one
     for (const name of ['etag', 'content-type', 'x-quorate-revision', 'x-quorate-version'])
       assert.equal(headers.get(name), expected.headers.get(name), `${name} of ${call[0]}`);
   }
-  assert.deepEqual(
-    batched.observed.filter((line) => line !== 'POST /v1/batch 200'),
-    single.observed,
-  );
+  assert.deepEqual(batched.observed, single.observed);
 });
 
 test('each call is authorized with the credentials of the batch', async (t) => {
@@ -98,14 +95,18 @@ test('a waiting call delays no other, and a closed connection frees all that the
   await assert.rejects(done);
   await until(() => admission.requests.size === 0);
   gate.resolve();
-  await until(() => api.observed.length === 3);
+  await until(() => api.observed.length === 2);
   assert.equal(admission.memory.bytesByUse.request, 0);
 });
 
 test('each call counts toward the limit on requests', async (t) => {
   const api = await startTestApi(t, { limits: { maxRequestsInFlight: 3 } });
-  const statuses = await statusesOf(api, repeat<Call>(4, ['PUT /v1/kv/a']));
-  assert.deepEqual(statuses, [200, 200, 429, 429]);
+  const gate = Promise.withResolvers<void>();
+  api.member.gate = gate.promise;
+  const statuses = statusesOf(api, repeat<Call>(3, ['PUT /v1/kv/a']));
+  await until(() => api.observed.length === 1);
+  gate.resolve();
+  assert.deepEqual(await statuses, [200, 200, 429]);
 });
 
 test('a result that would exceed 64 KiB, or 1 MiB in total, is replaced', async (t) => {

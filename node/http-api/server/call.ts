@@ -176,6 +176,7 @@ export abstract class Call {
   }
 
   protected observe(status: number): void {
+    if (this.clientRequest.isEnvelope) return;
     const seconds = (performance.now() - this.#startedMs) / 1000;
     this.api.metrics.observeRequest(this.request.method!, this.route, status, seconds);
   }
