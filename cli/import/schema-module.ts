@@ -1,4 +1,5 @@
 /** Loads the module of `--schema`, and validates with its Standard Schema as the client does. */
+import { Console } from 'node:console';
 import path from 'node:path';
 import { createJiti } from 'jiti';
 import { type Schema, standardSchema, validate } from '../../client/collections/schema.ts';
@@ -10,6 +11,8 @@ import { describeIssue } from './schema-issues.ts';
 
 /** @throws {UserError} if the module cannot be loaded, or exports no schema */
 export async function loadSchemaModule(file: SchemaFile, allowsUnknownNames: boolean): Promise<FileSchema> {
+  // The module or its imports may log, as dotenv does, and scripts parse standard output.
+  globalThis.console = new Console(process.stderr);
   const schema = await importSchema(file.name);
   const origin = { vendor: schema['~standard'].vendor, source: file.text };
   const check: FileSchema = async (value) => {

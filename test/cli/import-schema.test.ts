@@ -61,3 +61,17 @@ test('--check ignores the connection settings, and cannot pass for a check of dr
   assert.deepEqual(await check('--json'), { code: 0, stdout: '{"valid":true,"keys":2}\n', stderr: '' });
   assert.equal((await check('--dry-run', '--exit-code')).code, 2);
 });
+
+test("a schema's log stays out of the output, and its timer does not keep the command running", async () => {
+  await using directory = await temporaryDirectory();
+  const source = `console.log('loaded');
+    setInterval(() => {}, 1000);
+    export default { '~standard': { validate: (value) => (console.info('checked'), { value }) } };`;
+  writeFileSync(path.join(directory.path, 's.mjs'), source);
+  const args = ['import', '-', '--check', '--json', '--schema=s.mjs'];
+  assert.deepEqual(await run(args, { cwd: directory.path, input: 'a: 1' }), {
+    code: 0,
+    stdout: '{"valid":true,"keys":1}\n',
+    stderr: 'loaded\nchecked\n',
+  });
+});
