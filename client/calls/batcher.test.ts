@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { startTestApi, type TestApiOptions } from '../../node/http-api/testing/start-test-api.ts';
 import { until } from '../../test/harness/until.ts';
+import { BATCH_HEADER } from '../api/batch.ts';
 import { createClient } from '../client.ts';
 import { operation } from '../keys/transaction.ts';
 import type { ClientOptions } from '../options.ts';
+import type { AttemptTimer } from './attempt-timer.ts';
 
 type Send = () => Promise<Response>;
 const BATCH = 'POST /v1/batch';
@@ -237,4 +239,14 @@ test("a body above 8 MiB is sent only if it is within the member's limit", async
     await client.put('a', new Uint8Array(9 << 20));
     assert.deepEqual(takeRoutes(), ['GET /v1/uploads', 'PUT /v1/kv/a']);
   }
+});
+
+test('timers that were faked before the client was loaded hold no call back', async (t) => {
+  t.mock.timers.enable({ apis: ['setImmediate'] });
+  const { Batcher }: typeof import('./batcher.ts') = await import(`${import.meta.resolve('./batcher.ts')}?faked`);
+  const batcher = new Batcher(() => () => assert.fail('a lone call was batched'));
+  batcher.noteResponse(new Response(null, { headers: { [BATCH_HEADER]: '1' } }));
+  batcher.activeCount = 2;
+  const request = { method: 'GET', path: '/v1/kv/a', isRepeatable: true } as const;
+  assert.equal(await batcher.join(request, request.path, null, {} as AttemptTimer), 'Alone');
 });

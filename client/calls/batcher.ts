@@ -16,8 +16,7 @@ const FIRST_PAUSE_MS = 1_000;
 const LONGEST_PAUSE_MS = 300_000;
 const NO_BODY = new Uint8Array();
 
-/** Read once, so that fake timers in an application's tests do not hold calls back. */
-const { setImmediate } = globalThis as { setImmediate?: (callback: () => void) => unknown };
+type ServerRuntime = { process: { getBuiltinModule(name: string): { scheduler: { yield(): Promise<void> } } } };
 
 /** `Alone`: no concurrent call has appeared, and nothing has been sent. */
 type Outcome = Response | Unbatched | 'Alone';
@@ -101,11 +100,13 @@ export class Batcher {
   }
 }
 
+/** Unlike `setImmediate`, the scheduler is not replaced by the fake timers of an application's tests. */
 function afterIteration(callback: () => void): void {
   try {
-    setImmediate!(callback);
+    const { scheduler } = (globalThis as unknown as ServerRuntime).process.getBuiltinModule('node:timers/promises');
+    void scheduler.yield().then(callback);
   } catch {
-    // Browsers lack the function, and it throws in some edge runtimes. A timer can be throttled to a second.
+    // Browsers and some edge runtimes lack the module. A timer can be throttled to a second.
     void Promise.resolve().then(callback);
   }
 }
