@@ -10,7 +10,7 @@ import { listTestVariables } from './test-variables.ts';
 export class Inputs {
   readonly #groupsByTest: ReadonlyMap<string, Group | null>;
   readonly #otherDirectories: readonly string[];
-  /** The digests of files, by their path and change time. */
+  /** The digest of each file when it was first read. Most files are inputs of several groups. */
   readonly #digests = new Map<string, string>();
 
   /** @param otherDirectories directories outside the checkout that are inputs of every group */
@@ -23,23 +23,30 @@ export class Inputs {
     return this.#groupsByTest.get(file) === group || !matches(group.irrelevant, file);
   }
 
-  /** Reads the current state. The digest is the same in every clone, wherever it is. */
+  /** The digest is the same in every clone, wherever it is. */
   digestOf(group: Group): string {
-    const describe = (directory: string, files: readonly string[]): string[][] =>
-      files.map((file) => [file, this.#digestOfFile(path.join(directory, file))]);
-    const own = listCheckout().filter((file) => this.isInput(file, group));
-    const others = this.#otherDirectories.map((directory) => describe(directory, listFiles(directory)));
-    const environment = [process.version, process.arch, listTestVariables(process.env)];
-    return hash('sha256', JSON.stringify([environment, describe('.', own), others]));
+    return this.#describe(group, (file) => this.#digests.getOrInsertComputed(file, digestOfFile));
   }
 
-  #digestOfFile(file: string): string {
-    const stats = lstatSync(file, { bigint: true });
-    return this.#digests.getOrInsertComputed(`${stats.ctimeNs} ${stats.size} ${file}`, () => {
-      if (stats.isSymbolicLink()) return `link ${readlinkSync(file)}`;
-      return `${stats.mode & 0o100n ? 'program' : 'file'} ${hash('sha256', readFileSync(file))}`;
-    });
+  /** A value that every edit changes, even an edit that is undone later. */
+  versionOf(group: Group): string {
+    return this.#describe(group, (file) => String(lstatSync(file, { bigint: true }).mtimeNs));
   }
+
+  #describe(group: Group, describeFile: (file: string) => string): string {
+    const describe = (directory: string, files: readonly string[]): string[][] =>
+      files.map((file) => [file, describeFile(path.join(directory, file))]);
+    const own = listCheckout().filter((file) => this.isInput(file, group));
+    const others = this.#otherDirectories.map((directory) => describe(directory, listFiles(directory)));
+    const environment = [process.version, process.arch, process.env['NODE_OPTIONS'], listTestVariables(process.env)];
+    return hash('sha256', JSON.stringify([environment, describe('.', own), others]));
+  }
+}
+
+function digestOfFile(file: string): string {
+  const stats = lstatSync(file);
+  if (stats.isSymbolicLink()) return `link ${readlinkSync(file)}`;
+  return `${stats.mode & 0o100 ? 'program' : 'file'} ${hash('sha256', readFileSync(file))}`;
 }
 
 /** The files in the working directory that Git does not ignore, whether or not they are committed. */

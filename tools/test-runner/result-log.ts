@@ -8,14 +8,17 @@ import type { TestFile } from './suites.ts';
 
 export class ResultLog {
   readonly #inputs: Inputs;
-  /** The digest of each group's inputs when the run began. */
-  readonly #digests = new Map<Group, string>();
+  /** Each group's inputs when the run began. */
+  readonly #initial = new Map<Group, { readonly version: string; readonly digest: string }>();
 
   /** Create the log before anything is built or copied from the checkout. */
   constructor(inputs: Inputs, files: readonly TestFile[]) {
     this.#inputs = inputs;
-    for (const group of new Set(files.map(groupOf))) {
-      if (group !== null) this.#digests.set(group, inputs.digestOf(group));
+    const groups = [...new Set(files.map(groupOf))].filter((group) => group !== null);
+    // The versions come first, so that an edit while the digests are computed changes them.
+    const versions = groups.map((group) => inputs.versionOf(group));
+    for (const [at, group] of groups.entries()) {
+      this.#initial.set(group, { version: versions[at]!, digest: inputs.digestOf(group) });
     }
   }
 
@@ -32,7 +35,7 @@ export class ResultLog {
     try {
       rmSync(record, { force: true });
       // After an edit during the run, the file may have tested either version.
-      if (!hasPassed || this.#inputs.digestOf(group) !== this.#digests.get(group)) return;
+      if (!hasPassed || this.#inputs.versionOf(group) !== this.#initial.get(group)!.version) return;
       mkdirSync(path.dirname(record), { recursive: true });
       writeFileSync(record, '');
     } catch (error) {
@@ -42,6 +45,6 @@ export class ResultLog {
   }
 
   #locate(file: TestFile, group: Group): string {
-    return path.join(cacheDirectory, 'results', this.#digests.get(group)!, encodeURIComponent(file.path));
+    return path.join(cacheDirectory, 'results', this.#initial.get(group)!.digest, encodeURIComponent(file.path));
   }
 }

@@ -68,6 +68,7 @@ test('a clone elsewhere reuses results, unless a variable, a mode or another inp
   assert.equal(checkout.run(['--reuse', ...args], {}, clone.path).last, '0 passed, 0 failed, 0 skipped');
 
   assert.equal(checkout.pending(args, { QUORATE_SEED: 'another' }), 'node');
+  assert.equal(checkout.pending(args, { NODE_OPTIONS: '--test-skip-pattern=one' }), 'node');
   chmodSync(path.join(clone.path, 'script'), 0o755);
   assert.equal(checkout.pending(args, {}, clone.path), 'node');
   rmSync(path.join(other.path, 'deep/file'));
@@ -116,13 +117,11 @@ test('a bundle with an irrelevant source does not start, and a failed teardown p
   assert.deepEqual(checkout.run(['--reuse', '--list']).lines, ['test/cli/b.test.ts', 'test/e2e/a.test.ts']);
 });
 
-test('a file that passed after an edit during the run is not reused', (t) => {
+test('a file that passed after an edit during the run is not reused, even if the edit was undone', (t) => {
   const checkout = makeCheckout(t, {
     'data.txt': 'original',
-    'tools/a.test.ts': slowTest(`fs.writeFileSync('data.txt', 'edited');`),
+    'tools/a.test.ts': slowTest(`fs.writeFileSync('data.txt', 'edited'); fs.writeFileSync('data.txt', 'original');`),
   });
   assert.equal(checkout.run(['--reuse']).status, 0);
-  assert.equal(checkout.pending(), 'tools');
-  checkout.write('data.txt', 'original');
   assert.equal(checkout.pending(), 'tools');
 });
