@@ -67,9 +67,14 @@ describe('a release', () => {
     }
   });
 
-  test('has one complete manifest that starts with the Namespace and the CRDs', () => {
+  test("keeps the CRDs out of the operator's manifest, so that deleting it deletes no RaftCluster", () => {
+    assert.deepEqual(
+      objectsOf(read('crds.yaml')).map(({ metadata }) => metadata.name),
+      ['raftclusters.quorate.dev', 'raftbackups.quorate.dev', 'raftusers.quorate.dev'],
+    );
     const kinds = objectsOf(read('operator.yaml')).map(({ kind }) => kind);
-    assert.deepEqual(kinds.slice(0, 2), ['Namespace', 'CustomResourceDefinition']);
+    assert.equal(kinds[0], 'Namespace');
+    assert.ok(!kinds.includes('CustomResourceDefinition'));
     for (const kind of ['ServiceAccount', 'ClusterRole', 'Deployment']) assert.ok(kinds.includes(kind), kind);
   });
 

@@ -62,6 +62,7 @@ export async function writeReleaseFiles(
     path.join(directory, `quorate-cluster-${version}.tgz`),
     createdAt,
   );
+  write('crds.yaml', crdManifest(version));
   write('operator.yaml', operatorManifest(chart, version));
 
   const isTemplateChanged = await isPodTemplateChangedSince(lastRelease.commit, workDirectory('last-release'));
@@ -69,14 +70,23 @@ export async function writeReleaseFiles(
   write('release-notes.md', releaseNotes({ version, lastVersion: lastRelease.version, isTemplateChanged, changelog }));
 }
 
-function operatorManifest(chart: string, version: string): string {
-  const head = `# Installs the Quorate ${version} operator for all namespaces, and the RaftCluster, RaftBackup and RaftUser CRDs:
+/** The CRDs have their own file, because deleting a CRD deletes all its objects. */
+function crdManifest(version: string): string {
+  const head = `# The RaftCluster, RaftBackup and RaftUser CRDs of Quorate ${version}. Deleting them deletes every RaftCluster.
 #
-#   kubectl apply --server-side -f operator.yaml
----
+#   kubectl apply --server-side -f crds.yaml
 `;
   const crds = [crdFile, backupCrdFile, userCrdFile].map(
     (file) => `---\n${readFileSync(path.join(root, file), 'utf8')}`,
   );
-  return `${head}${namespaceObject}${crds.join('')}${operatorObjects(chart)}`;
+  return `${head}${crds.join('')}`;
+}
+
+function operatorManifest(chart: string, version: string): string {
+  const head = `# Installs the Quorate ${version} operator for all namespaces. It needs the CRDs:
+#
+#   kubectl apply --server-side -f crds.yaml -f operator.yaml
+---
+`;
+  return `${head}${namespaceObject}${operatorObjects(chart)}`;
 }

@@ -4,7 +4,7 @@ export type ReleaseNotesInput = {
   readonly version: string;
   /** The version of the previous release. */
   readonly lastVersion: string;
-  /** Whether the pod template has changed, which restarts even the members that keep their image. */
+  /** Whether any pod template has changed, which restarts even the members that keep their image. */
   readonly isTemplateChanged: boolean;
   /** The text of CHANGELOG.md. */
   readonly changelog: string;
@@ -19,7 +19,7 @@ Before you upgrade, apply the steps below. docs/guides/upgrading.md has the proc
 
 **Yes**, when the operator is upgraded from ${lastVersion}. It rolls out its new image to every cluster without \`spec.image\` or
 \`spec.version\`: one cluster at a time, one member at a time, and the leader last. Any other cluster keeps its image, and its
-members ${isTemplateChanged ? 'restart anyway, because their pod template has changed' : 'do not restart'}.
+members ${isTemplateChanged ? 'restart if their pod template changes, as the steps below describe' : 'do not restart'}.
 
 ## Changes since ${lastVersion}
 
@@ -34,8 +34,8 @@ $ sha256sum --check SHA256SUMS
 $ helm install quorate quorate-chart-${version}.tgz --namespace quorate-system --create-namespace
 \`\`\`
 
-Without Helm, run \`kubectl apply --server-side -f operator.yaml\`. For air-gapped clusters, \`images.txt\` names the image to
-mirror, and \`quorate-image-${version}.tar\` contains it for x64 and arm64. You can also import it directly on each node:
+Without Helm, run \`kubectl apply --server-side -f crds.yaml -f operator.yaml\`. For air-gapped clusters, \`images.txt\` names
+the image to mirror, and \`quorate-image-${version}.tar\` contains it for x64 and arm64. You can also import it directly on each node:
 
 \`\`\`console
 $ ctr --namespace k8s.io images import quorate-image-${version}.tar
