@@ -178,3 +178,23 @@ test("a takeover lists etcd's conflicting Secrets while etcd runs, and starts no
   await world.settle();
   assert.ok(world.get('StatefulSet', NAME));
 });
+
+for (const clientCertificates of ['None', 'Optional', 'Required'] as const) {
+  test(`a takeover with clientCertificates ${clientCertificates} says whether it would drop those of etcd`, async () => {
+    const tls = { client: { mode: 'OperatorManaged', clientCertificates } } as const;
+    const world = new OperatorWorld({ replicas: 1, bootstrap: { etcd: {} }, tls });
+    world.create('PersistentVolumeClaim', 'data-c-0', { spec: {}, status: { phase: 'Bound' } });
+    const containers = [{ name: 'etcd', args: ['--client-cert-auth'] }];
+    world.create('StatefulSet', NAME, { spec: { template: { spec: { containers } } } });
+    await world.settle();
+    const blockers = JSON.stringify(world.cluster.status().plan?.blockers);
+    assert.equal(
+      /etcd requires client certificates \(--client-cert-auth/.test(blockers),
+      clientCertificates !== 'Required',
+    );
+    // The user may have chosen passwords instead.
+    world.store.delete('StatefulSet', NAMESPACE, NAME);
+    await world.settle();
+    assert.ok(world.get('StatefulSet', NAME));
+  });
+}

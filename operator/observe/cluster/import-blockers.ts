@@ -6,9 +6,10 @@ import { X509Certificate } from 'node:crypto';
 import { importingPods } from '../../api/etcd-import.ts';
 import { clientService, labels, peerService } from '../../api/names.ts';
 import type { RaftCluster } from '../../api/types.ts';
-import { podDisruptionBudgetKind, podKind, serviceKind, statefulSetKind } from '../../kube/kinds.ts';
+import { podDisruptionBudgetKind, podKind, type StatefulSet, serviceKind, statefulSetKind } from '../../kube/kinds.ts';
 import type { Kind, KubeObject } from '../../kube/types.ts';
 import type { Source } from '../source.ts';
+import { findCertificateSetting } from './etcd-client-certificates.ts';
 
 const CLIENT_AUTH_USAGE = '1.3.6.1.5.5.7.3.2';
 
@@ -25,13 +26,12 @@ export async function importBlockers(
   const { name, namespace } = cluster.metadata;
   const leftover = async (kind: Kind<KubeObject>, object: string, advice: string): Promise<string | null> => {
     const found = await source.unlabelled(kind, { namespace, name: object });
-    const isFree = found === null || found.metadata.labels?.[labels.cluster] === name;
-    return isFree ? null : `${kind.kind} ${object} still exists: ${advice}`;
+    return isForeign(found, cluster) ? `${kind.kind} ${object} still exists: ${advice}` : null;
   };
   const blockers = await Promise.all([
     certificateProblem(cluster, 'client', source),
     certificateProblem(cluster, 'peer', source),
-    leftover(statefulSetKind, name, 'check that its persistentVolumeClaimRetentionPolicy is Retain, and delete it'),
+    statefulSetBlockers(cluster, source),
     ...importingPods(cluster).map((pod) => leftover(podKind, pod.name, 'etcd must stop first')),
     ...[...new Set([clientService(name), peerService(cluster)])].map((service) =>
       leftover(serviceKind, service, `delete it, or hand it over with the label ${labels.cluster}=${name}`),
@@ -42,7 +42,25 @@ export async function importBlockers(
     blockers.push(
       `Secret ${secret} has a name that the operator needs: save a copy, and delete it once etcd has stopped`,
     );
-  return blockers.filter((blocker) => blocker !== null);
+  return blockers.flat().filter((blocker) => blocker !== null);
+}
+
+function isForeign<T extends KubeObject>(object: T | null, { metadata }: RaftCluster): object is T {
+  return object !== null && object.metadata?.labels?.[labels.cluster] !== metadata.name;
+}
+
+async function statefulSetBlockers(cluster: RaftCluster, source: Source): Promise<readonly string[]> {
+  const { name, namespace } = cluster.metadata;
+  const set = (await source.unlabelled(statefulSetKind, { namespace, name })) as StatefulSet | null;
+  if (!isForeign(set, cluster)) return [];
+  const exists = `StatefulSet ${name} still exists: check that its persistentVolumeClaimRetentionPolicy is Retain, and delete it`;
+  const setting = findCertificateSetting(set.spec?.template.spec?.containers ?? []);
+  if (setting === null || cluster.spec.tls.client.clientCertificates === 'Required') return [exists];
+  return [
+    `etcd requires client certificates (${setting}), but this RaftCluster would admit clients without one: before ` +
+      'you delete the StatefulSet, set spec.tls.client.clientCertificates to Required',
+    exists,
+  ];
 }
 
 async function certificateProblem(

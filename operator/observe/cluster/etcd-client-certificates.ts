@@ -1,0 +1,28 @@
+/** Reads from etcd's pod template whether it requires client certificates. It cannot see files or `envFrom`. */
+import type { Container } from '../../kube/kinds.ts';
+
+/** In etcd, a client CA alone also makes certificates mandatory. */
+const FLAGS = ['client-cert-auth', 'trusted-ca-file'];
+/** No file, or one of Go's spellings of false. */
+const OFF = /^(?:|0|f|false)$/i;
+
+/** @returns the flag or variable that requires them, or null */
+export function findCertificateSetting(containers: readonly Container[]): string | null {
+  return containers.flatMap(listSettings).find(({ isOn }) => isOn)?.name ?? null;
+}
+
+function listSettings({ command = [], args = [], env = [] }: Container): { name: string; isOn: boolean }[] {
+  // Many StatefulSets start etcd from a shell script, which is one argument.
+  const words = [...command, ...args].flatMap((text) => text.replaceAll(/["']/g, '').split(/[\s;\\]+/));
+  return FLAGS.flatMap((flag) => {
+    const variable = `ETCD_${flag.toUpperCase().replaceAll('-', '_')}`;
+    const inWords = words.flatMap((word) => {
+      const [name = '', value = 'true'] = word.split('=');
+      return [`--${flag}`, `-${flag}`, variable].includes(name) ? [{ name, isOn: !OFF.test(value) }] : [];
+    });
+    const inEnvironment = env
+      .filter(({ name }) => name === variable)
+      .map(({ name, value = '', valueFrom }) => ({ name, isOn: valueFrom !== undefined || !OFF.test(value) }));
+    return [...inWords, ...inEnvironment];
+  });
+}
