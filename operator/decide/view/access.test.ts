@@ -113,6 +113,9 @@ test('the default policy exists while anonymous clients can read, and nothing el
       [{ spec: declared }, []],
       [{ spec: declared, hasDefault: true }, BOTH],
       [{ spec: declared, hasDefault: true, hasDeclared: true }, []],
+      [{ spec: { ...declared, authentication: 'Disabled' } }, []],
+      [{ spec: { ...declared, authentication: 'Disabled' }, hasDefault: true }, BOTH],
+      [{ spec: { ...declared, authentication: 'Disabled' }, hasDefault: true, hasDeclared: true }, []],
       [{ hasDeclared: true }, BOTH],
       // It never widens another policy.
       [{ others: [other('None', { Readers: 'None' })], hasDefault: true }, []],

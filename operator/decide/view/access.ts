@@ -33,8 +33,8 @@ export function withholdsExternalService(view: ClusterView): boolean {
 export function chooseDefaultAccess(view: ClusterView): readonly SetName[] {
   const { spec, observed } = view;
   const { policies } = observed.access;
-  if (policies === null || spec.authentication === 'Disabled' || enforcesCertificates(view)) return [];
-  if (spec.networkPolicy !== undefined && policies.hasDeclared) return [];
+  if (policies === null || enforcesCertificates(view)) return [];
+  if (spec.networkPolicy === undefined ? spec.authentication === 'Disabled' : policies.hasDeclared) return [];
   const isOn = isAuthenticationOn(view);
   const isUnset = spec.authentication === undefined && spec.networkPolicy === undefined;
   // An existing policy stays until its successor, authentication or the spec's own policy, is in effect.
