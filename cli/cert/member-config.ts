@@ -5,6 +5,11 @@ import { bracketed, clientUrlOf, type Member } from './holders.ts';
 /** Where the member's files are installed on its machine. */
 export const INSTALL_DIRECTORY = '/etc/quorate';
 
+const REQUIRE_AUTH = [
+  '# Refuse keys until authentication is enabled. Without both, every certificate can read and write all keys.',
+  'require-auth: true',
+];
+
 /** @param initialMembers the members of a new cluster; null for a member that is added to a running one */
 export function memberConfig(member: Member, initialMembers: readonly Member[] | null, prestopKey: string): string {
   const { name, hosts, port } = member;
@@ -35,6 +40,8 @@ export function memberConfig(member: Member, initialMembers: readonly Member[] |
     ...tlsLines('peer'),
     ...tlsLines('client'),
     'client-tls-require-client-cert: true',
+    // A running cluster may rely on certificates alone.
+    ...(initialMembers === null ? [] : REQUIRE_AUTH),
     '',
   ].join('\n');
 }

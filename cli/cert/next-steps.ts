@@ -17,12 +17,13 @@ export function stepsAfterInit(root: string, members: readonly Member[], admin: 
       `${INSTALL} ${COPY}/* && rm -r ${COPY}`,
       'sudo systemctl enable --now --no-block quorate',
     ]),
-    ...step('Then connect from this machine, and enable authentication, so that roles limit the other certificates:', [
+    ...step('Then connect from this machine, and enable authentication. Until then, the members refuse keys:', [
       `export QUORATE_CONNECTION=${quoteForShell(resolve(connectionFileOf(root, admin)))}`,
       'quorate auth enable --grant-root --timeout 1m',
     ]),
     '',
-    'For a standby, or the target of a live migration, enable authentication only after the switchover.',
+    'A standby, or the target of a live migration, copies the users of its source, so skip the last command.',
+    'To run on certificates alone, each with full access, first remove require-auth from each member.yaml.',
   ];
 }
 

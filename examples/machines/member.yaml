@@ -20,6 +20,8 @@ client-tls-cert: /etc/quorate/client.crt
 client-tls-key: /etc/quorate/client.key
 client-tls-ca: /etc/quorate/client-ca.crt
 client-tls-require-client-cert: true
+# Refuse keys until authentication is enabled. Without both, every certificate can read and write all keys.
+require-auth: true
 # Revocation lists, if your CAs publish them.
 #peer-tls-crl: /etc/quorate/peer.crl
 #client-tls-crl: /etc/quorate/client.crl

@@ -33,7 +33,7 @@ export async function startCluster(members: readonly Machine[], admin: Machine):
 /** Starts a cluster of only m1, with the example configuration but without TLS. */
 export async function startSingleMember(member: Machine): Promise<void> {
   await member.run(`sudo mkdir /etc/quorate
-    sed '/-tls-/d; s#^initial-cluster:.*#initial-cluster: m1=http://10.0.0.1:2379#' /usr/share/quorate/member.yaml |
+    sed '/-tls-/d; /^require-auth/d; s#^initial-cluster:.*#initial-cluster: m1=http://10.0.0.1:2379#' /usr/share/quorate/member.yaml |
       sudo tee /etc/quorate/member.yaml
     sudo systemctl enable --now quorate`);
 }
