@@ -10,6 +10,9 @@ import { reportHandovers } from './handovers.ts';
 import type { RunningCluster, StartOptions, System } from './member-process.ts';
 import { startMembers } from './start-members.ts';
 
+/** The load has no client certificate. This is a variable, because the flag of 0.13.0 takes no value. */
+const ADMIT_ANONYMOUS = 'QUORATE_CLIENT_TLS_REQUIRE_CLIENT_CERT=false';
+
 export const quorate: System = {
   name: 'Quorate',
   start: (options = {}) => startQuorate(shippedProgram(), options),
@@ -35,10 +38,12 @@ export function checkedOutQuorate(directory: string): System {
 async function startQuorate(program: string, options: StartOptions): Promise<RunningCluster> {
   const heapFlags = options.heapMiB === undefined ? [] : [`--max-old-space-size=${options.heapMiB}`];
   const nodeFlags = [...heapFlags, ...(options.nodeFlags ?? [])];
-  const launch: Launch = (member, initialMembers) =>
-    options.usesEtcdFlags
-      ? [process.execPath, ...nodeFlags, program, ...etcdCommand(member, initialMembers, ETCD_FLAGS)]
-      : quorateCommand(member, { program, initialMembers, nodeFlags, flags: ['--log-level=error'] });
+  const launch: Launch = (member, initialMembers) => {
+    if (options.usesEtcdFlags)
+      return [process.execPath, ...nodeFlags, program, ...etcdCommand(member, initialMembers, ETCD_FLAGS)];
+    const command = quorateCommand(member, { program, initialMembers, nodeFlags, flags: ['--log-level=error'] });
+    return member.tls === null ? command : ['env', ADMIT_ANONYMOUS, ...command];
+  };
   const cluster = await startMembers({ launch }, options);
   const stop = async (): Promise<void> => {
     try {

@@ -38,7 +38,8 @@ export function settingsGiven(command: Command): Flags {
 
 function optionOf({ flag, placeholder, fallback, help, group }: About): Option {
   const more = [`${variableOf(flag)}`, ...(fallback === null ? [] : [`default ${fallback}`])].join(', ');
-  return new Option(placeholder === null ? `--${flag}` : `--${flag} <${placeholder}>`, `${help} (${more})`).helpGroup(
-    `${group}:`,
-  );
+  return new Option(
+    placeholder === null ? `--${flag} [BOOLEAN]` : `--${flag} <${placeholder}>`,
+    `${help} (${more})`,
+  ).helpGroup(`${group}:`);
 }

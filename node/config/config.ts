@@ -52,6 +52,8 @@ export type Config = ApiPolicies & {
     /** How to import etcd's data. If null, the member refuses to start in etcd's data directory. */
     readonly etcdImport: EtcdImport | null;
     readonly membership: MembershipPolicy;
+    /** Whether a client without a certificate gets only probes, metrics and the status while authentication is disabled. */
+    readonly requiresCertificateWithoutAuth: boolean;
   };
 
 export const configSchema: z.ZodType<Config> = settings.superRefine(refuseContradictions).transform(assemble);
@@ -173,6 +175,7 @@ function assemble(all: Settings): Config {
         ? null
         : { dataDirectory: importEtcd, walDirectory: null, peers: importEtcdPeers, servesV2: false },
     membership: NODE_MEMBERSHIP_POLICY,
+    requiresCertificateWithoutAuth: clientTlsCa !== null && clientTlsRequireClientCert !== false,
     peerTls:
       peerTlsCert === null || peerTlsKey === null || peerTlsCa === null
         ? null
@@ -190,7 +193,7 @@ function assemble(all: Settings): Config {
             certFile: clientTlsCert,
             keyFile: clientTlsKey,
             caFile: clientTlsCa,
-            requireClientCert: clientTlsRequireClientCert,
+            requireClientCert: clientTlsRequireClientCert === true,
             ...(clientTlsCrl !== null && { crlFile: clientTlsCrl }),
           },
   });

@@ -200,6 +200,8 @@ test('addSettings exposes every setting as an option', () => {
     .action(() => {});
   command.parse(['--election-timeout', '2s', '--client-tls-require-client-cert', '--json'], { from: 'user' });
   assert.deepEqual(settingsGiven(command), { 'election-timeout': '2s', 'client-tls-require-client-cert': true });
+  command.parse(['--client-tls-require-client-cert=false'], { from: 'user' });
+  assert.deepEqual(settingsGiven(command), { 'client-tls-require-client-cert': 'false' });
   assert.match(command.helpInformation(), /--join <URL,…>[\s\S]*QUORATE_JOIN/);
 });
 

@@ -27,7 +27,7 @@ export type About = {
   readonly group: Group;
   /** The flag name without the leading dashes. It is also the file key, and determines the environment variable. */
   readonly flag: string;
-  /** The value's placeholder in the help; null for a flag that takes no value. */
+  /** The value's placeholder in the help; null for a boolean flag, whose value is optional. */
   readonly placeholder: string | null;
   /** The default as a user would write it; null if there is none. */
   readonly fallback: string | null;
@@ -302,9 +302,11 @@ const shape = {
       'Certificate revocation list (PEM or DER) for client certificates. The member rejects the listed certificates, ' +
       'also if certificates are optional, and closes their connections.',
   }),
-  clientTlsRequireClientCert: always(bool, 'Security', 'client-tls-require-client-cert', 'false', {
+  clientTlsRequireClientCert: maybe(bool, 'Security', 'client-tls-require-client-cert', {
     placeholder: null,
-    help: 'Reject clients that have no certificate issued by --client-tls-ca.',
+    help:
+      'Reject connections that have no certificate issued by --client-tls-ca. If it is not set, such clients can ' +
+      'connect, but get no keys while authentication is disabled. If it is false, they get full access to keys then.',
   }),
   adminCertificates: always(oneOf(['root', 'any', 'auto'] as const), 'Security', 'admin-certificates', 'root', {
     placeholder: 'POLICY',
@@ -321,7 +323,8 @@ const shape = {
     placeholder: null,
     help:
       'Reject clients while authentication is disabled, so that a new cluster is never open. Use it with ' +
-      '--admin-token-file: administrative calls still work, including those that enable authentication.',
+      '--admin-token-file or --client-tls-ca: administrative calls still work, including those that enable ' +
+      'authentication.',
   }),
   browserHosts: maybe(hostNames, 'Security', 'browser-hosts', {
     placeholder: 'NAME,…',

@@ -3,6 +3,7 @@
 import type { Log } from '../../platform/runtime/log.ts';
 import { RequestError } from '../../platform/runtime/request-error.ts';
 import { LIMITS } from '../admission/limit-table.ts';
+import { findCertificateProblem } from '../http2/client-certificate.ts';
 import type { ClientMover } from '../http2/client-mover.ts';
 import { type AdminCredentials, AuthorizedMember } from '../server/auth/authorized-member.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
@@ -81,6 +82,8 @@ export type EtcdOptions = {
   readonly etcdSnapshotOf: (rows: EngineReader) => AsyncIterable<Buffer>;
   /** `--require-auth`: only administrators are served while authentication is disabled. */
   readonly requiresAuth?: boolean;
+  /** Whether callers need a client certificate while authentication is disabled. */
+  readonly requiresCertificate?: boolean;
   readonly log: Log;
   /** Called when a gRPC or gateway call ends, with its status code and duration. */
   readonly observe?: (path: string, code: string, seconds: number) => void;
@@ -101,6 +104,7 @@ export class EtcdContext {
   readonly etcdSnapshotOf: EtcdOptions['etcdSnapshotOf'];
   readonly reconfiguration: ReconfigurationRules | undefined;
   readonly #requiresAuth: boolean;
+  readonly #requiresCertificate: boolean;
   readonly #faults: EtcdOptions['faults'];
   readonly #unchecked: Member;
   readonly #adminCredentialsOf: EtcdOptions['adminCredentialsOf'];
@@ -119,8 +123,10 @@ export class EtcdContext {
     etcdSnapshotOf,
     reconfiguration,
     requiresAuth = false,
+    requiresCertificate = false,
   }: EtcdOptions) {
     this.#requiresAuth = requiresAuth;
+    this.#requiresCertificate = requiresCertificate;
     this.#faults = faults;
     this.#adminCredentialsOf = adminCredentialsOf;
     this.#unchecked = member;
@@ -162,6 +168,7 @@ export class EtcdContext {
         nowMs: Date.now,
         tokens: this.tokens,
         areRequired: this.#requiresAuth,
+        certificateProblem: this.#requiresCertificate ? findCertificateProblem(call) : null,
       },
       call.request,
     );

@@ -4,6 +4,7 @@ import type { ApiErrorCode } from '../../client/api/errors.ts';
 import { RequestError } from '../../platform/runtime/request-error.ts';
 import { LimitError } from '../admission/limit-error.ts';
 import { LIMIT_OF_CODE, type LimitName } from '../admission/limit-table.ts';
+import { Restricted } from '../server/auth/authorized-member.ts';
 import { LeaderLost } from '../server/writes/write-errors.ts';
 import type { StoreErrorCode } from '../store/types.ts';
 import type { Call } from './grpc/call.ts';
@@ -154,6 +155,9 @@ export function requestErrorOf(error: RequestError, call: Call): GrpcError {
       ? new GrpcError(Code.Unavailable, `${etcdText('overloaded')}: ${message}`)
       : new GrpcError(Code.ResourceExhausted, `etcdserver: ${message}`);
   }
+  // etcd's exact text would make clientv3 log in again, and would hide the remedy.
+  if (error instanceof Restricted)
+    return new GrpcError(definitions.userEmpty[0], `${etcdText('userEmpty')}: ${message}`);
   if (code === 'unauthenticated' && call.token === undefined) return userEmpty(call);
   if (code === 'unauthenticated' || code === 'auth_outdated') call.noteRejectedToken(message);
   const gaveUp = code === 'timeout' || code === 'outcome_unknown' || code === 'no_leader';

@@ -46,6 +46,13 @@ export function certificateOf(request: { readonly socket: Duplex | null }): Clie
   return (connection && certificates.get(connection)) ?? NONE;
 }
 
+/** Why the request has no valid certificate, or null if it has one. */
+export function findCertificateProblem(request: { readonly socket: Duplex | null }): string | null {
+  const certificate = certificateOf(request);
+  if (certificate.kind === 'Valid') return null;
+  return certificate.kind === 'None' ? 'the client sent none' : explainRefusal(certificate.code);
+}
+
 function readCertificate(connection: TLSSocket, rule: CommonNameRule): ClientCertificate {
   const certificate = connection.getPeerCertificate();
   // Check this first, because a resumed TLS 1.3 session can count as authorized although its client has no certificate.

@@ -114,6 +114,7 @@ export async function startClientPort({
     certificateNames: caFile === null || etcdAccess !== null ? null : 'Any',
     certificatePolicy: config.adminCertificates === 'any' ? 'any' : 'root',
   };
+  const restrictions = { requiresAuth: config.requireAuth, requiresCertificate: config.requiresCertificateWithoutAuth };
   const api = createHttpApi(
     {
       member,
@@ -121,7 +122,7 @@ export async function startClientPort({
       drain,
       mover,
       adminAuth,
-      requiresAuth: config.requireAuth,
+      ...restrictions,
       tokens,
       limits: apiLimits(config),
       log,
@@ -148,7 +149,7 @@ export async function startClientPort({
           : undefined,
       limits: etcdLimits(config),
       policies: config,
-      requiresAuth: config.requireAuth,
+      ...restrictions,
       adminCredentialsOf: (request) => adminCredentialsOf(adminAuth, request, log),
       tokens,
       etcdSnapshotOf,

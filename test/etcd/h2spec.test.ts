@@ -67,6 +67,7 @@ test('h2spec over TLS', async (t) => {
     `--client-tls-cert=${files.certPath}`,
     `--client-tls-key=${files.keyPath}`,
     `--client-tls-ca=${files.caPath}`,
+    '--client-tls-require-client-cert=false',
   ]);
   const client = createClient({
     endpoints: [`https://127.0.0.1:${port}`],

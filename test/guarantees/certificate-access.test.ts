@@ -4,12 +4,20 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import test, { type TestContext } from 'node:test';
+import { parseConfig } from '../../node/config/parse-config.ts';
 import { SimpleTokens } from '../../node/server/auth/user-tokens.ts';
 import { startTestCluster } from '../../node/server/testing/test-cluster.ts';
 import { changeAuth, ENABLE, rootUser } from '../../node/server/testing/test-users.ts';
 import { createTestDirectory } from '../harness/temporary-directory.ts';
 import { runCommand, warningsOf } from './run-command.ts';
 import { serveAsEtcd, serveAsNode } from './serve-member.ts';
+
+function requireAuthOf(pki: string, member: string): string {
+  const settings = parseConfig({ config: `${pki}/members/${member}/member.yaml` }, {}, (file) =>
+    readFileSync(file, 'utf8'),
+  );
+  return String(settings.requireAuth);
+}
 
 async function start(t: TestContext, hasClientCa = true) {
   const pki = join(createTestDirectory(t), 'pki');
@@ -18,7 +26,7 @@ async function start(t: TestContext, hasClientCa = true) {
   const { url } = await serveAsNode(t, member, {
     'client-tls-cert': `${pki}/members/m1/client.crt`,
     'client-tls-key': `${pki}/members/m1/client.key`,
-    ...(hasClientCa && { 'client-tls-ca': `${pki}/ca/client-ca.crt` }),
+    ...(hasClientCa && { 'client-tls-ca': `${pki}/ca/client-ca.crt`, 'require-auth': requireAuthOf(pki, 'm1') }),
   });
   const as = (user: string, line: string): string =>
     `${line} --connection ${pki}/users/${user}/connection.json --endpoints ${url} --timeout 60s`;
@@ -27,6 +35,24 @@ async function start(t: TestContext, hasClientCa = true) {
   };
   return { pki, init, member, as, follow };
 }
+
+test('a new cluster refuses keys until the command in its refusal has enabled authentication', async (t) => {
+  const { pki, as, follow } = await start(t);
+  await follow(await runCommand(`cert user ${pki} app`));
+  const refusal = { code: 'unauthenticated', message: /run quorate auth enable --grant-root .* remove require-auth/ };
+  for (const user of ['admin', 'app'])
+    for (const line of ['put app/a 1', 'get app/a']) await assert.rejects(runCommand(as(user, line)), refusal);
+  for (const line of ['status', 'member list', 'auth enable --grant-root']) await runCommand(as('admin', line));
+  await runCommand(as('app', 'put app/a 1'));
+  await assert.rejects(runCommand(as('app', 'get other')), { code: 'permission_denied' });
+});
+
+test('a member that is added to a cluster on certificates alone does not require authentication', async (t) => {
+  const pki = join(createTestDirectory(t), 'pki');
+  await runCommand(`cert init ${pki} m1=db1`);
+  await runCommand(`cert member ${pki} m2=db2`);
+  assert.deepEqual([requireAuthOf(pki, 'm1'), requireAuthOf(pki, 'm2')], ['true', 'false']);
+});
 
 test('a role limits its user from the start, and a name keeps its kind unless a flag changes it', async (t) => {
   const { pki, init, as, follow } = await start(t);

@@ -8,9 +8,11 @@ import { KubeError } from '../../operator/kube/errors.ts';
 import { Reconciler, type ReconcilerParts } from '../../operator/reconcile/reconciler.ts';
 import { lastRelease } from '../../tools/release/releases.ts';
 import { type AdminStage, deleteCluster, LONG_MS, readyReason } from '../operator/simulation/administrator/stage.ts';
+import { USER_SECRET } from '../operator/simulation/certificates.ts';
 import { BROKEN, CRASHING, OLD_RELEASE } from '../operator/simulation/images.ts';
 import type { Fields, Live } from '../operator/simulation/object-store.ts';
 import { findClaim, memberPods, podImage } from '../operator/simulation/pods.ts';
+import { provideCertificates } from '../operator/simulation/progress/lasting-faults.ts';
 import { createStage } from '../operator/simulation/run.ts';
 import { NAME, NAMESPACE } from '../operator/simulation/stored-cluster.ts';
 import { releasedTree } from './released-tree.ts';
@@ -59,6 +61,7 @@ async function startCluster(spec: Fields, isUpgradeDue: (status: RaftClusterStat
       },
     };
   });
+  if ('tls' in spec) provideCertificates(stage.store);
   stage.editSpec(spec);
   await stage.settle();
   assert.deepEqual([readyReason(stage), seen.isUpgraded], ['Healthy', false]);
@@ -136,6 +139,23 @@ test('a rollback of the operator restarts no member of a cluster that pins its i
     [readyReason(stage), stage.cluster.status().plan?.action, seen.podUids.size],
     ['Healthy', 'Steady', podCount],
   );
+});
+
+test('the upgrade and its rollback each restart a pinned cluster with optional client certificates once', async () => {
+  const tls = { client: { mode: 'Secret', secretName: `${USER_SECRET}client`, clientCertificates: 'Optional' } };
+  const { stage, seen } = await startCluster({ tls }, () => false);
+  for (const [isUpgraded, podCount] of [
+    [true, 6],
+    [false, 9],
+  ] as const) {
+    seen.isUpgraded = isUpgraded;
+    await stage.settle();
+    const hasSetting = memberPods(stage.store).map((pod) => JSON.stringify(pod).includes('REQUIRE_CLIENT_CERT'));
+    assert.deepEqual(
+      [readyReason(stage), seen.podUids.size, hasSetting],
+      ['Healthy', podCount, Array(3).fill(isUpgraded)],
+    );
+  }
 });
 
 const nodeSelectorTerms = [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' }] }];

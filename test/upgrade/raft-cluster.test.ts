@@ -12,13 +12,14 @@ import { testSpecMeaning } from './spec-meaning.ts';
 
 testSpecMeaning(lastRelease);
 
-test(`an operator upgrade restarts no member of ${lastRelease.version} whose image is unchanged`, async () => {
+test(`with an unchanged image, an operator upgrade restarts only members of ${lastRelease.version} with optional client certificates`, async () => {
   const file = pathToFileURL(join(await releasedTree(lastRelease), 'operator/resources/pod-template.ts'));
   const released = (await import(file.href)) as { templateHash: typeof templateHash };
   await fc.assert(
     fc.property(anySpec, fc.constantFrom('Voters', 'Readers'), (spec, set) => {
       const cluster = { ...clusterOf(), spec };
-      assert.equal(templateHash(cluster, desired, set), released.templateHash(cluster, desired, set));
+      const isChanged = templateHash(cluster, desired, set) !== released.templateHash(cluster, desired, set);
+      assert.equal(isChanged, spec.tls.client.clientCertificates === 'Optional');
     }),
   );
 });

@@ -11,6 +11,9 @@ import { unpackCommit } from './commit.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 
+/** No example has this setting. */
+const OPTIONAL_CERTIFICATES = { client: { mode: 'OperatorManaged', clientCertificates: 'Optional' } };
+
 /** @param work an empty scratch directory */
 export async function isPodTemplateChangedSince(commit: string, work: string): Promise<boolean> {
   unpackCommit(commit, work);
@@ -28,6 +31,7 @@ export async function haveOtherTemplates(before: string, now: string): Promise<b
     .flatMap((file) => parseAllDocuments(readFileSync(path.join(before, file), 'utf8')))
     .map((one) => one.toJS())
     .filter(({ kind }) => kind === 'RaftCluster')
+    .flatMap((one) => [one, { ...one, spec: { ...one.spec, tls: OPTIONAL_CERTIFICATES } }])
     // The API server has stored the previous release's defaults.
     .map(({ metadata, spec }) => ({ metadata, spec: raftClusterSpec.parse(spec) }));
   if (clusters.length === 0) throw new Error(`${before} has no RaftCluster in examples/kubernetes`);

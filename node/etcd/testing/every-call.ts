@@ -177,7 +177,7 @@ export function requestRoute(etcd: TestEtcd, call: string, token: string | null)
  * InvalidArgument.
  */
 export function verdictOf(code: number, message: string): Verdict {
-  if (code === Code.Unauthenticated || message === 'etcdserver: user name is empty') return 'who are you';
+  if (code === Code.Unauthenticated || message.startsWith('etcdserver: user name is empty')) return 'who are you';
   return code === Code.PermissionDenied ? 'denied' : 'let in';
 }
 

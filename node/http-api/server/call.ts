@@ -11,7 +11,7 @@ import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
 import type { Bytes } from '../../admission/spliced-bytes.ts';
 import { maxHeldResultBytes } from '../../admission/streamed-response.ts';
-import { certificateOf } from '../../http2/client-certificate.ts';
+import { certificateOf, findCertificateProblem } from '../../http2/client-certificate.ts';
 import { clientConnectionOf } from '../../http2/port-sharing.ts';
 import type { AuthorizedMember } from '../../server/auth/authorized-member.ts';
 import { bearerToken, hasAdminToken } from './admin-auth.ts';
@@ -83,6 +83,7 @@ export abstract class Call {
         nowMs: Date.now,
         tokens: this.api.tokens,
         areRequired: this.api.requiresAuth === true,
+        certificateProblem: this.api.requiresCertificate ? findCertificateProblem(this.request) : null,
       },
       this.clientRequest,
     );

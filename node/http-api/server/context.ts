@@ -32,6 +32,8 @@ export type HttpApiOptions = {
   readonly adminAuth: AdminAuth;
   /** `--require-auth`: only administrators are served while authentication is disabled. */
   readonly requiresAuth?: boolean;
+  /** Whether callers need a client certificate while authentication is disabled. */
+  readonly requiresCertificate?: boolean;
   readonly tokens: Tokens;
   readonly limits: ApiLimits;
   readonly log: Log;

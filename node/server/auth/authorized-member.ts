@@ -1,7 +1,7 @@
 /**
  * The one place that checks a client's permissions, on every protocol. It gives a caller the operations of a member,
  * each checked as the table in operations.ts says. While authentication is disabled, everything is allowed, unless
- * `--require-auth` is set.
+ * the member requires authentication or a certificate.
  */
 
 import { RequestError } from '../../../platform/runtime/request-error.ts';
@@ -22,8 +22,11 @@ import type { EncodeKeys, Keys, Lease, LeaseId, Proposer, Sized } from '../../st
 import type { Member, Operations, ProposalOptions, ReadOptions, RequestOptions, WatchOptions } from '../types.ts';
 import { HANDLER_NEEDS, OPERATIONS, type Rule } from './operations.ts';
 import { describeAttachedKey, describeKeys, permissionDenied, rootRequired } from './permission-errors.ts';
+import { AuthenticationRequired, CertificateRequired, Restricted } from './restriction-errors.ts';
 import { streamsEndMs } from './short-lived-tokens.ts';
 import type { Tokens } from './user-tokens.ts';
+
+export { CertificateRequired, Restricted };
 
 /** Diagnostics show only the start of a key. */
 const MAX_RECORDED_KEY_BYTES = 1024;
@@ -38,6 +41,8 @@ export type Credentials = {
   readonly tokens: Tokens;
   /** `--require-auth`: the caller is rejected while authentication is disabled. */
   readonly areRequired?: boolean;
+  /** Why the caller lacks a certificate, if the member requires one while authentication is disabled. */
+  readonly certificateProblem?: string | null;
   /** As in etcd, an established watch continues after its user's password has changed. */
   readonly watchesOutlivePassword?: boolean;
 };
@@ -282,12 +287,20 @@ class Caller {
     const state = this.#member.auth();
     if (state.isEnabled) return this.#runAuthorized(state, invocation);
     try {
-      if (this.#credentials.areRequired && !this.isAdministrator) throw authRequired();
+      if (this.#credentials.areRequired && !this.isAdministrator) throw new AuthenticationRequired();
       this.#check(state, invocation);
     } catch (error) {
-      return Promise.reject(error as Error);
+      return error instanceof Restricted ? this.#proposeIfEnabled(error, invocation) : Promise.reject(error as Error);
     }
     return this.#runAs(clientIn(state), this.#credentials.certificateName() || null, invocation);
+  }
+
+  /** A lagging member may not know yet that authentication is enabled. */
+  async #proposeIfEnabled(refusal: Restricted, invocation: Invocation): Promise<unknown> {
+    await this.#member.readBarrier(optionsOf(invocation));
+    const state = this.#member.servingAuth();
+    if (!state.isEnabled) throw refusal;
+    return this.#runAuthorized(state, invocation);
   }
 
   async #callLeader(invocation: Invocation): Promise<unknown> {
@@ -340,8 +353,7 @@ class Caller {
   #check(state: AuthState, asked: Needs | Invocation, describe: (keys: Keys) => string = describeKeys): void {
     if (this.#adminCheck?.(state)) return;
     if (!state.isEnabled) {
-      // A standby cannot enable authentication. It serves the reads that its source would serve.
-      if (this.#credentials.areRequired && sourceOf(this.#member.replication()) === null) throw authRequired();
+      this.#checkRestrictions();
       return;
     }
     const { rank, keys, exempts, acceptsAnyCertificate } = 'rule' in asked ? needsOf(asked) : asked;
@@ -351,6 +363,17 @@ class Caller {
     const missing = keys.find((need) => !permits(state, user.name, need));
     if (missing !== undefined)
       throw permissionDenied(user.name, missing.right, describe(missing), isReadOnly(state, user.name));
+  }
+
+  /** Applies the member's own settings, while authentication is disabled. */
+  #checkRestrictions(): void {
+    const { areRequired, certificateProblem } = this.#credentials;
+    // A standby cannot enable authentication. It serves the reads that its source would serve.
+    const needsAuth = areRequired && sourceOf(this.#member.replication()) === null;
+    if (!needsAuth && certificateProblem == null) return;
+    // A member without data cannot know whether authentication is enabled. Its error sends the client to another one.
+    this.#member.servingAuth();
+    throw needsAuth ? new AuthenticationRequired() : new CertificateRequired(certificateProblem!);
   }
 
   /**
@@ -458,10 +481,12 @@ export function isRefusal(error: unknown): error is RequestError {
   );
 }
 
-/** Whether the etcd API may report the error as `permission denied`. */
+/** Whether a newer state may lift the refusal, which a new login would not. */
 function isDenial(error: unknown): boolean {
   return (
-    error instanceof UnknownCertificateUser || (error instanceof RequestError && error.code === 'permission_denied')
+    error instanceof Restricted ||
+    error instanceof UnknownCertificateUser ||
+    (error instanceof RequestError && error.code === 'permission_denied')
   );
 }
 
@@ -475,12 +500,6 @@ function needsOf({ rule: { needs }, args }: Invocation): Needs {
 
 function optionsOf({ args }: Invocation): RequestOptions {
   return args.at(-1) as RequestOptions;
-}
-
-function authRequired(): RequestError {
-  return unauthenticated(
-    'this member serves no clients until an administrator enables authentication (--require-auth)',
-  );
 }
 
 function unauthenticated(message: string): RequestError {

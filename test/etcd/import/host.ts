@@ -73,7 +73,7 @@ export class Host {
     const commandLines: Record<Program, CommandLine> = {
       etcd: [this.etcd, ...args],
       quorate: [process.execPath, CLI, 'etcd', ...args],
-      'quorate node': quorateCommand(this.spec, { flags }),
+      'quorate node': quorateCommand(this.spec, { flags: ['--client-tls-require-client-cert=false', ...flags] }),
     };
     this.#running = this.#cluster.start(this.spec, commandLines[program]);
     return this.#running;

@@ -5,7 +5,7 @@ import type { Timer } from '../../../../platform/runtime/clock.ts';
 import { RequestError } from '../../../../platform/runtime/request-error.ts';
 import { LimitError } from '../../../admission/limit-error.ts';
 import type { WatchAccount } from '../../../admission/watch-account.ts';
-import { type AuthorizedMember, isRefusal } from '../../../server/auth/authorized-member.ts';
+import { type AuthorizedMember, CertificateRequired, isRefusal } from '../../../server/auth/authorized-member.ts';
 import type { Watch, WatchBatch, WatchOptions } from '../../../store/types.ts';
 import { DeliveryLoop } from '../../../store/watch/index.ts';
 import type { EtcdContext } from '../../context.ts';
@@ -178,6 +178,8 @@ export class WatchStream {
    * enough. The next stream was never admitted, so a client that repeats the credential gets a refusal, and not a loop.
    */
   #needsNewLogin(error: unknown): error is RequestError {
+    // The next stream would count as admitted too, and no login provides a certificate.
+    if (error instanceof CertificateRequired) return false;
     return this.#wasAdmitted && error instanceof RequestError && error.code === 'unauthenticated';
   }
 
