@@ -6,6 +6,7 @@ import type { Moment } from '../moment.ts';
 import { printWarning } from '../terminal/output.ts';
 import { timelinesOf } from './catalogs.ts';
 import type { TimelineOptions } from './options.ts';
+import { assertNoPredecessorAt } from './predecessor.ts';
 import { inScratchDirectory } from './scratch-directory.ts';
 
 /** The scratch directory exists until `use` returns. */
@@ -14,6 +15,7 @@ export async function withRestoreOptions<T>(
   use: (restoreOptions: StateOptions, liveTimeline: number) => Promise<T>,
 ): Promise<T> {
   const timelines = await timelinesOf(options);
+  if (options.to instanceof Date) await assertNoPredecessorAt(options.to, timelines, options);
   const { catalog, records, unreadable } = selectTimeline(timelines, options);
   const to = options.to === 'latest' ? LATEST : options.to;
   const onDamaged: StateOptions['onDamaged'] = ({ id }, { message }) =>

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { stat, writeFile } from 'node:fs/promises';
 import { type Restored, restore as restoreTo } from '../../backup/log/restore.ts';
 import { serveSnapshot } from '../../backup/snapshots/snapshot-server.ts';
 import { createAtomically } from '../../platform/process/atomic-files.ts';
@@ -13,8 +13,11 @@ import type { Moment } from '../moment.ts';
 import { createOnce, type Report } from '../snapshot/source-record.ts';
 import { verifyNativeSnapshot } from '../snapshot/verify.ts';
 import { printJson, printLines, printWarning } from '../terminal/output.ts';
+import { catalogs } from './catalogs.ts';
 import type { TimelineOptions } from './options.ts';
 import { withRestoreOptions } from './restore-options.ts';
+import { retryBriefly } from './retry-policies.ts';
+import { assertFits, baseSizeBytes } from './volume-size.ts';
 
 export type RestoreOptions = TimelineOptions & {
   to: Moment | 'latest';
@@ -22,6 +25,8 @@ export type RestoreOptions = TimelineOptions & {
   serve?: number;
   tokenFile?: string;
   reportFile?: string;
+  /** The size of the members' volumes, which the state must fit. */
+  volumeBytes?: number;
 };
 
 export async function restore(options: RestoreOptions): Promise<void> {
@@ -45,6 +50,8 @@ export async function restoreAndServe(options: RestoreOptions, port: number): Pr
 
 /** Restores the file that the same command with `--serve` then serves, and tells the operator what it contains. */
 export async function restoreAndReport(options: RestoreOptions, reportFile: string): Promise<void> {
+  // The restore retries for ten minutes, during which the operator could not show that the destination is unavailable.
+  if (!existsSync(options.out)) await catalogs(options, retryBriefly);
   await writeFile(reportFile, JSON.stringify(await restoreOnce(options)));
 }
 
@@ -65,10 +72,13 @@ async function restoreOnce(options: RestoreOptions): Promise<Report> {
 type RestoredFile = Restored & { readonly liveTimeline: number };
 
 function restoreInto(file: string, options: RestoreOptions): Promise<RestoredFile> {
-  return withRestoreOptions(options, async (restoreOptions, liveTimeline) => ({
-    ...(await restoreTo({ ...restoreOptions, file })),
-    liveTimeline,
-  }));
+  return withRestoreOptions(options, async (restoreOptions, liveTimeline) => {
+    // Kubernetes evicts a pod that exceeds its scratch space, so the first check precedes the download.
+    assertFits(baseSizeBytes(restoreOptions.records, restoreOptions.to), options.volumeBytes);
+    const restored = await restoreTo({ ...restoreOptions, file });
+    assertFits((await stat(file)).size, options.volumeBytes);
+    return { ...restored, liveTimeline };
+  });
 }
 
 function print({ record, revision, writtenAt, warning, liveTimeline }: RestoredFile, options: RestoreOptions): void {

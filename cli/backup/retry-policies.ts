@@ -7,5 +7,8 @@ export const retryForTenMinutes: RetryPolicy = {
   onRetry: ({ message }) => writeStandardError('warn', `${message}; retrying\n`),
 };
 
+/** For a pod whose user sees the cause of a failure only after it has exited. */
+export const retryBriefly: RetryPolicy = { ...retryForTenMinutes, retryForMs: 20_000 };
+
 /** For callers that retry and report failures themselves. */
 export const noRetries: RetryPolicy = { retryForMs: 0, onRetry: () => {} };

@@ -8,6 +8,7 @@ import { reportOf } from '../../backup/snapshots/report.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { Progress, printJson } from '../terminal/output.ts';
 import { formatBytes } from '../terminal/table.ts';
+import { awaitFence } from './await-fence.ts';
 import type { BackupOptions } from './options.ts';
 import { prepareBackup } from './prepare-backup.ts';
 
@@ -18,14 +19,20 @@ export type RunOptions = BackupOptions & {
   pinned?: readonly string[];
   /** Backups whose absence the report names, as `CLUSTER_ID/ID`. */
   expected?: readonly string[];
+  /** How long to wait for the fence of a restore, in seconds. */
+  awaitFence?: number;
 };
 
 /** Stands for the new backup in `pinned`. */
 const NEW = 'new';
 
 export async function run(options: RunOptions): Promise<void> {
-  const { destination, take } = await prepareBackup(options);
+  const { client, destination, take } = await prepareBackup(options);
   const progress = new Progress();
+  if (options.awaitFence !== undefined) {
+    progress.show('waiting for the operator to stop client writes');
+    await awaitFence(client, options.awaitFence * 1000);
+  }
   const record = await take((step) => progress.show(step));
   const { id, proof, stored_bytes } = record;
   progress.done(

@@ -18,6 +18,8 @@ import type { VerifyOptions } from '../backup/verify.ts';
 import { parseSince, parseTarget } from '../moment.ts';
 import { parsePositive } from '../terminal/values.ts';
 
+type ListOptions = StoredOptions & { raftCluster?: string; reportFile?: string; reportLog?: true };
+
 export function define(command: Command): void {
   command.addHelpText(
     'after',
@@ -51,6 +53,7 @@ Verification and restore unpack the backup in TMPDIR, which needs enough free sp
       )
       .addOption(listFromOperator('--pinned <IDS>', 'QUORATE_PINNED_BACKUPS'))
       .addOption(listFromOperator('--expected <IDS>', 'QUORATE_EXPECTED_BACKUPS'))
+      .addOption(fromOperator('--await-fence <SECONDS>', 'QUORATE_AWAIT_FENCE_SECONDS').argParser(parsePositive))
       .action(async (options: RunOptions) => (await import('../backup/run.ts')).run(options)),
   );
   addBackupOptions(
@@ -70,16 +73,15 @@ Verification and restore unpack the backup in TMPDIR, which needs enough free sp
       .description('List the verified backups.')
       .addOption(raftClusterOption())
       .addOption(reportFileOption())
-      .action(
-        async ({
-          raftCluster,
-          reportFile,
-          ...options
-        }: StoredOptions & { raftCluster?: string; reportFile?: string }) =>
-          raftCluster === undefined || reportFile === undefined
-            ? (await import('../backup/list.ts')).list(options)
-            : (await import('../backup/report-named.ts')).reportNamed(options, raftCluster, reportFile),
-      ),
+      .addOption(fromOperator('--report-log', 'QUORATE_REPORT_LOG'))
+      .addOption(fromOperator(KEY_FILE[0], 'QUORATE_LOG_KEY_FILE'))
+      .action(async ({ raftCluster, reportFile, reportLog, ...options }: ListOptions) => {
+        if (raftCluster === undefined || reportFile === undefined)
+          await (await import('../backup/list.ts')).list(options);
+        else if (reportLog)
+          await (await import('../backup/report-restorable.ts')).reportRestorable(options, raftCluster, reportFile);
+        else await (await import('../backup/report-named.ts')).reportNamed(options, raftCluster, reportFile);
+      }),
   );
   addStoredOptions(
     command
@@ -147,6 +149,7 @@ function defineRestore(command: Command): void {
       )
       .option('--token-file <FILE>', 'with --serve: file with a shared secret that encrypts the transfer')
       .addOption(reportFileOption())
+      .addOption(fromOperator('--volume-bytes <N>', 'QUORATE_VOLUME_BYTES').argParser(parsePositive))
       .action(async (options: RestoreOptions) => {
         const { restore, restoreAndReport, restoreAndServe } = await import('../backup/restore.ts');
         if (options.serve !== undefined) await restoreAndServe(options, options.serve);

@@ -5,7 +5,7 @@ import { decide } from '../../operator/decide/decide.ts';
 import { request, requestedView, type Scene } from '../../operator/decide/restore/testing/requested.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import { clusterId, ledSlots } from '../../operator/status/testing/healthy.ts';
-import { describeRequest, findRefusal, findStall, makeRequest, undoArguments } from './describe-restore.ts';
+import { describeRequest, findRefusal, findStall, listWaits, makeRequest, undoArguments } from './describe-restore.ts';
 
 test('a request names the current cluster, and refuses a time in the future', () => {
   const { cluster } = requestedView();
@@ -41,7 +41,7 @@ test('the summary says what is lost, and promises an undo only with a last backu
   const summary = (skipsLastBackup: boolean) =>
     describeRequest(requestedView(), { ...request, skipsLastBackup }).join('\n');
   assert.match(summary(false), /latest state.*Discards: every later write.*Undo: possible.*standbys/s);
-  assert.match(summary(true), /Undo: impossible/);
+  assert.match(summary(true), /Undo: only if a last backup succeeds/);
   const undoAt = (step: 'BackingUp' | 'Deleting') => undoArguments(requestedView({ step }).status.restore!);
   assert.deepEqual([undoAt('BackingUp'), undoAt('Deleting')], [null, `--cluster-id ${clusterId} --to 9`]);
 });
@@ -58,4 +58,10 @@ test('the failure of an earlier target does not end the command that requests an
   };
   assert.match(stallAfter({})!, /No archived log covers it/);
   assert.equal(stallAfter({ replaces: null }), null);
+});
+
+test('a step that waits shows its cause', () => {
+  const view = requestedView({ step: 'Verifying', observed: { restorer: { kind: 'Failed', problem: 'no node' } } });
+  const status = statusOf(view, decide(view), view.status);
+  assert.deepEqual(listWaits({ ...view.cluster, status }), ['  Waiting: the restore pod has not started: no node']);
 });

@@ -1,6 +1,7 @@
 /** What `kubectl quorate restore` requests, and what it tells the user. Pure. */
 import type { Moment } from '../../cli/moment.ts';
 import { addressOf } from '../../operator/api/backup-destination.ts';
+import { currentBackups } from '../../operator/api/backup-scope.ts';
 import { isReplacingCluster, phaseOf } from '../../operator/api/phase.ts';
 import type { RestoreRequest } from '../../operator/api/restore-request.ts';
 import type { RestoreSource, RestoreStatus } from '../../operator/api/restore-status.ts';
@@ -22,9 +23,8 @@ export type Choice = {
 /** @throws UserError if no cluster is the obvious one to restore */
 export function makeRequest(cluster: RaftCluster, choice: Choice, nowMs: number): RestoreRequest {
   const { to, clusterId, timeline, skipLastBackup = false } = choice;
-  const { metadata, spec, status } = cluster;
-  if (spec.backup === undefined)
-    throw new UserError(`RaftCluster ${metadata.name} has no backup destination: set spec.backup`);
+  const { metadata, status } = cluster;
+  requireDestination(cluster);
   if (to instanceof Date && to.getTime() > nowMs)
     throw new UserError(`${to.toISOString()} is in the future: pass an earlier time, or --to latest`, 2);
   const source: RestoreSource = {
@@ -41,6 +41,11 @@ export function makeRequest(cluster: RaftCluster, choice: Choice, nowMs: number)
     skipsLastBackup: skipLastBackup,
     requestedAt,
   };
+}
+
+export function requireDestination({ metadata, spec }: RaftCluster): void {
+  if (spec.backup === undefined)
+    throw new UserError(`RaftCluster ${metadata.name} has no backup destination: set spec.backup`);
 }
 
 function defaultClusterId(cluster: RaftCluster): string {
@@ -102,20 +107,21 @@ export function describeRequest(view: ClusterView, request: RestoreRequest): rea
     ...lines,
     `  Discards: ${lost}${revision === 0 ? '' : `, up to revision ${revision} so far`}, and the history of all keys`,
     skipsLastBackup
-      ? '  Undo: impossible for writes that no backup has, because no last backup is taken'
+      ? '  Undo: only if a last backup succeeds; otherwise, writes that no backup has are lost'
       : '  Undo: possible, because the operator stops the writes and takes a last backup first',
     "The members' volumes are deleted, and the cluster is unavailable until the new members have started.",
+    'Once writes stop, leases cannot be renewed, so locks may be lost even if the restore fails.',
     'Its standbys, if it has any, must be recreated.',
   ];
 }
 
-function describeSource(cluster: RaftCluster, { clusterID, time, revision }: RestoreSource): string {
+export function describeSource(cluster: RaftCluster, { clusterID, time, revision }: RestoreSource): string {
   if (time !== undefined) return `the state at ${time}`;
   if (revision !== undefined) return `revision ${revision}`;
   const { status } = cluster;
   const until =
     clusterID === status.clusterID
-      ? status.backup?.restorableUntil
+      ? currentBackups(cluster).restorableUntil
       : readExistingBackups(cluster)?.clusters.find((one) => one.clusterID === clusterID)?.until;
   return `the latest state in its backups${until === undefined ? '' : `, which reach at least ${until}`}`;
 }
@@ -125,11 +131,13 @@ export function describeStep({ step, target, former, message }: RestoreStatus): 
     case 'Verifying':
       return 'Restoring and verifying the target. The cluster is unchanged so far.';
     case 'Fencing':
-      return `Verified revision ${target?.revision}, as of ${target?.asOf}. Stopping client writes.`;
+      return `Verified revision ${target?.revision}, as of ${target?.asOf}. Client writes stop once the last backup can start.`;
     case 'BackingUp':
       return `Taking the last backup, ${former?.lastBackup}, at revision ${former?.revision}.`;
     case 'Stopping':
-      return 'Stopping the members.';
+      return former?.lastBackup !== undefined
+        ? 'Stopping the members.'
+        : `Stopping the members without a last backup${message === undefined ? '' : `: ${message}`}`;
     case 'Deleting':
       return 'Deleting the volumes. The restore can no longer be withdrawn.';
     case 'Bootstrapping':
@@ -139,6 +147,13 @@ export function describeStep({ step, target, former, message }: RestoreStatus): 
     case 'Failed':
       return `the cluster was not restored, and keeps its data: ${message}`;
   }
+}
+
+/** What the current step waits for. */
+export function listWaits({ status: { plan, restore } }: RaftCluster): readonly string[] {
+  return plan?.action !== 'Wait' || restore?.step === 'Done'
+    ? []
+    : plan.blockers.map((blocker) => `  Waiting: ${blocker}`);
 }
 
 /** Why the restored cluster does not start; null while it may. */

@@ -87,6 +87,10 @@ export const annotations = {
   requiresAuth: 'quorate.dev/requires-auth',
   /** On RaftBackups: their scheduled time. */
   backupDue: 'quorate.dev/backup-due',
+  /** On started RaftBackups: the cluster ID and the destination of their Job. See backup-scope.ts. */
+  backupStamp: 'quorate.dev/backup-stamp',
+  /** On RaftBackups: `true` for the last backup of a restore. */
+  lastBackup: 'quorate.dev/last-backup',
   /** On finished RaftBackups: their result. See backup-result.ts. */
   backupResult: 'quorate.dev/backup-result',
   /** On pod templates and pods: the time of the last `kubectl rollout restart`. */

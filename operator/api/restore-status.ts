@@ -23,7 +23,7 @@ export const restoreStatus = z.object({
     .enum(['Verifying', 'Fencing', 'BackingUp', 'Stopping', 'Deleting', 'Bootstrapping', 'Done', 'Failed'])
     .describe('Current step. The restore can fail or be withdrawn until Deleting.'),
   since: z.string().describe('Time when the step started (RFC 3339).'),
-  message: z.string().optional().describe('Why the restore failed.'),
+  message: z.string().optional().describe('Why the restore or its last backup failed.'),
   source: restoreSource.optional().describe('The state that the restore pod restores.'),
   target: z
     .object({

@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { backupAccountOf } from './backup.ts';
 import { ownRestorer, restorer } from './names.ts';
 import { isReplacingCluster, phaseOf } from './phase.ts';
+import type { RestoreSource } from './restore-status.ts';
 import type { RaftCluster } from './types.ts';
 
 export type Restore = NonNullable<NonNullable<RaftCluster['spec']['bootstrap']>['restore']>;
@@ -95,10 +96,14 @@ export function withRestoreApplied(cluster: RaftCluster): RaftCluster {
   };
 }
 
-function ownArchive({ metadata, spec: { backup }, status }: RaftCluster): ArchiveToRestore | null {
-  if (backup === undefined || status.restore?.source === undefined) return null;
+/** A state at the cluster's own destination; by default, the one that its status selects. */
+export function ownArchive(
+  { metadata, spec: { backup }, status }: RaftCluster,
+  source: RestoreSource | undefined = status.restore?.source,
+): ArchiveToRestore | null {
+  if (backup === undefined || source === undefined) return null;
   const { destination, encryptionSecretName } = backup;
-  const { clusterID: clusterId, timeline, time, revision } = status.restore.source;
+  const { clusterID: clusterId, timeline, time, revision } = source;
   const serviceAccountName = backupAccountOf(metadata.name, backup);
   return { destination, encryptionSecretName, serviceAccountName, clusterId, timeline, time, revision };
 }

@@ -91,6 +91,14 @@ const initialMember = z.object({
 });
 
 const backupStatus = z.object({
+  scope: z
+    .object({
+      id: z.string().describe('Cluster ID and digest of the destination.'),
+      changes: z.int().min(0).describe('Number of times that either has changed.'),
+      earlierRevision: z.int().min(0).optional().describe('Highest revision backed up before the last change.'),
+    })
+    .optional()
+    .describe('The cluster and destination that the other fields describe.'),
   restorableFrom: time.optional().describe('Time of the oldest backup (RFC 3339).'),
   restorableUntil: time.optional().describe('Time of the latest backup (RFC 3339).'),
   everyRevisionSince: time

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftBackupStatus } from '../api/backup.ts';
+import { currentBackups, stampOf } from '../api/backup-scope.ts';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../api/types.ts';
 import type { BackupJob, BackupRun } from '../observe/types.ts';
 import { clusterOf } from '../status/testing/healthy.ts';
@@ -11,6 +12,7 @@ import { pruneEvent } from './summary.ts';
 const at = (time: string): number => Date.parse(`2026-03-${time}Z`);
 const nowMs = at('10T12:00:00');
 const backup = { destination: { volume: { claimName: 'backups' } }, schedule: '0 3 * * *', keep: 2 } as const;
+const { scope } = currentBackups(clusterOf({ backup }, { backup: {} }));
 
 const runOf = (name: string, change: Partial<BackupRun> = {}): BackupRun => ({
   name,
@@ -18,6 +20,8 @@ const runOf = (name: string, change: Partial<BackupRun> = {}): BackupRun => ({
   resourceVersion: '1',
   createdMs: nowMs,
   dueMs: nowMs,
+  stamp: null,
+  isLast: false,
   isOwned: true,
   isTerminating: false,
   status: {},
@@ -74,7 +78,7 @@ function decide(
   spec: RaftClusterSpecInput = {},
   status: RaftClusterStatus = {},
 ): BackupPlan {
-  return decideBackups(clusterOf({ backup, ...spec }, status), runs, now);
+  return decideBackups(clusterOf({ backup, ...spec }, { backup: {}, ...status }), runs, now);
 }
 const kinds = ({ steps }: BackupPlan): string[] =>
   steps.map((step) => `${step.kind} ${step.kind === 'Schedule' ? step.name : step.run.name}`);
@@ -159,7 +163,7 @@ test('a verified backup reports its contents, and the cluster reports its restor
   const provedAt = new Date(nowMs + 5000).toISOString();
   const lastProved = { name: 'done', revision: 7, takenAt, provedAt, proof: 'Compared' };
   const [restorableFrom, everyRevisionSince] = ['2026-03-01T03:00:00Z', '2026-03-02T03:00:00Z'];
-  assert.deepEqual(summary, { restorableFrom, restorableUntil: takenAt, everyRevisionSince, lastProved });
+  assert.deepEqual(summary, { scope, restorableFrom, restorableUntil: takenAt, everyRevisionSince, lastProved });
 });
 
 test('a failure reports the termination message until a later backup succeeds', () => {
@@ -250,7 +254,7 @@ test('scheduled RaftBackups are deleted with their backups, but user-created one
 
 test('the last verified backup is still reported after all RaftBackups are deleted', () => {
   const before = { restorableFrom: 'a', restorableUntil: 'b' };
-  assert.deepEqual(decide([], nowMs, {}, { backup: before }).summary, before);
+  assert.deepEqual(decide([], nowMs, {}, { backup: before }).summary, { ...before, scope });
 });
 
 test('an invalid schedule or one that never fires creates no backup', () => {
@@ -268,7 +272,7 @@ test('a restored run gets its status back, does not run again, and does not coun
   const plan = decide([{ ...saved, status: {}, isRestored: true }]);
   assert.deepEqual(kinds(plan), ['UpdateStatus a', 'Schedule db-20260310-1200']);
   assert.partialDeepStrictEqual(plan.steps[0], { status: saved.status, event: null });
-  assert.deepEqual(plan.summary, {});
+  assert.deepEqual(plan.summary, { scope });
 });
 
 test('of the runs that were restored without a result, only the last scheduled one runs', () => {
@@ -351,4 +355,57 @@ test('the cluster reports a failed prune until one succeeds', () => {
   assert.equal(pruneEvent(summary, summary), null);
   const after = decide([done, runOf('after', verified(nowMs + 1))], nowMs + 1, {}, { backup: summary });
   assert.equal(after.summary?.pruneProblem, undefined);
+});
+
+const elsewhere = { backup: { ...backup, destination: { s3: { bucket: 'other' } } } };
+
+test('after a new destination or cluster ID, earlier runs do not count, with or without a stamp', () => {
+  const later = nowMs + 120_000;
+  for (const stamp of [null, stampOf(scope)]) {
+    const runs = [runOf('old', { ...verified(nowMs), stamp })];
+    const { summary } = decide(runs);
+    assert.deepEqual(kinds(decide(runs, later, {}, { backup: summary! })), []);
+    for (const [spec, status] of [
+      [elsewhere, {}],
+      [{}, { clusterID: 'ff' }],
+    ] as const) {
+      const changed = decide(runs, later, spec, { ...status, backup: summary! });
+      assert.deepEqual([kinds(changed), Object.keys(changed.summary!)], [['Schedule db-20260310-1202'], ['scope']]);
+      const returned = decide(runs, later, {}, { backup: changed.summary! });
+      assert.deepEqual(kinds(returned), ['Schedule db-20260310-1202']);
+    }
+  }
+});
+
+test('unstamped runs do not count after spec.backup was removed and set again', () => {
+  const plan = decide([runOf('old', verified(nowMs))], nowMs + 120_000, {}, { backup: undefined });
+  assert.deepEqual(kinds(plan), ['Schedule db-20260310-1202']);
+});
+
+test('other credentials are not a new destination', () => {
+  const runs = [runOf('old', verified(nowMs))];
+  const { summary } = decide(runs, nowMs, elsewhere);
+  const destination = { s3: { bucket: 'other', credentialsSecretName: 'rotated' } };
+  assert.deepEqual(decide(runs, nowMs, { backup: { ...backup, destination } }, { backup: summary! }).summary, summary);
+});
+
+test('a run for the former destination makes way at once, and a failure in the new one is not repeated', () => {
+  const { summary } = decide([]);
+  const stuck = runOf('db-20260310-1200', { stamp: stampOf(summary!.scope!), job: jobOf() });
+  const changed = decide([stuck], nowMs, elsewhere, { backup: summary! });
+  assert.deepEqual(kinds(changed), [`UpdateStatus ${stuck.name}`, `GiveUp ${stuck.name}`, `Schedule ${stuck.name}-1`]);
+  assert.equal(changed.summary!.failure, undefined);
+  const failed = runOf('new', { stamp: stampOf(changed.summary!.scope!), status: overAs('Failed') });
+  const after = decide([failed], nowMs + 120_000, elsewhere, { backup: changed.summary! });
+  assert.deepEqual([kinds(after), after.summary!.failure?.name], [[], 'new']);
+});
+
+test('the backups of an earlier scope stay pinned', () => {
+  const undo = runOf('undo', { ...verified(nowMs - 1), dueMs: null, stamp: 'earlier' });
+  assert.partialDeepStrictEqual(decide([undo, runOf('next')]).steps, [{ kind: 'Start', known: { pinned: ['i'] } }]);
+});
+
+test('the last backup of a restore that has ended is stopped, and the cluster reports no failure', () => {
+  const plan = decide([runOf('old', verified(nowMs)), runOf('last', { dueMs: null, isLast: true, job: jobOf() })]);
+  assert.deepEqual([kinds(plan), plan.summary!.failure], [['UpdateStatus last', 'GiveUp last'], undefined]);
 });

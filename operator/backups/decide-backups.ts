@@ -7,6 +7,7 @@
  */
 
 import type { KnownBackups, RaftBackupStatus } from '../api/backup.ts';
+import { type BackupScope, currentBackups, stampOf } from '../api/backup-scope.ts';
 import { isLeaving } from '../api/deletion.ts';
 import { restoresOwnBackups } from '../api/restore.ts';
 import { nextTime } from '../api/schedule.ts';
@@ -21,12 +22,12 @@ import { summaryOf } from './summary.ts';
 export type BackupStep =
   /** Creates a RaftBackup. */
   | ({ readonly kind: 'Schedule' } & NewRun)
-  /** Creates the Job of a run. */
-  | { readonly kind: 'Start'; readonly run: BackupRun; readonly known: KnownBackups }
+  /** Stamps a run, and creates its Job. */
+  | { readonly kind: 'Start'; readonly run: BackupRun; readonly stamp: string; readonly known: KnownBackups }
   | BackupEvent
   /** Copies the status of a finished run to an annotation, which survives a restore of the object. */
   | { readonly kind: 'RecordResult'; readonly run: BackupRun }
-  /** Deletes the Job of a finished run if the Job never started or a sidecar keeps its pod running. */
+  /** Deletes the Job of a finished run if the Job never started, is obsolete, or has a sidecar that still runs. */
   | { readonly kind: 'GiveUp'; readonly run: BackupRun }
   /** Deletes the RaftBackup of a finished run. The stored backup is not affected. */
   | { readonly kind: 'Forget'; readonly run: BackupRun };
@@ -57,49 +58,63 @@ const LONGEST_WAIT_MS = 60_000;
 /** @param runs the runs that refer to this RaftCluster */
 export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], nowMs: number): BackupPlan {
   const blocker = blockerOf(cluster);
-  const updated = evaluate(runs, blocker, nowMs);
-  // Restored runs say nothing about the present: their backups may have been pruned, and the data rolled back.
-  const current = updated.filter(({ isRestored }) => !isRestored);
+  const before = currentBackups(cluster);
+  const { scope } = before;
+  const stamp = stampOf(scope);
+  const lastBackup = awaitedLastBackup(cluster);
+  const updated = evaluate(runs, (run) => whyObsolete(run, stamp, lastBackup), blocker, nowMs);
+  const counts = (run: BackupRun): boolean => isCurrent(run, scope);
   const open = updated.filter(({ next }) => !isOver(next)).sort((a, b) => a.createdMs - b.createdMs);
   const isBusy = open.some(({ job }) => job !== null);
   // Any other backup could change the latest state, or prune the one that is being restored.
-  const lastBackup = awaitedLastBackup(cluster);
   const startable = blocker === null ? open : open.filter(({ name }) => name === lastBackup);
   const next = isBusy ? undefined : startable.find((run) => mayStart(run, nowMs));
-  const dueMs =
-    blocker === null
-      ? dueTimeMs(
-          cluster,
-          runs.filter(({ isRestored }) => !isRestored),
-          nowMs,
-        )
-      : null;
-  const isDue =
-    dueMs !== null &&
-    dueMs <= nowMs &&
-    open.every((run) => run.dueMs === null) &&
-    !runs.some(({ name }) => name === nameOf(cluster, dueMs));
+  const dueMs = blocker === null ? dueTimeMs(cluster, runs.filter(counts), nowMs) : null;
+  const isDue = dueMs !== null && dueMs <= nowMs && open.every((run) => run.dueMs === null);
   const forRestore = blocker === null || lastBackup !== null ? missingRestoreRun(cluster, runs) : null;
-  const newRun = forRestore ?? (isDue ? { name: nameOf(cluster, dueMs), dueMs } : null);
+  const newRun = forRestore ?? (isDue ? scheduledRun(cluster, dueMs, runs, scope) : null);
   const steps: BackupStep[] = [
     ...updated.flatMap((run): BackupStep[] => [
       ...(run === next ? [] : statusSteps(run)),
       ...(isOver(run.next) && run.job?.isActive ? [{ kind: 'GiveUp' as const, run }] : []),
     ]),
-    ...(next === undefined ? [] : [{ kind: 'Start' as const, run: next, known: knownBackups(updated, next) }]),
+    ...(next === undefined ? [] : [{ kind: 'Start' as const, run: next, stamp, known: knownBackups(updated, next) }]),
     ...(newRun === null ? [] : [{ kind: 'Schedule' as const, ...newRun }]),
     ...expiredRuns(updated, cluster).map((run) => ({ kind: 'Forget' as const, run })),
   ];
+  // A restore reports on its own last backup, which also fails if the user withdraws the request.
+  const summarized = updated.filter((run) => counts(run) && (!run.isLast || run.next.id !== undefined));
   return {
     steps,
-    summary: cluster.spec.backup === undefined ? undefined : summaryOf(current, cluster.status.backup ?? {}, nowMs),
+    summary: cluster.spec.backup === undefined ? undefined : summaryOf(summarized, before, nowMs),
     againAfterMs: open.some(({ job, refused }) => job !== null || refused !== null)
       ? RUNNING_MS
       : Math.min(Math.max((dueMs ?? nowMs + LONGEST_WAIT_MS) - nowMs, 1000), LONGEST_WAIT_MS),
   };
 }
 
-function evaluate(runs: readonly BackupRun[], blocker: string | null, nowMs: number): readonly EvaluatedRun[] {
+/** Whether a run counts for the schedule and the summary. */
+function isCurrent({ stamp, status, result, job, isRestored }: BackupRun, scope: BackupScope): boolean {
+  // Restored runs say nothing about the present: their backups may have been pruned, and the data rolled back.
+  if (isRestored) return false;
+  if (stamp !== null) return stamp === stampOf(scope);
+  const isQueued = job === null && !isOver(result ?? status);
+  return isQueued || scope.changes === 0;
+}
+
+/** Why an unfinished run must make way for the next one; null if it may continue. */
+function whyObsolete(run: BackupRun, stamp: string, lastBackup: string | null): string | null {
+  if (run.isLast && run.name !== lastBackup) return 'the restore no longer waits for this backup';
+  const isOutdated = run.stamp !== null && run.stamp !== stamp;
+  return isOutdated ? 'the destination or the cluster ID changed before the backup finished' : null;
+}
+
+function evaluate(
+  runs: readonly BackupRun[],
+  obsolescenceOf: (run: BackupRun) => string | null,
+  blocker: string | null,
+  nowMs: number,
+): readonly EvaluatedRun[] {
   const lastDueMs = Math.max(...runs.flatMap(({ dueMs }) => (dueMs !== null && dueMs <= nowMs ? [dueMs] : [])));
   const evaluated = runs
     .filter(({ isTerminating }) => !isTerminating)
@@ -107,7 +122,7 @@ function evaluate(runs: readonly BackupRun[], blocker: string | null, nowMs: num
       // A run is scheduled only after the previous one has finished. An unfinished earlier run has lost its status.
       const hasLostStatus = run.dueMs !== null && run.dueMs < lastDueMs && run.job === null && !isOver(run.status);
       const known = { ...run, isRestored: run.isRestored || hasLostStatus };
-      return { ...known, next: nextStatus(known, blocker, nowMs) };
+      return { ...known, next: nextStatus(known, blocker, nowMs, obsolescenceOf(run)) };
     });
   return notingRemovals(evaluated, nowMs);
 }
@@ -150,6 +165,19 @@ function blockerOf(cluster: RaftCluster): string | null {
   const reason = status.conditions?.find(({ type }) => type === 'Ready')?.reason;
   const isCopying = reason === 'AwaitingSource' || reason === 'CopyingSource';
   return isCopying ? `RaftCluster ${name} is a standby without a complete copy of its source` : null;
+}
+
+/** Null if the run exists. A run of an earlier scope may have the name of that minute. */
+function scheduledRun(
+  cluster: RaftCluster,
+  dueMs: number,
+  runs: readonly BackupRun[],
+  scope: BackupScope,
+): NewRun | null {
+  const usual = nameOf(cluster, dueMs);
+  const isTaken = runs.some((run) => run.name === usual && !run.isRestored && !isCurrent(run, scope));
+  const name = isTaken ? `${usual}-${scope.changes % 1000}` : usual;
+  return runs.some((run) => run.name === name) ? null : { name, dueMs };
 }
 
 /** The name of a scheduled RaftBackup, such as NAME-20261223-0300. The suffix is the scheduled minute in UTC. */

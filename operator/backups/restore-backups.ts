@@ -5,13 +5,14 @@ import type { BackupRun } from '../observe/types.ts';
 
 export type NewRun = {
   readonly name: string;
-  /** Null for a backup that `keep` never prunes. */
+  /** Null for the last backup of a restore, which `keep` never prunes. */
   readonly dueMs: number | null;
 };
 
 /** The RaftBackup that the restore is waiting for; null if there is none. */
 export function awaitedLastBackup({ spec, status: { restore } }: RaftCluster): string | null {
-  return restore?.step === 'BackingUp' && spec.backup !== undefined ? (restore.former?.lastBackup ?? null) : null;
+  const isAwaited = restore?.step === 'Fencing' || restore?.step === 'BackingUp';
+  return isAwaited && spec.backup !== undefined ? (restore.former?.lastBackup ?? null) : null;
 }
 
 /** Null if the restore has all its runs. */

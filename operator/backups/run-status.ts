@@ -16,11 +16,13 @@ type Reason = 'Waiting' | 'Running' | 'Proved' | 'Failed';
 /**
  * Computes the next status of a run.
  * @param blocker the reason why no backup of the run's RaftCluster can start; null if one can
+ * @param obsolescence why the run must end unless it has succeeded
  */
 export function nextStatus(
   { status, result, isRestored, job, refused }: BackupRun,
   blocker: string | null,
   nowMs: number,
+  obsolescence: string | null = null,
 ): RaftBackupStatus {
   if (result !== null) return result;
   if (isOver(status)) return status;
@@ -33,6 +35,7 @@ export function nextStatus(
       conditions: [{ type: 'Complete', status: is, reason, message: wholeSentence(message), lastTransitionTime }],
     };
   };
+  if (obsolescence !== null && !isRestored && job?.outcome == null) return report('Failed', obsolescence);
   if (job === null) {
     if (isRestored) return report('Failed', 'this RaftBackup was restored without its result, and does not run again');
     if (refused === null || blocker !== null) return report('Waiting', blocker ?? 'queued: backups run one at a time');

@@ -14,7 +14,7 @@ import { type EvaluatedRun, isOver, isVerified, oldestFirst, problemOf } from '.
  */
 const TIMEOUT_MS = 60_000;
 
-/** @param before the previous summary. It is returned unchanged if no RaftBackup exists. */
+/** @param before the previous summary. It is returned unchanged without runs. */
 export function summaryOf(runs: readonly EvaluatedRun[], before: BackupStatus, nowMs: number): BackupStatus {
   if (runs.length === 0) return before;
   const sorted = runs.toSorted(oldestFirst);

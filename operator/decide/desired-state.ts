@@ -20,7 +20,7 @@ import {
   setNames,
 } from './view/cluster-view.ts';
 import { hasCertificateError, presumeVoters } from './view/connectivity.ts';
-import { judgeExistingBackups } from './view/existing-backups.ts';
+import { isRestoredWithoutClaims, judgeExistingBackups } from './view/existing-backups.ts';
 import { chooseTemplate } from './view/held-template.ts';
 import { placesInitialVoters } from './view/initial-spread.ts';
 import { endangeredData } from './view/last-copy.ts';
@@ -46,6 +46,7 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
     leaderPod: leader?.isHealthy === true ? leader.name : null,
     snapshotUrl: observed.restorer?.kind === 'Serving' ? observed.restorer.url : null,
     ...(checksBackups && { checksBackups }),
+    ...(checksBackups && isRestoredWithoutClaims(view) && { writesOnlyJobs: true }),
     ...((checksBackups || phaseOf(status) === 'Retiring') && { withholdsSets: true }),
     // Child objects cannot be built until the image and size are recorded. They are also not written in a terminating
     // namespace: the API server rejects new objects there, so the reconciliation that removes the finalizer would fail

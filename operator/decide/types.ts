@@ -79,6 +79,8 @@ export type DesiredState = {
   readonly snapshotUrl: string | null;
   /** Set while the check for existing backups must run. No member and no restore may start before it has passed. */
   readonly checksBackups?: true;
+  /** Set if only Jobs may be written, because other objects would displace those that a tool may still restore. */
+  readonly writesOnlyJobs?: true;
   /** Set if the StatefulSets must be neither created nor changed. */
   readonly withholdsSets?: true;
   /**

@@ -213,7 +213,7 @@ async function observeOwnBackups(
   pods: readonly Stored<Pod>[],
   source: Source,
   { backups, warningsOf, checkDeletion }: ObserverParts,
-): Promise<Pick<Observed, 'backupCheck' | 'lastBackup' | 'runningBackup' | 'volumeObstacle'>> {
+): Promise<Pick<Observed, 'backupCheck' | 'lastBackup' | 'isLastBackupReady' | 'runningBackup' | 'volumeObstacle'>> {
   const { metadata, spec, status } = seen.cluster;
   if (spec.backup === undefined) return {};
   if (phaseOf(status) === 'New') {
@@ -222,8 +222,11 @@ async function observeOwnBackups(
   }
   if (!isReplacingCluster(status) && newRestoreRequest(seen.cluster) === null) return {};
   const runs = backups?.runs.list(metadata.namespace) ?? [];
+  const last = runs.find((run) => run.metadata.name === status.restore?.former?.lastBackup);
+  const job = last && backups?.jobs.get(metadata.namespace, last.metadata.name);
   return {
-    lastBackup: runs.find((run) => run.metadata.name === status.restore?.former?.lastBackup)?.status,
+    lastBackup: last?.status,
+    isLastBackupReady: (job?.status?.ready ?? 0) > 0,
     runningBackup: runs.find((run) => run.spec?.clusterName === metadata.name && isRunning(run))?.metadata.name,
     volumeObstacle: await findVolumeObstacle(seen, source, checkDeletion),
   };

@@ -70,6 +70,8 @@ export type Observed = {
   readonly backupCheck?: BackupCheckView | undefined;
   /** The status of the RaftBackup that a restore takes before it deletes the cluster. */
   readonly lastBackup?: RaftBackupStatus | undefined;
+  /** Whether the pod of that RaftBackup is running. */
+  readonly isLastBackupReady?: boolean;
   /** The RaftBackup whose Job is running. Looked up only for a requested restore. */
   readonly runningBackup?: string | undefined;
   /** Why the members' volumes cannot be replaced with new ones. Looked up only for a requested restore. */
@@ -533,6 +535,10 @@ export type BackupRun = {
   readonly createdMs: number;
   /** The scheduled time; null if a user created the run. */
   readonly dueMs: number | null;
+  /** The scope in which it started; null if it has not started, or if a release before 0.14.0 started it. */
+  readonly stamp: string | null;
+  /** Whether it is the last backup of a restore. */
+  readonly isLast: boolean;
   readonly isOwned: boolean;
   readonly isTerminating: boolean;
   readonly status: RaftBackupStatus;

@@ -11,7 +11,7 @@ import { type ObserverParts, observe } from '../observe/observe.ts';
 import type { Source } from '../observe/source.ts';
 import type { Observed } from '../observe/types.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
-import { pendingChildren, pendingProtection } from './pending-children.ts';
+import { pendingChildren, pendingJobs, pendingProtection } from './pending-children.ts';
 import { pendingMetadata } from './pending-metadata.ts';
 import { type PendingSecretsParts, pendingSecrets } from './pending-secrets.ts';
 
@@ -133,6 +133,7 @@ async function pendingWrites(
   parts: EvaluationParts,
 ): Promise<readonly ResourceWrite[]> {
   if (!desired.mayApply) return pendingProtection(observed, sets, parts.caches);
+  if (desired.writesOnlyJobs) return pendingJobs(observed.cluster, desired, parts.caches);
   const secrets = await pendingSecrets(observed.cluster, memory, parts);
   const children = pendingChildren(observed, desired, sets, parts.caches, parts.operatorNamespace);
   return [

@@ -73,7 +73,11 @@ export function pendingChildren(
 }
 
 /** A Job's template is immutable, so an outdated Job is deleted, and a later reconciliation creates it again. */
-function pendingJobs(cluster: RaftCluster, desired: DesiredState, caches: OperatorCaches): readonly ChildWrite[] {
+export function pendingJobs(
+  cluster: RaftCluster,
+  desired: DesiredState,
+  caches: OperatorCaches,
+): readonly ChildWrite[] {
   const { revisionToTest } = desired;
   const jobs = caches.backups?.jobs.list(cluster.metadata.namespace).filter((job) => isOwnJob(cluster, job)) ?? [];
   const wanted = [

@@ -7,10 +7,14 @@ import type { Job } from '../kube/kinds.ts';
 import { destinationParts } from './backup-destination.ts';
 import { raftClusterVariable } from './backup-pod.ts';
 import { childMeta, clusterLabels } from './child-meta.ts';
-import { commandPod, commandPodMeta, reportVariable, UNLIMITED_RETRIES } from './command-pod.ts';
+import { commandPod, commandPodMeta, reportVariable } from './command-pod.ts';
 
-/** While backups keep the cluster from starting, the operator creates the Job again, and so notices their removal. */
+/** The operator creates the Job again once it has expired, to retry a failure or to notice the removal of backups. */
 const REPEAT_AFTER_SECONDS = 300;
+/** Each retry is a new pod, because EKS and Azure inject a workload identity only when a pod is created. */
+const RETRIES = 4;
+/** Ends a Job whose failed pod is kept running by a sidecar. */
+const DEADLINE_SECONDS = 1800;
 
 /** Null unless the check is due. */
 export function backupCheckJob(
@@ -41,7 +45,8 @@ export function backupCheckJob(
     kind: 'Job',
     metadata: childMeta(cluster, backupCheck(metadata.name)),
     spec: {
-      backoffLimit: UNLIMITED_RETRIES,
+      backoffLimit: RETRIES,
+      activeDeadlineSeconds: DEADLINE_SECONDS,
       ttlSecondsAfterFinished: REPEAT_AFTER_SECONDS,
       template: {
         metadata: {
@@ -52,7 +57,7 @@ export function backupCheckJob(
             [annotations.snapshot]: locationDigest(spec.backup),
           },
         },
-        spec: { ...pod, serviceAccountName: backupAccountOf(metadata.name, spec.backup), restartPolicy: 'OnFailure' },
+        spec: { ...pod, serviceAccountName: backupAccountOf(metadata.name, spec.backup), restartPolicy: 'Never' },
       },
     },
   };

@@ -16,11 +16,14 @@ export type DestinationParts = {
   readonly storeArguments: readonly string[];
   /** The arguments for commands that read or write backup data: `run`, `follow`, `verify` and `restore`. */
   readonly keyArguments: readonly string[];
+  /** Absent without encryption. */
+  readonly keyFile?: string;
 };
 
 /** A reserved path that cannot collide with a user's mount. */
 const backupsPath = '/data/backups';
 const keysPath = '/etc/quorate/backup-keys';
+const keyFile = `${keysPath}/keys`;
 
 export function destinationParts({ destination, encryptionSecretName }: BackupLocation): DestinationParts {
   const keys = keyParts(encryptionSecretName);
@@ -30,6 +33,7 @@ export function destinationParts({ destination, encryptionSecretName }: BackupLo
     volumes: [...store.volumes, ...keys.volumes],
     mounts: [...store.mounts, ...keys.mounts],
     keyArguments: keys.arguments,
+    ...(encryptionSecretName !== undefined && { keyFile }),
   };
 }
 
@@ -85,6 +89,6 @@ function keyParts(secretName: string | undefined): Pick<DestinationParts, 'volum
   return {
     volumes: [{ name, secret: { secretName, defaultMode: 0o440, items: [{ key: 'keys', path: 'keys' }] } }],
     mounts: [{ name, mountPath: keysPath, readOnly: true }],
-    arguments: [`--encryption-key-file=${keysPath}/keys`],
+    arguments: [`--encryption-key-file=${keyFile}`],
   };
 }

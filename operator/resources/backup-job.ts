@@ -17,17 +17,18 @@ const RETRIES = 5;
 /** Linux limits a variable to 128 KiB, and an item has up to 52 bytes. */
 const MAX_LISTED_BACKUPS = 2000;
 
-/** @param dueMs null for a backup that `keep` never prunes, like one that a user has requested */
+/** @param dueMs null for the last backup of a restore, which `keep` never prunes */
 export function raftBackup(
   cluster: RaftCluster,
   name: string,
   dueMs: number | null,
 ): KubeObject & { readonly metadata: ChildMeta; readonly spec: { readonly clusterName: string } } {
-  const due = dueMs === null ? {} : { annotations: { [annotations.backupDue]: new Date(dueMs).toISOString() } };
+  const purpose =
+    dueMs === null ? { [annotations.lastBackup]: 'true' } : { [annotations.backupDue]: new Date(dueMs).toISOString() };
   return withCommonMetadata(cluster, {
     apiVersion,
     kind: backupKindName,
-    metadata: { ...childMeta(cluster, name), ...due },
+    metadata: { ...childMeta(cluster, name), annotations: purpose },
     spec: { clusterName: cluster.metadata.name },
   });
 }
@@ -50,10 +51,12 @@ export function backupJob(
     // Longer than a leader election or a member restart.
     '--timeout=60s',
   ];
+  const awaitsFence = isReplacingCluster(cluster.status) && run.name === cluster.status.restore?.former?.lastBackup;
   // Older images ignore these variables, and would reject unknown flags.
   const env = [
     { name: 'QUORATE_PINNED_BACKUPS', value: mayPrune ? pinned.join(',') : '' },
     { name: 'QUORATE_EXPECTED_BACKUPS', value: expected.slice(0, MAX_LISTED_BACKUPS).join(',') },
+    { name: 'QUORATE_AWAIT_FENCE_SECONDS', value: awaitsFence ? String(cluster.spec.progressDeadlineSeconds) : '' },
   ].filter(({ value }) => value !== '');
   return withCommonMetadata(cluster, {
     apiVersion: 'batch/v1',

@@ -5,6 +5,7 @@
  */
 
 import { backupAccountOf } from '../api/backup.ts';
+import { currentBackups } from '../api/backup-scope.ts';
 import { labels } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
 import { apiVersion, kind, type RaftCluster } from '../api/types.ts';
@@ -69,7 +70,8 @@ export function drillJob(cluster: RaftCluster, image: string, { name, forMs, use
 function withRestore(cluster: RaftCluster, pod: PodSpec): PodSpec {
   const { spec, status } = cluster;
   const { backup } = spec;
-  if (backup === undefined || status.backup?.lastProved === undefined || status.clusterID === undefined) return pod;
+  if (backup === undefined || currentBackups(cluster).lastProved === undefined || status.clusterID === undefined)
+    return pod;
   const location = destinationParts(backup);
   const [command] = pod.containers;
   const file = `${scratch.mountPath}/newest.snapshot`;

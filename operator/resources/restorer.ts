@@ -19,7 +19,7 @@ import { adminTokenFile, adminTokenMount, adminTokenVolume } from './admin-token
 import { destinationParts } from './backup-destination.ts';
 import { besideBackupPods } from './backup-pod.ts';
 import { clusterLabels } from './child-meta.ts';
-import { commandPod, reportVariable } from './command-pod.ts';
+import { commandPod, type QuorateCommand, reportVariable } from './command-pod.ts';
 import { singlePodDeployment } from './single-pod-deployment.ts';
 
 const volume = 'quorate-restore';
@@ -29,26 +29,17 @@ export function restorer(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
   const archive = archiveToRestore(cluster);
   if (archive === null) return null;
   const location = destinationParts(archive);
+  const scratch = scratchParts(cluster);
   const { serviceAccountName } = archive;
-  const args = [
-    ...['backup', 'restore', `--from=${location.address}`, ...location.storeArguments, ...location.keyArguments],
-    ...(archive.clusterId === undefined ? [] : [`--cluster-id=${archive.clusterId}`]),
-    ...(archive.timeline === undefined ? [] : [`--timeline=${archive.timeline}`]),
-    `--to=${targetOf(archive)}`,
-    `--out=${restoreDirectory}/restored`,
-  ];
+  const args = restoreArguments(archive);
   const pod = commandPod(cluster, image, {
     task: 'restore',
     // Use the peer port, so that any policy that allows peer traffic also allows fetching the snapshot.
     args: [...args, `--serve=${ports.peer}`, `--token-file=${adminTokenFile}`],
-    env: [...location.env, { name: 'TMPDIR', value: restoreDirectory }],
+    env: [...location.env, ...scratch.env],
     envFrom: location.envFrom,
-    volumes: [
-      ...location.volumes,
-      adminTokenVolume(cluster),
-      { name: volume, emptyDir: { sizeLimit: scratchSizeLimit(cluster) } },
-    ],
-    mounts: [...location.mounts, adminTokenMount, { name: volume, mountPath: restoreDirectory }],
+    volumes: [...location.volumes, adminTokenVolume(cluster), scratch.volume],
+    mounts: [...location.mounts, adminTokenMount, scratch.mount],
   });
   const isOwn = restoresOwnBackups(cluster);
   const spec = isOwn ? { ...verifyingFirst(pod, args), ...besideBackupPods(cluster, cluster.spec.backup!) } : pod;
@@ -75,11 +66,31 @@ function verifyingFirst(pod: PodSpec, args: readonly string[]): PodSpec {
   return { ...pod, initContainers: [{ ...server, name: verifyContainer, args: [...args], env }] };
 }
 
-function targetOf({ time, revision }: ArchiveToRestore): string {
-  return time ?? String(revision ?? 'latest');
+export function restoreArguments(archive: ArchiveToRestore): readonly string[] {
+  const { address, storeArguments, keyArguments } = destinationParts(archive);
+  const { clusterId, timeline, time, revision } = archive;
+  return [
+    ...['backup', 'restore', `--from=${address}`, ...storeArguments, ...keyArguments],
+    ...(clusterId === undefined ? [] : [`--cluster-id=${clusterId}`]),
+    ...(timeline === undefined ? [] : [`--timeline=${timeline}`]),
+    `--to=${time ?? revision ?? 'latest'}`,
+    `--out=${restoreDirectory}/restored`,
+  ];
 }
 
-/** Space for the restored store and its snapshot file. Each is at most the size of a member's volume. */
-function scratchSizeLimit({ spec }: RaftCluster): string {
-  return String(2 * quantityValue(spec.storage.size)!);
+/** Space for the restored store and its snapshot file. The command refuses a state that exceeds a member's volume. */
+export function scratchParts({ spec }: RaftCluster): {
+  readonly env: QuorateCommand['env'];
+  readonly volume: QuorateCommand['volumes'][number];
+  readonly mount: QuorateCommand['mounts'][number];
+} {
+  const volumeBytes = quantityValue(spec.storage.size)!;
+  return {
+    env: [
+      { name: 'TMPDIR', value: restoreDirectory },
+      { name: 'QUORATE_VOLUME_BYTES', value: String(Math.ceil(volumeBytes)) },
+    ],
+    volume: { name: volume, emptyDir: { sizeLimit: String(2 * volumeBytes) } },
+    mount: { name: volume, mountPath: restoreDirectory },
+  };
 }

@@ -1,6 +1,6 @@
 /** The reports of `quorate backup` that the operator reads before a bootstrap and a restore in place. */
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { errorMessageIn } from '../../operator/observe/jobs/backup-runs.ts';
@@ -35,6 +35,25 @@ test('the check finds only the readable backups of its RaftCluster, and a restor
 
   const { timeline, revision } = await reportOf('restore', '--out', join(directory.path, 'restored'));
   assert.deepEqual([timeline, revision], [1, unnamed.revision]);
+
+  const restore = (...args: string[]) =>
+    cluster.run(['backup', 'restore', '--from', backups, '--out', join(directory.path, 'other'), ...args]);
+  assert.match((await restore('--volume-bytes', '10')).stderr, /does not fit volumes of 10 B: raise spec.storage.size/);
+
+  // A successor of the same name, as after a restore.
+  const [successor, later] = ['00000000000000ff', '2098-01-01T00:00:00.000Z'];
+  const record = { ...unnamed, cluster_id: successor, raft_cluster: 'apps/db', taken_at: later };
+  await cp(join(backups, cluster_id), join(backups, successor), {
+    recursive: true,
+    filter: (file) => !file.endsWith('.json'),
+  });
+  await writeFile(join(backups, successor, 'snapshots', `${unnamed.id}.json`), JSON.stringify(record));
+  const tooEarly = await restore('--cluster-id', successor, '--to', taken_at);
+  assert.match(tooEarly.stderr, new RegExp(`pass --cluster-id ${cluster_id}`));
+  assert.deepEqual((await reportOf('list', '--raft-cluster', 'apps/db', '--report-log')).clusters, [
+    { cluster_id: successor, from: later, until: later, log: null },
+    { cluster_id, from: taken_at, until: unnamed.taken_at, log: null },
+  ]);
 
   await writeFile(join(backups, cluster_id, 'snapshots', '9-20990101T000000Z.json'), 'damaged');
   const checkArguments = ['--from', backups, '--report-file', reportFile, '--raft-cluster', 'apps/db'];

@@ -40,18 +40,20 @@ test('scheduled and on-demand backups are verified, and failures are reported wi
 
   const s3 = { bucket: 'mine', credentialsSecretName: 'typo' };
   await changeSpec(cluster, { backup: { destination: { volume: null, s3 } } });
-  // The operator watches each kind separately, so it could otherwise start this backup with the previous destination.
   await untilCluster(
     cluster,
     'the new spec',
     ({ metadata, status }) => status.observedGeneration === metadata.generation,
   );
-  await request(cluster, 'misspelt');
-  const stuck = await untilBackup(cluster, 'misspelt', 'Running', /secret "typo" not found/);
-  assert.equal(stuck.status!.id, undefined);
-  await untilCluster(cluster, 'the reason why the log is not archived', (object) =>
-    /secret "typo" not found/.test(conditionOf(object, 'BackedUp')?.message ?? ''),
+  assert.equal(isConditionTrue(await readCluster(cluster), 'BackedUp'), false);
+  const failing = await untilCluster(
+    cluster,
+    'the reason why the new destination has no backup',
+    (object) => /secret "typo" not found/.test(conditionOf(object, 'BackedUp')?.message ?? ''),
+    240_000,
   );
+  const stuck = await untilBackup(cluster, failing.status!.backup.failure.name, 'Running', /secret "typo" not found/);
+  assert.equal(stuck.status!.id, undefined);
 });
 
 function request({ kubectl, name }: RaftClusterUnderTest, backup: string): Promise<unknown> {

@@ -304,3 +304,16 @@ test("an operator that does not lead, or whose lease has expired, or that is not
     assert.equal(world.store.state, before);
   }
 });
+
+test('after a crash at any write, a new destination gets exactly one first backup', async () => {
+  for (let atWrite = 1; atWrite <= 18; atWrite++) {
+    const world = new World({ kind: 'Kill', atWrite });
+    await world.settle();
+    const destination = { volume: { claimName: 'other' } };
+    world.store.patch('RaftCluster', NAMESPACE, NAME, { spec: { backup: { destination } } });
+    await world.settle();
+    const names = world.backups().map(({ metadata }) => metadata?.name);
+    assert.deepEqual(names, ['c-20260310-1200', 'c-20260310-1200-2'], `write ${atWrite}`);
+    assert.equal(world.cluster.status().backup?.lastProved?.name, names[1]);
+  }
+});

@@ -2046,7 +2046,7 @@ spec:
                       description: Time when the step started (RFC 3339).
                       type: string
                     message:
-                      description: Why the restore failed.
+                      description: Why the restore or its last backup failed.
                       type: string
                     source:
                       description: The state that the restore pod restores.
@@ -2501,6 +2501,26 @@ spec:
                   description: "Backup status: the restorable time range and the latest verified backup."
                   type: object
                   properties:
+                    scope:
+                      description: The cluster and destination that the other fields describe.
+                      required:
+                        - id
+                        - changes
+                      type: object
+                      properties:
+                        id:
+                          description: Cluster ID and digest of the destination.
+                          type: string
+                        changes:
+                          description: Number of times that either has changed.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                        earlierRevision:
+                          description: Highest revision backed up before the last change.
+                          type: integer
+                          format: int64
+                          minimum: 0
                     restorableFrom:
                       description: Time of the oldest backup (RFC 3339).
                       type: string

@@ -9,7 +9,7 @@ import { type LeaseDeadline, leaseDeadlineOf } from '../../actions/lease-deadlin
 import { NameTaken } from '../../actions/ownership-proof.ts';
 import { isRefusal } from '../../actions/refusal.ts';
 import { writeStatus } from '../../actions/write-status.ts';
-import { BACKUP_KIND_MISSING, type KnownBackups } from '../../api/backup.ts';
+import { BACKUP_KIND_MISSING } from '../../api/backup.ts';
 import { encodeBackupResult } from '../../api/backup-result.ts';
 import { annotations, labels } from '../../api/names.ts';
 import { sentence } from '../../api/sentence.ts';
@@ -179,7 +179,7 @@ export class BackupController {
         await api.create(raftBackupKind, raftBackup(cluster, name, step.dueMs), deadline.options);
         return;
       case 'Start':
-        return this.#start(step.run, step.known, cluster, deadline);
+        return this.#start(step, cluster, deadline);
       case 'UpdateStatus': {
         await this.#updateStatus(namespace, step, deadline);
         const { event } = step;
@@ -212,17 +212,22 @@ export class BackupController {
   }
 
   /**
-   * Creates the Job. If a user created the RaftBackup, first makes the RaftCluster its owner, so that the RaftBackup is
-   * deleted with the RaftCluster.
+   * Stamps the RaftBackup, and then creates its Job. If a user created the RaftBackup, the RaftCluster also becomes its
+   * owner, so that both are deleted together.
    */
-  async #start(run: BackupRun, known: KnownBackups, cluster: RaftCluster, deadline: LeaseDeadline): Promise<void> {
+  async #start(
+    { run, stamp, known }: Extract<BackupStep, { kind: 'Start' }>,
+    cluster: RaftCluster,
+    deadline: LeaseDeadline,
+  ): Promise<void> {
     const { api, image } = this.#parts;
     const { name, uid, resourceVersion } = run;
     const { namespace } = cluster.metadata;
-    if (!run.isOwned) {
+    if (!run.isOwned || run.stamp === null) {
       const { ownerReferences } = childMeta(cluster, name);
+      const metadata = { annotations: { [annotations.backupStamp]: stamp }, ...(!run.isOwned && { ownerReferences }) };
       const version = { uid, resourceVersion, ...deadline.options };
-      await api.patch(raftBackupKind, { namespace, name }, { metadata: { ownerReferences } }, version);
+      await api.patch(raftBackupKind, { namespace, name }, { metadata }, version);
     }
     const ownImage = cluster.status.image ?? cluster.spec.image ?? image;
     await this.#accounts.sync(cluster, deadline);

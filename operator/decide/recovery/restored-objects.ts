@@ -4,8 +4,10 @@
  * container that restores its files.
  */
 import { annotations, podName, volumeName } from '../../api/names.ts';
+import { checkBackups } from '../restore/check-backups.ts';
 import { action, type Rule, skip, wait } from '../rule.ts';
 import { type ClusterView, type ConfiguredView, instanceNamed, setNames } from '../view/cluster-view.ts';
+import { isRestoredWithoutClaims, judgeExistingBackups } from '../view/existing-backups.ts';
 
 /** The wait is limited, because a backup need not include every object. */
 const RESTORE_TIMEOUT_MS = 300_000;
@@ -41,11 +43,18 @@ function missingMemberObjects(view: ClusterView): readonly string[] {
     });
 }
 
-/** Keeps a restored RaftCluster from bootstrapping an empty cluster. It runs after `adopt` has found no data. */
-export const awaitRestoredData: Rule = ({ status, observed, instances }) => {
+/**
+ * Keeps a restored RaftCluster from bootstrapping an empty cluster. It runs after `adopt` has found no data. If no claim
+ * has arrived, the cluster's own backups can take their place.
+ */
+export const awaitRestoredData: Rule = (view) => {
+  const { status, observed, instances } = view;
   if (observed.origin.kind !== 'Restored' || status.restore?.step === 'Bootstrapping') return skip;
   const advice = `restore its volumes, or remove the annotation ${annotations.bootstrapped} to bootstrap a new cluster`;
+  const check = isRestoredWithoutClaims(view) ? checkBackups(view) : skip;
+  if (check.kind === 'Action' || (check.kind === 'Wait' && judgeExistingBackups(view).kind === 'Stop')) return check;
+  const checking = check.kind === 'Wait' ? [check.reason, ...check.blockers] : [];
   // Only a running member can tell what a volume without annotations holds.
-  const mayApply = instances.some(({ volume }) => volume !== null);
-  return wait('the RaftCluster was restored without its data', [advice], { mayApply });
+  const mayApply = check.kind === 'Wait' || instances.some(({ volume }) => volume !== null);
+  return wait('the RaftCluster was restored without its data', [advice, ...checking], { mayApply });
 };

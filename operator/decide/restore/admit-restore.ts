@@ -37,6 +37,7 @@ function start(view: ClusterView, request: IdentifiedRequest): Outcome {
   if (refusal !== null) return failRestore(view, restore, refusal);
   const message = `Restoring the backups of cluster ${source.clusterID}, as requested`;
   if (phaseOf(view.status) === 'New') return enterStep(view, 'Bootstrapping', restore, message);
+  // With the flag, the state after the verification decides on a last backup.
   const backup = skipsLastBackup ? {} : { lastBackup: lastBackup(view.cluster.metadata.name, digest) };
   return enterStep(view, 'Verifying', { ...restore, former: describeFormer(view, backup) }, message);
 }

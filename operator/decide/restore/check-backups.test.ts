@@ -111,3 +111,37 @@ test('Restore does not leave the choice of the cluster to a bootstrap that names
   assert.equal(verdictOf({ backup, ...restoring({}) }, one), 'Restore');
   assert.equal(verdictOf({ backup, ...restoring({ revision: 7 }) }, one), 'Bootstrap');
 });
+
+test('a RaftCluster that Velero restored without claims is checked after five minutes, and never starts empty', () => {
+  const createdMs = Date.parse(clusterOf().metadata.creationTimestamp);
+  const decideAt = (ageMs: number, spec: RaftClusterSpecInput, result?: typeof found, change: Partial<Observed> = {}) =>
+    decide(
+      newCluster(spec, result, {
+        origin: { kind: 'Restored', missingSecrets: [] },
+        nowMs: createdMs + ageMs,
+        ...change,
+      }),
+    );
+  assert.equal(decideAt(299_000, {}).desired.mayApply, false);
+  const checking = decideAt(300_000, {});
+  assert.partialDeepStrictEqual(checking.desired, { mayApply: true, checksBackups: true, writesOnlyJobs: true });
+  assert.match(checking.plan.blockers.join(), /restore its volumes.*checking the backup destination/);
+
+  for (const spec of [{}, restoring({ clusterId: NEWEST })]) {
+    const { plan, desired } = decideAt(300_000, spec, found);
+    assert.match(plan.blockers[0]!, /kubectl quorate restore db.*Ignore, and remove the annotation/);
+    assert.equal(desired.writesOnlyJobs, true);
+  }
+  const restore = { backup: { destination, ifBackupsExist: 'Restore' } } as const;
+  assert.partialDeepStrictEqual(decideAt(300_000, restore, found).action, {
+    status: { restore: { step: 'Bootstrapping' } },
+  });
+
+  const slots = [slotOf(3, { pod: null, report: null, volume: volumeOf(3, { clusterId: null, incarnation: null }) })];
+  assert.equal(decideAt(300_000, restore, found, { slots }).action, null);
+  for (const { plan, desired } of [
+    decideAt(300_000, restore, { ...found, clusters: [] }),
+    decideAt(300_000, { backup: { destination, ifBackupsExist: 'Ignore' } }),
+  ])
+    assert.deepEqual([plan.reason, desired.mayApply], ['the RaftCluster was restored without its data', false]);
+});

@@ -1,4 +1,5 @@
 /** What the restored cluster must know of the one that it replaces. */
+import { highestBackedUpRevision } from '../../api/backup-scope.ts';
 import type { RestoreStatus } from '../../api/restore-status.ts';
 import { isAuthenticationOn, wantedAuthentication } from '../view/access.ts';
 import type { ClusterView } from '../view/cluster-view.ts';
@@ -15,7 +16,7 @@ export function describeFormer(view: ClusterView, known: Partial<Former>): Forme
   return {
     ...known,
     clusterID: status.clusterID!,
-    revision: Math.max(known.revision ?? 0, status.backup?.lastProved?.revision ?? 0, ...revisions),
+    revision: Math.max(known.revision ?? 0, highestBackedUpRevision(view), ...revisions),
     hadAuthentication: isAuthenticationOn(view) ?? isReportedOn ?? wantedAuthentication(view)?.isEnabled ?? false,
   };
 }

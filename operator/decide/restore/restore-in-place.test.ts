@@ -7,6 +7,7 @@ import { decideBackups } from '../../backups/decide-backups.ts';
 import type { SetView } from '../../observe/types.ts';
 import { backupJob } from '../../resources/backup-job.ts';
 import { restorer } from '../../resources/restorer.ts';
+import { statusOf } from '../../status/status-of.ts';
 import {
   clusterId,
   configurationOf,
@@ -138,7 +139,7 @@ test('a restore fails if the members have started from other data than its targe
 
 test('a cluster that was imported from etcd is fenced under its etcd ID', () => {
   const configuration = { ...configurationOf(3), etcd_cluster_id: 'e7cd' };
-  const { action } = decide(requestedView({ step: 'Fencing', observed: { configuration } }));
+  const { action } = decide(requestedView({ step: 'Fencing', observed: { configuration, isLastBackupReady: true } }));
   assert.match(JSON.stringify(action), /"kind":"Fence","cluster":"e7cd"/);
 });
 
@@ -151,7 +152,7 @@ test('the members stop only if the last backup has the fenced revision', () => {
       ?.step;
   assert.deepEqual(
     [stepWith(9), stepWith(8), stepWith(9, fenced(10)), stepWith(9, withLeader({ revision: 9 }))],
-    ['Stopping', 'Failed', 'Failed', 'Failed'],
+    ['Stopping', 'BackingUp', 'Failed', 'Failed'],
   );
 });
 
@@ -244,11 +245,78 @@ test('a restore holds back scheduled backups, prunes nothing, and backs up the o
   const clusterAt = (step: NonNullable<Scene['step']>) => requestedView({ spec, step }).cluster;
   const steps = (step: NonNullable<Scene['step']>) => decideBackups(clusterAt(step), [], startMs).steps;
   assert.deepEqual(steps('Verifying'), []);
-  assert.deepEqual(steps('BackingUp'), [{ kind: 'Schedule', name: 'db-last', dueMs: null }]);
+  for (const step of ['Fencing', 'BackingUp'] as const)
+    assert.deepEqual(steps(step), [{ kind: 'Schedule', name: 'db-last', dueMs: null }]);
   assert.deepEqual(steps('Done'), [{ kind: 'Schedule', name: 'db-first-00000000', dueMs: startMs }]);
   const cluster = clusterAt('BackingUp');
   assert.doesNotMatch(
     JSON.stringify(backupJob(cluster, cluster.spec.backup!, 'i', { name: 'db-last', uid: 'u' })),
     /--keep/,
   );
+});
+
+const lastBackupAs = (reason: string, message = '', revision = 9) => ({
+  conditions: [{ type: 'Complete', status: 'False' as const, reason, message, lastTransitionTime: '' }],
+  clusterID: clusterId,
+  revision,
+});
+const withFlag = { request: { skipsLastBackup: true } } as const;
+
+/** Continues from a status that the operator has recorded. */
+function resumed(restore: RaftClusterStatus['restore'], scene: Scene) {
+  return recorded({ ...scene, status: { restore: restore! } });
+}
+
+test('writes stop only once the pod of the last backup runs, and until then the status says why', () => {
+  const lastBackup = lastBackupAs('Running', 'The backup pod cannot start: exceeded quota.');
+  const view = requestedView({ step: 'Fencing', observed: { lastBackup } });
+  const decision = decide(view);
+  assert.equal(decision.action, null);
+  assert.match(decision.plan.blockers[0]!, /db-last, has not started, so writes continue: .*exceeded quota/);
+  const available = statusOf(view, decision, view.status).conditions!.find(({ type }) => type === 'Available');
+  assert.equal(available?.status, 'True');
+  const late = recorded({ step: 'Fencing', observed: { lastBackup, nowMs: startMs + 600_000 } });
+  assert.partialDeepStrictEqual(late, { step: 'Failed' });
+  const { action } = decide(requestedView({ step: 'Fencing', observed: { lastBackup, isLastBackupReady: true } }));
+  assert.equal(action?.kind, 'SetFence');
+});
+
+test('only the pod of the last backup waits for the fence', () => {
+  const { cluster } = requestedView({ step: 'Fencing' });
+  const jobOf = (name: string) => JSON.stringify(backupJob(cluster, cluster.spec.backup!, 'i', { name, uid: 'u' }));
+  assert.match(jobOf('db-last'), /QUORATE_AWAIT_FENCE_SECONDS","value":"600"/);
+  assert.doesNotMatch(jobOf('other'), /AWAIT_FENCE/);
+});
+
+test('a last backup from before the fence is repeated once', () => {
+  const observed = { slots: fenced(9), lastBackup: lastBackupAs('Proved', '', 8) };
+  const second = recorded({ step: 'BackingUp', observed });
+  assert.match(second!.former!.lastBackup!, /^db-last-[0-9a-f]{8}$/);
+  assert.match(resumed(second, { observed })!.message!, /may lack writes/);
+});
+
+test('with --skip-last-backup, a quorum before the members stop gets a last backup', () => {
+  const noQuorum = { ...withFlag, observed: { configuration: null } };
+  const verifying = recorded(noQuorum);
+  assert.equal(resumed(verifying, withFlag)?.step, 'Fencing');
+  const stopping = resumed(verifying, noQuorum);
+  assert.deepEqual([stopping?.step, stopping?.former?.lastBackup], ['Stopping', undefined]);
+  assert.match(resumed(stopping, withFlag)!.former!.lastBackup!, /^db-last-/);
+  const sets = { Voters: { ...votersSet, replicas: 0 }, Readers: null };
+  assert.equal(resumed(stopping, { ...withFlag, observed: { sets } }), undefined);
+});
+
+test('with --skip-last-backup, a failed or overdue last backup is neither offered nor tried again', () => {
+  for (const step of ['Fencing', 'BackingUp'] as const) {
+    for (const observed of [{ lastBackup: lastBackupAs('Failed') }, { nowMs: startMs + 600_000 }]) {
+      const stopping = recorded({ ...withFlag, step, observed });
+      assert.deepEqual([stopping?.step, stopping?.former?.lastBackup], ['Stopping', undefined]);
+      assert.equal(decide(requestedView({ ...withFlag, status: { restore: stopping! } })).action?.kind, 'ScaleSet');
+    }
+  }
+});
+
+test('the revision of a backup in an earlier destination is not reused', () => {
+  const backup = { scope: { id: 'earlier', changes: 1, earlierRevision: 5000 } };
+  assert.equal(recorded({ status: { backup } })?.former?.revision, 5000);
 });

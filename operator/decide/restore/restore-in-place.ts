@@ -1,13 +1,14 @@
 /**
  * Replaces a cluster with a state from its own backups. Each step starts with a write to `status.restore`:
  * 1. `Verifying`: the restore pod restores and verifies the target, while the cluster serves.
- * 2. `Fencing`: client writes stop.
- * 3. `BackingUp`: the backup controller takes a last backup, so the restore can be undone.
+ * 2. `Fencing`: the pod of the last backup starts, and then client writes stop.
+ * 3. `BackingUp`: that pod takes the last backup, so the restore can be undone.
  * 4. `Stopping`: all members stop. Up to here, the restore can fail or be withdrawn.
  * 5. `Deleting`: the StatefulSets and claims are deleted, and then the status forgets the cluster.
  * 6. `Bootstrapping`: the usual rules bootstrap a new cluster from the restore pod.
  */
-import { setName } from '../../api/names.ts';
+import { lastBackup, setName } from '../../api/names.ts';
+import { readRestoreRequest } from '../../api/restore-request.ts';
 import type { RestoreStatus } from '../../api/restore-status.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { findPendingAuthentication } from '../lifecycle/authentication.ts';
@@ -54,7 +55,7 @@ export const restoreInPlace: Rule = (view) => {
     case 'BackingUp':
       return pinTarget(view, restore) ?? awaitLastBackup(view, restore);
     case 'Stopping':
-      return pinTarget(view, restore) ?? stopMembers(view, restore);
+      return pinTarget(view, restore) ?? reconsiderLastBackup(view, restore) ?? stopMembers(view, restore);
     case 'Deleting':
       return pinTarget(view, restore) ?? deleteCluster(view, restore);
     case 'Bootstrapping':
@@ -69,11 +70,13 @@ function verifyTarget(view: ClusterView, restore: RestoreStatus): Outcome {
     const { state: target } = restorer;
     const verified = `Verified revision ${target.revision}, as of ${target.asOf}`;
     if (restore.former?.lastBackup === undefined)
-      return beginStopping(view, { ...restore, target }, `${verified}; stopping the members without a last backup`);
-    // Backups run one at a time, and clients could not write while the last one waits for its turn.
+      return mayTakeLastBackup(view)
+        ? beginFencing(view, { ...restore, target }, verified)
+        : beginStopping(view, { ...restore, target }, `${verified}; stopping the members without a last backup`);
+    // Backups run one at a time, and a long one would use up the deadline of the last one.
     if (runningBackup !== undefined)
       return externalBlocker(`the restore continues when RaftBackup ${runningBackup} ends or is deleted`, LATER_MS);
-    return enterStep(view, 'Fencing', { ...restore, target }, `${verified}; stopping client writes`);
+    return beginFencing(view, { ...restore, target }, verified);
   }
   if (restorer?.kind === 'Failed' && restorer.hasExited) return failRestore(view, restore, restorer.problem);
   if (restorer?.kind === 'Restoring') return externalBlocker('the requested state is being restored and verified');
@@ -96,6 +99,17 @@ function pinTarget({ cluster, observed: { restorer } }: ClusterView, restore: Re
   return record(status, 'Normal', 'Restoring', message, cluster.metadata.name);
 }
 
+function mayTakeLastBackup(view: ClusterView): boolean {
+  return isConfigured(view) && view.observed.comparison.kind !== 'Differs';
+}
+
+function beginFencing(view: ClusterView, restore: RestoreStatus, occasion: string): Outcome {
+  const name = restore.former?.lastBackup ?? lastBackup(view.cluster.metadata.name, restore.request!);
+  const former = { ...restore.former!, lastBackup: name };
+  return enterStep(view, 'Fencing', { ...restore, former }, `${occasion}; starting the last backup, ${name}`);
+}
+
+/** A fence costs leases, so the cluster serves, and later rules heal it, until the last backup's pod runs. */
 function stopWrites(view: ClusterView, restore: RestoreStatus): Outcome {
   const report = reportOfLeader(view.leader);
   const attempt = Date.parse(restore.since);
@@ -104,26 +118,72 @@ function stopWrites(view: ClusterView, restore: RestoreStatus): Outcome {
     const message = `Stopped client writes at revision ${former.revision}; taking the last backup, ${former.lastBackup}`;
     return enterStep(view, 'BackingUp', { ...restore, former }, message);
   }
-  const problem = 'no quorum has stopped the writes: to restore without a last backup, pass --skip-last-backup';
+  const { reason, message } = readLastBackup(view);
+  const name = restore.former?.lastBackup;
+  if (reason === 'Failed') return giveUpLastBackup(view, restore, `the last backup, ${name}, has failed: ${message}`);
+  if (reason !== 'Proved' && view.observed.isLastBackupReady !== true) {
+    const problem = `the last backup, ${name}, has not started, so writes continue: ${message}`;
+    return giveUpIfOverdue(view, restore, problem) ?? externalBlocker(problem, SOON_MS);
+  }
+  const problem = 'no quorum has stopped the writes';
+  const advice = maySkipLastBackup(view) ? '' : ': to restore without a last backup, pass --skip-last-backup';
   return (
-    failIfOverdue(view, restore, problem) ??
-    (report !== null && isConfigured(view) ? raiseFence(view, attempt) : waitFor(problem))
+    giveUpIfOverdue(view, restore, problem + advice) ??
+    (report !== null && isConfigured(view) ? raiseFence(view, attempt) : waitFor(problem + advice))
   );
 }
 
 function awaitLastBackup(view: ClusterView, restore: RestoreStatus): Outcome {
-  const { lastBackup: name, clusterID, revision } = restore.former!;
+  const former = restore.former!;
+  const { lastBackup: name, clusterID, revision } = former;
   const backup = view.observed.lastBackup;
-  const { reason, message = 'it has not started' } = backup?.conditions?.[0] ?? {};
+  const { reason, message } = readLastBackup(view);
   const problem = `the last backup, ${name}, is not verified${reason === 'Failed' ? '' : ' yet'}: ${message}`;
-  if (reason === 'Failed') return failRestore(view, restore, problem);
-  if (reason !== 'Proved') return failIfOverdue(view, restore, problem) ?? waitFor(problem);
+  if (reason === 'Failed') return giveUpLastBackup(view, restore, problem);
+  if (reason !== 'Proved') return giveUpIfOverdue(view, restore, problem) ?? waitFor(problem);
   const report = reportOfLeader(view.leader);
-  if (report === null) return failIfOverdue(view, restore, 'no leader responds') ?? waitFor('no leader responds');
-  const hasAllWrites = backup?.clusterID === clusterID && backup.revision === revision && report.revision === revision;
-  if (!hasAllWrites || !isFencedForRestore(report))
-    return failRestore(view, restore, `the last backup, ${name}, may lack writes: request the restore again`);
-  return beginStopping(view, restore, `Verified the last backup, ${name}; stopping the members`);
+  if (report === null) return giveUpIfOverdue(view, restore, 'no leader responds') ?? waitFor('no leader responds');
+  const isUnchanged = isFencedForRestore(report) && report.revision === revision;
+  if (isUnchanged && backup?.clusterID === clusterID && backup.revision === revision)
+    return beginStopping(view, restore, `Verified the last backup, ${name}; stopping the members`);
+  // The pod has the members' image, and that of 0.13.0 does not wait for the fence.
+  const second = lastBackup(view.cluster.metadata.name, restore.request!.slice(8));
+  if (!isUnchanged || name === second)
+    return giveUpLastBackup(
+      view,
+      restore,
+      `the last backup, ${name}, may lack writes${maySkipLastBackup(view) ? '' : ': request the restore again'}`,
+    );
+  const again = `The backup ${name} precedes the fence; taking another one, ${second}`;
+  return enterStep(view, 'BackingUp', { ...restore, former: { ...former, lastBackup: second } }, again);
+}
+
+function readLastBackup({ observed }: ClusterView): { readonly reason: string; readonly message: string } {
+  return observed.lastBackup?.conditions?.[0] ?? { reason: 'Waiting', message: 'its Job is being created' };
+}
+
+function maySkipLastBackup({ cluster }: ClusterView): boolean {
+  return readRestoreRequest(cluster)?.skipsLastBackup === true;
+}
+
+/** The status then names no last backup, so nothing offers an undo from it. Its message records the attempt. */
+function giveUpLastBackup(view: ClusterView, restore: RestoreStatus, why: string): Outcome {
+  if (!maySkipLastBackup(view)) return failRestore(view, restore, why);
+  const { lastBackup: _, ...former } = restore.former!;
+  const message = `Stopping the members without a last backup: ${why}`;
+  return beginStopping(view, { ...restore, former, message: why }, message);
+}
+
+function giveUpIfOverdue(view: ClusterView, restore: RestoreStatus, problem: string): Outcome | null {
+  const why = whyOverdue(view, restore, problem);
+  return why === null ? null : giveUpLastBackup(view, restore, why);
+}
+
+/** A quorum that returns before the members are told to stop may have accepted writes. */
+function reconsiderLastBackup(view: ClusterView, restore: RestoreStatus): Outcome | null {
+  const wasTried = restore.former?.lastBackup !== undefined || restore.message !== undefined;
+  const isServing = (view.sets.Voters?.replicas ?? 0) > 0 && mayTakeLastBackup(view);
+  return wasTried || !isServing ? null : beginFencing(view, restore, 'The quorum has returned');
 }
 
 /** Records the sizes as a hibernation does, so that the same rule restarts the members if the restore fails. */
@@ -188,11 +248,16 @@ function finish(view: ClusterView, restore: RestoreStatus): Outcome {
   return enterStep(view, 'Done', restore, `Cluster ${view.status.clusterID} serves the restored state`);
 }
 
-/** Clients cannot write during most steps, so none may wait forever. */
 function failIfOverdue(view: ClusterView, restore: RestoreStatus, problem: string): Outcome | null {
-  const seconds = view.spec.progressDeadlineSeconds;
-  if (view.nowMs - Date.parse(restore.since) < seconds * 1000) return null;
-  return failRestore(view, restore, `after ${seconds} seconds (spec.progressDeadlineSeconds), ${problem}`);
+  const why = whyOverdue(view, restore, problem);
+  return why === null ? null : failRestore(view, restore, why);
+}
+
+/** Clients cannot write during most steps, so none may wait forever. */
+function whyOverdue({ spec, nowMs }: ClusterView, { since }: RestoreStatus, problem: string): string | null {
+  const seconds = spec.progressDeadlineSeconds;
+  if (nowMs - Date.parse(since) < seconds * 1000) return null;
+  return `after ${seconds} seconds (spec.progressDeadlineSeconds), ${problem}`;
 }
 
 function waitFor(blocker: string): Outcome {

@@ -4,6 +4,7 @@
  */
 import { locationDigest } from '../../api/backup.ts';
 import { addressOf } from '../../api/backup-destination.ts';
+import { annotations } from '../../api/names.ts';
 import { phaseOf } from '../../api/phase.ts';
 import type { BackupCheckStatus } from '../../api/restore-status.ts';
 import type { RaftCluster } from '../../api/types.ts';
@@ -30,7 +31,9 @@ export function judgeExistingBackups(view: ClusterView): BackupsVerdict {
   const found = readExistingBackups(cluster);
   if (found === null) return { kind: observed.backupCheck === undefined ? 'Bootstrap' : 'Unknown' };
   const [newest] = found.clusters;
-  if (newest === undefined || restoresNewest(cluster, found)) return { kind: 'Bootstrap' };
+  // A RaftCluster that has had data never follows its spec.bootstrap again.
+  const hadData = isRestoredWithoutClaims(view);
+  if (newest === undefined || (!hadData && restoresNewest(cluster, found))) return { kind: 'Bootstrap' };
   if (backup.ifBackupsExist === 'Restore' && !found.overlap) return { kind: 'Restore', clusterID: newest.clusterID };
   const { namespace, name } = cluster.metadata;
   const command = `kubectl quorate restore ${name} -n ${namespace}`;
@@ -39,8 +42,16 @@ export function judgeExistingBackups(view: ClusterView): BackupsVerdict {
     : `To restore it, run ${command}, or set spec.backup.ifBackupsExist to Restore`;
   const advice =
     `the destination ${addressOf(backup.destination)} has backups of ${namespace}/${name}. The newest is of cluster ${newest.clusterID}, ` +
-    `from ${newest.until}. ${toRestore}. To bootstrap without these backups, set spec.backup.ifBackupsExist to Ignore`;
+    `from ${newest.until}. ${toRestore}. To bootstrap without these backups, set spec.backup.ifBackupsExist to Ignore` +
+    (hadData
+      ? `, and remove the annotation ${annotations.bootstrapped}. To use its volumes instead, restore them`
+      : '');
   return { kind: 'Stop', advice };
+}
+
+/** Whether a tool such as Velero has recreated the RaftCluster, but none of its claims. */
+export function isRestoredWithoutClaims({ observed, instances }: ClusterView): boolean {
+  return observed.origin.kind === 'Restored' && instances.every(({ volume }) => volume === null);
 }
 
 /** Null unless the status has the result for the spec's destination. */

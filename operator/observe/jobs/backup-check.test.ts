@@ -29,3 +29,18 @@ test('a missing or unparsable report does not count as an empty destination', as
   for (const message of [undefined, '', '{}', NO_BACKUPS.slice(1), 'ID  TAKEN AT'])
     assert.equal(await viewPods(succeeded(message)), 'Unreported', message);
 });
+
+test('each retry gets a new pod, and the newest failure is shown meanwhile', async () => {
+  const { template } = backupCheckJob(cluster, { image: 'i', checksBackups: true })!.spec!;
+  assert.equal(template.spec!.restartPolicy, 'Never');
+  const failed = (message: string) => ({
+    phase: 'Failed',
+    containerStatuses: [{ name: 'command', state: { terminated: { exitCode: 1, message } } }],
+  });
+  const pods = [failed('quorate: no credentials'), failed('quorate: access denied'), { phase: 'Pending' }].map(
+    (status, at) =>
+      ({ metadata: { ...template.metadata, creationTimestamp: `${at}` }, status }) as unknown as Stored<Pod>,
+  );
+  const view = await viewBackupCheck(cluster.metadata, cluster.spec.backup!, pods, { get: () => null }, async () => []);
+  assert.deepEqual(view, { kind: 'Pending', problem: 'access denied' });
+});

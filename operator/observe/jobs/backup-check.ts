@@ -28,14 +28,16 @@ export async function viewBackupCheck(
 ): Promise<BackupCheckView> {
   if (jobs === null) return { kind: 'Pending', problem: BACKUP_KIND_MISSING };
   const location = locationDigest(backup);
-  const pod = pods.find(
-    ({ metadata, status }) =>
-      metadata.labels?.[labels.task] === 'check-backups' &&
-      metadata.annotations?.[annotations.ownerUid] === uid &&
-      metadata.annotations[annotations.snapshot] === location &&
-      metadata.deletionTimestamp === undefined &&
-      status?.phase !== 'Failed',
-  );
+  const attempts = pods
+    .filter(
+      ({ metadata }) =>
+        metadata.labels?.[labels.task] === 'check-backups' &&
+        metadata.annotations?.[annotations.ownerUid] === uid &&
+        metadata.annotations[annotations.snapshot] === location &&
+        metadata.deletionTimestamp === undefined,
+    )
+    .sort((a, b) => (b.metadata.creationTimestamp ?? '').localeCompare(a.metadata.creationTimestamp ?? ''));
+  const pod = attempts.find(({ status }) => status?.phase !== 'Failed');
   const container = pod && findContainer(pod, commandContainer);
   if (container?.state?.terminated?.exitCode === 0) {
     const report = readReport(container, reportSchema);
@@ -44,7 +46,7 @@ export async function viewBackupCheck(
     const spans = clusters.map(({ cluster_id: clusterID, from, until }) => ({ clusterID, from, until }));
     return { kind: 'Done', found: { location, clusters: spans, overlap } };
   }
-  const problem = pod === undefined ? null : whyNotReady(pod);
+  const problem = attempts.map(whyNotReady).find((cause) => cause !== null) ?? null;
   const waiting = pod ?? jobs.get(namespace, backupCheck(name));
   if (problem !== null || waiting === null || container?.state?.running !== undefined)
     return { kind: 'Pending', problem };

@@ -41,6 +41,8 @@ export function backupRun(
     resourceVersion,
     createdMs: result?.createdMs ?? Date.parse(creationTimestamp),
     dueMs: due === undefined ? null : Date.parse(due),
+    stamp: metadata.annotations?.[annotations.backupStamp] ?? null,
+    isLast: metadata.annotations?.[annotations.lastBackup] === 'true',
     isOwned: controllerOf(metadata) !== undefined,
     isTerminating: deletionTimestamp !== undefined,
     status,

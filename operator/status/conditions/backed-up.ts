@@ -1,5 +1,6 @@
 /** BackedUp: whether the last backup succeeded and backups are on schedule. */
 import type { BackupSpec } from '../../api/backup.ts';
+import { currentBackups } from '../../api/backup-scope.ts';
 import { nextTime } from '../../api/schedule.ts';
 import { wholeSentence } from '../../api/sentence.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
@@ -10,7 +11,10 @@ export const backedUp: Finder = ({ cluster: { spec }, previous, observed }) => {
   if (backup === undefined) return unknown('NotAsked', 'spec.backup is not set.');
   if (spec.replicas === 0)
     return unknown('Hibernating', 'spec.replicas is 0: there are no writes, and no backups are taken.');
-  const { lastProved, failure, restorableFrom, everyRevisionSince, log, pruneProblem } = previous.backup ?? {};
+  const { lastProved, failure, restorableFrom, everyRevisionSince, log, pruneProblem } = currentBackups({
+    spec,
+    status: previous,
+  });
   const why =
     failure === undefined ? '' : `${failure.name === '' ? 'No backup can be taken' : failure.name}: ${failure.message}`;
   const misplanned = late(backup, lastProved?.takenAt ?? failingSince(previous), observed.nowMs);

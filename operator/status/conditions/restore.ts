@@ -14,7 +14,8 @@ export function backupsExist({ view }: Facts): Finding | null {
 
 /** A restore in place has stopped the writes. Before that, the cluster serves as usual. */
 export function restoringInPlace({ previous, decision }: Facts): Finding | null {
-  if (!isReplacingCluster(previous) || previous.restore?.step === 'Verifying') return null;
+  const step = previous.restore?.step;
+  if (!isReplacingCluster(previous) || step === 'Verifying' || step === 'Fencing') return null;
   return no('Restoring', wholeSentence(reasonOf(decision.plan)));
 }
 

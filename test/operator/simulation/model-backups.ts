@@ -1,5 +1,12 @@
 /** Models a backup destination and the pods that use it: the check, the restore pod, and the last backup of a restore. */
-import { annotations, commandContainer, labels, ownRestorer, verifyContainer } from '../../../operator/api/names.ts';
+import {
+  annotations,
+  commandContainer,
+  labels,
+  ownLabels,
+  ownRestorer,
+  verifyContainer,
+} from '../../../operator/api/names.ts';
 import { apiVersion } from '../../../operator/api/types.ts';
 import type { AdminStage } from './administrator/stage.ts';
 import { copy, type Fields, type Live } from './object-store.ts';
@@ -14,7 +21,14 @@ export class ModelBackups {
   /** The state that each restore pod has restored, by pod name. */
   readonly restored = new Map<string, State>();
   failsBackups = false;
+  /** As an exhausted quota does. */
+  refusesBackupPods = false;
+  /** As the image of 0.13.0 does. */
+  ignoresFence = false;
+  /** Keeps the restore pod from finishing. */
+  isSlow = false;
   readonly #stage: AdminStage;
+  readonly #finished = new Set<string>();
   #pods = 0;
 
   constructor(stage: AdminStage) {
@@ -75,7 +89,8 @@ export class ModelBackups {
       });
     } else if (archive === undefined || pod.metadata.annotations?.[annotations.snapshot] !== archive)
       this.loseRestorePod();
-    else if (!this.restored.has(pod.metadata.name)) this.#restore(pod, JSON.parse(archive) as Partial<State>);
+    else if (!this.isSlow && !this.restored.has(pod.metadata.name))
+      this.#restore(pod, JSON.parse(archive) as Partial<State>);
   }
 
   #restore(pod: Live, { clusterId, revision }: Partial<State>): void {
@@ -97,16 +112,34 @@ export class ModelBackups {
     });
   }
 
+  /** The pod starts in one step, and takes its backup once it sees the fence. */
   #takeLastBackup(): void {
     const { store, cluster, members } = this.#stage;
     const { restore, clusterID = '' } = cluster.status();
-    const name = restore?.step === 'BackingUp' ? restore.former?.lastBackup : undefined;
-    if (name === undefined || store.get('RaftBackup', NAMESPACE, name) !== null || !members.hasQuorum(clusterID))
+    const name = restore?.step === 'Fencing' || restore?.step === 'BackingUp' ? restore.former?.lastBackup : undefined;
+    if (name === undefined || this.#finished.has(name)) return;
+    if (store.get('RaftBackup', NAMESPACE, name) === null) {
+      const metadata = { namespace: NAMESPACE, name, labels: ownLabels(NAME) };
+      const message = this.refusesBackupPods ? 'The backup pod cannot start: exceeded quota.' : '';
+      store.create({
+        apiVersion,
+        kind: 'RaftBackup',
+        metadata,
+        status: { conditions: [{ reason: 'Running', message }] },
+      });
+      // The conditions keep the model of the Job controller from creating a pod.
+      const status = { ready: this.refusesBackupPods ? 0 : 1, conditions: [] };
+      store.create({ apiVersion: 'batch/v1', kind: 'Job', metadata, status });
       return;
+    }
+    const isWaiting = members.rafts.get(clusterID)!.fence === undefined && !this.ignoresFence;
+    if (this.refusesBackupPods || isWaiting || !members.hasQuorum(clusterID)) return;
     const status = this.failsBackups
       ? { conditions: [{ reason: 'Failed', message: 'Access denied.' }] }
       : { conditions: [{ reason: 'Proved', message: '' }], clusterID, revision: this.takeBackup().revision };
-    store.create({ apiVersion, kind: 'RaftBackup', metadata: { namespace: NAMESPACE, name }, status });
+    this.#finished.add(name);
+    store.patch('RaftBackup', NAMESPACE, name, { status });
+    store.delete('Job', NAMESPACE, name);
   }
 
   #report({ metadata }: Live, status: Fields): void {

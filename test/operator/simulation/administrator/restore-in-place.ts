@@ -24,6 +24,9 @@ const mishaps = [
   'failed backup',
   'missed target',
   'lost quorum',
+  'returning quorum',
+  'refused pod',
+  'older image',
 ] as const;
 
 export async function restoreInPlace(stage: AdminStage): Promise<void> {
@@ -40,10 +43,15 @@ export async function restoreInPlace(stage: AdminStage): Promise<void> {
   await settle();
 
   const mishap = pick(mishaps);
-  trace.push(`administrator: restores the cluster in place (${mishap})`);
-  const watched = watchRestore(stage, destination, mishap === 'lost quorum');
+  const skipsLastBackup = mishap === 'lost quorum' || mishap === 'returning quorum' || pick([false, false, true]);
+  const preventsBackup = mishap === 'lost quorum' || mishap === 'failed backup' || mishap === 'refused pod';
+  trace.push(`administrator: restores the cluster in place (${mishap}${skipsLastBackup ? ', with the flag' : ''})`);
+  const watched = watchRestore(stage, destination, skipsLastBackup && preventsBackup);
+  destination.ignoresFence = mishap === 'older image';
+  if (mishap === 'refused pod') refuseBackupPods(stage, destination, () => raft.fence !== undefined);
+  if (mishap === 'returning quorum') loseQuorumBriefly(stage, destination);
   destination.failsBackups = mishap === 'failed backup';
-  if (mishap === 'running backup') runEarlierBackup(stage, () => raft.fence !== undefined);
+  if (mishap === 'running backup' && !skipsLastBackup) runEarlierBackup(stage, () => raft.fence !== undefined);
   if (mishap === 'lost quorum') {
     for (const directory of members.directories.values()) directory.isDamaged = true;
     // The last known revision precedes a quorum recovery.
@@ -53,7 +61,7 @@ export async function restoreInPlace(stage: AdminStage): Promise<void> {
   const source = { clusterID: former, ...(mishap === 'missed target' && { revision: 150 }) };
   const at = pick(['Verifying', 'Fencing', 'BackingUp', 'Stopping', 'Deleting', 'Bootstrapping'] as const);
   let isStruck = false;
-  const end = await runRestore(stage, source, mishap === 'lost quorum', ({ step }) => {
+  const end = await runRestore(stage, source, skipsLastBackup, ({ step }) => {
     if (step !== at || isStruck) return;
     isStruck = true;
     if (mishap === 'withdrawal') annotate(stage, null);
@@ -64,7 +72,9 @@ export async function restoreInPlace(stage: AdminStage): Promise<void> {
 
   const isTooLate = at === 'Deleting' || at === 'Bootstrapping';
   const mustFail =
-    mishap === 'failed backup' || mishap === 'missed target' || (mishap === 'withdrawal' && isStruck && !isTooLate);
+    (preventsBackup && !skipsLastBackup) ||
+    mishap === 'missed target' ||
+    (mishap === 'withdrawal' && isStruck && !isTooLate);
   assert.equal(end.step, mustFail ? 'Failed' : 'Done', end.message);
   if (mustFail) {
     assert.equal(cluster.status().clusterID, former, 'a failed restore has replaced the cluster');
@@ -72,6 +82,7 @@ export async function restoreInPlace(stage: AdminStage): Promise<void> {
   } else {
     const { clusterID, founding } = cluster.status();
     assert.notEqual(clusterID, former);
+    assert.equal(end.former?.lastBackup === undefined, preventsBackup, 'the undo is offered or withheld wrongly');
     assert.deepEqual(watched.restoredState(), target, 'the cluster has another state than the requested one');
     assert.ok(restoredRevision(target.revision, founding!.restored_at_ms!) > raft.revision, 'revisions are reused');
     // Damaged members do not report whether authentication was on.
@@ -92,6 +103,33 @@ function runEarlierBackup({ store, onEveryStep }: AdminStage, isFenced: () => bo
     if (remainingSteps === 0) return;
     assert.ok(!isFenced(), 'writes stop while an earlier backup runs');
     if (--remainingSteps === 0) store.delete('RaftBackup', NAMESPACE, metadata.name);
+  });
+}
+
+/** The cluster must serve, and the status must show the cause, until the deadline. */
+function refuseBackupPods(stage: AdminStage, destination: ModelBackups, isFenced: () => boolean): void {
+  destination.refusesBackupPods = true;
+  stage.editSpec({ progressDeadlineSeconds: 120 });
+  let isExplained = false;
+  stage.onEveryStep(() => {
+    assert.ok(!isFenced(), 'writes stop although the last backup cannot start');
+    const { restore, plan } = stage.cluster.status();
+    isExplained ||= plan?.blockers.some((blocker) => blocker.includes('exceeded quota')) === true;
+    if (restore?.message?.includes('last backup')) assert.ok(isExplained, 'the wait has not shown its cause');
+  });
+}
+
+/** The members return, and accept writes, while the restore pod verifies the target. */
+function loseQuorumBriefly({ cluster, members, onEveryStep }: AdminStage, destination: ModelBackups): void {
+  const directories = [...members.directories.values()];
+  const former = cluster.status().clusterID!;
+  for (const directory of directories) directory.isDamaged = true;
+  destination.isSlow = true;
+  let stepsWithQuorum = 0;
+  onEveryStep(() => {
+    if (!destination.isSlow || cluster.status().restore?.step !== 'Verifying') return;
+    for (const directory of directories) directory.isDamaged = false;
+    if (members.hasQuorum(former) && ++stepsWithQuorum === 10) destination.isSlow = false;
   });
 }
 
@@ -145,7 +183,7 @@ function annotate({ store }: AdminStage, request: string | null): void {
 }
 
 /** Writes to the current cluster whenever it accepts writes, and checks the restore's invariants after every step. */
-function watchRestore(stage: AdminStage, destination: ModelBackups, skipsLastBackup: boolean) {
+function watchRestore(stage: AdminStage, destination: ModelBackups, mayLoseWrites: boolean) {
   const { store, cluster, members } = stage;
   const former = cluster.status().clusterID!;
   const raft = members.rafts.get(former)!;
@@ -163,7 +201,7 @@ function watchRestore(stage: AdminStage, destination: ModelBackups, skipsLastBac
     const pods = memberPods(store);
     const stale = pods.find(({ metadata }) => claims.some(({ uid }) => uid === metadata.annotations?.['volume-uid']));
     assert.equal(stale?.metadata.name, undefined, 'a former member may run after a claim is deleted');
-    if (skipsLastBackup) return;
+    if (mayLoseWrites) return;
     const last = destination.backups.findLast(({ clusterId }) => clusterId === former);
     assert.equal(last?.revision, raft.revision, 'the last backup lacks acknowledged writes');
     const isOpen = raft.isAuthEnabled && members.rafts.get(cluster.status().clusterID ?? '')?.isAuthEnabled !== true;
