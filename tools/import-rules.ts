@@ -325,6 +325,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/kube/',
       'operator/members/',
       'operator/observe/',
+      'operator/resources/backup-reader-job.ts',
       'operator/resources/drill-job.ts',
       'operator/resources/member-arguments.ts',
       'operator/resources/pod-template.ts',

@@ -1,7 +1,7 @@
 /** `kubectl quorate restore`: asks the operator to restore a cluster from its own backups, and follows the restore. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseTarget } from '../../cli/moment.ts';
 import { printJson } from '../../cli/terminal/output.ts';
 import { quoteForShell } from '../../cli/terminal/shell-words.ts';
@@ -26,12 +26,14 @@ import {
   describeStep,
   findRefusal,
   findStall,
+  listWaits,
   makeRequest,
   undoArguments,
 } from '../restore/describe-restore.ts';
+import { dryRun, listRestorable } from '../restore/inspect-backups.ts';
 import { requestRestore } from '../restore/request-restore.ts';
 
-type Options = CommonOptions & Choice & { yes?: true };
+type Options = CommonOptions & Choice & { yes?: true; dryRun?: true; list?: true };
 
 const POLL_MS = 1_000;
 
@@ -50,7 +52,20 @@ export function define(command: Command): void {
       'timeline to read, as shown by quorate backup list (default: the live timeline)',
       parsePositive,
     )
-    .option('--skip-last-backup', 'take no last backup, as without a quorum; writes that no backup has are lost')
+    .option(
+      '--skip-last-backup',
+      'continue if no last backup is possible, as without a quorum; writes that no backup has are then lost',
+    )
+    .option('--dry-run', 'restore and verify the target in a Job, and report the duration; the cluster stays unchanged')
+    .addOption(
+      new Option('--list', 'show the restorable times of each cluster ID of this RaftCluster').conflicts([
+        'to',
+        'clusterId',
+        'timeline',
+        'skipLastBackup',
+        'dryRun',
+      ]),
+    )
     .option('-y, --yes', 'do not ask for confirmation')
     .addHelpText(
       'after',
@@ -62,6 +77,8 @@ The command prints how to undo the restore. It also starts a new cluster that re
 The operator continues if you interrupt the command. Exits with code 1 if the restore is refused or fails.
 
 Examples:
+  kubectl quorate restore db --list
+  kubectl quorate restore db --dry-run
   kubectl quorate restore db --to 14:05
   kubectl quorate restore db --to 4711`,
     )
@@ -77,6 +94,8 @@ async function restore(name: string, options: Options): Promise<void> {
   const kubernetes = await openKubernetes(options);
   try {
     const cluster = await chooseCluster(kubernetes, name);
+    if (options.list) return await listRestorable(kubernetes.api, cluster, options);
+    if (options.dryRun) return await dryRun(kubernetes.api, cluster, options);
     const { namespace } = cluster.metadata;
     const request = makeRequest(cluster, options, Date.now());
     const annotation = encodeRestoreRequest(request);
@@ -131,6 +150,7 @@ async function requestAndReport(
     )) {
       if (restore.step === 'Failed') throw new UserError(describeStep(restore));
       show(describeStep(restore));
+      for (const line of listWaits(now)) show(line);
       const undo = undoArguments(restore);
       if (undo !== null) show(`To undo the restore: kubectl quorate restore ${target} ${undo}`);
       if (restore.step === 'Done') return now.status;

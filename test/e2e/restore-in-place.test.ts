@@ -66,6 +66,15 @@ test('a cluster is restored in place to a time, and the printed command undoes t
     (await cluster.kubectl.list('raftbackups')).some((one) => one.status?.clusterID === status.clusterID),
   );
 
+  const formerId = undo.split(' ')[1]!;
+  assert.match(
+    (await restore(cluster, '--list')).stdout,
+    new RegExp(`${status.clusterID} \\(current\\).*\n${formerId} `),
+  );
+  const tooEarly = await restore(cluster, '--dry-run', '--to', time.toISOString());
+  assert.match(tooEarly.stderr, new RegExp(`pass --cluster-id ${formerId}`));
+  assert.deepEqual((await readCluster(cluster)).status.restore, status.restore);
+
   const undone = await restore(cluster, ...undo.split(' '));
   assert.equal(undone.code, 0, undone.stderr);
   await nextWrite(cluster);

@@ -1,0 +1,80 @@
+/** Runs a Job that reads the backup destination, and returns its report. The Job is always deleted at the end. */
+import type * as z from 'zod';
+import { commandContainer } from '../../operator/api/names.ts';
+import { LOST_REPORT_ADVICE } from '../../operator/decide/view/lost-report.ts';
+import { type Job, jobKind, type Pod, podKind } from '../../operator/kube/kinds.ts';
+import type { KubeApi, Stored } from '../../operator/kube/types.ts';
+import { whyNotReady } from '../../operator/observe/jobs/backup-runs.ts';
+import { findContainer, readReport } from '../../operator/observe/pods/command-result.ts';
+import { Warnings } from '../../operator/observe/pods/warning-events.ts';
+import { UserError } from '../../platform/text/user-error.ts';
+import { ignoreTransient } from '../access/transient-errors.ts';
+import { warn } from '../common-options.ts';
+
+export type Waiting = {
+  readonly pause: () => Promise<void>;
+  readonly nowMs: () => number;
+  /** How long the pod may take to start. */
+  readonly startLimitMs: number;
+  /** Receives the cause at each poll while the pod cannot start. */
+  readonly onBlocked: (cause: string) => void;
+};
+
+export type JobResult<T> = { readonly report: T; readonly durationSeconds: number };
+
+/** @throws UserError, KubeError */
+export async function runReaderJob<T>(
+  api: Pick<KubeApi, 'create' | 'list' | 'delete'>,
+  wanted: Job,
+  schema: z.ZodType<T>,
+  waiting: Waiting,
+): Promise<JobResult<T>> {
+  const { namespace = '', name, uid } = (await api.create(jobKind, wanted)).metadata;
+  try {
+    return resultOf(await endedPod(api, { namespace, name, uid }, waiting), schema);
+  } finally {
+    await api
+      .delete(jobKind, { namespace, name }, { uid })
+      .catch((error: Error) => warn([`could not delete Job ${name}, which expires on its own: ${error.message}`]));
+  }
+}
+
+async function endedPod(
+  api: Pick<KubeApi, 'list'>,
+  { namespace, name, uid }: { readonly namespace: string; readonly name: string; readonly uid: string },
+  { pause, nowMs, startLimitMs, onBlocked }: Waiting,
+): Promise<Stored<Pod>> {
+  const warnings = new Warnings(api, { wallMs: nowMs });
+  const beganMs = nowMs();
+  for (let hadPod = false; ; await pause()) {
+    const pods = await api.list(podKind, { namespace, labelSelector: `job-name=${name}` }).catch(ignoreTransient);
+    if (pods === undefined) continue;
+    const [pod] = pods.items;
+    if (hadPod && (pod === undefined || pod.metadata.deletionTimestamp !== undefined))
+      throw new UserError(`the pod of Job ${name} was deleted before it finished: run the command again`);
+    hadPod = pod !== undefined;
+    const state = pod && findContainer(pod, commandContainer)?.state;
+    // A sidecar may keep the pod running.
+    if (pod !== undefined && (state?.terminated !== undefined || pod.status?.phase === 'Failed')) return pod;
+    if (state?.running !== undefined) continue;
+    const cause =
+      (pod && whyNotReady(pod)) ??
+      (await warnings.of({ namespace, by: { uid: pod?.metadata.uid ?? uid } }))[0]?.message;
+    if (nowMs() - beganMs >= startLimitMs)
+      throw new UserError(`the pod of Job ${name} does not start: ${cause ?? 'check the events of its namespace'}`);
+    if (cause !== undefined) onBlocked(cause);
+  }
+}
+
+function resultOf<T>(pod: Stored<Pod>, schema: z.ZodType<T>): JobResult<T> {
+  const container = findContainer(pod, commandContainer);
+  const ended = container?.state?.terminated;
+  if (ended?.reason === 'OOMKilled')
+    throw new UserError(`pod ${pod.metadata.name} ran out of memory: raise its limit in spec.auxiliaryResources`);
+  // An eviction explains more than the log of the killed command.
+  if (ended?.exitCode !== 0)
+    throw new UserError(pod.status?.message ?? whyNotReady(pod) ?? `pod ${pod.metadata.name} failed without a message`);
+  const report = readReport(container, schema);
+  if (report === null) throw new UserError(`pod ${pod.metadata.name} left no readable report: ${LOST_REPORT_ADVICE}`);
+  return { report, durationSeconds: (Date.parse(ended.finishedAt!) - Date.parse(ended.startedAt!)) / 1000 };
+}
