@@ -52,6 +52,7 @@ const definitions: readonly Definition[] = [
   { name: 'get', summary: 'read a key or a prefix', group: KEYS, load: () => import('./commands/get.ts') },
   { name: 'ls', summary: 'list one level of keys', group: KEYS, load: () => import('./commands/ls.ts') },
   { name: 'del', summary: 'delete a key or a prefix', group: KEYS, load: () => import('./commands/del.ts') },
+  { name: 'increment', summary: 'add to a counter', group: KEYS, load: () => import('./commands/increment.ts') },
   { name: 'watch', summary: 'watch keys for changes', group: KEYS, load: () => import('./commands/watch.ts') },
   {
     name: 'blame',

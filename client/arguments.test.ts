@@ -23,6 +23,7 @@ const calls: { readonly [Call in Name]: readonly unknown[] } = {
   put: ['kept', 'overwritten'],
   delete: ['kept'],
   update: ['kept', () => 'overwritten'],
+  increment: ['counter', 1],
   deletePrefix: ['kept'],
   deleteAll: [],
   pages: [],

@@ -21,6 +21,7 @@ export const wholeNumber: Kind = {
   isMet: (value) => (typeof value === 'number' ? Number.isSafeInteger(value) : /^\d+$/.test(digitsOf(value))),
   wanted: 'a whole number',
 };
+export const integer: Kind = { isMet: Number.isSafeInteger, wanted: 'an integer within ±(2^53 - 1)' };
 export const duration: Kind = {
   isMet: (value) => value === null || (typeof value === 'number' && value >= 0),
   wanted: 'a number of milliseconds',

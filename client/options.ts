@@ -1,5 +1,16 @@
 /** The option types of a client and its calls, each followed by its run-time validators. */
-import { callback, duration, flag, type Kind, type Kinds, text, textOrBytes, ttl, wholeNumber } from './arguments.ts';
+import {
+  callback,
+  duration,
+  flag,
+  integer,
+  type Kind,
+  type Kinds,
+  text,
+  textOrBytes,
+  ttl,
+  wholeNumber,
+} from './arguments.ts';
 import type { Bytes } from './bytes.ts';
 import { type CallOptions, callOptions } from './calls/caller.ts';
 import type { QuorateError } from './errors.ts';
@@ -143,6 +154,22 @@ export type UpdateOptions = CallOptions & {
 };
 
 export const updateOptions: Kinds<UpdateOptions> = { ...callOptions, ttlSeconds: ttl };
+
+export type CounterOptions = {
+  /**
+   * If the result would be higher, the value stays, and `limited` is true. A negative increment ignores this. An explicit
+   * `undefined` is rejected.
+   */
+  readonly max?: number;
+  /** If the key has no lease, it is deleted after this many seconds. An expiry is never extended. */
+  readonly ttlSeconds?: number | undefined;
+};
+
+export const counterOptions: Kinds<CounterOptions> = { max: integer, ttlSeconds: ttl };
+
+export type IncrementOptions = WriteOptions & CounterOptions;
+
+export const incrementOptions: Kinds<IncrementOptions> = { ...writeOptions, ...counterOptions };
 
 export type DeleteRangeOptions = WriteOptions & {
   /** Whether to return the deleted key-value pairs. */

@@ -1,5 +1,5 @@
 /**
- * A shared counter that loses no increment. If another client writes first, the update is retried with the new value.
+ * A shared counter that loses no increment, because the cluster does the addition.
  *
  *     node examples/counter.ts 100        in three terminals
  */
@@ -8,8 +8,8 @@ import { endpoints } from './endpoints.ts';
 
 const steps = Number(process.argv[2] ?? 100);
 const client = createClient({ endpoints });
-let last: string | undefined;
+let last = 0;
 for (let step = 0; step < steps; step++) {
-  last = (await client.update('counter', (count) => String(Number(count ?? 0) + 1)))?.value;
+  last = (await client.increment('counter')).value;
 }
 console.log(`incremented the counter ${steps} times; it is now ${last}`);

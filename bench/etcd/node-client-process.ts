@@ -18,8 +18,11 @@ type Store = {
   get(key: string): Promise<string | null | undefined>;
   /** Writes an expiring key and restarts its TTL, without adding a lease. */
   refresh(key: string): Promise<unknown>;
+  /** Adds 1 to the one counter that all callers share. */
+  increment(): Promise<unknown>;
 };
 
+const COUNTER = 'counter';
 const KEY_COUNT = 100;
 const TTL_SECONDS = 600;
 const VALUE = 'v'.repeat(VALUE_BYTES);
@@ -33,6 +36,7 @@ async function connect(name: NodeClient, url: string): Promise<Store> {
       put: (key) => client.put(key).value(VALUE).exec(),
       get: (key) => client.get(key).string(),
       refresh: await refreshOnEtcd(client),
+      increment: () => incrementOnEtcd(client),
     };
   }
   const { createClient } = await import('../../client/index.ts');
@@ -42,7 +46,21 @@ async function connect(name: NodeClient, url: string): Promise<Store> {
     put: (key) => client.put(key, VALUE),
     get: async (key) => (await client.get(key))?.value,
     refresh: (key) => client.put(key, VALUE, { ttlSeconds: TTL_SECONDS }),
+    increment: () => client.increment(COUNTER),
   };
+}
+
+/** The fastest compare-and-put loop: a failed transaction returns the new value, which saves a read. */
+async function incrementOnEtcd(client: Etcd3): Promise<void> {
+  for (let [seen] = (await client.get(COUNTER).exec()).kvs; ;) {
+    const { succeeded, responses } = await client
+      .if(COUNTER, 'Mod', '==', seen?.mod_revision ?? 0)
+      .then(client.put(COUNTER).value(Number(seen?.value.toString() ?? 0) + 1))
+      .else(client.get(COUNTER))
+      .commit();
+    if (succeeded) return;
+    [seen] = responses[0]!.response_range.kvs;
+  }
 }
 
 /** `etcd3` has no such call, so this takes the same three steps: read the key's lease, renew it, and write. */

@@ -23,6 +23,7 @@ const WORKLOADS: Readonly<Record<string, RoundRequest>> = {
   'one put at a time': { operation: 'put', callers: 1, durationMs: ROUND_MS },
   'one get at a time': { operation: 'get', callers: 1, durationMs: ROUND_MS },
   '32 concurrent refreshes': { operation: 'refresh', callers: 32, durationMs: ROUND_MS },
+  '64 concurrent increments of one key': { operation: 'increment', callers: 64, durationMs: ROUND_MS },
 };
 
 /**

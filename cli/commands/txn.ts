@@ -20,7 +20,7 @@ The input is one JSON object. If all comparisons in "if" are true, the operation
 run. The operations are applied atomically at one revision.
 
   if     [{key, exists: true} | {key, FIELD: operand, comparison}]
-  then,  [{put: {key, value, lease, prev}} | {delete: {key, prefix, prev}}
+  then,  [{put: {key, value, lease, prev}} | {delete: {key, prefix, prev}} | {increment: {key, by, max, ttl_seconds}}
   else    | {get: {key, prefix, limit, keys_only, count_only}} | {txn: {if, then, else}}]
 
 FIELD is one of value, create_revision, mod_revision, version or lease. "comparison" is "=" (the default), "!=", "<" or ">".
@@ -68,6 +68,8 @@ function describeResult(result: TxnResult): string[] {
   switch (result.kind) {
     case 'put':
       return [`put at revision ${result.put.revision}`];
+    case 'increment':
+      return [`${result.increment.limited ? 'limited at' : 'incremented to'} ${result.increment.value}`];
     case 'delete':
       return [`deleted ${result.delete.deleted}`];
     case 'get': {

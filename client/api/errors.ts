@@ -50,6 +50,8 @@ export type ApiErrorCode =
   | 'replaced'
   | 'revision_mismatch'
   | 'limit_reached'
+  | 'not_a_counter'
+  | 'counter_overflow'
   // 410
   | 'compacted'
   | 'entries_gone'

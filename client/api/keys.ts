@@ -16,6 +16,16 @@ export type ApiKeyValue = {
 };
 
 export type ApiPutResponse = { revision: number; previous?: ApiKeyValue };
+export type ApiIncrement = Pick<ApiKeys, 'key' | 'key_base64'> & {
+  /** Default: 1. */
+  by?: number;
+  /** If the sum would exceed this, the value stays. A negative `by` ignores it. */
+  max?: number;
+  /** If the key has no lease, attaches it to a new one with this TTL, also at the maximum. */
+  ttl_seconds?: number;
+};
+/** The key's value and lease after an increment. `limited` is true if the value stayed because of `max`. */
+export type ApiIncrementResponse = { revision: number; value: number; limited: boolean; lease?: string };
 export type ApiDeleteResponse = { revision: number; deleted: number; previous?: ApiKeyValue[] };
 export type ApiRangeResponse = {
   revision: number;
@@ -84,6 +94,7 @@ export type ApiCompare = ApiKeys & {
 
 export type ApiOperation =
   | { put: ApiKeys & { value?: string; value_base64?: string; lease?: string; prev?: boolean } }
+  | { increment: ApiIncrement }
   | { delete: ApiKeys & { prev?: boolean } }
   | { get: ApiKeys & { revision?: number; limit?: number; keys_only?: boolean; count_only?: boolean } }
   | { txn: ApiTxn };
@@ -95,6 +106,7 @@ export type ApiTxnResponse = {
   succeeded: boolean;
   results: (
     | { put: ApiPutResponse }
+    | { increment: ApiIncrementResponse }
     | { delete: ApiDeleteResponse }
     | { get: ApiRangeResponse }
     | { txn: ApiTxnResponse }

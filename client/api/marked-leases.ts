@@ -16,6 +16,12 @@ export function markedLeaseId(key: Uint8Array, ttlSeconds: number, seed: string)
   return (markOf(key, ttlSeconds) << NONCE_BITS) | nonce;
 }
 
+/** For an increment's lease, which no client renews. All bits after the tag are random, so that the ID is unused. */
+export function randomMarkedLeaseId(): bigint {
+  const bits = HASH_BITS + NONCE_BITS;
+  return (TAG << bits) | BigInt(Math.floor(Math.random() * 2 ** Number(bits)));
+}
+
 export function isMarkedLease(id: bigint): boolean {
   return id >> (HASH_BITS + NONCE_BITS) === TAG;
 }

@@ -111,6 +111,8 @@ const VERDICTS: ReadonlySet<QuorateErrorCode> = new Set([
   'compacted',
   'future_revision',
   'duplicate_key',
+  'not_a_counter',
+  'counter_overflow',
   'idempotency_key_reused',
   'revision_mismatch',
   'grant_conflict',

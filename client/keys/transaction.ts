@@ -11,13 +11,16 @@
 import type {
   ApiCompare,
   ApiDeleteResponse,
+  ApiIncrement,
+  ApiIncrementResponse,
   ApiOperation,
   ApiPutResponse,
   ApiRangeResponse,
   ApiTxnResponse,
 } from '../api/keys.ts';
-import { checkArgument, wholeNumber } from '../arguments.ts';
+import { checkArgument, checkNotUndefined, checkOptions, integer, wholeNumber } from '../arguments.ts';
 import { type Bytes, jsonField } from '../bytes.ts';
+import { type CounterOptions, counterOptions } from '../options.ts';
 import { KeyValue } from './key-value.ts';
 
 export type Comparison = '=' | '!=' | '>' | '<';
@@ -54,6 +57,10 @@ export const operation = {
   put: (key: Bytes, value: Bytes, options: { lease?: string; prev?: boolean } = {}): ApiOperation => ({
     put: { ...jsonField('key', key), ...jsonField('value', value), ...options },
   }),
+  increment: (key: Bytes, by = 1, options: CounterOptions = {}): ApiOperation => {
+    checkOptions(options, counterOptions);
+    return { increment: incrementRequest(key, by, options) };
+  },
   delete: (key: Bytes, options: { prev?: boolean; prefix?: boolean } = {}): ApiOperation => ({
     delete: { ...jsonField('key', key), ...options },
   }),
@@ -62,6 +69,27 @@ export const operation = {
   }),
 } as const;
 
+export function incrementRequest(key: Bytes, by: number, options: CounterOptions): ApiIncrement {
+  checkArgument('by', by, integer);
+  checkNotUndefined(options, 'max', 'omit it for a counter without a maximum');
+  const { max, ttlSeconds } = options;
+  return {
+    ...jsonField('key', key),
+    by,
+    ...(max !== undefined && { max }),
+    ...(ttlSeconds !== undefined && { ttl_seconds: ttlSeconds }),
+  };
+}
+
+export type IncrementResponse = {
+  readonly revision: number;
+  /** The counter after the call. */
+  readonly value: number;
+  /** True if the value stayed, because the result would have exceeded `max`. */
+  readonly limited: boolean;
+  /** The ID of the key's lease, or null if it has none. */
+  readonly lease: string | null;
+};
 export type PutResponse = { readonly revision: number; readonly previous: KeyValue | null };
 export type DeleteResponse = {
   readonly revision: number;
@@ -78,6 +106,7 @@ export type RangePage = {
 };
 export type TxnResult =
   | { readonly kind: 'put'; readonly put: PutResponse }
+  | { readonly kind: 'increment'; readonly increment: IncrementResponse }
   | { readonly kind: 'delete'; readonly delete: DeleteResponse }
   | { readonly kind: 'get'; readonly get: RangePage }
   | { readonly kind: 'txn'; readonly txn: TxnResponse };
@@ -93,6 +122,10 @@ export function putResponse(response: ApiPutResponse): PutResponse {
     revision: response.revision,
     previous: response.previous === undefined ? null : KeyValue.fromApi(response.previous),
   };
+}
+
+export function incrementResponse({ revision, value, limited, lease }: ApiIncrementResponse): IncrementResponse {
+  return { revision, value, limited, lease: lease ?? null };
 }
 
 export function deleteResponse(response: ApiDeleteResponse): DeleteResponse {
@@ -118,6 +151,7 @@ export function txnResponse(response: ApiTxnResponse): TxnResponse {
 
 function txnResult(result: ApiTxnResponse['results'][number]): TxnResult {
   if ('put' in result) return { kind: 'put', put: putResponse(result.put) };
+  if ('increment' in result) return { kind: 'increment', increment: incrementResponse(result.increment) };
   if ('delete' in result) return { kind: 'delete', delete: deleteResponse(result.delete) };
   if ('get' in result) return { kind: 'get', get: rangePage(result.get) };
   return { kind: 'txn', txn: txnResponse(result.txn) };

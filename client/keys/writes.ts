@@ -18,6 +18,7 @@ import {
   writeOptions,
 } from '../options.ts';
 import { type LeaseStore, putWithTtl } from './expiry.ts';
+import { explainUnknownIncrement } from './increment.ts';
 import { isRange, type OwnDeletions } from './own-deletions.ts';
 import { mayRefresh, type Refresh, Refresher, type RefreshStore } from './refresh.ts';
 import {
@@ -157,7 +158,7 @@ export async function txn(
   }
   const response = write<ApiTxnResponse>(caller, request, options);
   deletions.noteTxn(transaction, response);
-  return txnResponse(await response);
+  return txnResponse(await response.catch(explainUnknownIncrement));
 }
 
 /** Lists the operations of both branches, with nested transactions flattened. They may be malformed. */

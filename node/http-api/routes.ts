@@ -20,6 +20,7 @@ import { events } from './routes/events.ts';
 import { changeReplication, follow, followed, replay } from './routes/follow.ts';
 import { livez, metrics, readyz, version } from './routes/health.ts';
 import { history } from './routes/history.ts';
+import { increment } from './routes/increment.ts';
 import { deleteRange, getRange, putKeyInQuery } from './routes/kv-range.ts';
 import { grantLease, keepLeaseAlive, leaseStatus, listLeases, revokeLease } from './routes/leases.ts';
 import { log } from './routes/log.ts';
@@ -55,6 +56,7 @@ export type Route = {
 /** All routes except `/v1/kv/KEY`, which `serveKeyInPath` handles. */
 export const routes: readonly Route[] = [
   { path: '/v1/kv', methods: { GET: getRange, PUT: putKeyInQuery, DELETE: deleteRange }, access: 'Open' },
+  { path: '/v1/increment', methods: { POST: increment }, access: 'Open' },
   { path: '/v1/txn', methods: { POST: txn }, access: 'Open' },
   { path: '/v1/batch', methods: { POST: batch }, access: 'Open' },
   { path: '/v1/revision', methods: { GET: revisionAt }, access: 'Open' },

@@ -203,8 +203,12 @@ test('compaction changes nothing readable and leaves no obsolete row', async () 
           item.modRevision >= compactedRevision || aliveSince.get(item.key.toString('hex')) === item.modRevision,
       );
       assert.deepEqual(historyOf(engine), needed);
+      // A put and a delete of one revision share their row.
       const indexed = needed.filter((event) => isIndexed(event, subject.store.format));
-      assert.equal(engine.rows.filter(({ key }) => key[0] === 0x69).length, indexed.length);
+      assert.equal(
+        engine.rows.filter(({ key }) => key[0] === 0x69).length,
+        new Set(indexed.map(({ item }) => `${item.modRevision} ${item.key.toString('hex')}`)).size,
+      );
     }),
     { numRuns: 80 },
   );

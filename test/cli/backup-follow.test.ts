@@ -24,8 +24,11 @@ test('restores any revision that was written while the log was archived', async 
     'the follower to be ready',
     async () => (await fetch(`http://127.0.0.1:${healthPort}/readyz`)).ok || null,
   );
+  const { lease } = await client.increment('visits', 40, { ttlSeconds: 600 });
+  await client.increment('visits', 2);
   const { revision: wanted } = await client.put('a', 'right');
   const time = new Date();
+  await client.increment('visits');
   const { revision: last } = await client.put('a', 'wrong');
   let out = '';
   const restore = async (to: string): Promise<string> => {
@@ -65,5 +68,7 @@ test('restores any revision that was written while the log was archived', async 
   await program.printed('The cluster is ready');
   const restored = createClient({ endpoints: [`http://127.0.0.1:${port}`] });
   assert.equal((await restored.get('a'))?.value, 'right');
+  const counted = await restored.increment('visits');
+  assert.deepEqual([counted.value, counted.lease], [43, lease]);
   assert.ok((await restored.put('a', 'again')).revision > last, 'no revision of the old cluster is given again');
 });

@@ -22,6 +22,10 @@ test('two regions switch over without data loss, and the former source rejects w
   await ours.put('a', '1', { lease: lease.id });
   for (let n = 0; n < 50; n += 1) await ours.put('counted', String(n));
   await ours.delete('gone');
+  const window = await ours.increment('visits', 41, { ttlSeconds: 600 });
+  await ours.txn({
+    then: [{ txn: { then: [operation.put('brief', '')] } }, { txn: { then: [operation.delete('brief')] } }],
+  });
 
   const switched = await run(['follow', hereUrl, `--endpoints=${thereUrl}`, '--switchover', '--json']);
   assert.equal(switched.code, 0, switched.stderr);
@@ -37,6 +41,12 @@ test('two regions switch over without data loss, and the former source rejects w
   assert.deepEqual([kept?.value, kept?.createRevision, kept?.lease], ['1', 2, lease.id]);
   const next = await theirs.put('counted', 'on');
   assert.equal(next.revision, revision + 1);
+  const counted = await theirs.increment('visits', 1, { ttlSeconds: 600 });
+  assert.deepEqual([counted.value, counted.lease], [42, window.lease]);
+  assert.deepEqual(
+    (await Array.fromAsync(theirs.history('brief'))).map(({ type }) => type),
+    ['delete', 'put'],
+  );
 
   // The former source is now the standby.
   await using following = start(['follow', thereUrl, `--endpoints=${hereUrl}`]);

@@ -285,3 +285,21 @@ test('Ctrl-C prints the undo, also if the transaction in flight gets no response
   assert.equal(program.child.signalCode, 'SIGINT');
   assert.match(stderr, /\nthe outcome of the last .*'k128'.*\nto undo: quorate revert 2 k --prefix \S+\n$/);
 });
+
+test('reverts an increment, and a transaction that puts keys and then deletes them', async (t) => {
+  const { client, quorate, put, contents } = await setUp(t);
+  await put('app/old', 'kept');
+  assert.equal((await quorate('increment app/stock 5')).stdout, '5\n');
+  assert.equal((await quorate('increment app/stock -2')).stdout, '3\n');
+  const limited = await quorate('increment app/stock --max 3');
+  assert.deepEqual([limited.code, limited.stdout], [1, '']);
+  assert.match(limited.stderr, /stays at 3, because adding 1 would exceed --max 3/);
+  const keys = ['app/old', 'app/new'];
+  const lists = [keys.map((key) => operation.put(key, 'brief')), keys.map((key) => operation.delete(key))];
+  const { revision } = await client.txn({ then: lists.map((then) => ({ txn: { then } })) });
+  for (const reverted of [revision, revision - 1]) {
+    const { code, stderr } = await quorate(`revert ${reverted} app/ --prefix --yes`);
+    assert.equal(code, 0, stderr);
+  }
+  assert.deepEqual(await contents(), { 'app/old': 'kept', 'app/stock': '5' });
+});

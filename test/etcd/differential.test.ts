@@ -82,6 +82,31 @@ test('keys, leases and watches behave as in etcd', async () => {
   );
 });
 
+test('a nested put and a later nested delete have the results, events and revisions that they have in etcd', async () => {
+  const [a, b, c] = ['a', 'b', 'c'].map((key) => Buffer.from(key));
+  const put = { request_put: { key: a, value: b } };
+  const nested = (operation: Message): Message => ({ request_txn: { success: [operation] } });
+  const txns = [{ key: a }, { key: a, range_end: c }].flatMap((keys) => {
+    const remove = { request_delete_range: { ...keys, prev_kv: true } };
+    const read = { request_range: keys };
+    const accepted = [nested(put), read, nested(remove), read];
+    return [accepted, [put], accepted, [nested(remove), nested(put)], [put, nested(remove)], [nested(put), remove]];
+  });
+  const [expected, actual] = await Promise.all(
+    [sides.theirs, sides.ours].map(async (side) => {
+      await reset(side);
+      const log = await WatchLog.open(side);
+      await log.create({ key: a, range_end: c });
+      const replies: Reply[] = [];
+      for (const success of txns) replies.push(await side.ask({ path: 'KV/Txn', type: 'Txn', message: { success } }));
+      await log.settled(side.base + 6n);
+      return { replies, events: log.finish() };
+    }),
+  );
+  assert.deepEqual(actual, expected);
+  assert.equal(actual!.replies.filter((reply) => 'message' in reply).length, 6);
+});
+
 /** A response's revision, relative to the first revision of the run. */
 function revisionOf(response: Reply): bigint | null {
   return 'error' in response ? null : BigInt((response.message as Message)['header'].revision.slice(1));

@@ -40,6 +40,7 @@ const RETRIED_WRITES: readonly (readonly [route: string, path: string, body?: ob
     ['PUT /v1/kv/:key', '/v1/kv/a', undefined, '"2"'],
     ['PUT /v1/kv', '/v1/kv?key=b'],
     ['POST /v1/txn', '/v1/txn', { then: ['c', 'd'].map((name) => ({ put: { key: name, value: '' } })) }],
+    ['POST /v1/increment', '/v1/increment', { key: 'n', ttl_seconds: 3600 }],
     ['DELETE /v1/kv/:key', '/v1/kv/a'],
     ['DELETE /v1/kv', '/v1/kv?key=b'],
     ['DELETE /v1/kv', '/v1/kv?prefix=c'],

@@ -56,6 +56,8 @@ export const REQUEST_KINDS = [
   'Lease',
   'Compact',
   'RaiseRevision',
+  'Increment',
+  'PutThenDelete',
 ] as const;
 export type RequestKind = (typeof REQUEST_KINDS)[number];
 
@@ -221,6 +223,8 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
       Lease: random.pick(isDeposed ? [30] : [0, 8, 60]),
       Compact: random.pick([0, 2]),
       RaiseRevision: random.fork('raised revisions').chance(0.1) ? 0.5 : 0,
+      Increment: random.fork('increments').chance(0.2) ? 25 : 0,
+      PutThenDelete: random.fork('puts that are deleted').chance(0.1) ? 8 : 0,
     },
     restartMs: isContested ? 5 : random.pick([5, 50, 400]),
     hasAuth: random.fork('auth').chance(0.4),

@@ -318,6 +318,8 @@ function resultIn(result: TxnResult['results'][number]): Message {
           prev_kvs: result.previous.map(inProto),
         },
       };
+    case 'Increment':
+      throw new Error('the etcd API has no increment');
     case 'Txn':
       // Only the outermost response has the revision.
       return {

@@ -71,6 +71,8 @@ function encodeOperation(writer: ProtoWriter, result: TxnResult['results'][numbe
       // etcd sets the revision only in the outermost response.
       encodeTxnResponse(writer, { header: 0, result });
       return writer.message(4, end);
+    case 'Increment':
+      throw new Error('the etcd API has no increment');
   }
 }
 

@@ -98,6 +98,7 @@ export const calls: Record<string, readonly [who: Who, path?: string, body?: obj
   'GET /v1/kv/:key': ['reader', '/v1/kv/k'],
   'PUT /v1/kv/:key': ['writer', '/v1/kv/k'],
   'DELETE /v1/kv/:key': ['writer', '/v1/kv/k'],
+  'POST /v1/increment': ['editor', '/v1/increment', { key: 'k/count' }],
   'POST /v1/txn': ['editor', '/v1/txn', { then: [{ get: { key: 'k' } }, { put: { key: 'k', value: '' } }] }],
   'GET /v1/revision': ['user', '/v1/revision?at=2026-12-18T14:05:00Z'],
   'GET /v1/history': ['reader', '/v1/history?key=k'],

@@ -47,6 +47,14 @@ export class JsonObject {
     throw invalid(`${at}.${name} must be a non-negative integer`);
   }
 
+  /** Reads a signed integer. Returns null if the field is absent. */
+  integer(name: string, at: string): number | null {
+    const value = this.get(name);
+    if (value === undefined) return null;
+    if (Number.isSafeInteger(value)) return value as number;
+    throw invalid(`${at}.${name} must be an integer within ±(2^53 - 1)`);
+  }
+
   /** Reads text from `name` or bytes from `name_base64`. Returns null if both are absent. */
   bytes(name: string, at: string): Buffer | null {
     const text = this.get(name);

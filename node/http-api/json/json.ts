@@ -3,6 +3,7 @@
 import { isUtf8 } from 'node:buffer';
 import type {
   ApiDeleteResponse,
+  ApiIncrementResponse,
   ApiKeyValue,
   ApiPutResponse,
   ApiRangeResponse,
@@ -15,6 +16,7 @@ import { chunksOf } from '../../store/read/index.ts';
 import type {
   DeleteRangeResult,
   EncodedPage,
+  IncrementResult,
   ItemList,
   KeyValue,
   LeaseId,
@@ -61,6 +63,12 @@ export function putToJson(result: PutResult): ApiPutResponse {
   return json;
 }
 
+export function incrementToJson({ revision, value, isLimited, lease }: IncrementResult): ApiIncrementResponse {
+  const json: ApiIncrementResponse = { revision, value, limited: isLimited };
+  if (lease !== 0n) json.lease = String(lease);
+  return json;
+}
+
 /** @param withPrevious whether the request asked for the deleted key-values */
 export function deleteToJson(result: DeleteRangeResult, withPrevious: boolean): Paged<ApiDeleteResponse> {
   const json: Paged<ApiDeleteResponse> = { revision: result.revision, deleted: result.deleted };
@@ -79,7 +87,7 @@ export function rangeToJson(result: RangeResult, keysOnly: boolean): Paged<ApiRa
 
 /** The request details needed to format a transaction's results, such as which ranges were keys-only. */
 export type OperationShape =
-  | { readonly kind: 'Put' }
+  | { readonly kind: 'Put' | 'Increment' }
   | { readonly kind: 'DeleteRange'; readonly returnPrevious: boolean }
   | { readonly kind: 'Range'; readonly keysOnly: boolean }
   | { readonly kind: 'Txn'; readonly success: readonly OperationShape[]; readonly failure: readonly OperationShape[] };
@@ -104,6 +112,8 @@ function resultToJson(
           ? { revision: result.revision, previous: toBuffer(result.encoded.bytes) }
           : putToJson(result),
       };
+    case 'Increment':
+      return { increment: incrementToJson(result) };
     case 'DeleteRange':
       return { delete: deleteToJson(result, shape?.kind === 'DeleteRange' && shape.returnPrevious) };
     case 'Range':

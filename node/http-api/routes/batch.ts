@@ -8,6 +8,7 @@ import { ClientGone, invalid } from '../server/errors.ts';
 import type { Exchange } from '../server/exchange.ts';
 import { recognizeAdministrator } from '../server/recognize-administrator.ts';
 import { readBatch } from './batch-request.ts';
+import { increment } from './increment.ts';
 import { deleteKey, getKey, inQuery, keyPathPrefix, keyRoute, putKey, serveKeyInPath } from './kv-key.ts';
 import { keysOfQuery } from './requested-keys.ts';
 import { txn } from './txn.ts';
@@ -31,7 +32,7 @@ export async function batch(exchange: Exchange): Promise<void> {
 function routeOf(url: string): string {
   if (url.startsWith(keyPathPrefix)) return keyRoute;
   const [path] = url.split('?', 1);
-  return path === '/v1/kv' || path === '/v1/txn' ? path : 'unknown';
+  return path === '/v1/kv' || path === '/v1/txn' || path === '/v1/increment' ? path : 'unknown';
 }
 
 const keyHandlers = {
@@ -46,6 +47,7 @@ async function serveOther(call: Call): Promise<void> {
     if (method === 'GET') await recognizeAdministrator(call);
     call.admit();
     if (call.route === '/v1/txn' && method === 'POST') return await txn(call);
+    if (call.route === '/v1/increment' && method === 'POST') return await increment(call);
     if (call.route === '/v1/kv' && (method === 'GET' || method === 'PUT' || method === 'DELETE')) {
       const [serve, parameters] = keyHandlers[method];
       const query = call.query(parameters);

@@ -65,6 +65,7 @@ export function conditionalWrite({ match, noneMatch }: Preconditions, write: Put
 export function outcomeOf(result: TxnResult): PutResult | DeleteRangeResult | number {
   const [first] = result.results;
   if (first === undefined) throw new Error('a transaction with one operation returned no result');
+  if (first.kind === 'Increment') throw new Error('a conditional write returned the result of an increment');
   if (first.kind === 'Txn') return outcomeOf(first);
   return first.kind === 'Range' ? (first.items[0]?.modRevision ?? 0) : first;
 }

@@ -17,6 +17,7 @@ import { invalid } from '../server/errors.ts';
 import type { ApiLimits } from '../server/limits.ts';
 import type { Query } from '../server/query.ts';
 import { requestOptions, requestParameters } from '../server/request-options.ts';
+import { decodeIncrement } from './increment.ts';
 import { propose } from './propose.ts';
 import { oneKey } from './requested-keys.ts';
 
@@ -113,12 +114,11 @@ class TxnDecoder {
   }
 
   #operation(json: JsonObject, at: string, depth: number): TxnOperation {
-    const kinds = ['put', 'delete', 'get', 'txn'] as const;
+    const kinds = ['put', 'delete', 'get', 'txn', 'increment'] as const;
     json.allow(at, kinds);
     const given = kinds.filter((kind) => json.has(kind));
     const kind = given[0];
-    if (kind === undefined || given.length > 1)
-      throw invalid(`${at} must contain exactly one of put, delete, get, txn`);
+    if (kind === undefined || given.length > 1) throw invalid(`${at} must contain exactly one of ${kinds.join(', ')}`);
     const inner = `${at}.${kind}`;
     const body = objectOf(json.get(kind), inner);
     switch (kind) {
@@ -129,6 +129,11 @@ class TxnDecoder {
         const lease = body.has('lease') ? parseLeaseId(body.get('lease'), `${inner}.lease`) : 0n;
         const returnPrevious = body.boolean('prev', inner);
         return { kind: 'Put', key, value, lease, returnPrevious };
+      }
+      case 'increment': {
+        const increment = decodeIncrement(body, inner);
+        this.bytes += increment.key.length;
+        return increment;
       }
       case 'delete':
         body.allow(inner, [...keysFields, 'prev']);

@@ -34,6 +34,8 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
   replaced: { status: 409, meaning: 'Another cluster has [replaced](standby.md#replaced-clusters) this one.' },
   revision_mismatch: { status: 409, meaning: 'A replication request expects another revision.' },
   limit_reached: { status: 409, meaning: 'The write exceeds a key or byte quota.' },
+  not_a_counter: { status: 409, meaning: 'An incremented value is not a decimal integer.' },
+  counter_overflow: { status: 409, meaning: 'The sum would be beyond ±(2^53 - 1).' },
   compacted: { status: 410, meaning: 'The revision is compacted. Continue from the current state.' },
   entries_gone: { status: 410, meaning: 'The log starts at `first_index`. Use another member, or a new snapshot.' },
   precondition_failed: { status: 412, meaning: 'A condition failed. `revision` is the key’s, or 0 if it is missing.' },

@@ -23,7 +23,7 @@ const oneWriteBytes = 8 * 1024;
 const SMALL_BODY_BYTES = 8 << 10;
 
 /** The responses of these routes announce that their calls can be batched. */
-const BATCHABLE_ROUTES: ReadonlySet<string> = new Set(['/v1/kv/:key', '/v1/kv', '/v1/txn']);
+const BATCHABLE_ROUTES: ReadonlySet<string> = new Set(['/v1/kv/:key', '/v1/kv', '/v1/txn', '/v1/increment']);
 
 export class Exchange extends Call {
   declare readonly request: IncomingMessage;

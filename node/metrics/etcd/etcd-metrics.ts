@@ -70,7 +70,7 @@ function operationCounter(metrics: EtcdSeries): (results: readonly (Result | nul
   const deletes = metrics.deletes.addSeries({});
   const txns = metrics.txns.addSeries({});
   const count = (result: Result | null): void => {
-    if (result?.kind === 'Put') puts.value += 1;
+    if (result?.kind === 'Put' || (result?.kind === 'Increment' && !result.isLimited)) puts.value += 1;
     else if (result?.kind === 'DeleteRange') deletes.value += 1;
     else if (result?.kind === 'Txn') result.results.forEach(count);
   };

@@ -79,6 +79,13 @@ test('a request without permission during an alarm has no effect in etcd 3.6, an
   }
 });
 
+test('a nested put and a later nested delete of its key are one revision', async () => {
+  const nested = (operation: Buffer): Buffer => message({ 2: message({ 4: message({ 2: operation }) }) });
+  const txn = Buffer.concat([nested(message({ 2: message(PUT) })), nested(message({ 3: message({ 1: 'key' }) }))]);
+  const store = await replayed([message({ 6: txn, 100: '' })]);
+  assert.deepEqual([store.revision, store.keyCount], [2, 0]);
+});
+
 test('an entry whose effect cannot be reproduced is refused with its index and the remedy', async () => {
   const putAndDelete = Buffer.concat([
     message({ 2: message({ 2: message(PUT) }) }),

@@ -6,8 +6,9 @@
 
 import { GrpcError } from '../../etcd/grpc/status.ts';
 import { MalformedMessage } from '../../etcd/proto/reader.ts';
-import { LARGE_TXN_FORMAT } from '../../formats/data-formats.ts';
+import { FORMAT, LARGE_TXN_FORMAT } from '../../formats/data-formats.ts';
 import { clientIn } from '../../store/cluster/index.ts';
+import { requiredFormatOf } from '../../store/commands/index.ts';
 import { DEFAULT_TXN_OPERATIONS, txnSize } from '../../store/commands/txn-size.ts';
 import { type Engine, putAuth } from '../../store/engine/index.ts';
 import { OFFLINE_OPTIONS, Store } from '../../store/store.ts';
@@ -200,7 +201,9 @@ class Replayer {
     }
     if (write.kind === 'Compact' || write.kind === 'LeaseRevoke') return [write];
     const isLarge = write.kind === 'Txn' && txnSize(write) > DEFAULT_TXN_OPERATIONS;
-    return [...(isLarge ? [{ kind: 'RaiseFormat', format: LARGE_TXN_FORMAT } as const] : []), withoutResults(write)];
+    const required = requiredFormatOf(write);
+    const format = required > FORMAT ? required : isLarge ? LARGE_TXN_FORMAT : null;
+    return [...(format === null ? [] : [{ kind: 'RaiseFormat', format } as const]), withoutResults(write)];
   }
 }
 
@@ -230,6 +233,8 @@ function withoutResults(operation: TxnOperation): TxnOperation {
       };
     case 'Range':
       return { ...operation, rangeEnd: null, countOnly: true };
+    case 'Increment':
+      return operation;
     case 'Put':
     case 'DeleteRange':
       return { ...operation, returnPrevious: false };

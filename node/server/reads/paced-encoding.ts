@@ -72,6 +72,8 @@ async function withEncodedItems(
     case 'Put':
       if (result.previous === null) return result;
       return { ...result, previous: null, encoded: (await encodeAll([result.previous], 'KeyValues'))[0]! };
+    case 'Increment':
+      return result;
     case 'DeleteRange':
       return { ...result, previous: [], encoded: await encodeAll(result.previous, 'Deleted') };
     case 'Range':

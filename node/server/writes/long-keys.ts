@@ -16,7 +16,7 @@ const STORE_SHARE = 1 / 100;
 
 export function putsLongKey(command: Command): boolean {
   if (command.kind === 'Txn') return command.success.some(putsLongKey) || command.failure.some(putsLongKey);
-  return command.kind === 'Put' && command.key.length > LONG_KEY_BYTES;
+  return (command.kind === 'Put' || command.kind === 'Increment') && command.key.length > LONG_KEY_BYTES;
 }
 
 /** @throws LimitError */

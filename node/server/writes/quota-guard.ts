@@ -8,10 +8,10 @@
 
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { textOfPrefix } from '../../store/cluster/index.ts';
-import { flattenTxn, namesKeys } from '../../store/commands/index.ts';
+import { countAfter, flattenTxn, namesKeys, parseCounter } from '../../store/commands/index.ts';
 import type { Version } from '../../store/engine/index.ts';
 import type { CountedPrefix, PrefixUsage, Usage } from '../../store/memory/index.ts';
-import type { Command, PrefixQuota, Put } from '../../store/types.ts';
+import type { Command, Increment, PrefixQuota, Put } from '../../store/types.ts';
 
 export type GuardedStore = {
   readonly usage: PrefixUsage;
@@ -27,8 +27,9 @@ export type PrefixStatus = {
   readonly refused: number;
 };
 
+type Write = Put | Increment;
 /** The puts that a command may make under one prefix, whichever branches its transactions take. */
-type Share = { readonly prefix: CountedPrefix; readonly puts: ReadonlyMap<string, Put> };
+type Share = { readonly prefix: CountedPrefix; readonly puts: ReadonlyMap<string, Write> };
 /** The maximum usage that a command's puts can add. */
 type Growth = Usage & { readonly prefix: CountedPrefix; readonly puts: number };
 
@@ -114,7 +115,7 @@ export class QuotaGuard {
 }
 
 function sharesOf(command: Command, usage: PrefixUsage): Share[] {
-  const shares = new Map<CountedPrefix, Map<string, Put>>();
+  const shares = new Map<CountedPrefix, Map<string, Write>>();
   for (const put of putsOf(command)) {
     const keyText = put.key.toString('latin1');
     const prefix = usage.prefixOf(keyText);
@@ -128,10 +129,11 @@ function sharesOf(command: Command, usage: PrefixUsage): Share[] {
 }
 
 /** Every command kind that names keys must be handled here, because an omitted put would bypass all quotas. */
-function putsOf(command: Command): readonly Put[] {
+function putsOf(command: Command): readonly Write[] {
   if (!namesKeys(command)) return [];
   switch (command.kind) {
     case 'Put':
+    case 'Increment':
       return [command];
     case 'Txn':
       return flattenTxn(command)
@@ -146,20 +148,23 @@ function putsOf(command: Command): readonly Put[] {
 }
 
 /** @param replaced the current versions of these keys, or null to count all keys as new */
-function growthOf(prefix: CountedPrefix, puts: readonly Put[], replaced: readonly (Version | null)[] | null): Growth {
+function growthOf(prefix: CountedPrefix, puts: readonly Write[], replaced: readonly (Version | null)[] | null): Growth {
   let [keys, bytes] = [0, 0];
   for (const [n, put] of puts.entries()) {
     const version = replaced?.[n] ?? null;
     if (version === null) {
       keys += 1;
       bytes += put.key.length + valueBytes(put);
-    } else if (put.value !== 'Keep') bytes += Math.max(0, put.value.length - version.valueBytes);
+    } else bytes += Math.max(0, valueBytes(put, version) - version.valueBytes);
   }
   return { prefix, keys, bytes, puts: puts.length };
 }
 
-function valueBytes({ value }: Put): number {
-  return value === 'Keep' ? 0 : value.length;
+/** The size of the written value, or 0 if it is kept. */
+function valueBytes(write: Write, replaced: Version | null = null): number {
+  if (write.kind === 'Put') return write.value === 'Keep' ? 0 : write.value.length;
+  const count = replaced?.value ? parseCounter(replaced.value) : null;
+  return String(countAfter(count ?? 0, write).value).length;
 }
 
 function full({ prefix }: PrefixQuota, used: string): RequestError {

@@ -52,7 +52,8 @@ export function mayWriteTombstone(batch: WriteBatch, entry: CommittedEntry): boo
       continue;
     }
     const keys = isRange ? [...stored!, ...batch.changedIn(write)] : [write];
-    known.keys += keys.length;
+    // A later range may delete a key that is put, which takes a second event.
+    known.keys += write.kind === 'Put' ? 2 : keys.length;
     if (hasRange && !batch.canHold(known.keys)) return true;
     for (const { key } of keys) known.bytes += key.length;
   }

@@ -31,6 +31,7 @@ import type { StoredResult } from './batch/idempotent-results.ts';
 import { isPlan, type Plan } from './batch/planned-result.ts';
 import type { WriteBatch } from './batch/write-batch.ts';
 import { executeReplay } from './operations/execute-follow.ts';
+import { executeIncrement } from './operations/execute-increment.ts';
 import { refusePut, refuseRange, runOperation } from './operations/execute-key.ts';
 import {
   executeLeaseCheckpoint,
@@ -62,6 +63,7 @@ export function executeEntry(batch: WriteBatch, entry: CommittedEntry): Executed
       `entry ${index} carries ${proposal.command.kind} but ${isConfiguration ? 'is' : 'is not'} a configuration entry`,
   );
   batch.advanceTime(proposal.timeMs);
+  batch.entryIndex = index;
   batch.authorship = authorshipOf(proposal, batch);
   batch.prescan = proposal.prescan ?? null;
   const { idempotency, command } = proposal;
@@ -74,8 +76,8 @@ export function executeEntry(batch: WriteBatch, entry: CommittedEntry): Executed
   // These rejections are not stored under the idempotency key, so the request can be retried once the cause is gone.
   const refusalForNow = refuseInState(batch.meta, batch.revision, command);
   if (refusalForNow !== null) return refusalForNow;
-  if (idempotency === null) return execute(batch, command, index);
-  const result = execute(batch, command, index);
+  if (idempotency === null) return execute(batch, command);
+  const result = execute(batch, command);
   if (result instanceof Promise) return result.then((settled) => store(batch, idempotency, settled));
   return store(batch, idempotency, result);
 }
@@ -120,10 +122,11 @@ function authorshipOf({ user, command }: Proposal, batch: WriteBatch): Authorshi
   return isNoted ? { user: null, wallMs: batch.wallMs } : null;
 }
 
-function execute(batch: WriteBatch, command: Command, index: number): Result | Plan | Promise<Result | Plan> {
-  const refusal = validate(command, txnOperationsIn(batch.meta.cluster.format));
+function execute(batch: WriteBatch, command: Command): Result | Plan | Promise<Result | Plan> {
+  const { format } = batch.meta.cluster;
+  const refusal = validate(command, txnOperationsIn(format), format);
   if (refusal !== null) return refusal;
-  const result = runCommand(batch, command, index);
+  const result = runCommand(batch, command);
   if (result instanceof Promise) {
     return result.then((settled) => {
       batch.endCommand();
@@ -134,10 +137,13 @@ function execute(batch: WriteBatch, command: Command, index: number): Result | P
   return result;
 }
 
-function runCommand(batch: WriteBatch, command: Command, index: number): Result | Plan | Promise<Result | Plan> {
+function runCommand(batch: WriteBatch, command: Command): Result | Plan | Promise<Result | Plan> {
+  const index = batch.entryIndex;
   switch (command.kind) {
     case 'Put':
       return refusePut(batch, command) ?? runOperation(batch, command);
+    case 'Increment':
+      return executeIncrement(batch, command);
     case 'DeleteRange':
       return command.returnPrevious && command.rangeEnd !== null
         ? ifItFits(batch, command)

@@ -18,9 +18,12 @@ export function addNamedKeys(keys: Map<string, Buffer>, command: Command): void 
   if (!namesKeys(command)) return;
   switch (command.kind) {
     case 'Put':
+    case 'Increment':
+      keys.set(keyTextOf(command.key), command.key);
+      return;
     case 'DeleteRange':
     case 'Range':
-      if (command.kind === 'Put' || command.rangeEnd === null) keys.set(keyTextOf(command.key), command.key);
+      if (command.rangeEnd === null) keys.set(keyTextOf(command.key), command.key);
       return;
     case 'Txn':
       for (const { key, rangeEnd } of command.compares) if (rangeEnd === null) keys.set(keyTextOf(key), key);
@@ -85,10 +88,10 @@ export class ReadPlan {
         }
         continue;
       }
-      if (needsValue(operation)) this.values.push(operation.key);
+      if (operation.kind === 'Increment' || needsValue(operation)) this.values.push(operation.key);
       if (operation.kind === 'Range') {
         if (operation.rangeEnd !== null || operation.revision !== 0) results.push(operation);
-      } else if (operation.kind === 'Put' || operation.rangeEnd === null) {
+      } else if (operation.kind !== 'DeleteRange' || operation.rangeEnd === null) {
         this.#written.add(keyTextOf(operation.key));
       } else {
         this.#mayChangeAnyKey = true;

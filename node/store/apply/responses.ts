@@ -139,7 +139,7 @@ type Decoding = { readonly view: StoreView; readonly encode: ReadContext['encode
 
 async function decode(fields: ByteReader, command: Command | undefined, reading: Decoding): Promise<OperationResult> {
   const head = readHead(fields, fields.u8());
-  if (head.kind === 'Put') return head;
+  if (head.kind === 'Put' || head.kind === 'Increment') return head;
   const length = fields.varint();
   if (head.kind === 'Txn') {
     const branch = command?.kind === 'Txn' ? command[head.succeeded ? 'success' : 'failure'] : [];

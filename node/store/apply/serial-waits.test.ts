@@ -80,6 +80,15 @@ const PUTS: Operations<TxnOperation> = {
   'puts with prev_kv': (group) => put(keyOf(group), 'new', { returnPrevious: true }),
   'puts that keep the value': (group) => put(keyOf(group), '', { value: 'Keep' }),
 };
+const INCREMENTS: Operations<TxnOperation> = {
+  increments: ({ prefix, lease }) => ({
+    kind: 'Increment',
+    key: Buffer.from(`${prefix}count`),
+    by: 1,
+    max: null,
+    expiry: { id: 1000n + lease, ttlSeconds: 60 },
+  }),
+};
 const DELETES: Operations<TxnOperation> = {
   'key deletes with prev_kv': (group) => ({ ...del(keyOf(group)), returnPrevious: true }),
   'prefix deletes': ({ prefix, end }) => del(prefix, end),
@@ -120,7 +129,7 @@ function workloadsOf<Operation>(
 
 const asEntries = (operations: Operations<TxnOperation>): Workloads =>
   workloadsOf(operations, 'as entries', (all) => all);
-const ALL_OPERATIONS = { ...PUTS, ...DELETES, ...READS, ...PAST_READS };
+const ALL_OPERATIONS = { ...PUTS, ...INCREMENTS, ...DELETES, ...READS, ...PAST_READS };
 const never = compareValue('absent', null);
 
 /** For a command that names no key. */
@@ -184,6 +193,7 @@ const WORKLOADS: { readonly [Kind in Command['kind']]: Workloads } = {
   NoteTime: repeated('NoteTime'),
   Follow: repeated('Follow'),
   Replicate: repeated('Replicate'),
+  Increment: asEntries(INCREMENTS),
   SetLimit: repeated('SetLimit'),
 };
 

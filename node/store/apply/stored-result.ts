@@ -40,7 +40,8 @@ function partsOf(result: OperationResult): { readonly head: Buffer; readonly pag
     const head = encodeHead({ ...result, results: [] }, result.results.length);
     return [{ head, pages: [] }, ...result.results.flatMap(partsOf)];
   }
-  if (result.kind === 'Put' || result.encoded === undefined) return [{ head: encodeResult(result), pages: [] }];
+  if (result.kind === 'Put' || result.kind === 'Increment' || result.encoded === undefined)
+    return [{ head: encodeResult(result), pages: [] }];
   const itemCount = result.encoded.reduce((count, page) => count + page.itemCount, 0);
   return [{ head: encodeHead(result, itemCount), pages: result.encoded }];
 }

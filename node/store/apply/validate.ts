@@ -3,12 +3,13 @@
  * member must reach the same result.
  */
 
+import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
 import { MAX_PREFIX_BYTES } from '../cluster/prefix-quotas.ts';
+import { findDuplicateWrite } from '../commands/duplicate-writes.ts';
 import { failed } from '../commands/errors.ts';
 import { DEFAULT_TXN_OPERATIONS, MAX_TXN_DEPTH, txnSize } from '../commands/txn-size.ts';
-import type { Command, Compare, Failed, Put, Range, Replay, SetLimit, Txn } from '../commands/types.ts';
+import type { Command, Compare, Failed, Increment, Put, Range, Replay, SetLimit, Txn } from '../commands/types.ts';
 import type { Keys, LeaseId } from '../keys/types.ts';
-import { findDuplicateWrite } from './duplicate-writes.ts';
 
 export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
 const MAX_LEASE_ID = 2n ** 63n - 1n;
@@ -16,13 +17,23 @@ const MAX_LEASE_ID = 2n ** 63n - 1n;
 /** Leaves half of the exact integers for later writes, restores and failovers. */
 const MAX_RAISED_REVISION = 2 ** 52;
 
-/** Returns the reason why the command is invalid, or null if it is valid. */
-export function validate(command: Command, maxTxnOperations: number = DEFAULT_TXN_OPERATIONS): Failed | null {
+/**
+ * Returns the reason why the command is invalid, or null if it is valid.
+ *
+ * @param format the cluster's format when the command is applied. Before that, the cluster can still adopt a newer one.
+ */
+export function validate(
+  command: Command,
+  maxTxnOperations: number = DEFAULT_TXN_OPERATIONS,
+  format: number = NEWEST_FORMAT,
+): Failed | null {
   switch (command.kind) {
     case 'Txn':
-      return validateTxn(command, maxTxnOperations);
+      return validateTxn(command, maxTxnOperations, format);
     case 'Put':
       return validatePut(command);
+    case 'Increment':
+      return validateIncrement(command);
     case 'DeleteRange':
       return validateKeys(command);
     case 'Range':
@@ -60,12 +71,12 @@ export function validate(command: Command, maxTxnOperations: number = DEFAULT_TX
   }
 }
 
-function validateTxn(txn: Txn, maxOperations: number): Failed | null {
+function validateTxn(txn: Txn, maxOperations: number, format: number): Failed | null {
   const invalidPart = validateTxnParts(txn, 0);
   if (invalidPart !== null) return invalidPart;
   if (txnSize(txn) > maxOperations)
     return invalid(`a transaction may have at most ${maxOperations} operations, including nested ones`);
-  const duplicate = findDuplicateWrite(txn);
+  const duplicate = findDuplicateWrite(txn, format);
   return duplicate === null
     ? null
     : failed(
@@ -93,6 +104,13 @@ function validatePut(put: Put): Failed | null {
   if (put.key.length === 0) return noKey();
   const { lease } = put;
   return lease === 0n || lease === 'Keep' || isLeaseId(lease) ? null : invalid('a lease ID must be from 1 to 2^63 - 1');
+}
+
+function validateIncrement({ key, by, max, expiry }: Increment): Failed | null {
+  if (key.length === 0) return noKey();
+  if (!Number.isSafeInteger(by) || !Number.isSafeInteger(max ?? 0))
+    return invalid('an increment and its maximum must be integers within ±(2^53 - 1)');
+  return expiry && validateGrant(expiry.id, expiry.ttlSeconds);
 }
 
 function validateRange(range: Range): Failed | null {

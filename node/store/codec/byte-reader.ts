@@ -40,6 +40,10 @@ export class ByteReader {
     throw new DamagedRecord('a number in a record is larger than 2^53');
   }
 
+  signed(): number {
+    return this.u8() === 0 ? this.varint() : -this.varint();
+  }
+
   /** The number of items that follow. Each takes at least one byte. */
   listLength(): number {
     const count = this.varint();

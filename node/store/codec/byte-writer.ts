@@ -94,6 +94,12 @@ export class ByteWriter {
     this.#buffer[this.#position++] = rest;
   }
 
+  /** Writes a safe integer as a sign byte and a varint. */
+  signed(value: number): void {
+    this.u8(value < 0 ? 1 : 0);
+    this.varint(Math.abs(value));
+  }
+
   raw(bytes: Uint8Array): void {
     this.#reserve(bytes.length);
     this.#buffer.set(bytes, this.#position);

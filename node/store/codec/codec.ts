@@ -121,7 +121,8 @@ export function stampTime(data: Uint8Array, timeMs: number): void {
 
 /** A cheap size estimate. A put's payload size is known immediately, but a transaction's is not. */
 function expectedBytes(command: Command): number {
-  if (command.kind !== 'Txn') return payloadBytes(command) + (command.kind === 'Put' ? 0 : 256);
+  if (command.kind !== 'Txn')
+    return payloadBytes(command) + (command.kind === 'Put' || command.kind === 'Increment' ? 0 : 256);
   const { compares, success, failure } = command;
   return payloadBytes(command) + OPERATION_BYTES * (compares.length + success.length + failure.length);
 }

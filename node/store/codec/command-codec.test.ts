@@ -49,6 +49,8 @@ Follow 10050263320000
 Replicate Attach 12d00f297b226b696e64223a22417474616368222c22736f75726365223a226332222c2265706f6368223a317d
 SetLimit 11057465616d2f6400c801
 RaiseRevision 1580c0bdb1a48005
+Increment 1600016b01ac02
+Increment 1603016b0001006400000000000000073c
 `;
 
 test('each command encodes and decodes as in the logs of released versions', () => {

@@ -8,6 +8,7 @@ import type {
   Comparison,
   DeleteRange,
   Follow,
+  Increment,
   MembershipChange,
   Put,
   Range,
@@ -48,6 +49,7 @@ const Kind = {
   SessionReplay: 19,
   MarkOverQuota: 20,
   RaiseRevision: 21,
+  Increment: 22,
 } as const;
 
 const COMPARISONS: readonly Comparison[] = ['Equal', 'NotEqual', 'Greater', 'Less'];
@@ -70,6 +72,9 @@ export function writeCommand(writer: ByteWriter, command: Command): void {
   switch (command.kind) {
     case 'Put':
       writePut(writer, command);
+      return;
+    case 'Increment':
+      writeIncrement(writer, command);
       return;
     case 'DeleteRange':
       writeKeys(writer, command);
@@ -148,12 +153,14 @@ export function writeCommand(writer: ByteWriter, command: Command): void {
 
 export function readUnlessKeyOperation(reader: ByteReader): Command | null {
   const kind = reader.u8();
-  return kind <= Kind.Txn || kind === Kind.Replay || kind === Kind.SessionReplay ? null : readCommand(reader, kind);
+  const namesKeys = kind <= Kind.Txn || kind === Kind.Increment || kind === Kind.Replay || kind === Kind.SessionReplay;
+  return namesKeys ? null : readCommand(reader, kind);
 }
 
 export function readCommand(reader: ByteReader, kind: number = reader.u8()): Command {
   switch (kind) {
     case Kind.Put:
+    case Kind.Increment:
     case Kind.DeleteRange:
     case Kind.Range:
     case Kind.Txn:
@@ -216,6 +223,8 @@ function readOperation(reader: ByteReader, kind: number): TxnOperation {
   switch (kind) {
     case Kind.Put:
       return readPut(reader);
+    case Kind.Increment:
+      return readIncrement(reader);
     case Kind.DeleteRange:
       return readDeleteRange(reader);
     case Kind.Range:
@@ -268,6 +277,30 @@ function readPut(reader: ByteReader): Put {
     value: keepsValue ? 'Keep' : value,
     lease: keepsLease ? 'Keep' : lease,
     returnPrevious: (flags & PUT_RETURN_PREVIOUS) !== 0,
+  };
+}
+
+const INCREMENT_MAX = 1;
+const INCREMENT_EXPIRY = 2;
+
+function writeIncrement(writer: ByteWriter, { key, by, max, expiry }: Increment): void {
+  writer.u8((max === null ? 0 : INCREMENT_MAX) | (expiry === null ? 0 : INCREMENT_EXPIRY));
+  writer.bytes(key);
+  writer.signed(by);
+  if (max !== null) writer.signed(max);
+  if (expiry === null) return;
+  writer.u64(expiry.id);
+  writer.varint(expiry.ttlSeconds);
+}
+
+function readIncrement(reader: ByteReader): Increment {
+  const flags = readFlags(reader, 3);
+  return {
+    kind: 'Increment',
+    key: reader.bytes(),
+    by: reader.signed(),
+    max: (flags & INCREMENT_MAX) === 0 ? null : reader.signed(),
+    expiry: (flags & INCREMENT_EXPIRY) === 0 ? null : { id: reader.u64(), ttlSeconds: reader.varint() },
   };
 }
 

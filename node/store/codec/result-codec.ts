@@ -24,6 +24,7 @@ const Kind = {
   Follow: 14,
   Limit: 15,
   OverQuota: 16,
+  Increment: 17,
 } as const;
 
 export function encodeResult(result: Result): Buffer {
@@ -67,6 +68,12 @@ function writeResult(writer: ByteWriter, result: Result): void {
       writer.varint(result.revision);
       writer.u8(result.previous === null ? 0 : 1);
       if (result.previous !== null) writeKeyValue(writer, result.previous);
+      return;
+    case 'Increment':
+      writer.varint(result.revision);
+      writer.signed(result.value);
+      writer.u64(result.lease);
+      writer.u8(result.isLimited ? 1 : 0);
       return;
     case 'DeleteRange':
       writer.varint(result.revision);
@@ -134,6 +141,7 @@ function readResult(reader: ByteReader): Result {
   const kind = reader.u8();
   switch (kind) {
     case Kind.Put:
+    case Kind.Increment:
     case Kind.DeleteRange:
     case Kind.Range:
     case Kind.Txn:
@@ -173,6 +181,7 @@ function readOperationResult(reader: ByteReader, kind: number): TxnResult['resul
   const head = readHead(reader, kind);
   switch (head.kind) {
     case 'Put':
+    case 'Increment':
       return head;
     case 'DeleteRange':
       return { ...head, previous: readMany(reader, readKeyValue) };
@@ -189,6 +198,8 @@ export function readHead(reader: ByteReader, kind: number): TxnResult['results']
   switch (kind) {
     case Kind.Put:
       return { kind: 'Put', revision, previous: reader.u8() === 0 ? null : readKeyValue(reader) };
+    case Kind.Increment:
+      return { kind: 'Increment', revision, value: reader.signed(), lease: reader.u64(), isLimited: reader.u8() === 1 };
     case Kind.DeleteRange:
       return { kind: 'DeleteRange', revision, deleted: reader.varint(), previous: [] };
     case Kind.Range:

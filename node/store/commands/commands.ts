@@ -3,8 +3,8 @@
  * so the compiler requires every property to be defined for a new command.
  */
 
-import { FORMAT, RAISE_REVISION_FORMAT } from '../../formats/data-formats.ts';
 import type { Keys } from '../keys/types.ts';
+import { MAX_COUNTER_BYTES } from './counter.ts';
 import type { Command, CommandOf, Put, Replay, Txn } from './types.ts';
 
 type Kind = Command['kind'];
@@ -37,6 +37,13 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: true,
     bytes: bytesOfPut,
+  },
+  Increment: {
+    proposer: 'User',
+    failsIfCorrupt: true,
+    failsIfFollowing: true,
+    grows: true,
+    bytes: ({ key }) => key.length + MAX_COUNTER_BYTES,
   },
   DeleteRange: {
     proposer: 'User',
@@ -191,11 +198,6 @@ export function isUserCommand(command: Command): command is UserCommand {
 /** Whether members propose the command on their own, without a user request. */
 export function isMemberCommand(command: Command): boolean {
   return traitsOf(command).proposer === 'Member';
-}
-
-/** The data format that the cluster must have before the command enters the log. */
-export function requiredFormatOf({ kind }: Command): number {
-  return kind === 'RaiseRevision' ? RAISE_REVISION_FORMAT : FORMAT;
 }
 
 export function failsIfCorrupt(command: Command): boolean {

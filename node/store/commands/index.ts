@@ -11,9 +11,11 @@ export {
   type Role,
   type User,
 } from './auth-state.ts';
-export { COMMANDS, growsStore, isMemberCommand, namesKeys, payloadBytes, requiredFormatOf } from './commands.ts';
+export { COMMANDS, growsStore, isMemberCommand, namesKeys, payloadBytes } from './commands.ts';
+export { countAfter, parseCounter } from './counter.ts';
 export { CompactionsStopped, DamagedRecord, invariant, StoreError, UnknownEntry } from './errors.ts';
 export { flattenTxn } from './flatten-txn.ts';
+export { incrementsOf } from './increments.ts';
 export { firstSpanOf, mainRangeOf } from './main-range.ts';
 export { type PlainRange, rangeOf } from './range-of.ts';
 export { isReadOnly } from './read-only.ts';
@@ -26,5 +28,6 @@ export {
   sourceOf,
   wasStandbySince,
 } from './replication-state.ts';
+export { requiredFormatOf } from './required-format.ts';
 export { itemBytes, responseBytes, resultBytes } from './result-bytes.ts';
 export { writesOf } from './write-set.ts';

@@ -6,7 +6,7 @@ import type { Command } from './types.ts';
 /** A transaction is represented by its first operation, and by its first comparison only if it has no operation. */
 export function mainRangeOf(command: Command): Keys | null {
   if (command.kind === 'Range' || command.kind === 'DeleteRange') return command;
-  if (command.kind === 'Put') return { key: command.key, rangeEnd: null };
+  if (command.kind === 'Put' || command.kind === 'Increment') return { key: command.key, rangeEnd: null };
   if (command.kind !== 'Txn') return null;
   const first = command.success[0] ?? command.failure[0];
   return (first && mainRangeOf(first)) ?? command.compares[0] ?? null;

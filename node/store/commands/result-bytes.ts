@@ -12,6 +12,7 @@ export function resultBytes(result: Result): number {
       return result.previous === null ? 0 : itemBytes(result.previous);
     case 'Txn':
       return sumOf(result.results, resultBytes);
+    case 'Increment':
     case 'Compact':
     case 'Lease':
     case 'Leases':

@@ -23,6 +23,17 @@ export type Put = {
   readonly returnPrevious: boolean;
 };
 
+/** Adds to a counter (counter.ts), and keeps its lease. A missing key counts as 0. Its event is an ordinary put. */
+export type Increment = {
+  readonly kind: 'Increment';
+  readonly key: Buffer;
+  readonly by: number;
+  /** If the sum would exceed this, the value stays. Ignored if `by` is negative. */
+  readonly max: number | null;
+  /** If the key has no lease, this one is granted and attached, also if the value stays. Its ID must be random. */
+  readonly expiry: { readonly id: LeaseId; readonly ttlSeconds: number } | null;
+};
+
 export type DeleteRange = Keys & { readonly kind: 'DeleteRange'; readonly returnPrevious: boolean };
 
 export type SortTarget = 'Key' | 'Version' | 'Create' | 'Mod' | 'Value';
@@ -66,7 +77,7 @@ export type Compare = Keys & { readonly comparison: Comparison } & (
     | { readonly target: 'Lease'; readonly lease: LeaseId }
   );
 
-export type TxnOperation = Put | DeleteRange | Range | Txn;
+export type TxnOperation = Put | Increment | DeleteRange | Range | Txn;
 
 export type Txn = {
   readonly kind: 'Txn';
@@ -225,6 +236,7 @@ export type SetLimit = { readonly kind: 'SetLimit' } & PrefixQuota;
 
 export type Command =
   | Put
+  | Increment
   | DeleteRange
   | Range
   | Txn
@@ -297,6 +309,8 @@ export type StoreErrorCode =
   | 'compacted'
   | 'future_revision'
   | 'key_not_found' // an absent key has no value or lease to keep
+  | 'not_a_counter'
+  | 'counter_overflow'
   | 'lease_not_found'
   | 'lease_exists'
   | 'duplicate_key' // one key written twice in one branch of a transaction
@@ -327,6 +341,15 @@ export type PutResult = {
   readonly previous: KeyValue | null;
   /** If present, this page replaces `previous`. */
   readonly encoded?: HeldPage;
+};
+export type IncrementResult = {
+  readonly kind: 'Increment';
+  readonly revision: number;
+  /** The key's value and lease after the operation. */
+  readonly value: number;
+  readonly lease: LeaseId;
+  /** Whether the value stayed, because the sum would have exceeded the maximum. */
+  readonly isLimited: boolean;
 };
 /** What the items are: the result of a read with or without values, or the previous versions of deleted keys. */
 export type ItemList = 'KeyValues' | 'Keys' | 'Deleted';
@@ -362,7 +385,7 @@ export type TxnResult = {
   readonly kind: 'Txn';
   readonly revision: number;
   readonly succeeded: boolean;
-  readonly results: readonly (PutResult | DeleteRangeResult | RangeResult | TxnResult)[];
+  readonly results: readonly (PutResult | IncrementResult | DeleteRangeResult | RangeResult | TxnResult)[];
 };
 export type CompactResult = { readonly kind: 'Compact'; readonly revision: number; readonly compactedRevision: number };
 export type LeaseResult = {
@@ -402,6 +425,7 @@ export type FormatResult = { readonly kind: 'Format'; readonly format: number };
 
 export type Result =
   | PutResult
+  | IncrementResult
   | DeleteRangeResult
   | RangeResult
   | TxnResult

@@ -17,8 +17,10 @@ export function writesOf(command: Command): readonly Write[] {
     case 'Put':
     case 'DeleteRange':
       return [command];
+    case 'Increment':
+      return [{ kind: 'Put', key: command.key }];
     case 'Txn':
-      return flattenTxn(command).filter((operation) => operation.kind === 'Put' || operation.kind === 'DeleteRange');
+      return flattenTxn(command).flatMap((operation) => (operation.kind === 'Txn' ? [] : writesOf(operation)));
     case 'Replay':
       return command.events.flatMap(({ kind, item }) => (kind === 'Put' ? [{ kind, key: item.key }] : []));
     case 'Range':

@@ -5,8 +5,8 @@
  *
  * Compaction keeps each key's current version at the compacted revision, all later events, and all events of the
  * compacted revision itself. The delete events of that revision are kept for watches that start there (etcd issues
- * 18089, 19179). The next compaction removes those deletes, so each scan starts at the previous compacted revision, not
- * after it.
+ * 18089, 19179), and so is a put that one of them deletes. The next compaction removes them, so each scan starts at
+ * the previous compacted revision, not after it.
  */
 import { crc32 } from 'node:zlib';
 import { ByteReader } from '../codec/byte-reader.ts';
@@ -84,7 +84,10 @@ export class Compaction {
     const { page, erased, times } = await this.#readView(async ({ reader }) => {
       const page = await this.#pages.read(reader, next, target, maxRows, next.revision > largeValueRevision);
       const events = page.rows.map(({ key, value }) => decodeEvent(positionOfHistory(key), value));
-      await size?.erasing(reader, events);
+      await size?.erasing(
+        reader,
+        events.filter((event) => erasesPrevious(event, target)),
+      );
       const erased = erasedBy(events, target);
       return { page, erased, times: page.next === null ? await forgetTimes(reader, target) : [] };
     });
@@ -124,12 +127,17 @@ function extendChecksum({ afterRevision, crc }: CompactionChecksum, rows: readon
 
 type Erased = { readonly key: Buffer; readonly at: Position };
 
+function erasesPrevious({ previous }: StoredEvent, target: number): boolean {
+  return previous !== null && previous.revision < target;
+}
+
 /** The events that become obsolete because of these events. */
 function erasedBy(events: readonly StoredEvent[], target: number): Erased[] {
   const erased: Erased[] = [];
-  for (const { kind, item, sub, previous } of events) {
+  for (const event of events) {
+    const { kind, item, sub, previous } = event;
     const position = { revision: item.modRevision, sub };
-    if (previous !== null) erased.push({ key: item.key, at: previous });
+    if (erasesPrevious(event, target)) erased.push({ key: item.key, at: previous! });
     if (kind === 'Delete' && position.revision < target) erased.push({ key: item.key, at: position });
   }
   return erased;

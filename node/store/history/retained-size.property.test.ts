@@ -31,9 +31,10 @@ const steps = fc.oneof(
 );
 
 function modelBytes(model: Model): number {
-  const later = [...model.events].flatMap(([revision, events]) => (revision > model.compactedRevision ? events : []));
+  const later = [...model.events].flatMap(([revision, events]) => (revision >= model.compactedRevision ? events : []));
+  const compacted = [...(model.states.get(model.compactedRevision)?.values() ?? [])];
   const versions = [
-    ...(model.states.get(model.compactedRevision)?.values() ?? []),
+    ...compacted.filter(({ modRevision }) => modRevision < model.compactedRevision),
     ...later.filter(({ kind }) => kind === 'Put').map(({ item }) => item),
   ];
   let bytes = EMPTY_STORE_BYTES + RECORD_BYTES * model.leases.size;

@@ -58,8 +58,9 @@ export class RetainedSize {
     for (const { key, valueBytes } of unlisted?.prewrittenPuts ?? []) this.#bytes += versionBytes(key, valueBytes);
     for (const { event, previous } of events) {
       this.#bytes += bytesOf(event);
-      // With unlisted changes, a revision's total would be incomplete.
-      if (previous !== null && unlisted === null)
+      // With unlisted changes, a revision's total would be incomplete. A version from the same revision is erased later
+      // than the others (compaction.ts).
+      if (previous !== null && unlisted === null && previous.modRevision < event.item.modRevision)
         this.#replaced.add(event.item.modRevision, versionBytes(event.item.key, previous.valueBytes));
     }
   }
@@ -72,7 +73,7 @@ export class RetainedSize {
     const unknown: Position[] = [];
     for (const { item, previous } of events) {
       if (previous === null) continue;
-      const bytes = this.#replaced.take(item.modRevision);
+      const bytes = previous.revision < item.modRevision ? this.#replaced.take(item.modRevision) : null;
       if (bytes === null) unknown.push(previous);
       else this.#bytes -= bytes;
     }

@@ -158,8 +158,10 @@ export class EngineCache {
     }
     for (const rowKeyText of storedResults.keys()) this.absent.added(rowKeyText);
     for (const { keyText, version } of versions) {
+      // A transaction can put a key, and then delete it with a range tombstone.
+      const newest = version && unlisted?.isTombstoned(version.key) ? null : version;
       // An older version must not remain, because it would reappear when the key's leaf is evicted.
-      if (!this.ranges.set(keyText, version) || this.#versions.has(keyText)) this.#versions.set(keyText, version);
+      if (!this.ranges.set(keyText, newest) || this.#versions.has(keyText)) this.#versions.set(keyText, newest);
       if (version === null) continue;
       // Even a later version may belong to a new key, because one batch can create and overwrite it.
       this.absent.added(keyText);

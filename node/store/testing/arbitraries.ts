@@ -1,6 +1,7 @@
 /** Random commands over a small set of keys, so that they interact. */
 
 import fc from '../../../test/fast-check.ts';
+import { NEWEST_FORMAT } from '../../formats/data-formats.ts';
 import { ANONYMOUS, BY_MEMBER } from '../cluster/auth/proposer.ts';
 import { type AuthChange, NO_AUTH } from '../commands/auth-state.ts';
 import { isMemberCommand } from '../commands/commands.ts';
@@ -9,6 +10,7 @@ import { deletionOf } from '../keys/key-event.ts';
 import type {
   Command,
   Compare,
+  Increment,
   Keys,
   Membership,
   MembershipChange,
@@ -77,6 +79,14 @@ const puts: fc.Arbitrary<Command & { kind: 'Put' }> = record({
   value: keep === 'value' ? 'Keep' : value,
   lease: keep === 'lease' ? 'Keep' : lease,
 }));
+
+const increments: fc.Arbitrary<Increment> = record({
+  kind: fc.constant('Increment' as const),
+  key: keys,
+  by: fc.constantFrom(1, 1, 2, 0, -3, Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER),
+  max: fc.constantFrom(null, null, -1, 1, 2),
+  expiry: fc.option(record({ id: leaseIds, ttlSeconds: fc.constant(60) }), { freq: 2 }),
+});
 
 const deletes: fc.Arbitrary<Command & { kind: 'DeleteRange' }> = fc
   .tuple(keysToDelete, fc.boolean())
@@ -149,11 +159,21 @@ export const txns: fc.Arbitrary<Txn> = fc.letrec<{ txn: Txn; operation: TxnOpera
   operation: fc.oneof(
     { maxDepth: 3, withCrossShrink: true },
     { weight: 4, arbitrary: puts },
+    { weight: 1, arbitrary: increments },
     { weight: 1, arbitrary: deletes },
     { weight: 4, arbitrary: loggedRanges },
     { weight: 1, arbitrary: tie('txn') },
   ),
 })).txn;
+
+/** A nested put and then a nested delete that often covers its key, with reads before and after the delete. */
+const putsThenDeletes: fc.Arbitrary<Txn> = fc
+  .tuple(fc.oneof(puts, puts, increments), fc.option(ranges, { freq: 2 }), fc.boolean(), loggedRanges, loggedRanges)
+  .map(([put, range, returnPrevious, between, after]) => {
+    const txnOf = (...success: TxnOperation[]): Txn => ({ kind: 'Txn', compares: [], success, failure: [] });
+    const deleted = range ?? { key: put.key, rangeEnd: null };
+    return txnOf(txnOf(put), between, txnOf({ kind: 'DeleteRange', ...deleted, returnPrevious }), after);
+  });
 
 const leaseCommands: fc.Arbitrary<Command> = fc.oneof(
   leaseIds.map((id) => ({ kind: 'LeaseGrant' as const, id, ttlSeconds: 60 })),
@@ -172,6 +192,9 @@ export const keyCommands: fc.Arbitrary<Command> = fc.oneof(
   { weight: 3, arbitrary: deletes },
   { weight: 1, arbitrary: loggedRanges },
   { weight: 8, arbitrary: txns },
+  { weight: 3, arbitrary: increments },
+  { weight: 3, arbitrary: putsThenDeletes },
+  { weight: 3, arbitrary: fc.constant({ kind: 'RaiseFormat' as const, format: NEWEST_FORMAT }) },
   { weight: 4, arbitrary: leaseCommands },
   { weight: 1, arbitrary: fc.integer({ min: 0, max: 30 }).map((revision) => ({ kind: 'Compact' as const, revision })) },
 );

@@ -116,6 +116,10 @@ const commands: { readonly [Kind in Command['kind']]: readonly CommandOf<Kind>[]
   Replicate: [{ kind: 'Replicate', wallMs: 2000, change: { kind: 'Attach', source: 'c2', epoch: 1 } }],
   SetLimit: [{ kind: 'SetLimit', prefix: Buffer.from('team/'), keys: 100, bytes: null, writesPerSecond: 200 }],
   RaiseRevision: [{ kind: 'RaiseRevision', revision: 22_000_000_000_000 }],
+  Increment: [
+    { kind: 'Increment', key, by: -300, max: null, expiry: null },
+    { kind: 'Increment', key, by: 1, max: 100, expiry: { id: 7n, ttlSeconds: 60 } },
+  ],
 };
 
 export const everyCommand: readonly Command[] = Object.values(commands).flat();

@@ -2,12 +2,14 @@
  * A naive reference implementation of the store, which tests compare with the real one. It copies all keys for every
  * revision, and filters and sorts arrays.
  */
+import { INITIAL_FORMAT, PUT_THEN_DELETE_FORMAT } from '../../formats/data-formats.ts';
 import type {
   Command,
   CommittedEntry,
   Compare,
   DeleteRange,
   Failed,
+  Increment,
   Keys,
   KeyValue,
   Lease,
@@ -25,6 +27,8 @@ import type {
   WatchOptions,
 } from '../types.ts';
 
+const ZERO = Buffer.from('0');
+
 type State = ReadonlyMap<string, KeyValue>;
 
 export class Model {
@@ -37,8 +41,14 @@ export class Model {
   readonly storedResults: Map<string, { readonly fingerprint: Buffer; readonly result: Result }> = new Map();
   revision = 1;
   compactedRevision = 0;
+  #format: number;
+  #index = 0;
   #now: Map<string, KeyValue> = new Map();
   #written: WatchedEvent[] = [];
+
+  constructor(format: number = INITIAL_FORMAT) {
+    this.#format = format;
+  }
 
   apply(entry: CommittedEntry): Result | null {
     const { proposal } = entry;
@@ -48,7 +58,8 @@ export class Model {
     if (idempotency !== null && known !== undefined) {
       return known.fingerprint.equals(idempotency.fingerprint) ? known.result : fail('idempotency_key_reused');
     }
-    const result = this.#run(proposal.command, entry.index);
+    this.#index = entry.index;
+    const result = this.#run(proposal.command);
     if (this.#written.length > 0) {
       this.revision += 1;
       this.events.set(this.revision, this.#written);
@@ -98,23 +109,24 @@ export class Model {
   /** All uncompacted changes to a key, newest first. */
   historyOf(key: Buffer): { readonly event: WatchedEvent; readonly proposal: Proposal }[] {
     const all = [...this.events].reverse().flatMap(([revision, events]) => {
-      const event = events.find(({ item }) => item.key.equals(key));
-      return event === undefined ? [] : [{ event, proposal: this.proposals.get(revision)! }];
+      const own = events.filter(({ item }) => item.key.equals(key)).reverse();
+      return own.map((event) => ({ event, proposal: this.proposals.get(revision)! }));
     });
     const end = all.findIndex(({ event }) => event.item.modRevision <= this.compactedRevision);
     if (end === -1) return all;
     return all.slice(0, all[end]!.event.kind === 'Put' ? end + 1 : end);
   }
 
-  #run(command: Command, index: number): Result {
+  #run(command: Command): Result {
     switch (command.kind) {
       case 'Put':
+      case 'Increment':
       case 'DeleteRange':
       case 'Range':
         return this.#refuse(command, this.#now) ?? this.#operate(command);
       case 'Txn': {
         const before = new Map(this.#now);
-        if (hasDuplicates(command)) return fail('duplicate_key');
+        if (hasDuplicates(command, this.#format >= PUT_THEN_DELETE_FORMAT)) return fail('duplicate_key');
         return this.#refuse(command, before) ?? this.#operate(command, before);
       }
       case 'Compact':
@@ -129,10 +141,13 @@ export class Model {
           this.states.set(this.revision, new Map(this.#now));
         }
         return { kind: 'Compact', revision: this.revision, compactedRevision: this.compactedRevision };
+      case 'RaiseFormat':
+        this.#format = Math.max(this.#format, command.format);
+        return { kind: 'Format', format: this.#format };
       case 'LeaseGrant': {
         const { id, ttlSeconds } = command;
         if (this.leases.has(id)) return fail('lease_exists');
-        this.leases.set(id, { id, ttlSeconds, remainingSeconds: ttlSeconds, epoch: index });
+        this.leases.set(id, { id, ttlSeconds, remainingSeconds: ttlSeconds, epoch: this.#index });
         return { kind: 'Lease', revision: this.revision, id, ttlSeconds };
       }
       case 'LeaseRevoke':
@@ -176,6 +191,12 @@ export class Model {
         }
         if (operation.lease === 0n || operation.lease === 'Keep' || this.leases.has(operation.lease)) return null;
         return fail('lease_not_found');
+      case 'Increment': {
+        const value = text(before.get(text(operation.key))?.value ?? ZERO);
+        if (!/^(0|-?[1-9]\d*)$/.test(value) || !isSafe(BigInt(value))) return fail('not_a_counter');
+        const sum = BigInt(value) + BigInt(operation.by);
+        return isSafe(sum) || exceedsMax(operation, sum) ? null : fail('counter_overflow');
+      }
       case 'Range':
         return this.#refuseRange(operation);
       case 'DeleteRange':
@@ -198,6 +219,8 @@ export class Model {
     switch (operation.kind) {
       case 'Put':
         return this.#put(operation);
+      case 'Increment':
+        return this.#increment(operation);
       case 'DeleteRange':
         return this.#deleteRange(operation);
       case 'Range':
@@ -222,6 +245,25 @@ export class Model {
     this.#now.set(text(put.key), item);
     this.#written.push({ kind: 'Put', item, previous });
     return { kind: 'Put', revision: this.revision + 1, previous: put.returnPrevious ? previous : null };
+  }
+
+  #increment(increment: Increment): TxnResult['results'][number] {
+    const { key, by, expiry } = increment;
+    const previous = this.#now.get(text(key));
+    const count = BigInt(text(previous?.value ?? ZERO));
+    const isLimited = exceedsMax(increment, count + BigInt(by));
+    const value = isLimited ? count : count + BigInt(by);
+    const put = (lease: bigint): unknown =>
+      this.#put({ kind: 'Put', key, value: Buffer.from(`${value}`), lease, returnPrevious: false });
+    if (!isLimited || previous !== undefined) {
+      const lease = previous?.lease ?? 0n;
+      if (lease === 0n && expiry !== null) {
+        this.#run({ kind: 'LeaseGrant', ...expiry });
+        put(expiry.id);
+      } else if (!isLimited) put(lease);
+    }
+    const lease = this.#now.get(text(key))?.lease ?? 0n;
+    return { kind: 'Increment', revision: this.#readRevision, value: Number(value), lease, isLimited };
   }
 
   #deleteRange(command: DeleteRange): TxnResult['results'][number] {
@@ -279,6 +321,14 @@ export class Model {
 
 function fail(code: StoreErrorCode): Failed {
   return { kind: 'Failed', code, message: '' };
+}
+
+function isSafe(count: bigint): boolean {
+  return -(2n ** 53n) < count && count < 2n ** 53n;
+}
+
+function exceedsMax({ by, max }: Increment, sum: bigint): boolean {
+  return max !== null && by >= 0 && sum > max;
 }
 
 function text(key: Buffer): string {
@@ -352,31 +402,32 @@ function orderBy(target: NonNullable<Range['sort']>['target'], a: KeyValue, b: K
   }
 }
 
-/** Whether a transaction can write a key twice. Checks every pair of writes on every path through the branches. */
-function hasDuplicates(txn: Txn): boolean {
-  return waysThrough(txn).some((way) =>
-    way.some((write, n) =>
-      way.slice(n + 1).some((other) => {
-        if (write.kind === 'Put') return isIn(rangeOf(other), write.key);
-        return other.kind === 'Put' && isIn(write, other.key);
+type Write = Put | Increment | DeleteRange;
+
+/** Whether a transaction can write a key twice. Checks the writes of every pair of operations in every branch. */
+export function hasDuplicates({ success, failure }: Txn, allowsPutThenDelete: boolean): boolean {
+  const conflict = (first: TxnOperation, second: TxnOperation): boolean =>
+    writesIn(first).some((write) =>
+      writesIn(second).some((later) => {
+        if (later.kind !== 'DeleteRange') return isIn(keysOf(write), later.key);
+        if (allowsPutThenDelete && first.kind === 'Txn' && second.kind === 'Txn') return false;
+        return write.kind !== 'DeleteRange' && isIn(later, write.key);
       }),
+    );
+  return [success, failure].some((branch) =>
+    branch.some(
+      (operation, n) =>
+        (operation.kind === 'Txn' && hasDuplicates(operation, allowsPutThenDelete)) ||
+        branch.slice(n + 1).some((later) => conflict(operation, later)),
     ),
   );
 }
 
-function rangeOf(write: Put | DeleteRange): Keys {
-  return write.kind === 'Put' ? { key: write.key, rangeEnd: null } : write;
+function keysOf(write: Write): Keys {
+  return write.kind === 'DeleteRange' ? write : { key: write.key, rangeEnd: null };
 }
 
-function waysThrough(txn: Txn): (Put | DeleteRange)[][] {
-  return [txn.success, txn.failure].flatMap((branch) =>
-    branch.reduce<(Put | DeleteRange)[][]>(
-      (ways, operation) => {
-        if (operation.kind === 'Range') return ways;
-        const next = operation.kind === 'Txn' ? waysThrough(operation) : [[operation]];
-        return ways.flatMap((way) => next.map((more) => [...way, ...more]));
-      },
-      [[]],
-    ),
-  );
+function writesIn(operation: TxnOperation): Write[] {
+  if (operation.kind === 'Txn') return [...operation.success, ...operation.failure].flatMap(writesIn);
+  return operation.kind === 'Range' ? [] : [operation];
 }

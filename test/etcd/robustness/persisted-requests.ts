@@ -114,6 +114,8 @@ function operationOf(operation: TxnOperation): Operation {
         Type: 'range-operation',
         Range: { Start: operation.key.toString(), End: operation.rangeEnd?.toString() ?? '' },
       };
+    case 'Increment':
+      throw new Error("etcd's model does not support increments");
     case 'Txn':
       throw new Error("etcd's model does not support nested transactions");
   }

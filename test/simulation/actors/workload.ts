@@ -3,8 +3,8 @@
  * the oracle.
  */
 import { rangeOf } from '../../../node/store/commands/range-of.ts';
-import type { Keys, LeaseId, Txn } from '../../../node/store/types.ts';
-import type { Oracle } from '../checkers/oracle.ts';
+import type { Increment, Keys, LeaseId, Txn, TxnOperation } from '../../../node/store/types.ts';
+import { nameOfIncrement, type Oracle } from '../checkers/oracle.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';
 import { REQUEST_KINDS, type RequestKind } from '../plan.ts';
@@ -15,6 +15,9 @@ import { drawPastRevision, readChecked } from './reads.ts';
 import { drawTimeoutMs, putOf, Writer } from './writer.ts';
 
 export const KEY_COUNT = 6;
+const COUNTERS = ['k-counter', 'k-window'];
+/** Amounts are random below this, so that each identifies its request. */
+const MAX_AMOUNT = 2 ** 32;
 
 export class Client {
   isStopped = false;
@@ -58,6 +61,8 @@ export class Client {
       Lease: () => this.#useLease(),
       Compact: () => this.#compact(),
       RaiseRevision: () => this.#raiseRevision(),
+      Increment: () => this.#increment(),
+      PutThenDelete: () => this.#putThenDelete(),
     };
     const { mixture } = this.#cluster.plan;
     let choice = this.#random.between(
@@ -128,6 +133,38 @@ export class Client {
   /** Puts two keys in one transaction. No read may see only one of them. */
   async #putTwo(): Promise<void> {
     await this.#writer.change([], [this.#key(), `${this.#key()}+`]);
+  }
+
+  async #increment(): Promise<void> {
+    const random = this.#random;
+    const key = random.pick(COUNTERS);
+    const id = BigInt(`0x${random.hex(12)}`) + 1n;
+    const increment: Increment = {
+      kind: 'Increment',
+      key: Buffer.from(key),
+      by: random.integer(-MAX_AMOUNT / 4, MAX_AMOUNT),
+      max: random.integer(0, 8 * MAX_AMOUNT),
+      expiry: key === 'k-window' && random.chance(0.5) ? { id, ttlSeconds: random.integer(1, 3) } : null,
+    };
+    const [floor, askedMs] = [this.#oracle.floor(), this.#cluster.world.nowMs];
+    const response = await this.#writer.write(increment, [nameOfIncrement(increment)]);
+    if (response.kind !== 'Answered' || response.value.kind !== 'Increment') return;
+    this.#oracle.acknowledgedIncrement(increment, response.value, floor);
+    if (response.value.lease === id) this.#oracle.leaseHeld(id, askedMs, increment.expiry!.ttlSeconds);
+  }
+
+  /** Puts a key, and deletes it or all keys in the same revision. */
+  async #putThenDelete(): Promise<void> {
+    const key = this.#key();
+    const value = this.#writer.drawValue();
+    const keys = this.#random.chance(0.8) ? one(key) : ALL_KEYS;
+    const floor = this.#oracle.floor();
+    const txnOf = (...success: TxnOperation[]): Txn => ({ kind: 'Txn', compares: [], success, failure: [] });
+    const txn = txnOf(txnOf(putOf(key, value, 0n)), txnOf({ kind: 'DeleteRange', ...keys, returnPrevious: false }));
+    const response = await this.#writer.write(txn, [`${key}=${value}`]);
+    if (response.kind !== 'Answered' || response.value.kind !== 'Txn') return;
+    this.#oracle.acknowledgedPut(key, value, response.value.revision, floor);
+    this.#cluster.world.count('puts deleted in their revision');
   }
 
   async #read(consistency: 'linearizable' | 'serializable'): Promise<void> {

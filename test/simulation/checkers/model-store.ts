@@ -10,6 +10,7 @@ import { rangeOf } from '../../../node/store/commands/range-of.ts';
 import type {
   Command,
   Compare,
+  Increment,
   Keys,
   LeaseId,
   Prescan,
@@ -34,6 +35,7 @@ export type ModelEvent = { readonly revision: number; readonly key: string; read
 /** Commands that are rejected while the cluster follows a source. */
 const KEYS_AND_LEASES = [
   'Put',
+  'Increment',
   'DeleteRange',
   'Txn',
   'LeaseGrant',
@@ -42,7 +44,7 @@ const KEYS_AND_LEASES = [
   'RaiseRevision',
 ] as const;
 
-type Operation = Exclude<TxnOperation, Txn>;
+type Operation = Exclude<TxnOperation, Txn | Increment>;
 
 type ModelLease = { readonly ttlSeconds: number; readonly epoch: number };
 
@@ -64,6 +66,8 @@ export class ModelStore {
   readonly keysEverPut: string[] = [];
   /** Each key's versions, oldest first. */
   readonly #versions = new Map<string, ModelEvent[]>();
+  /** The increment that produced each revision. */
+  readonly increments: Map<number, Increment> = new Map();
   readonly #events = new Map<number, ModelEvent[]>();
   /** The revisions that have events, in order. Gaps can have any size. */
   readonly #revisions: number[] = [];
@@ -102,6 +106,9 @@ export class ModelStore {
       case 'DeleteRange':
       case 'Txn':
         this.#execute(this.#operationsOf(command), proposal.prescan?.result);
+        break;
+      case 'Increment':
+        this.#increment(command, index);
         break;
       case 'LeaseGrant':
         if (!this.leases.has(command.id)) this.leases.set(command.id, { ttlSeconds: command.ttlSeconds, epoch: index });
@@ -198,6 +205,7 @@ export class ModelStore {
 
   /** The operations of the branches that the compares select. */
   #operationsOf(command: TxnOperation): Operation[] {
+    if (command.kind === 'Increment') throw new Error("only the store's model has increments in transactions");
     if (command.kind !== 'Txn') return [command];
     const branch = this.holds(command.compares, this.revision) ? command.success : command.failure;
     return branch.flatMap((operation) => this.#operationsOf(operation));
@@ -263,6 +271,20 @@ export class ModelStore {
       case 'Range':
         break;
     }
+  }
+
+  #increment(increment: Increment, index: number): void {
+    const { key, by, max, expiry } = increment;
+    const present = this.at(latin(key), this.revision);
+    const count = Number(present?.value ?? 0);
+    const isLimited = max !== null && by >= 0 && count + by > max;
+    const kept = present?.lease ?? 0n;
+    const granted = kept === 0n ? expiry : null;
+    if (isLimited && (present === null || granted === null)) return;
+    if (granted !== null) this.leases.set(granted.id, { ttlSeconds: granted.ttlSeconds, epoch: index });
+    const value = Buffer.from(String(isLimited ? count : count + by));
+    this.increments.set(this.revision + 1, increment);
+    this.#run({ kind: 'Put', key, value, lease: granted?.id ?? kept, returnPrevious: false });
   }
 
   #isRefused(command: Command): boolean {
@@ -348,5 +370,5 @@ function ordered<T extends string | number | bigint>(compare: Compare, actual: T
 function mayAdd(command: Command): boolean {
   if (command.kind === 'Txn') return [...command.success, ...command.failure].some(mayAdd);
   if (command.kind === 'Replay') return command.events.some(({ kind }) => kind === 'Put');
-  return command.kind === 'Put' || command.kind === 'LeaseGrant';
+  return command.kind === 'Put' || command.kind === 'Increment' || command.kind === 'LeaseGrant';
 }

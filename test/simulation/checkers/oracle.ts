@@ -6,6 +6,8 @@
 import type {
   Compare,
   DeleteRangeResult,
+  Increment,
+  IncrementResult,
   Keys,
   Lease,
   LeaseId,
@@ -139,6 +141,30 @@ export class Oracle {
       revision > this.#kept(floor, revision),
       () => `a put was given revision ${revision}, ${floor} had been seen before the request`,
     );
+    this.learned(revision);
+  }
+
+  acknowledgedIncrement(increment: Increment, result: IncrementResult, floor: number): void {
+    this.#look();
+    const { revision, value, lease, isLimited } = result;
+    const name = nameOfIncrement(increment);
+    this.#check(revision, (model) => {
+      const item = model.at(latin(increment.key), revision);
+      const applied = model.increments.get(revision);
+      const isOwn = applied !== undefined && nameOfIncrement(applied) === name;
+      const count = Number(model.at(latin(increment.key), isOwn ? revision - 1 : revision)?.value ?? 0);
+      const isRight =
+        isLimited === (increment.by >= 0 && count + increment.by > increment.max!) &&
+        (isLimited || isOwn) &&
+        value === Number(item?.value ?? 0) &&
+        lease === (item?.lease ?? 0n);
+      return isRight ? null : `the increment ${name} reported ${value}, which is not what revision ${revision} did`;
+    });
+    this.#world.check(
+      revision >= this.#kept(floor, revision),
+      () => `an increment saw revision ${revision}, ${floor} was known before`,
+    );
+    this.#world.count(isLimited ? 'limited increments' : 'increments');
     this.learned(revision);
   }
 
@@ -306,9 +332,10 @@ export class Oracle {
     for (const event of history.append(step)) this.#checkOnce(history, event);
   }
 
-  #checkOnce({ revisionOfValue }: History, { key, item, revision }: ModelEvent): void {
+  #checkOnce({ revisionOfValue, model }: History, { key, item, revision }: ModelEvent): void {
     if (item === null) return;
-    const name = `${key}=${item.value}`;
+    const increment = model.increments.get(revision);
+    const name = increment === undefined ? `${key}=${item.value}` : nameOfIncrement(increment);
     const before = revisionOfValue.get(name);
     this.#world.check(
       before === undefined,
@@ -349,6 +376,11 @@ export class Oracle {
       if (revision < firstRevision && least < firstRevision) least = Math.min(least, sharedRevision);
     return least;
   }
+}
+
+/** A counter repeats its values, but the simulation gives each increment a unique maximum or amount. */
+export function nameOfIncrement({ key, by, max }: Increment): string {
+  return `${latin(key)}+${by}<=${max}`;
 }
 
 function describeKeys({ key, rangeEnd }: Keys): string {

@@ -32,9 +32,10 @@ export function watchViolation(
 function previousViolation(model: ModelStore, { revision, events }: WatchBatch): string | null {
   // The previous value must be available until the preceding revision is compacted.
   const mayBeAbsent = revision - 1 < model.compactedRevision;
-  const violation = ({ item, previous }: WatchedEvent): string | null => {
+  const violation = ({ kind, item, previous }: WatchedEvent): string | null => {
     const key = latin(item.key);
-    const before = model.at(key, revision - 1);
+    const put = kind === 'Delete' ? model.events(revision).find((event) => event.key === key)?.item : null;
+    const before = put ?? model.at(key, revision - 1);
     const expected = before === null ? null : describeItem(key, before);
     const actual = previous === null ? null : describeKeyValue(previous);
     return actual === expected || (actual === null && mayBeAbsent)

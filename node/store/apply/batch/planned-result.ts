@@ -62,7 +62,7 @@ export function changesByKey(events: readonly StoredEvent[], prewrittenPuts: rea
   });
   for (const row of prewrittenPuts)
     changes.push({ revision: row.modRevision, sub: row.sub, key: row.key, row, existed: true });
-  return changes.sort((a, b) => a.key.compare(b.key));
+  return changes.sort((a, b) => a.key.compare(b.key) || a.revision - b.revision || a.sub - b.sub);
 }
 
 /** What a batch has changed in the ranges of one plan. It does not keep the rest of the batch in memory. */

@@ -63,6 +63,8 @@ export class WriteBatch extends ReadSet {
   readonly caches: BatchCaches;
   /** The keys of leases before the batch, or their first keys, as latin1 strings. `prefetch` reads them. */
   readonly storedLeaseKeys: Map<LeaseId, Listing<string>> = new Map();
+  /** The log index of the current command. */
+  entryIndex = 0;
   /** The author of the current command's changes, or null if unknown. */
   authorship: Authorship | null = null;
   readonly #base: BaseState;

@@ -75,6 +75,7 @@ test('a standby matches its source at every revision and behaves the same afterw
       assert.deepEqual(leasesOf(follower), leasesOf(source));
 
       await follower.apply({ kind: 'Follow', source: null, revision, mayLack: false, auth: null });
+      await follower.apply({ kind: 'RaiseFormat', format: source.store.format });
       for (const command of after.filter(isAlike)) {
         assert.deepEqual(reported(await follower.apply(command)), reported(await source.apply(command)), command.kind);
       }

@@ -11,6 +11,7 @@ import { pointResult, type ReadCaches, readRange, resultItemsOf } from '../../re
 import { isPlan, type OperationResult, type Plan, type PlannedTxn } from '../batch/planned-result.ts';
 import type { ReadSet } from '../batch/read-set.ts';
 import type { WriteBatch } from '../batch/write-batch.ts';
+import { refuseIncrement, runIncrement } from './execute-increment.ts';
 import { refusePut, refuseRange, runOperation } from './execute-key.ts';
 import { failureAmong, RangeComparisons } from './range-comparisons.ts';
 import { ResultBudget } from './result-budget.ts';
@@ -115,6 +116,7 @@ export async function refuse(readSet: ReadSet, path: Path, budget: ResultBudget)
     if (readSet.countOperation()) await readSet.yieldTurn();
     let refusal: Failed | null = null;
     if (step.kind === 'Put') refusal = refusePut(readSet, step);
+    else if (step.kind === 'Increment') refusal = await refuseIncrement(readSet, step);
     else if (step.kind === 'Range') refusal = refuseRange(readSet, step);
     refusal ??= await (step.kind === 'Path' ? refuse(readSet, step.path, budget) : budget.refuse(step));
     if (refusal !== null) return refusal;
@@ -126,10 +128,15 @@ async function run(batch: WriteBatch, { steps, succeeded }: Path): Promise<TxnRe
   const results: (OperationResult | Plan)[] = [];
   for (const step of steps) {
     if (batch.countOperation()) await batch.yieldTurn();
-    const result = step.kind === 'Path' ? run(batch, step.path) : runOperation(batch, step);
+    const result = runStep(batch, step);
     results.push(result instanceof Promise ? await result : result);
   }
   const revision = batch.readRevision;
   if (results.every((result) => !isPlan(result))) return { kind: 'Txn', revision, succeeded, results };
   return { kind: 'PlannedTxn', revision, succeeded, results };
+}
+
+function runStep(batch: WriteBatch, step: Step): OperationResult | Plan | Promise<OperationResult | Plan> {
+  if (step.kind === 'Path') return run(batch, step.path);
+  return step.kind === 'Increment' ? runIncrement(batch, step) : runOperation(batch, step);
 }

@@ -4,11 +4,12 @@
  * memory of all members.
  */
 
+import { payloadBytes } from '../../commands/commands.ts';
 import { failed } from '../../commands/errors.ts';
 import { flattenTxn } from '../../commands/flatten-txn.ts';
 import { rangeOf } from '../../commands/range-of.ts';
 import { resultBytes } from '../../commands/result-bytes.ts';
-import type { Command, DeleteRange, Failed, Put, Range, RangeResult } from '../../commands/types.ts';
+import type { Command, DeleteRange, Failed, Increment, Put, Range, RangeResult } from '../../commands/types.ts';
 import { visitSelected } from '../../read/sorted-selection.ts';
 import { KeyIndex } from '../batch/key-index.ts';
 import { keyTextOf, type ReadSet } from '../batch/read-set.ts';
@@ -48,10 +49,12 @@ export class ResultBudget {
   }
 
   /** Adds an operation, and rejects it if the result becomes too large. */
-  async refuse(operation: Put | DeleteRange | Range): Promise<Failed | null> {
+  async refuse(operation: Put | Increment | DeleteRange | Range): Promise<Failed | null> {
     if (operation.kind === 'Put') {
       if (operation.returnPrevious) this.#takeKey(operation.key);
       this.#puts.add({ keyText: keyTextOf(operation.key), bytes: operation.key.length + operation.value.length });
+    } else if (operation.kind === 'Increment') {
+      this.#puts.add({ keyText: keyTextOf(operation.key), bytes: payloadBytes(operation) });
     } else if (operation.kind === 'Range' ? !operation.countOnly : operation.returnPrevious) {
       if (operation.rangeEnd === null) this.#takeKey(operation.key);
       else await this.#takeRange(asRange(operation));

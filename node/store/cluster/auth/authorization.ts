@@ -35,6 +35,7 @@ export function needsOf(command: Command): Needs {
   if (!isUserCommand(command)) return ROOT_ROLE;
   switch (command.kind) {
     case 'Put':
+    case 'Increment':
     case 'DeleteRange':
     case 'Range':
     case 'Txn': {
@@ -59,6 +60,9 @@ function addNeeds(command: Txn | TxnOperation, keys: Need[], leases: Set<bigint>
       keys.push({ key: command.key, rangeEnd: null, right: 'Write' });
       if (command.returnPrevious) keys.push({ key: command.key, rangeEnd: null, right: 'Read' });
       if (command.lease !== 0n && command.lease !== 'Keep') leases.add(command.lease);
+      return;
+    case 'Increment':
+      for (const right of ['Write', 'Read'] as const) keys.push({ key: command.key, rangeEnd: null, right });
       return;
     case 'DeleteRange':
       keys.push({ key: command.key, rangeEnd: command.rangeEnd, right: 'Write' });
