@@ -59,6 +59,8 @@ type HandlerWork = keyof typeof HANDLER_NEEDS;
 /** A call to the leader is repeated if users or roles change between its check and its effect. */
 const MAX_LEADER_ATTEMPTS = 3;
 const CONFIRMATION: RequestOptions = { timeoutMs: 60_000 };
+/** A stream has no timeout of its own. */
+const STREAM_RECHECK: RequestOptions = { timeoutMs: 5000 };
 const TOKEN_REQUIRED = 'authentication is enabled: send a token from POST /v3/auth/authenticate';
 
 class Caller {
@@ -222,9 +224,9 @@ class Caller {
    *
    * @returns the state in which the check has passed
    */
-  async #recheckDenial(error: unknown, invocation: Invocation): Promise<AuthState> {
+  async #recheckDenial(error: unknown, invocation: Invocation, options = optionsOf(invocation)): Promise<AuthState> {
     if (!isDenial(error)) throw error;
-    await this.#member.readBarrier(optionsOf(invocation));
+    await this.#member.readBarrier(options);
     const state = this.#member.servingAuth();
     this.#check(state, invocation);
     return state;
@@ -235,7 +237,11 @@ class Caller {
     // The traffic of a stream with several watches belongs to no single range.
     if (isWatch && ++this.#watchCount > 1) this.#request.range = null;
     const needs = needsOf(invocation);
-    this.#check(this.#member.auth(), needs);
+    try {
+      this.#check(this.#member.auth(), needs);
+    } catch (error) {
+      await this.#recheckDenial(error, invocation, STREAM_RECHECK);
+    }
     const check = (): void => {
       const state = this.#member.servingAuth();
       this.#check(state, needs);
