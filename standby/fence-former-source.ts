@@ -1,6 +1,6 @@
 /** Fences and marks the source of a standby that was promoted without a fence, and reports the writes that were lost. */
 
-import type { ApiFollowed } from '../client/api/replication.ts';
+import type { ApiFollowed, ApiReplication } from '../client/api/replication.ts';
 import { REVISION_GAP } from '../node/formats/revision-clock.ts';
 import { clusterIdOf, replicationOf, type Standby } from './cluster.ts';
 import { FenceOutdated, FollowError } from './error.ts';
@@ -15,6 +15,11 @@ export type Promoted = Takeover & {
   readonly sourceId: string | null;
   readonly attempt: number;
 };
+
+export function promotedOf(promotion: NonNullable<ApiReplication['promotion']>): Promoted & { sourceId: string } {
+  const { source, last_revision, forced, epoch } = promotion;
+  return { sourceId: source, lastRevision: last_revision, isForced: forced, attempt: epoch };
+}
 
 type FenceContext = {
   readonly standby: Standby;

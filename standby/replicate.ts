@@ -28,7 +28,8 @@ import { assertNoUnreplicatedWrites, type FormerPrimary, verifyFailback } from '
 import { approveFailback, approveIfReplicated, isFailbackApproved } from './failback-approval.ts';
 import { measureLoss } from './failover-loss.ts';
 import { etcdFence, type Fence, quorateFence } from './fence.ts';
-import { fenceFormerSource } from './fence-former-source.ts';
+import { fenceFormerSource, type Promoted, promotedOf } from './fence-former-source.ts';
+import { FENCE_ADVICE, fenceLostSource, isUnreachable } from './lost-source.ts';
 import { markAfterSwitchover } from './replaced-mark.ts';
 import { Replicator } from './replicator.ts';
 import { Session, type SessionContext, TUNING, type Tuning } from './session.ts';
@@ -71,15 +72,26 @@ const ADMINISTRATOR_POLL_MS = 5_000;
 const IDLE_MS = 20_000;
 const IDLE_POLL_MS = 2_000;
 const MAX_REPORTED_CHARACTERS = 500;
+const PROMOTED =
+  'the cluster has been promoted and no longer follows a source: remove the service that runs this command';
 
 /**
- * Resolves after a switchover, or with null when the signal is aborted.
+ * Resolves after a switchover. Resolves with null when the signal is aborted, or when a failover's source is fenced.
  *
  * @throws FollowError and other permanent errors
  */
-export function replicate(options: ReplicationOptions): Promise<ReplicationResult | null> {
-  return new Follower(options).run();
+export async function replicate(options: ReplicationOptions): Promise<ReplicationResult | null> {
+  const end = await new Follower(options).run();
+  if (end === null || !('lostSource' in end)) return end;
+  await fenceLostSource(options, end.lostSource);
+  if (options.mode === 'Follow') return null;
+  throw new FollowError(
+    'a failover has promoted the standby before the switchover could, and the source is now fenced',
+  );
 }
+
+/** `lostSource`: a failover has promoted the standby, and its source is unreachable. */
+type End = ReplicationResult | { readonly lostSource: Promoted & { sourceId: string } } | null;
 
 class Follower {
   readonly #options: ReplicationOptions;
@@ -89,6 +101,12 @@ class Follower {
   #hasConnected = false;
   /** Whether the target cluster is known to be a standby. Until then, `#report` does not store errors in it. */
   #isStandby = false;
+  /**
+   * The source of the target cluster when this process last looked. A process that starts after a failover has none,
+   * and never fences: the source may have been in use ever since.
+   */
+  #followedId: string | null = null;
+  #hasSeenFailover = false;
   #lastProblem = '';
   /**
    * The error of the last copy that needed the user's consent. Retries throw it again, so that they do not each
@@ -101,7 +119,7 @@ class Follower {
     this.#context = { ...options, tuning: options.tuning ?? TUNING, warnings: new Warnings(options.onWarning) };
   }
 
-  async run(): Promise<ReplicationResult | null> {
+  async run(): Promise<End> {
     const { clock, signal, connectTimeoutMs, mode, onMessage } = this.#options;
     const deadlineMs = clock.nowMs() + connectTimeoutMs;
     while (!signal.aborted) {
@@ -119,7 +137,8 @@ class Follower {
         if (delayMs === null) throw explainLockout(error);
         if (error instanceof ConsentRequired) this.#unverified = error;
         this.#hasConnected ||= error instanceof SourceIncomplete;
-        if (!this.#hasConnected && clock.nowMs() >= deadlineMs) throw new FollowError(message);
+        if (!this.#hasConnected && clock.nowMs() >= deadlineMs)
+          throw new FollowError(this.#hasSeenFailover ? `${message}; ${PROMOTED}. ${FENCE_ADVICE}` : message);
         if (isNew) onMessage(`${message}; retrying`);
         this.#lastProblem = message;
         await pause(clock, delayMs, signal);
@@ -128,8 +147,18 @@ class Follower {
     return null;
   }
 
-  async #attempt(): Promise<ReplicationResult> {
+  async #attempt(): Promise<End> {
     const before = await this.#waitForTurn();
+    const failover = findFailover(before);
+    if (failover === null && this.#hasSeenFailover)
+      throw new FollowError(
+        "the cluster's role has changed again since its failover: remove the service that runs this command",
+      );
+    this.#hasSeenFailover = failover !== null;
+    const isNewFailover = failover?.sourceId === this.#followedId;
+    this.#followedId = before.source;
+    if (failover !== null && isNewFailover && (await isUnreachable(this.#options.source)))
+      return { lostSource: failover };
     const connection = await this.#options.source.connect();
     this.#hasConnected = true;
     try {
@@ -137,6 +166,10 @@ class Follower {
       if (replicationOf(before).promotion?.source === clusterId && before.source === null) {
         const finished = await this.#finishSwitchover(connection, before, revision);
         if (finished !== null && this.#options.mode !== 'Follow') return finished;
+      }
+      if (failover?.sourceId === clusterId && this.#options.mode === 'Follow' && (await isReplaced(connection))) {
+        this.#options.onMessage('a failover has promoted the standby, and its former source is fenced');
+        return null;
       }
       this.#assertCanFollow(before, clusterId);
       const sourceProcess = await processOf(connection, clusterId);
@@ -154,6 +187,7 @@ class Follower {
       this.#epoch = replicationOf(before).epoch + 1;
       const session = await Session.attach(this.#context, connection, clusterId, before, sourceProcess);
       this.#isStandby = true;
+      this.#followedId = clusterId;
       const switched = await this.#runSession(session, isSourceQuorate, fenced);
       return { ...switched, formerSource: await this.#retireSource(session, switched, isSourceQuorate) };
     } finally {
@@ -172,9 +206,9 @@ class Follower {
       const followed = await standby.followed();
       const { state, epoch, active_at } = replicationOf(followed);
       this.#isStandby = state !== 'Primary' && state !== 'Promoted';
-      const isReplaced =
+      const isSuperseded =
         this.#epoch !== null && epoch > this.#epoch && followed.source !== null && state !== 'Diverged';
-      if (mode !== 'Follow' || !isReplaced) return followed;
+      if (mode !== 'Follow' || !isSuperseded) return followed;
       if (last.activity === '') onMessage('another quorate follow is serving this standby; waiting until it stops');
       const activity = `${epoch} ${active_at}`;
       if (last.activity !== activity) last = { activity, seenMs: clock.nowMs() };
@@ -216,9 +250,10 @@ class Follower {
         `the cluster follows cluster ${before.source}, but the address belongs to cluster ${sourceId}`,
       );
     }
+    if (this.#hasSeenFailover) throw new FollowError(`${PROMOTED}. ${FENCE_ADVICE}`);
     throw new FollowError(
       state === 'Promoted' || this.#epoch !== null
-        ? 'the cluster has been promoted and no longer follows a source: remove the service that runs this command'
+        ? PROMOTED
         : `the cluster has its own keys at revision ${before.revision}: only an empty cluster can become a standby`,
     );
   }
@@ -361,6 +396,15 @@ class Follower {
     const problem = message.slice(0, MAX_REPORTED_CHARACTERS);
     await this.#options.standby.changeReplication({ kind: 'Report', problem }).catch(() => undefined);
   }
+}
+
+function findFailover(followed: ApiFollowed): (Promoted & { sourceId: string }) | null {
+  const { state, promotion } = replicationOf(followed);
+  return state === 'Promoted' && promotion?.forced === true ? promotedOf(promotion) : null;
+}
+
+async function isReplaced(connection: SourceConnection): Promise<boolean> {
+  return (await connection.isQuorate()) && (await connection.role())?.replication?.replaced === true;
 }
 
 /** @throws SourceReplaced */

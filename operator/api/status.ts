@@ -298,8 +298,12 @@ export const raftClusterStatus = z.object({
       state: z
         .enum(['Following', 'TakenOver'])
         .describe(
-          'Following: the cluster replicates the source and rejects client writes. TakenOver: the switchover is complete.',
+          'Following: the cluster replicates the source and rejects client writes. TakenOver: a switchover or failover has promoted it.',
         ),
+      awaitsFence: z
+        .boolean()
+        .optional()
+        .describe('True after a failover, while the follower is kept to fence the source when it returns.'),
       markSourceBy: time
         .optional()
         .describe(

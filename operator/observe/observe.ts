@@ -80,6 +80,8 @@ export type ObserverParts = {
   readonly readTemplateTest?: ((cluster: RaftCluster) => Promise<TemplateTest>) | undefined;
   /** Absent if the operator cannot run Jobs. */
   readonly isSourceMarked?: ((cluster: RaftCluster) => boolean) | undefined;
+  /** Absent outside the operator. */
+  readonly readFollowerExit?: (cluster: RaftCluster) => Promise<Observed['followerExit']>;
 };
 
 /** How long a pod may take to start before the operator looks up why it is waiting. */
@@ -153,6 +155,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     ...(await observeOwnBackups({ cluster, sets, slots }, pods, source, parts)),
     ...(parts.readTemplateTest && { templateTest: await parts.readTemplateTest(cluster) }),
     ...(parts.isSourceMarked && { isSourceMarked: parts.isSourceMarked(cluster) }),
+    ...(parts.readFollowerExit && { followerExit: await parts.readFollowerExit(cluster) }),
     access: await observeAccess(cluster, pods, source),
     pdb:
       budget === null

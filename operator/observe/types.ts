@@ -80,6 +80,8 @@ export type Observed = {
   readonly templateTest?: TemplateTest;
   /** Whether the Job that marks a former source as replaced has succeeded. Absent if the operator cannot run Jobs. */
   readonly isSourceMarked?: boolean;
+  /** The follower's last exit. Looked up only while `status.follow.awaitsFence` is set. */
+  readonly followerExit?: FollowerExit | undefined;
   readonly access: AccessView;
   readonly pdb: { readonly minAvailable: number; readonly disruptionsAllowed: number } | null;
   /** The objects that the API server is known to refuse. */
@@ -583,3 +585,5 @@ export type BackupJob = {
   /** Why Kubernetes marked the Job as failed. */
   readonly givenUpFor: string | null;
 };
+
+export type FollowerExit = { readonly atMs: number; readonly hasSucceeded: boolean };

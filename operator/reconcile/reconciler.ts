@@ -16,6 +16,7 @@ import { isKubeError, isStaleView } from '../kube/errors.ts';
 import type { KubeApi, Leadership, ObjectName, Random } from '../kube/types.ts';
 import type { Work } from '../kube/work-queue.ts';
 import { SpecNotUnderstood } from '../observe/cluster-kind.ts';
+import { readFollowerExit } from '../observe/jobs/follower-exit.ts';
 import { isSourceMarked } from '../observe/jobs/source-mark.ts';
 import { readTemplateTest } from '../observe/jobs/template-test.ts';
 import type { ObserverParts } from '../observe/observe.ts';
@@ -91,6 +92,7 @@ export class Reconciler {
         readTemplateTest:
           jobs && ((cluster) => readTemplateTest(cluster, parts.api, jobs, warnings.of, parts.caches.nodes)),
         isSourceMarked: jobs && ((cluster) => isSourceMarked(cluster, jobs)),
+        readFollowerExit: (cluster) => readFollowerExit(cluster, parts.api),
       },
     };
     this.#cached = cacheSource(parts.caches);

@@ -1,6 +1,6 @@
 /**
  * The Job that marks a former source as replaced, in case the follower ended before it had done so. The follower itself
- * must not outlive the promotion: after a failback, it would switch over again.
+ * must not outlive a switchover: after a failback, it would switch over again.
  */
 
 import { sourceMarker } from '../api/names.ts';

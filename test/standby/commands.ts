@@ -32,15 +32,26 @@ export class Commands {
   follow(source: Site, standby: Site, mode: ReplicationOptions['mode']): Run {
     return this.#start(`${mode} ${source.name} to ${standby.name}`, source, standby, async (common) => {
       const startMs = this.#world.wallMs;
+      let awaitsSource = false;
+      const onMessage = (text: string): void => {
+        common.onMessage(text);
+        awaitsSource ||= text.includes('waiting for the source');
+        if (awaitsSource) this.#invariants.checkReportedLoss(standby, text, startMs);
+      };
       const switched = await replicate({
         ...common,
+        onMessage,
         mode,
         connectTimeoutMs: 20_000,
         tuning: this.#tuning,
         onWarning: () => {},
         onProgress: () => {},
       });
-      if (switched !== null) this.#invariants.checkMarked(source, startMs);
+      if (switched !== null || awaitsSource) this.#invariants.checkMarked(source, startMs);
+      if (!awaitsSource) return;
+      this.#world.count('sources that a follower fenced');
+      this.#invariants.unfenced.delete(standby);
+      this.#invariants.checkWriters();
     });
   }
 
@@ -57,6 +68,13 @@ export class Commands {
       this.#invariants.unfenced.delete(standby);
       this.#invariants.checkWriters();
     });
+  }
+
+  /** A failover without the source's address, as on Kubernetes. */
+  promote(source: Site, standby: Site): Run {
+    return this.#start(`FailOver to ${standby.name}`, source, standby, (common) =>
+      failOver({ ...common, source: null, acceptsIncomplete: false, confirm: async () => {} }),
+    );
   }
 
   allowRecopy(source: Site, standby: Site): Run {

@@ -10,6 +10,8 @@ export class Process {
   readonly name: string;
   readonly world: World;
   readonly interruption = new AbortController();
+  /** The sites from which only this process is cut off. */
+  readonly unreachable = new Set<Site>();
   isAlive = true;
 
   constructor(world: World, name: string) {
@@ -47,7 +49,7 @@ export class Process {
       });
     }
     await world.sleep(random.between(1, 40));
-    if (!site.isUp || fault === 'Dropped' || fault === 'Late') {
+    if (!site.isUp || this.unreachable.has(site) || fault === 'Dropped' || fault === 'Late') {
       await pause(this.clock, random.between(1, 1000));
       throw lost();
     }

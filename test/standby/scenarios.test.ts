@@ -721,3 +721,61 @@ test('a standby of a standby inherits its lag, and recovers with it', () =>
     await scene.until(() => second.lagMs < 10_000);
     assert.deepEqual([keysOf(second), second.store.replication.follower.problem], [['base', 'later'], null]);
   }));
+
+/** Fails over to B beside a running follower, which alone knows A's address. Returns that follower. */
+async function failOverBesideFollower(scene: Scene, isSourceUp: boolean): Promise<Run> {
+  const { a, b, commands, world } = scene;
+  await scene.put(a, 'base');
+  const follower = commands.follow(a, b, 'Follow');
+  await scene.until(() => b.state === 'Following');
+  a.isUp = isSourceUp;
+  assert.equal(await scene.errorOf(commands.promote(a, b)), 'none');
+  await world.sleep(25_000);
+  return follower;
+}
+
+for (const kind of ['Quorate', 'Etcd'] as const) {
+  test(`after a failover, a running follower fences its source when it returns (${kind})`, () =>
+    scenario(kind, async (scene) => {
+      const { a, b, commands } = scene;
+      const follower = await failOverBesideFollower(scene, false);
+      await scene.put(a, 'lost');
+      a.isUp = true;
+      assert.equal(await scene.errorOf(follower), 'none');
+      assert.deepEqual([a.isWritable, a.isReplaced], [false, kind === 'Quorate']);
+      assert.match(scene.output, /1 of its revisions are not in this cluster/);
+      if (kind === 'Quorate') assert.equal(await scene.errorOf(commands.follow(a, b, 'Follow')), 'none', 'a restart');
+    }));
+}
+
+test('promoting a copy leaves the source alone, also if a restarted follower later cannot reach it', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands, world } = scene;
+    assert.match(await scene.errorOf(await failOverBesideFollower(scene, true)), /has been promoted.*--failover/);
+    a.isUp = false;
+    const restarted = commands.follow(a, b, 'Follow');
+    await world.sleep(5000);
+    a.isUp = true;
+    assert.match(await scene.errorOf(restarted), /has been promoted.*--failover/);
+    assert.ok(a.isWritable);
+  }));
+
+test('a follower that is stopped before its source returns names the command that fences it', () =>
+  scenario('Quorate', async (scene) => {
+    const follower = await failOverBesideFollower(scene, false);
+    follower.process.interruption.abort();
+    assert.match(await scene.errorOf(follower), /was not fenced.*--failover/);
+  }));
+
+test('a follower that was cut off during a failback neither fences the new primary nor follows it', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b, commands } = scene;
+    const follower = await failOverBesideFollower(scene, false);
+    follower.process.unreachable.add(a);
+    a.isUp = true;
+    await scene.promote('failover');
+    assert.equal(await scene.errorOf(commands.follow(b, a, 'Switch')), 'none');
+    follower.process.unreachable.clear();
+    assert.match(await scene.errorOf(follower), /was therefore not fenced/);
+    assert.deepEqual([a.state, b.state], ['Promoted', 'Fenced']);
+  }));

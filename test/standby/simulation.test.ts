@@ -29,6 +29,7 @@ test('replication between clusters keeps its invariants under faults and mistake
     'second standbys of a fenced source',
     'restores with a revision bump',
     'revisions with staged deletes',
+    'sources that a follower fenced',
     'switchovers that were repeated for the mark',
   ];
   assert.deepEqual(

@@ -2163,11 +2163,14 @@ spec:
                       description: ID of the source cluster.
                       type: string
                     state:
-                      description: "Following: the cluster replicates the source and rejects client writes. TakenOver: the switchover is complete."
+                      description: "Following: the cluster replicates the source and rejects client writes. TakenOver: a switchover or failover has promoted it."
                       enum:
                         - Following
                         - TakenOver
                       type: string
+                    awaitsFence:
+                      description: True after a failover, while the follower is kept to fence the source when it returns.
+                      type: boolean
                     markSourceBy:
                       description: Deadline of the Job that marks the source as replaced after a switchover (RFC 3339). Removed when the Job ends.
                       type: string

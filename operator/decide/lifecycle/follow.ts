@@ -1,7 +1,8 @@
 /**
  * Records the source cluster of a standby, and later the switchover. A separate pod runs `quorate follow` to replicate
  * the source, and the members report its progress. That pod can end between the promotion and marking the source as
- * replaced, so a Job repeats the last step. After that, `spec.bootstrap.follow` has no effect.
+ * replaced, so a Job repeats the last step. After a failover, the pod stays until it has fenced the source. After that,
+ * `spec.bootstrap.follow` has no effect.
  */
 import type { SourceToFollow } from '../../api/follow.ts';
 import { follower, sourceMarker } from '../../api/names.ts';
@@ -16,7 +17,7 @@ const MARK_WITHIN_MS = 15 * 60_000;
 
 export const follow: Rule<ConfiguredView> = (view) => {
   const { cluster, spec, status, leader, observed } = view;
-  const ending = endMarking(view);
+  const ending = endMarking(view) ?? endFencing(view);
   if (ending !== null) return ending;
   const reported = leader?.reported ?? null;
   if (reported === null) return skip;
@@ -40,7 +41,14 @@ export const follow: Rule<ConfiguredView> = (view) => {
     // Only this mode always fences the source, and a failover may have lost it for good.
     const marks = asked?.mode === 'Switch' && observed.isSourceMarked !== undefined;
     const marking = marks && { markSourceBy: new Date(observed.nowMs + MARK_WITHIN_MS).toISOString() };
-    return record({ follow: { ...known, state: 'TakenOver', ...marking } }, 'Normal', 'TakenOver', message, name);
+    const fencing = asked !== null && reported.replication?.promotion?.forced === true && { awaitsFence: true };
+    return record(
+      { follow: { ...known, state: 'TakenOver', ...marking, ...fencing } },
+      'Normal',
+      'TakenOver',
+      message,
+      name,
+    );
   }
   if (asked === null && reported.replication?.state === 'AwaitingSource') {
     return externalBlocker(
@@ -72,6 +80,31 @@ function endMarking({ cluster, spec, status, observed }: ConfiguredView): Outcom
     `If cluster ${follow.clusterID} is a Quorate cluster that still exists, it may serve outdated reads: ` +
     'run quorate follow SOURCE --finish-switchover against this cluster';
   return record({ follow }, 'Warning', 'SourceNotMarked', message, name);
+}
+
+/** Null while the follower may still fence the source of a failover. No other rule waits for it. */
+function endFencing({ cluster, spec, status, leader, observed }: ConfiguredView): Outcome | null {
+  if (status.follow?.awaitsFence !== true) return null;
+  const { name } = cluster.metadata;
+  const { awaitsFence: _, ...follow } = status.follow;
+  const warn = (why: string): Outcome => {
+    const advice = `If cluster ${follow.clusterID} must not accept writes, run quorate follow SOURCE --failover against this cluster`;
+    return record({ follow }, 'Warning', 'SourceNotFenced', `${why}. ${advice}`, name);
+  };
+  if (spec.bootstrap?.follow === undefined)
+    return warn('spec.bootstrap was removed before the follower had fenced the source');
+  if (leader?.reported?.revision === undefined) return null;
+  const { promotion, state, active_at: promotedAt = '' } = leader.reported.replication ?? {};
+  if (state !== 'Promoted' || promotion?.forced !== true) {
+    const message = 'The follower is removed, because the role of this cluster has changed since the failover';
+    return record({ follow }, 'Normal', 'FollowerRemoved', message, name);
+  }
+  const exit = observed.followerExit;
+  // Kubernetes truncates the time of an exit to whole seconds.
+  if (exit === undefined || !(exit.atMs + 1000 > Date.parse(promotedAt))) return null;
+  return exit.hasSucceeded
+    ? record({ follow }, 'Normal', 'SourceFenced', `The follower has fenced cluster ${follow.clusterID}`, name)
+    : warn('The follower has exited, and may not have fenced the source');
 }
 
 function stateOf(mode: SourceToFollow['mode'], clusterId: string, name: string): string {

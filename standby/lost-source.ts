@@ -1,0 +1,29 @@
+/**
+ * What a follower does when a failover promotes its standby. It fences the source only if that is unreachable, because
+ * a user may also promote a copy of a cluster that stays in use.
+ */
+import { FollowError, isTransient, SourceIncomplete } from './error.ts';
+import { fenceWhenBack } from './failover.ts';
+import type { Promoted } from './fence-former-source.ts';
+import type { Source } from './source.ts';
+
+export const FENCE_ADVICE = 'To fence the former source, run quorate follow SOURCE --failover against this cluster';
+
+export async function isUnreachable(source: Source): Promise<boolean> {
+  try {
+    (await source.connect()).close();
+    return false;
+  } catch (error) {
+    return isTransient(error) && !(error instanceof SourceIncomplete);
+  }
+}
+
+/** Resolves when the source is fenced. @throws FollowError */
+export async function fenceLostSource(
+  options: Parameters<typeof fenceWhenBack>[0] & { readonly source: Source },
+  promoted: Promoted & { sourceId: string },
+): Promise<void> {
+  options.onMessage('a failover has promoted the standby; waiting for the source, to fence it when it returns');
+  if (await fenceWhenBack(options, options.source, promoted)) return;
+  throw new FollowError(`the source was not fenced, and accepts writes if it returns. ${FENCE_ADVICE}`);
+}
